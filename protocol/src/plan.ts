@@ -2,32 +2,15 @@
 import { z } from 'zod';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest, type Digest } from './encoding/hash.ts';
+import { PlanWhere } from './plan-predicate.ts';
 import { usages } from './policy.ts';
 
+export { PlanPredicate } from './plan-predicate.ts';
+
 const column = z.string().max(100);
-const key = z.string().regex(/^[0-9a-f]{64}$/);
 const total = z.int();
-/** Of a query's list of four predicates, each at most every second of 33 bands. */
-const MOST_ALTERNATIVES = 4 * 17;
 /** An attribute's 100 buckets, and all else. */
 export const MOST_CELLS = 101;
-export const PlanPredicate = z.discriminatedUnion('op', [
-  z.strictObject({ op: z.literal('in'), column, values: z.array(z.string().max(128)).max(50_000) }),
-  /** The complement of a finite list: the `otherwise` bucket; a missing value is in it too. */
-  z.strictObject({ op: z.literal('notIn'), column, values: z.array(z.string().max(128)).max(50_000) }),
-  /** Days [from, until). */
-  z.strictObject({ op: z.literal('days'), column, from: z.string().max(10), until: z.string().max(10) }),
-  /** Integers [atLeast, below); a bound that is absent does not bound. A missing value is in no range. */
-  z.strictObject({ op: z.literal('range'), column, atLeast: total.exactOptional(), below: total.exactOptional() }),
-  /** Values whose `hashGroup` by `key` is one of `in`; a missing value is in none. */
-  z.strictObject({
-    op: z.literal('hash'),
-    column,
-    key,
-    groups: z.int().min(2).max(100),
-    in: z.array(z.int().min(0).max(99)).min(1).max(100),
-  }),
-]);
 /** What is measured of each subject's total of an integer column, over its matched rows in a cell; a missing value adds nothing. */
 export const PlanMeasure = z.discriminatedUnion('kind', [
   /** Totals are clipped to low..high before they are added (B7). */
@@ -58,7 +41,7 @@ export const Plan = z.strictObject({
   /** S3: the one Vault that may be asked: the query uses attributes of its own. */
   vault: z.string().max(128).exactOptional(),
   count: z.literal('subjects'),
-  where: z.array(z.array(PlanPredicate).min(1).max(MOST_ALTERNATIVES)).max(24),
+  where: PlanWhere,
   /** Cells in order; `values` absent = the otherwise cell. One cell named "all" when the query does not group (column absent). */
   group: z.strictObject({
     column: column.optional(),
@@ -81,7 +64,6 @@ export const Plan = z.strictObject({
 });
 export type Plan = z.infer<typeof Plan>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;
-export type PlanPredicate = z.infer<typeof PlanPredicate>;
 
 /** Every domain whose records the plan reads, its own first: each must be offered (C1), and each one's odometer is charged (B4). */
 export const domainsRead = ({ domain, crossed = [] }: Pick<Plan, 'domain' | 'crossed'>): readonly [string, ...string[]] => [

@@ -2,22 +2,13 @@
 import { z } from 'zod';
 import { taskClasses, usages } from '../policy.ts';
 import { Address, Condition, Decimal, DigestHex, GROUP, Hex, Proof, PublicKey, Timestamp, type Resource } from './common.ts';
+import { attribute, Predicate } from './predicate.ts';
+
+export { Predicate };
 
 /** Annotation of a Task: the Kubernetes user who presents it. The API server takes nobody else's name, and never lets it change (N5). */
 export const SUBMITTED_BY = `${GROUP}/submitted-by`;
 
-const attribute = z.string().min(1).max(100).describe('Name of a query attribute of the semantic catalogue.');
-const day = z
-  .string()
-  .regex(/^[0-9]{4}-[0-9]{2}-[0-9]{2}$/)
-  .max(10);
-
-export const Predicate = z.object({
-  attribute,
-  in: z.array(z.string().min(1).max(64)).min(1).max(100).optional().describe('Buckets that match; for bucketed attributes.'),
-  from: day.optional().describe('First day that matches; for dates.'),
-  until: day.optional().describe('First day that no longer matches; for dates.'),
-});
 export const Measure = z.object({
   kind: z.enum(['sum', 'mean', 'quantile']).describe("Of the subjects' totals of the attribute."),
   attribute: attribute.describe('A measurable query attribute of the semantic catalogue.'),
@@ -183,7 +174,6 @@ export const TaskStatus = z.object({
   conditions: z.array(Condition).max(16).optional().describe('Conditions by type.'),
   proof: Proof.optional().describe('Two votes of the masters and the path from the entry to the certified state root (N6).'),
 });
-export type Predicate = z.infer<typeof Predicate>;
 export type Measure = z.infer<typeof Measure>;
 export type Query = z.infer<typeof Query>;
 export type TaskTerms = z.infer<typeof TaskTerms>;

@@ -1,0 +1,41 @@
+/** A model after a round. All of it follows from noised sums, so it costs no budget to pass it on (rules I2, B7). */
+import { z } from 'zod';
+import { Parameters } from './spec.ts';
+
+const thousandths = z.int().min(0).max(1000);
+const counts = z.array(z.int()).max(16);
+const Quality = z.strictObject({
+  /** Area under the ROC curve, or the share of hidden items that a recommendation finds again. */
+  metric: z.enum(['auc', 'recall']),
+  value: thousandths,
+  /** Standard deviation that the noise gives the value. */
+  noise: thousandths,
+  /** What guessing gives, or recommending the most popular items. */
+  baseline: thousandths,
+  /** The model was measured as it was after so many rounds. */
+  after: z.int().min(1),
+  /** Noised subjects by label in each band of scores; band i + 1 begins at `edges[i]`. */
+  bands: z.strictObject({ edges: counts, no: counts, yes: counts }).exactOptional(),
+});
+const Finding = z.strictObject({
+  code: z.enum(['LabelsMissing', 'LabelConstant', 'FeatureConstant', 'LabelLeaks']),
+  /** Place in the list of features. */
+  feature: z.int().min(0).exactOptional(),
+});
+export const ModelState = z.strictObject({
+  /** Rounds done. */
+  rounds: z.int().min(1),
+  /** All that the slices of the next round need. */
+  parameters: Parameters,
+  /** What later steps need of the first round's sums. */
+  memory: z.array(z.bigint()).max(600),
+  /** Noised counts of the first round. */
+  subjects: z.strictObject({ all: z.int(), no: z.int().exactOptional(), yes: z.int().exactOptional() }),
+  quality: Quality.exactOptional(),
+  findings: z.array(Finding).max(80),
+  /** Further rounds would be wasted: the target is reached, or the labels are all alike. */
+  stop: z.enum(['metric', 'labels']).exactOptional(),
+});
+export type Quality = z.infer<typeof Quality>;
+export type Finding = z.infer<typeof Finding>;
+export type ModelState = z.infer<typeof ModelState>;
