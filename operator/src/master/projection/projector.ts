@@ -2,7 +2,7 @@
  * Keeps the custom resources what the log says (rules N6, G7). The master that proposes writes at once; the others look a little
  * later, and find nothing to do unless it failed or lied (`patience.ts`). Cost is that of what changed.
  */
-import { hex, sha3, type Block, type Committee, type Genesis } from '@scs/protocol';
+import { hex, isTerminal, sha3, type Block, type Committee, type Genesis } from '@scs/protocol';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import type { Logger } from '@scs/proto/program/logger.ts';
 import type { Cluster } from '../../kube/client.ts';
@@ -43,6 +43,8 @@ type Key = `task/${string}` | `object/${string}/${string}`;
 
 /** Numbers that many tasks move are written at most this often, milliseconds. */
 const COALESCE_MS = 500;
+/** The steps of a task between its start, its result and its end are written together, this often. */
+const STEPS_MS = 1_000;
 const FOLLOW_MS = 4_000;
 
 export class Projector {
@@ -111,7 +113,13 @@ export class Projector {
     if (object.metadata.uid === undefined) return;
     const key = `task/${object.metadata.uid}` as const;
     if (this.#shows(object, key)) this.#patience.shown(key);
-    this.#add(key);
+    this.#addTask(object.metadata.uid);
+  }
+  #addTask(uid: string): void {
+    const record = this.#o.log.state().get('task', uid);
+    const shown = this.#o.tasks().byUid(uid)?.status;
+    const awaited = !record || !shown?.state || isTerminal(record.state) || (record.sealedResult !== undefined && !shown.result);
+    this.#queue.addAfter(`task/${uid}`, this.#delay(awaited ? 0 : STEPS_MS));
   }
   /** Whether its proof carries the record as it was decided last. */
   #shows({ status }: TaskObject, key: Key): boolean {
@@ -135,7 +143,7 @@ export class Projector {
   #recordChanged(key: string): void {
     if (key.startsWith('task/')) {
       this.#patience.decided(key);
-      this.#add(key as Key);
+      this.#addTask(key.slice('task/'.length));
     }
     for (const [kind, name] of objectsOfKey(key, this.#sources())) {
       this.#patience.decided(`object/${kind}/${name}`);

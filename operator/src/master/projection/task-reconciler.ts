@@ -29,8 +29,6 @@ export interface TaskReconcilerOptions {
   readonly clock: Clock;
   /** Why nothing is admitted at present, if so. */
   readonly notAdmitting: () => Reason | undefined;
-  /** A status that differed from what was decided has been written. */
-  readonly onWritten?: (uid: string) => void;
 }
 
 /** How often a result's ConfigMap is looked at while it is new, and later: it has no watch, it would fill memory. */
@@ -38,6 +36,7 @@ const LOOK_MS = { fresh: 60_000, old: 600_000 } as const;
 const FRESH_MS = 3_600_000;
 /** A Task that isn't in the log after this long is told why. */
 const PATIENCE_MS = 5_000;
+const PASSING: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 
 /** When a result's ConfigMap was last found right, and for which bytes of the record. */
 interface Looked {
@@ -66,13 +65,16 @@ export class TaskReconciler {
     const record = log.state().get('task', uid);
     if (!record) return this.#unadmitted(object);
     const status = taskStatus(withBudgetReturn(record, log.state(), this.#o.policy), log.leaf(`task/${uid}`));
-    if (!sameStatus(object.status, status, this.#o.genesis, this.#o.committee)) {
-      await writeStatus(this.#o.cluster, 'Task', object, status);
-      this.#tell(object, status);
-      this.#o.onWritten?.(uid);
-    }
-    const waits = [await this.#result(object, record), await this.#expire(object, record)].filter((ms) => ms !== undefined);
+    // The result comes first: a reader who sees it in the status finds it.
+    const resultMs = await this.#result(object, record).finally(() => this.#status(object, status));
+    const waits = [resultMs, await this.#expire(object, record)].filter((ms) => ms !== undefined);
     return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) } : undefined;
+  }
+
+  async #status(object: TaskObject, status: TaskStatus): Promise<void> {
+    if (sameStatus(object.status, status, this.#o.genesis, this.#o.committee)) return;
+    await writeStatus(this.#o.cluster, 'Task', object, status);
+    this.#tell(object, status);
   }
 
   /** "Why is it pending?" has an answer before anything is decided, too. */
@@ -89,13 +91,14 @@ export class TaskReconciler {
     return { requeueAfterMs: PATIENCE_MS };
   }
 
-  /** One event a transition that the object did not show yet. */
+  /** One event a transition that the object did not show yet; none for a passing state that is over. */
   #tell(object: TaskObject, status: TaskStatus): void {
     const uid = object.metadata.uid ?? '';
     const history = status.history ?? [];
     const told = Math.max(object.status?.history?.length ?? 0, this.#told.get(uid) ?? 0);
     this.#told.set(uid, history.length);
     for (const { state, height, reason } of history.slice(told)) {
+      if (PASSING.has(state) && state !== status.state) continue;
       const bad = state === 'rejected' || state === 'timed_out';
       this.#o.events.record({
         regarding: { ...object, apiVersion: API_VERSION, kind: 'Task' },
