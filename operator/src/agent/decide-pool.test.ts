@@ -17,7 +17,6 @@ test.each`
   ${'one is enough'}                      | ${[idle]}                                          | ${{}}                         | ${0}   | ${[]}
   ${'as many as were in use at once'}     | ${[busy]}                                          | ${{ atOnce: 2 }}              | ${1}   | ${[]}
   ${'up to the limit'}                    | ${[busy]}                                          | ${{ atOnce: 9 }}              | ${2}   | ${[]}
-  ${'but not while tasks run'}            | ${[busy]}                                          | ${{ atOnce: 9, busy: true }}  | ${0}   | ${[]}
   ${'fewer when fewer come'}              | ${[busy, idle]}                                    | ${{ atOnce: 1 }}              | ${0}   | ${['idle']}
   ${'none after an idle hour'}            | ${[idle]}                                          | ${{ lastTaskAt: -3_600_000 }} | ${0}   | ${['idle']}
   ${'none for a Vault that is gone'}      | ${[idle]}                                          | ${{ open: false }}            | ${0}   | ${['idle']}
@@ -27,14 +26,12 @@ test.each`
   ${'though not at once'}                 | ${[]}                                              | ${{ notBefore: 1 }}           | ${0}   | ${[]}
   ${'its task tells first why one ended'} | ${[pod('ended', { over: true, task: 'u1' })]}      | ${{}}                         | ${1}   | ${[]}
 `('$what', ({ pods, input, create, remove }) => {
-  const decision = decidePool({ pods, atOnce: 0, lastTaskAt: 0, notBefore: 0, busy: false, open: true, ...input }, limits, 0);
+  const decision = decidePool({ pods, atOnce: 0, lastTaskAt: 0, notBefore: 0, open: true, ...input }, limits, 0);
   expect(decision).toEqual({ create, remove });
 });
 
 test('with 0 none is warm', () =>
-  expect(decidePool({ pods: [idle], atOnce: 2, lastTaskAt: 0, notBefore: 0, busy: false, open: true }, { ...limits, least: 0 }, 0)).toEqual(
-    {
-      create: 0,
-      remove: ['idle'],
-    },
-  ));
+  expect(decidePool({ pods: [idle], atOnce: 2, lastTaskAt: 0, notBefore: 0, open: true }, { ...limits, least: 0 }, 0)).toEqual({
+    create: 0,
+    remove: ['idle'],
+  }));

@@ -22,8 +22,6 @@ export interface PoolInput {
   /** Tasks that the place served at once lately. */
   readonly atOnce: number;
   readonly lastTaskAt: number;
-  /** Whether a task runs there: pods beyond the least would start at its expense, so they wait. */
-  readonly busy: boolean;
   /** No pod is made before; one that failed is not followed at once. */
   readonly notBefore: number;
   /** Whether the place is there and may have tasks. */
@@ -45,7 +43,7 @@ export const decidePool = (input: PoolInput, { least, most, idleMs }: PoolLimits
   // Who serves a task is left alone; it goes when it is idle.
   const surplus = useful.filter(isIdle).slice(0, Math.max(0, useful.length - wanted));
   return {
-    create: now < input.notBefore ? 0 : Math.max(0, (input.busy ? Math.min(wanted, least) : wanted) - useful.length),
+    create: now < input.notBefore ? 0 : Math.max(0, wanted - useful.length),
     remove: [...over, ...outdated, ...surplus].map(({ name }) => name),
   };
 };

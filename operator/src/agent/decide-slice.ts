@@ -99,6 +99,12 @@ export const decideSlice = (input: SliceInput, now: number): SliceDecision => {
   );
 };
 
+/** What a Slice says while it stands in line for a warm pod. */
+export const waitingStatus = (input: SliceInput, now: number): SliceStatus => {
+  const message = 'The warm pods serve earlier tasks. The slice gets the next free one, or a pod of its own.';
+  return decision(input, now, { state: 'Pending', reason: 'WaitingForWarmPod', message }, 'keep', 0, undefined).status;
+};
+
 /** A slice is wanted while its task is dispatched and the Vault's part, or the aggregation, is still this enterprise's. */
 const isWanted = ({ slice, enterprise }: SliceInput, record: TaskRecord): boolean => {
   if (record.state !== 'dispatched' || record.uid !== slice.spec.taskUid) return false;

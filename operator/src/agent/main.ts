@@ -182,6 +182,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     },
   });
 
+  const { windows } = identity.genesis.policy;
   const warm: WarmPods = new WarmPods({
     cluster,
     config,
@@ -193,6 +194,9 @@ const run = async (signal: AbortSignal): Promise<void> => {
     now: Date.now,
     pods: () => pods.list(),
     vaults: () => vaults.list(),
+    line: (vault) => tasks.line(vault === undefined ? { enterprise: identity.address } : { vault: `${config.namespace}/${vault}` }),
+    patienceMs: Math.min(windows.executionMs, windows.aggregatorReplaceMs) / 2,
+    onTurn: (task) => void queue.add(`task:${task}`),
     connect: workerAt(identity),
     onChange: (vault) => void queue.add(warmKey(vault)),
     log,

@@ -8,7 +8,7 @@ import type { OwnerReference, Pod } from '../kube/objects.ts';
 import { ownerUid } from '../kube/owner.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import type { AgentConfig } from './config.ts';
-import { decideSlice, isOver } from './decide-slice.ts';
+import { decideSlice, isOver, waitingStatus } from './decide-slice.ts';
 import { hasOtherImages, podName, SLICE_LABEL, sliceName, sliceObject, slicePod } from './slice-objects.ts';
 import { NEWS_MS, SliceNews } from './slice-status.ts';
 import type { CertifiedTasks } from './tasks.ts';
@@ -78,23 +78,23 @@ export class SliceReconciler {
     const pods = this.#context.pods().filter((p) => p.metadata.labels?.[SLICE_LABEL] === slice.metadata.name && ownerUid(p) === uid);
     const pod = pods.toSorted((a, b) => attemptOf(b) - attemptOf(a))[0] ?? (await warm.find(slice, signal));
     const task = await tasks.find(slice.spec.taskUid, signal);
-    const decision = decideSlice(
-      {
-        slice,
-        record: task?.record,
-        enterprise,
-        pod,
-        outdated: pod !== undefined && hasOtherImages(pod, config),
-        made: Math.max(this.#attempts.get(uid)?.made ?? 0, pod ? attemptOf(pod) : 0),
-        notBefore: this.#attempts.get(uid)?.notBefore ?? 0,
-      },
-      now(),
-    );
+    const input = {
+      slice,
+      record: task?.record,
+      enterprise,
+      pod,
+      outdated: pod !== undefined && hasOtherImages(pod, config),
+      made: Math.max(this.#attempts.get(uid)?.made ?? 0, pod ? attemptOf(pod) : 0),
+      notBefore: this.#attempts.get(uid)?.notBefore ?? 0,
+    };
+    const decision = decideSlice(input, now());
     if (decision.pod === 'create' && (await this.#lives(slice, decision.attempt - 1, signal))) return { requeueAfterMs: FIRST_BACKOFF_MS };
     if (decision.pod === 'create') {
-      this.#begin(uid, decision.attempt);
       // What failed once in a warm pod is tried in one of its own, where the pod tells why it fails again.
-      if (decision.attempt === 1 && (await warm.take(slice, signal))) return { requeueAfterMs: NEWS_MS };
+      const taken = decision.attempt === 1 ? await warm.take(slice, signal) : undefined;
+      if (taken === 'waiting') return { requeueAfterMs: (await this.#news.tell(slice, waitingStatus(input, now()))) ?? NEWS_MS };
+      this.#begin(uid, decision.attempt);
+      if (taken) return { requeueAfterMs: NEWS_MS };
       await this.#create(slicePod(slice, decision.attempt, config, enterprise, simulated), signal);
     }
     if (decision.pod === 'delete') {

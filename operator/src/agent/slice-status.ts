@@ -17,6 +17,7 @@ export interface StatusContext {
 export const NEWS_MS = 3_000;
 /** Where nobody needs to look. */
 const ORDINARY: ReadonlySet<string> = new Set([
+  'WaitingForWarmPod',
   'PodCreated',
   'PodStarting',
   'ImagesChanged',

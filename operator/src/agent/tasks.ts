@@ -1,6 +1,7 @@
 /** The certified tasks that concern this enterprise, as its agent knows them (rule N10): only what two masters signed. */
 import { decodeRecord, type CertifiedLeaf, type TaskRecord } from '@scs/protocol';
 import type { Masters } from '@scs/proto/masters-client.ts';
+import { lineAt, type InLine, type Place } from './warm-line.ts';
 
 export interface KnownTask {
   readonly record: TaskRecord;
@@ -13,6 +14,8 @@ const MAX_KNOWN = 10_000;
 export class CertifiedTasks {
   readonly #masters: Masters;
   readonly #known = new Map<string, KnownTask>();
+  readonly #dispatched = new Map<string, TaskRecord>();
+  readonly #lines = new Map<string, readonly InLine[]>();
   #lastHeard: number;
   readonly #now: () => number;
   constructor(masters: Masters, now: () => number) {
@@ -47,6 +50,14 @@ export class CertifiedTasks {
     return leaf && this.#remember(leaf);
   }
 
+  /** Each waiting slice asks for it, so it is kept until a task changes. */
+  line(place: Place): readonly InLine[] {
+    const key = JSON.stringify(place);
+    const line = this.#lines.get(key) ?? lineAt([...this.#dispatched.values()], place);
+    this.#lines.set(key, line);
+    return line;
+  }
+
   lastHeard(): number {
     return this.#lastHeard;
   }
@@ -55,6 +66,9 @@ export class CertifiedTasks {
     const task = { record: decodeRecord('task', leaf.value), leaf };
     this.#known.delete(task.record.uid);
     this.#known.set(task.record.uid, task);
+    if (task.record.state === 'dispatched') this.#dispatched.set(task.record.uid, task.record);
+    else this.#dispatched.delete(task.record.uid);
+    this.#lines.clear();
     if (this.#known.size > MAX_KNOWN) this.#forgetOldestFinished();
     return task;
   }

@@ -57,7 +57,7 @@ export const reconcileVault = async (
   const isOurs = vault.spec.enterprise === enterprise.address;
   const [pod, health, known] = await Promise.all([
     cluster.get<Pod>({ kind: kinds.Pod, namespace: config.namespace, name: `${vaultObjectName(vault.metadata.name)}-0` }, { signal }),
-    context.healthOf(vaultAddress(config.namespace, vault.metadata.name), signal),
+    isOurs ? context.healthOf(vaultAddress(config.namespace, vault.metadata.name), signal) : undefined,
     certifiedVault(context, key, signal),
   ]);
   const ahead =

@@ -37,6 +37,9 @@ const never = new AbortController().signal;
 const setUp = () => {
   const pods = new Map<string, Pod>();
   const workers = new Map<string, { task: string; away: boolean }>();
+  const time = { now: 0 };
+  const line = new Set(['u1', 'u2', 'u3']);
+  const turns: string[] = [];
   const context = {
     cluster: {
       create: async <T extends Pod>(pod: T): Promise<T> => {
@@ -57,7 +60,10 @@ const setUp = () => {
     simulated: true,
     genesisFileDigest: 'genesis',
     owner: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'scs-agent', uid: 'deployment' },
-    now: () => 0,
+    now: () => time.now,
+    line: () => [...line].map((task) => ({ task, since: 0 })),
+    patienceMs: 15_000,
+    onTurn: (task: string) => void turns.push(task),
     pods: () => [...pods.values()],
     vaults: () => [shoppers],
     connect: (podIp: string): WorkerPort => {
@@ -69,6 +75,7 @@ const setUp = () => {
           return answer();
         },
         leave: ({ task }) => {
+          line.delete(task);
           if (worker.task === task) worker.task = '';
           return answer();
         },
@@ -78,8 +85,10 @@ const setUp = () => {
     onChange: () => undefined,
     log: silent,
   };
-  return { context, pods, workers, warm: new WarmPods(context) };
+  return { context, time, turns, pods, workers, warm: new WarmPods(context) };
 };
+
+const done = async (warm: WarmPods, task: string) => warm.leave(sliceOf(task), await warm.find(sliceOf(task), never), never);
 
 test('one pod is kept for a Vault; it serves one task after the other', async () => {
   const { warm, pods } = setUp();
@@ -88,10 +97,10 @@ test('one pod is kept for a Vault; it serves one task after the other', async ()
   expect(pods.size).toBe(1);
   for (const task of ['u1', 'u2']) {
     const pod = await warm.take(sliceOf(task), never);
-    expect(pod?.metadata.name).toMatch(/^shoppers-warm-/);
+    expect(pod).toMatchObject({ metadata: { name: expect.stringMatching(/^shoppers-warm-/) } });
     expect(await warm.find(sliceOf(task), never)).toBe(pod);
-    expect(await warm.take(sliceOf('u3'), never)).toBeUndefined();
-    await warm.leave(sliceOf(task), pod, never);
+    expect(await warm.take(sliceOf('u3'), never)).toBe('waiting');
+    await done(warm, task);
     expect(await warm.find(sliceOf(task), never)).toBeUndefined();
   }
   expect(pods.size).toBe(1);
@@ -112,23 +121,50 @@ test('an agent that restarts learns from the pods which task each serves', async
   const pod = await warm.take(sliceOf('u1'), never);
   const restarted = new WarmPods(context);
   expect(await restarted.find(sliceOf('u1'), never)).toEqual(pod);
-  expect(await restarted.take(sliceOf('u2'), never)).toBeUndefined();
+  expect(await restarted.take(sliceOf('u2'), never)).toBe('waiting');
 });
 
 test('as many as were in use at once; a pod that does not answer goes', async () => {
   const { warm, pods, workers } = setUp();
   await warm.reconcile('shoppers', never);
   await warm.take(sliceOf('u1'), never);
-  expect(await warm.take(sliceOf('u2'), never)).toBeUndefined();
-  await warm.reconcile('shoppers', never);
-  expect(pods.size).toBe(1);
-  await warm.leave(sliceOf('u1'), await warm.find(sliceOf('u1'), never), never);
-  await warm.leave(sliceOf('u2'), undefined, never);
+  expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
   await warm.reconcile('shoppers', never);
   expect(pods.size).toBe(2);
+  await done(warm, 'u1');
   workers.get('10.0.0.1')!.away = true;
-  expect((await warm.take(sliceOf('u3'), never))?.status?.podIP).toBe('10.0.0.2');
+  expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
+  expect(await warm.take(sliceOf('u2'), never)).toMatchObject({ status: { podIP: '10.0.0.2' } });
   expect(pods.size).toBe(1);
+});
+
+test('an idle pod is kept for the first in line, who is told', async () => {
+  const { warm, turns } = setUp();
+  await warm.reconcile('shoppers', never);
+  expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
+  await warm.reconcile('shoppers', never);
+  expect(turns).toEqual(['u1']);
+  expect(await warm.take(sliceOf('u1'), never)).toHaveProperty('metadata');
+});
+
+test.each([
+  ['waits in a line that moves', 8_000, 14_999, 'waiting'],
+  ['leaves a line that stands still', 0, 10_000, undefined],
+  ['leaves any line while there is time for a pod of its own', 8_000, 15_000, undefined],
+])('a task %s', async (_, movedAt, now, expected) => {
+  const { warm, time } = setUp();
+  await warm.reconcile('shoppers', never);
+  time.now = movedAt;
+  await warm.take(sliceOf('u1'), never);
+  time.now = now;
+  expect(await warm.take(sliceOf('u2'), never)).toBe(expected);
+});
+
+test('a task with a pod of its own holds up nobody behind it', async () => {
+  const { warm } = setUp();
+  expect(await warm.take(sliceOf('u1'), never)).toBeUndefined();
+  await warm.reconcile('shoppers', never);
+  expect(await warm.take(sliceOf('u2'), never)).toHaveProperty('metadata');
 });
 
 test('M1: a pod made from other images, or for another genesis, gets no task', async () => {

@@ -12,6 +12,7 @@ import type { Requeue } from '../kube/work-queue.ts';
 import type { AgentConfig } from './config.ts';
 import { decidePool } from './decide-pool.ts';
 import { isOver } from './decide-slice.ts';
+import type { InLine } from './warm-line.ts';
 import { isWarmFor, templateOf, warmPod } from './warm-objects.ts';
 
 /** What a warm pod answers; the port of `Worker` in proto/scs/v1/worker.proto. */
@@ -35,6 +36,12 @@ export interface WarmContext {
   readonly now: () => number;
   readonly pods: () => readonly Pod[];
   readonly vaults: () => readonly Vault[];
+  /** The tasks that need a pod of a Vault or, without one, an aggregator. */
+  readonly line: (vault: string | undefined) => readonly InLine[];
+  /** How long after its dispatch a task may wait in a line that moves, and still have time for a pod of its own. */
+  readonly patienceMs: number;
+  /** Told when a pod is idle for that task. */
+  readonly onTurn: (task: string) => void;
   readonly connect: (podIp: string) => WorkerPort;
   /** Told when a place may need more pods, or fewer: by the Vault's name, or undefined for aggregators. */
   readonly onChange: (vault: string | undefined) => void;
@@ -45,11 +52,17 @@ const SERVE_MS = 5_000;
 const LEAVE_MS = 10_000;
 const LOOK_AGAIN_MS = 60_000;
 const AFTER_FAILURE_MS = 30_000;
+/** A line in which nobody got a pod for so long is given up: its pods serve long tasks. */
+const STANDS_STILL_MS = 10_000;
 /** How long it counts that several tasks came at once. */
 const LATELY_MS = 10 * 60_000;
 
 interface Demand {
   readonly tasks: Set<string>;
+  /** Those of `tasks` that left the line for a pod of their own. */
+  readonly cold: Set<string>;
+  /** When a task last got a warm pod. */
+  movedAt: number;
   lastTaskAt: number;
   atOnce: number;
   atOnceAt: number;
@@ -77,22 +90,28 @@ export class WarmPods {
     return pods.find(({ metadata }) => this.#serving.get(metadata.name) === taskUid);
   }
 
-  /** Gives the slice to an idle pod; undefined if there is none. */
-  async take({ spec: { vault, taskUid } }: Slice, signal: AbortSignal): Promise<Pod | undefined> {
-    this.#begin(vault, taskUid);
-    const template = this.#template(vault);
-    for (const pod of this.#podsOf(vault)) {
-      const { name } = pod.metadata;
-      await this.#learn(pod, signal);
-      if (this.#serving.get(name) !== '' || isOver(pod) || !isReady(pod) || templateOf(pod) !== template) continue;
-      this.#serving.set(name, taskUid); // before the answer: nobody else shall ask this pod
+  /** Gives the slice to an idle pod when it is its turn. It is `waiting` while that is near; undefined means a pod of its own. */
+  async take({ spec: { vault, taskUid } }: Slice, signal: AbortSignal): Promise<Pod | 'waiting' | undefined> {
+    const { now, patienceMs } = this.#context;
+    const demand = this.#begin(vault, taskUid);
+    for (const pod of this.#podsOf(vault)) await this.#learn(pod, signal);
+    const pod = this.#turns(vault).get(taskUid);
+    if (pod) {
+      this.#serving.set(pod.metadata.name, taskUid); // before the answer: nobody else shall ask this pod
+      demand.movedAt = now();
       if ((await this.#ask(pod, taskUid, signal)) === taskUid) return pod;
     }
+    const since = this.#context.line(vault).find(({ task }) => task === taskUid)?.since ?? -Infinity;
+    const moves = now() - Math.max(demand.movedAt, since) < STANDS_STILL_MS;
+    if (moves && now() - since < patienceMs && this.#fit(vault).length > 0) return 'waiting';
+    demand.cold.add(taskUid);
+    this.#context.onChange(vault);
     return undefined;
   }
 
   /** The slice needs no pod any more. The warm one that served it, if one did, serves the next; one that can't is removed. */
   async leave({ spec: { vault, taskUid } }: Slice, pod: Pod | undefined, signal: AbortSignal): Promise<void> {
+    this.#demandOf(vault).cold.delete(taskUid);
     if (this.#demandOf(vault).tasks.delete(taskUid)) this.#context.onChange(vault);
     if (!pod) return;
     const { name } = pod.metadata;
@@ -112,6 +131,7 @@ export class WarmPods {
     const { config, now, owner, cluster } = this.#context;
     const pods = this.#podsOf(vault);
     for (const pod of pods) await this.#learn(pod, signal);
+    for (const task of this.#turns(vault).keys()) this.#context.onTurn(task);
     const [template, demand] = [this.#template(vault), this.#demandOf(vault)];
     if (now() - demand.atOnceAt > LATELY_MS) this.#count(demand, demand.tasks.size);
     const states = pods.map((pod) => ({
@@ -120,7 +140,7 @@ export class WarmPods {
       current: templateOf(pod) === template,
       over: isOver(pod),
     }));
-    const decision = decidePool({ ...demand, pods: states, busy: demand.tasks.size > 0, open: this.#isOpen(vault) }, config.warm, now());
+    const decision = decidePool({ ...demand, pods: states, open: this.#isOpen(vault) }, config.warm, now());
     // One that was given a task in the meantime stays.
     for (const pod of pods)
       if (decision.remove.includes(pod.metadata.name) && !this.taskOf(pod.metadata.name)) await this.#remove(pod, signal);
@@ -138,6 +158,24 @@ export class WarmPods {
     return this.#serving.get(pod) || undefined;
   }
 
+  /** The pods that can serve, now or after their task. */
+  #fit(vault: string | undefined): Pod[] {
+    const template = this.#template(vault);
+    return this.#podsOf(vault).filter((pod) => !isOver(pod) && isReady(pod) && templateOf(pod) === template);
+  }
+  /** The idle pods, each by the task whose turn it is. */
+  #turns(vault: string | undefined): ReadonlyMap<string, Pod> {
+    const idle = this.#fit(vault).filter(({ metadata }) => this.#serving.get(metadata.name) === '');
+    const served = new Set(this.#podsOf(vault).map(({ metadata }) => this.#serving.get(metadata.name)));
+    const { cold } = this.#demandOf(vault);
+    const turns = new Map<string, Pod>();
+    for (const { task } of this.#context.line(vault)) {
+      const pod = idle[turns.size];
+      if (!pod) break;
+      if (!served.has(task) && !cold.has(task)) turns.set(task, pod);
+    }
+    return turns;
+  }
   #podsOf(vault: string | undefined): Pod[] {
     const shown = new Map(this.#context.pods().map((pod) => [pod.metadata.name, pod]));
     for (const name of this.#made.keys()) if (shown.has(name) || this.#removed.has(name)) this.#made.delete(name);
@@ -206,18 +244,28 @@ export class WarmPods {
 
   #demandOf(vault: string | undefined): Demand {
     const now = this.#context.now();
-    const demand = this.#demands.get(vault) ?? { tasks: new Set(), lastTaskAt: now, atOnce: 0, atOnceAt: now, notBefore: 0 };
+    const demand = this.#demands.get(vault) ?? {
+      tasks: new Set(),
+      cold: new Set(),
+      movedAt: now,
+      lastTaskAt: now,
+      atOnce: 0,
+      atOnceAt: now,
+      notBefore: 0,
+    };
     this.#demands.set(vault, demand);
     return demand;
   }
   #count(demand: Demand, atOnce: number): void {
     [demand.atOnce, demand.atOnceAt] = [atOnce, this.#context.now()];
   }
-  #begin(vault: string | undefined, task: string): void {
+  #begin(vault: string | undefined, task: string): Demand {
     const demand = this.#demandOf(vault);
+    if (demand.tasks.has(task)) return demand;
     demand.tasks.add(task);
     demand.lastTaskAt = this.#context.now();
     if (demand.tasks.size >= demand.atOnce) this.#count(demand, demand.tasks.size);
     this.#context.onChange(vault);
+    return demand;
   }
 }
