@@ -38,6 +38,8 @@ export * from './output-layout.ts';
 export * from './own-attributes.ts';
 export * from './plan.ts';
 export * from './policy.ts';
+export * from './programs/limits.ts';
+export { moduleProblem, Sandbox, type SubjectOutput } from './programs/sandbox.ts';
 export * from './protocol-version.ts';
 export * from './rejection.ts';
 export * from './resources/common.ts';

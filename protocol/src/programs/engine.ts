@@ -1,0 +1,38 @@
+/** V8's WebAssembly, as far as programs need it. TypeScript declares it only for browsers. */
+import { refuse } from './binary.ts';
+
+interface Global {
+  readonly value: number;
+}
+/** What `meter` makes a module export. */
+export interface Exports {
+  readonly memory: { readonly buffer: ArrayBuffer };
+  readonly input: Global;
+  readonly output: Global;
+  readonly parameters?: Global;
+  /** What is left of each. It is below zero when the program ran out of it. */
+  readonly fuel: Global;
+  readonly stack: Global;
+  /** Sets the globals back and runs the program. Gives the number of pairs of a sparse output. */
+  readonly enter: (records: number) => number;
+}
+declare const WebAssembly: {
+  readonly Module: new (bytes: Uint8Array) => object;
+  readonly Instance: new (module: object) => { readonly exports: Exports };
+};
+
+const orRefused = <T>(what: string, make: () => T): T => {
+  try {
+    return make();
+  } catch (error) {
+    const cause = error instanceof Error ? error.message.replace(/^WebAssembly\.\w+\(\): /, '') : '';
+    return refuse(`${what}: ${printable(cause, 160)}.`);
+  }
+};
+/** A module's author chooses its names, and they end up in terminals and logs. */
+export const printable = (text: string, most: number): string => text.slice(0, most).replaceAll(/[^ -~]/g, '?');
+
+export const compiled = (bytes: Uint8Array): object =>
+  orRefused('The module is not valid WebAssembly', () => new WebAssembly.Module(bytes));
+export const instantiated = (module: object): Exports =>
+  orRefused('The module cannot be loaded', () => new WebAssembly.Instance(module).exports);
