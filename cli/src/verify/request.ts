@@ -23,6 +23,7 @@ import {
 import { policyOf } from '@scs/protocol/rules/context.ts';
 import { envelopeOf } from '@scs/protocol/rules/dispatch.ts';
 import { resolveQuery } from '@scs/protocol/rules/resolution.ts';
+import { wasDispatched } from '@scs/protocol/task-stages.ts';
 import { check, type Check } from './check.ts';
 import { differs, first, partOf, same, type Subject } from './subject.ts';
 
@@ -136,9 +137,10 @@ export const envelopeFits = ({ task, bundle, envelope: decoded, record, context 
     'the envelope follows from the manifest and the record, and all evidence carries its digest',
     () => {
       const certified = record();
+      if (!wasDispatched(certified)) return 'the record names no envelope';
       const { uid, namespace, name } = task.metadata;
       const asSigned = { ...certified, uid: uid!, namespace: namespace!, name, spec: task.spec, parts: atDispatch(certified) };
-      const expected = envelopeOf(asSigned, certified.aggregators ?? [], decoded().protocolVersion, context);
+      const expected = envelopeOf(asSigned, decoded().protocolVersion, context);
       if (hex(encodeEnvelope(expected)) === bundle.envelope.value)
         return differs('the digest', envelopeDigest(expected) === certified.envelope);
       const found = decodeEnvelope(fromHex(bundle.envelope.value));

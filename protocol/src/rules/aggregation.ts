@@ -10,11 +10,11 @@ import { encodeCanonical } from '../encoding/canonical.ts';
 import { sliceEvidenceDigest, statementFits, type SignedAggregateEvidence, type SignedSliceEvidence } from '../evidence.ts';
 import { evidenceDigest } from '../settlement-layout.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
+import { aggregatorOf, isIn, isReleased, survivingParts, wasDispatched, type DispatchedTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { slotTime } from './due-index.ts';
 import { retire } from './enclave-ready.ts';
-import { isReleased } from './ending.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { queryPrice } from './pricing.ts';
 import { isAttestedBy } from './enclave-record.ts';
@@ -49,11 +49,12 @@ export const sliceFault = (
   ctx: RuleContext,
 ): Fault | undefined => {
   if (!signed) return invalid(`evidence of ${part.vault} is missing`);
+  if (!part.release) return invalid(`${part.vault} has released nothing`);
   const { evidence, signature } = signed;
-  if (sliceEvidenceDigest(signed) !== part.release!.evidence) return invalid(`evidence of ${part.vault} is not what its receipt names`);
+  if (sliceEvidenceDigest(signed) !== part.release.evidence) return invalid(`evidence of ${part.vault} is not what its receipt names`);
   if (evidence.vault !== part.vault || evidence.envelope !== task.envelope || evidence.round !== 0)
     return invalid(`evidence of ${part.vault} is for another slice`);
-  if (evidence.outputCommitment !== part.release!.outputCommitment)
+  if (evidence.outputCommitment !== part.release.outputCommitment)
     return invalid(`evidence and receipt of ${part.vault} commit to different outputs`);
   if ((evidence.audienceCommitment !== undefined) !== (task.plan?.audience !== undefined))
     return invalid(`evidence of ${part.vault} has not the audience of the plan`);
@@ -64,18 +65,17 @@ export const sliceFault = (
   return attested(evidence, identity, task, ctx);
 };
 
-const survivingParts = (task: TaskRecord): readonly VaultPart[] => task.parts.filter(({ vault }) => task.survivors!.includes(vault));
-
 export const aggregateFault = (task: TaskRecord, { evidence, signature }: SignedAggregateEvidence, ctx: RuleContext): Fault | undefined => {
+  if (!wasDispatched(task)) return fault('TaskNotInState', `task ${task.uid} is not dispatched`);
   const enclave = task.aggregatorEnclave;
-  const enterprise = task.aggregators![task.aggregator!]!;
+  const enterprise = aggregatorOf(task);
   if (evidence.enterprise !== enterprise) return fault('NotTheAggregator', `the aggregator of task ${task.uid} is ${enterprise}`);
   if (!enclave) return fault('EnclaveMissing', `no aggregator enclave of task ${task.uid} is decided`);
   const { signKey, sealKey } = enclave;
   if (evidence.signKey !== signKey || evidence.sealKey !== sealKey || !isAttestedBy(enclave, evidence.attestation))
     return fault('EnclaveReplaced', `the evidence is not of the decided aggregator enclave`);
   if (evidence.envelope !== task.envelope) return invalid('the aggregate is for another envelope');
-  const inputs = survivingParts(task).map(({ vault, release }) => ({ vault, outputCommitment: release!.outputCommitment }));
+  const inputs = survivingParts(task).map(({ vault, release }) => ({ vault, outputCommitment: release.outputCommitment }));
   if (!same(evidence.inputs, inputs)) return invalid("the aggregate's inputs are not the survivors' released outputs");
   if (!statementFits(signKey, 'aggregate.evidence', ctx.genesisDigest, evidence, signature))
     return invalid('the aggregate is not signed by its enclave');
@@ -83,12 +83,12 @@ export const aggregateFault = (task: TaskRecord, { evidence, signature }: Signed
   return attested(evidence, identity, task, ctx);
 };
 
-const stageFault = (task: TaskRecord, digest: string): Fault | undefined => {
+/** Why a task that waits for no aggregate takes none. */
+const stageFault = (task: TaskRecord, digest: string): Fault => {
   if (task.evidence)
     return task.evidence === digest
       ? fault('AlreadyDecided', `the evidence of task ${task.uid} is decided`)
       : fault('Conflicts', `other evidence of task ${task.uid} is decided`);
-  if (task.state === 'dispatched' && task.survivors) return undefined;
   const early = task.state === 'accepted' || task.state === 'resolving' || task.state === 'dispatched';
   return early
     ? fault('TaskNotInState', `the survivors of task ${task.uid} are not decided`)
@@ -110,10 +110,11 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   const digest = taskEvidenceDigest(aggregate, slices);
-  const found = stageFault(task, digest) ?? aggregateFault(task, aggregate, ctx) ?? slicesFault(task, slices, ctx);
+  if (!isIn(task, 'dispatched') || !task.survivors) return stageFault(task, digest);
+  const found = aggregateFault(task, aggregate, ctx) ?? slicesFault(task, slices, ctx);
   if (found) return found;
   const policy = policyOf(ctx.genesis, task.policyVersion);
-  const charge = queryPrice(policy, task.parts.filter(isReleased), task.plan!.epsilon);
+  const charge = queryPrice(policy, task.parts.filter(isReleased), task.plan.epsilon);
   saveTask(draft, moved({ ...task, evidence: digest, sealedResult: aggregate.evidence.sealedResult, charge }, 'verifying', ctx));
   enqueue(draft, VERIFIED, [uid]);
   return undefined;
@@ -123,14 +124,14 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
  * M4: the next in the list, the first again after the last, until the task's own deadline. Its enclave starts anew; a single
  * possible aggregator keeps its enclave and gets more time.
  */
-export const nextAggregator = (task: TaskRecord, ctx: RuleContext): TaskRecord => {
+export const nextAggregator = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const { windows } = policyOf(ctx.genesis, task.policyVersion);
   const deadline = Math.min(slotTime(ctx.time + windows.aggregatorReplaceMs), task.finalDeadline);
-  if (task.aggregators!.length === 1) return { ...task, deadline };
+  if (task.aggregators.length === 1) return { ...task, deadline };
   const { aggregatorEnclave, aggregatorRestarts: _, ...rest } = task;
   return {
     ...rest,
-    aggregator: (task.aggregator! + 1) % task.aggregators!.length,
+    aggregator: (task.aggregator + 1) % task.aggregators.length,
     formerAggregatorEnclaves: retire(task.formerAggregatorEnclaves ?? [], aggregatorEnclave),
     deadline,
   };
@@ -140,8 +141,8 @@ export const nextAggregator = (task: TaskRecord, ctx: RuleContext): TaskRecord =
 export const replaceAggregator = (draft: Draft, uid: string, failed: string, ctx: RuleContext): Fault | undefined => {
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
-  if (task.state !== 'dispatched') return fault('TaskNotInState', `task ${uid} is ${task.state}`);
-  if (task.aggregators![task.aggregator!] !== failed) return fault('AlreadyDecided', `${failed} does not aggregate task ${uid}`);
+  if (!isIn(task, 'dispatched')) return fault('TaskNotInState', `task ${uid} is ${task.state}`);
+  if (aggregatorOf(task) !== failed) return fault('AlreadyDecided', `${failed} does not aggregate task ${uid}`);
   if (!task.survivors || ctx.time < task.deadline || task.deadline >= task.finalDeadline)
     return fault('NotDue', `the aggregator of task ${uid} has until ${task.deadline}`);
   saveTask(draft, nextAggregator(task, ctx));

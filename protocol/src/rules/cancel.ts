@@ -4,8 +4,9 @@
  */
 import { fault, type Fault, type RuleContext } from './context.ts';
 import type { TaskRecord } from '../state.ts';
+import { isIn, isReleased } from '../task-stages.ts';
 import type { Draft } from './draft.ts';
-import { endTask, isReleased } from './ending.ts';
+import { endTask } from './ending.ts';
 import { isTerminal, saveTask } from './lifecycle.ts';
 import { fixSurvivors } from './release.ts';
 
@@ -20,7 +21,7 @@ export const cancelTask = (draft: Draft, uid: string, ctx: RuleContext): Fault |
   if (isTerminal(task.state) || task.cancelRequested) return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
   const cancelled: TaskRecord = { ...task, cancelRequested: true };
   if (mustEnd(task)) endTask(draft, cancelled, 'rejected', { code: 'Cancelled' }, ctx);
-  else if (task.state === 'dispatched' && !task.survivors) saveTask(draft, fixSurvivors(draft, cancelled, ctx));
+  else if (isIn(cancelled, 'dispatched') && !task.survivors) saveTask(draft, fixSurvivors(draft, cancelled, ctx));
   else saveTask(draft, cancelled);
   return undefined;
 };

@@ -8,7 +8,8 @@ import { taggedHash } from '../encoding/hash.ts';
 import { encodeEnvelope, envelopeDigest, envelopeKey, type EnvelopeVault, type TaskEnvelope } from '../envelope.ts';
 import { encodePlan } from '../plan.ts';
 import type { Policy } from '../policy.ts';
-import type { TaskRecord, VaultPart } from '../state.ts';
+import type { TaskRecord } from '../state.ts';
+import { isIn, isReserved, type QuotedTask, type ReservedPart, type ResolvedTask } from '../task-stages.ts';
 import { isActiveEnterprise } from './active.ts';
 import { noteAway, waitsForAnswers } from './away.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
@@ -18,7 +19,7 @@ import { changeLock } from './escrow.ts';
 import { AGGREGATORS } from './genesis-state.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { queryPrice } from './pricing.ts';
-import { isReserved, quorumRejection } from './reservation.ts';
+import { quorumRejection } from './reservation.ts';
 
 const MAX_AGGREGATORS = 16;
 
@@ -39,17 +40,17 @@ export const rankAggregators = (state: Readable, task: TaskRecord, policy: Polic
   return ranked.slice(0, MAX_AGGREGATORS).map(({ address }) => address);
 };
 
-const envelopeVault = (part: VaultPart): EnvelopeVault => ({
+const envelopeVault = (part: ReservedPart): EnvelopeVault => ({
   vault: part.vault,
   key: part.key,
   enterprise: part.enterprise,
-  snapshotCommitment: part.snapshotCommitment!,
-  consentCommitment: part.consentCommitment!,
-  reservedMicroRho: part.reservedMicroRho!,
+  snapshotCommitment: part.snapshotCommitment,
+  consentCommitment: part.consentCommitment,
+  reservedMicroRho: part.reservedMicroRho,
 });
 
-/** E1: everything that the planes downstream may rely on. `task` has its plan, its answers and its quote. */
-export const envelopeOf = (task: TaskRecord, aggregators: readonly string[], protocolVersion: bigint, ctx: RuleContext): TaskEnvelope => ({
+/** E1: everything that the planes downstream may rely on. */
+export const envelopeOf = (task: QuotedTask, protocolVersion: bigint, ctx: RuleContext): TaskEnvelope => ({
   protocolVersion,
   genesis: ctx.genesisDigest,
   uid: task.uid,
@@ -63,23 +64,23 @@ export const envelopeOf = (task: TaskRecord, aggregators: readonly string[], pro
   policyVersion: BigInt(task.policyVersion),
   semanticVersion: task.semanticVersion,
   epoch: BigInt(task.epoch),
-  plan: hex(encodePlan(task.plan!)),
+  plan: hex(encodePlan(task.plan)),
   resultKey: task.spec.resultKey,
-  quote: task.quote!,
+  quote: task.quote,
   deadline: BigInt(task.finalDeadline),
   quorum: BigInt(task.spec.coordination.quorum),
   vaults: task.parts.filter(isReserved).map(envelopeVault),
-  aggregators,
+  aggregators: task.aggregators,
 });
 
 /** Vaults that have not answered are left out; their reservations go back (M4: what they answer later is too late). */
-const withoutAbsent = (draft: Draft, task: TaskRecord): TaskRecord => ({
+const withoutAbsent = (draft: Draft, task: ResolvedTask): ResolvedTask => ({
   ...task,
   parts: task.parts.map((part) => (part.state === 'asked' ? withoutReservation(draft, task, part, 'absent') : part)),
 });
 
 /** Goes on with the Vaults that reserved, or ends the task. The caller knows that the stage is over (M4). */
-export const proceedToDispatch = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
+export const proceedToDispatch = (draft: Draft, task: ResolvedTask, ctx: RuleContext): void => {
   const reserved = task.parts.filter(isReserved);
   if (reserved.length < task.spec.coordination.quorum) return endTask(draft, task, 'rejected', quorumRejection(task, reserved.length), ctx);
   const aggregators = rankAggregators(draft, task, policyOf(ctx.genesis, draft.must('meta').policyVersion));
@@ -87,12 +88,12 @@ export const proceedToDispatch = (draft: Draft, task: TaskRecord, ctx: RuleConte
   return dispatch(draft, withoutAbsent(draft, task), aggregators, ctx);
 };
 
-const dispatch = (draft: Draft, task: TaskRecord, aggregators: readonly string[], ctx: RuleContext): void => {
+const dispatch = (draft: Draft, task: ResolvedTask, aggregators: readonly string[], ctx: RuleContext): void => {
   const policy = policyOf(ctx.genesis, task.policyVersion);
-  const quote = queryPrice(policy, task.parts.filter(isReserved), task.plan!.epsilon);
+  const quote = queryPrice(policy, task.parts.filter(isReserved), task.plan.epsilon);
   changeLock(draft, task.spec.submitter, quote - task.locked);
-  const quoted: TaskRecord = { ...task, quote, locked: quote, aggregators, aggregator: 0 };
-  const envelope = envelopeOf(quoted, aggregators, BigInt(draft.must('meta').protocolVersion), ctx);
+  const quoted: QuotedTask = { ...task, quote, locked: quote, aggregators, aggregator: 0 };
+  const envelope = envelopeOf(quoted, BigInt(draft.must('meta').protocolVersion), ctx);
   draft.putRaw(envelopeKey(task.uid), encodeEnvelope(envelope));
   saveTask(draft, moved({ ...quoted, envelope: envelopeDigest(envelope) }, 'dispatched', ctx));
 };
@@ -102,7 +103,7 @@ export const dispatchTask = (draft: Draft, uid: string, ctx: RuleContext): Fault
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   if (task.state === 'accepted') return fault('TaskNotInState', `task ${uid} is not resolved`);
-  if (task.state !== 'resolving') return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
+  if (!isIn(task, 'resolving')) return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
   if (waitsForAnswers(draft, task) && ctx.time < task.deadline)
     return fault('NotDue', `Vaults have until ${task.deadline} to answer task ${uid}`);
   noteAway(draft, task, ctx);

@@ -9,6 +9,7 @@ import { equalBytes } from '../encoding/bytes.ts';
 import { encodeCanonical } from '../encoding/canonical.ts';
 import { statementFits } from '../evidence.ts';
 import type { EnclaveRecord, TaskRecord, VaultPart } from '../state.ts';
+import { aggregatorOf, isIn, type DispatchedTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { saveTask } from './lifecycle.ts';
@@ -68,9 +69,9 @@ const sliceReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: RuleCon
   return undefined;
 };
 
-const aggregatorReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: RuleContext): Fault | undefined => {
+const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx: RuleContext): Fault | undefined => {
   const { statement } = command;
-  const current = task.aggregators![task.aggregator!];
+  const current = aggregatorOf(task);
   if (statement.subject !== current) return fault('NotTheAggregator', `the aggregator of task ${task.uid} is ${current}`);
   const former = task.formerAggregatorEnclaves ?? [];
   const restarts = task.aggregatorRestarts ?? 0;
@@ -90,7 +91,7 @@ export const enclaveReady = (draft: Draft, command: Ready, ctx: RuleContext): Fa
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   if (task.state === 'accepted' || task.state === 'resolving') return fault('TaskNotInState', `task ${uid} is not dispatched`);
-  if (task.state !== 'dispatched') return fault('TooLate', `task ${uid} is ${task.state}`);
+  if (!isIn(task, 'dispatched')) return fault('TooLate', `task ${uid} is ${task.state}`);
   if (role === 'review') return fault('TaskNotInState', 'no review is open');
   return role === 'slice' ? sliceReady(draft, task, command, ctx) : aggregatorReady(draft, task, command, ctx);
 };

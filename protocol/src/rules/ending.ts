@@ -5,6 +5,7 @@
 import { SECOND_PROTOCOL } from '../protocol-version.ts';
 import type { Rejection } from '../rejection.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
+import { isReleased, wasResolved, type ResolvedTask } from '../task-stages.ts';
 import { policyOf, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { changeLock } from './escrow.ts';
@@ -21,26 +22,26 @@ const holdsReservation = ({ state }: VaultPart): boolean => state === 'asked' ||
  * Ends a part's reservation, and says how the part ended. Parts that hold none stay as they are. From the second version on, a part with an
  * enclave pays all of it: that enclave may have opened the Vault's snapshot (B2), and by failing or not could tell of its records (B4).
  */
-export const withoutReservation = (draft: Draft, task: TaskRecord, part: VaultPart, end: 'refused' | 'late' | 'absent'): VaultPart => {
+export const withoutReservation = (draft: Draft, task: ResolvedTask, part: VaultPart, end: 'refused' | 'late' | 'absent'): VaultPart => {
   if (!holdsReservation(part)) return part;
-  const plan = task.plan!;
+  const { plan } = task;
   const spent = part.enclave && isSince(draft, SECOND_PROTOCOL) ? plan.microRho : 0n;
   settleOdometers(draft, useOf(task, part.vault), {
     actor: task.spec.submitter,
-    epoch: task.reservedEpoch!,
+    epoch: task.reservedEpoch,
     reserved: plan.microRho,
     spent,
   });
   return { ...part, state: end };
 };
 
-export const isReleased = ({ state }: VaultPart): boolean => state === 'released';
-
 /** Ends the task as rejected or timed_out; the rejection says why, in both cases. */
 export const endTask = (draft: Draft, task: TaskRecord, to: 'rejected' | 'timed_out', rejection: Rejection, ctx: RuleContext): void => {
   const policy = policyOf(ctx.genesis, task.policyVersion);
   const charge = task.plan ? failedPrice(policy, task.parts.filter(isReleased), task.plan.epsilon) : 0n;
-  const parts = task.parts.map((part) => withoutReservation(draft, task, part, part.state === 'asked' ? 'absent' : 'late'));
+  const parts = wasResolved(task)
+    ? task.parts.map((part) => withoutReservation(draft, task, part, part.state === 'asked' ? 'absent' : 'late'))
+    : task.parts;
   changeLock(draft, task.spec.submitter, charge - task.locked);
   const ended: TaskRecord = { ...moved({ ...task, parts }, to, ctx, rejection.code), rejection, charge, locked: charge };
   if (charge === 0n) saveTask(draft, ended);

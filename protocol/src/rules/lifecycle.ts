@@ -9,6 +9,7 @@
 import type { Policy } from '../policy.ts';
 import type { TaskState } from '../resources/task.ts';
 import type { TaskRecord } from '../state.ts';
+import type { TaskIn } from '../task-stages.ts';
 import { policyOf, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { addDue, slotTime } from './due-index.ts';
@@ -51,7 +52,7 @@ export const deadlineOf = (state: TaskState, finalDeadline: number, policy: Poli
 };
 
 /** The task in its next state, with history and deadline. Throws on a move that the table doesn't list: a fault of the rules. */
-export const moved = (task: TaskRecord, to: TaskState, ctx: RuleContext, reason?: string): TaskRecord => {
+export const moved = <S extends TaskState>(task: TaskIn<S>, to: S, ctx: RuleContext, reason?: string): TaskRecord => {
   if (!mayMove(task.state, to)) throw new Error(`illegal move of task ${task.uid}: ${task.state} -> ${to}`);
   const entry = { state: to, height: ctx.height, time: ctx.time, ...(reason === undefined ? {} : { reason }) };
   const policy = policyOf(ctx.genesis, task.policyVersion);

@@ -10,6 +10,7 @@ import { domainsRead, type Plan } from '../plan.ts';
 import type { Policy, Usage } from '../policy.ts';
 import { SECOND_PROTOCOL, THIRD_PROTOCOL } from '../protocol-version.ts';
 import type { OdometerRecord, TaskRecord } from '../state.ts';
+import type { ResolvedTask } from '../task-stages.ts';
 import { domainNames } from './domain-index.ts';
 import type { Draft, Readable } from './draft.ts';
 import { ownReplenishments, replenishments } from './replenishment.ts';
@@ -135,10 +136,9 @@ export interface OdometerUse {
 }
 const keysOf = ({ vault, plan, vaultPart }: OdometerUse): readonly OdometerKey[] =>
   (vaultPart === undefined ? domainsRead(plan) : [plan.domain]).map((domain) => ({ vault, usage: plan.usage, domain }));
-/** Of a task that is resolved. */
-export const useOf = ({ plan, vaultPart }: Pick<TaskRecord, 'plan' | 'vaultPart'>, vault: string): OdometerUse => ({
+export const useOf = ({ plan, vaultPart }: Pick<ResolvedTask, 'plan' | 'vaultPart'>, vault: string): OdometerUse => ({
   vault,
-  plan: plan!,
+  plan,
   ...(vaultPart !== undefined && { vaultPart }),
 });
 

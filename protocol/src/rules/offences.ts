@@ -14,6 +14,7 @@ import { digest } from '../encoding/hash.ts';
 import { statementFits } from '../evidence.ts';
 import { encodeSlash, penaltyOf } from '../staking.ts';
 import type { TaskRecord } from '../state.ts';
+import { survivingParts } from '../task-stages.ts';
 import { fault, type Fault, type RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { decideLeaf } from './economy.ts';
@@ -51,9 +52,7 @@ const contradictingAggregate = (
   const { aggregatorEnclave: enclave, survivors } = task;
   if (!enclave || !survivors || evidence.signKey !== enclave.signKey) return unproven('its enclave was not decided to aggregate');
   if (evidence.envelope !== task.envelope) return unproven('it is for another envelope');
-  const released = task.parts
-    .filter(({ vault }) => survivors.includes(vault))
-    .map(({ vault, release }) => ({ vault, outputCommitment: release!.outputCommitment }));
+  const released = survivingParts(task).map(({ vault, release }) => ({ vault, outputCommitment: release.outputCommitment }));
   if (equalBytes(encodeCanonical(evidence.inputs), encodeCanonical(released))) return unproven('its inputs are the released outputs');
   if (!statementFits(enclave.signKey, 'aggregate.evidence', genesisDigest, evidence, signature))
     return unproven('its enclave did not sign it');

@@ -4,6 +4,7 @@
  */
 import type { Policy } from '../policy.ts';
 import type { TaskRecord } from '../state.ts';
+import type { ChargedTask } from '../task-stages.ts';
 import type { RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { dequeue, enqueue, firstItems, queueLength } from './queue.ts';
@@ -19,8 +20,8 @@ export const collect = (draft: Draft, epoch: number): void => {
   if (!draft.get('settlement', String(number))) draft.put('settlement', String(number), { number, epoch, tasks: [], state: 'collecting' });
 };
 
-export const readyToSettle = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
-  const epoch = task.verifiedEpoch!;
+export const readyToSettle = (draft: Draft, task: ChargedTask, ctx: RuleContext): void => {
+  const epoch = task.verifiedEpoch;
   const epochs = draft.get('index', READY) ?? [];
   if (!epochs.includes(String(epoch)))
     draft.put(

@@ -5,10 +5,11 @@
 import type { Command } from '../commands.ts';
 import { statementFits, type ReleaseReceipt } from '../evidence.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
+import { isIn, isReleased, isUnreleased, type DispatchedTask, type ReleasedPart, type ReservedPart } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { slotTime } from './due-index.ts';
-import { isReleased, withoutReservation } from './ending.ts';
+import { withoutReservation } from './ending.ts';
 import { journalFault, noteJournal } from './journal.ts';
 import { saveTask } from './lifecycle.ts';
 import { settleOdometers, useOf } from './odometer.ts';
@@ -23,39 +24,32 @@ export const receiptOf = (task: TaskRecord, part: VaultPart): ReleaseReceipt | u
   return { envelope: task.envelope, task: task.uid, vault, evidence, outputCommitment, committedMicroRho, journal };
 };
 
-const releasedBefore = ({ vault, release }: VaultPart, receipt: ReleaseReceipt): Fault =>
-  release!.evidence === receipt.evidence &&
-  release!.outputCommitment === receipt.outputCommitment &&
-  release!.microRho === receipt.committedMicroRho
+const releasedBefore = ({ vault, release }: ReleasedPart, receipt: ReleaseReceipt): Fault =>
+  release.evidence === receipt.evidence &&
+  release.outputCommitment === receipt.outputCommitment &&
+  release.microRho === receipt.committedMicroRho
     ? fault('AlreadyDecided', `the release of ${vault} is decided`)
     : fault('Conflicts', `another release of ${vault} is decided`);
 
-const stageFault = (task: TaskRecord, part: VaultPart): Fault | undefined => {
-  if (task.state === 'accepted' || task.state === 'resolving') return fault('TaskNotInState', `task ${task.uid} is not dispatched`);
-  if (task.state !== 'dispatched' || task.survivors || task.cancelRequested)
-    return fault('TooLate', `task ${task.uid} takes no more releases`);
-  if (part.state !== 'reserved' && part.state !== 'ready') return fault('TooLate', `the part of ${part.vault} is ${part.state}`);
-  return part.enclave ? undefined : fault('EnclaveMissing', `no enclave of ${part.vault} is decided`);
-};
-const receiptFault = (task: TaskRecord, part: VaultPart, { receipt, signature }: Release, ctx: RuleContext): Fault | undefined => {
-  if (!statementFits(part.key, 'slice.release', ctx.genesisDigest, receipt, signature))
-    return fault('SignatureInvalid', `the receipt is not signed by ${part.vault}`);
-  if (part.release) return releasedBefore(part, receipt);
-  const late = stageFault(task, part);
-  if (late) return late;
+const stageFault = ({ uid, state }: TaskRecord): Fault =>
+  state === 'accepted' || state === 'resolving'
+    ? fault('TaskNotInState', `task ${uid} is not dispatched`)
+    : fault('TooLate', `task ${uid} takes no more releases`);
+const receiptFault = (task: DispatchedTask, part: ReservedPart, receipt: ReleaseReceipt): Fault | undefined => {
+  if (!part.enclave) return fault('EnclaveMissing', `no enclave of ${part.vault} is decided`);
   if (receipt.envelope !== task.envelope) return fault('EnvelopeMismatch', `the receipt of ${part.vault} is for another envelope`);
-  return receipt.committedMicroRho <= part.reservedMicroRho!
+  return receipt.committedMicroRho <= part.reservedMicroRho
     ? undefined
     : fault('ReservationMismatch', `${part.vault} commits more than it reserved`);
 };
 
-const releasedPart = (part: VaultPart, { receipt, signature }: Release, height: bigint): VaultPart => {
+const releasedPart = (part: ReservedPart, { receipt, signature }: Release, height: bigint): ReleasedPart => {
   const { evidence, outputCommitment, committedMicroRho: microRho, journal } = receipt;
   return { ...part, state: 'released', release: { evidence, outputCommitment, microRho, journal, signature, height } };
 };
 
 /** M4: the Vaults whose output enters the aggregate, in the envelope's order; the others' reservations go back. */
-export const fixSurvivors = (draft: Draft, task: TaskRecord, ctx: RuleContext): TaskRecord => {
+export const fixSurvivors = (draft: Draft, task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const { windows } = policyOf(ctx.genesis, task.policyVersion);
   return {
     ...task,
@@ -64,22 +58,25 @@ export const fixSurvivors = (draft: Draft, task: TaskRecord, ctx: RuleContext): 
     deadline: Math.min(slotTime(ctx.time + windows.aggregatorReplaceMs), task.finalDeadline),
   };
 };
-/** It reserved, and its output is still to come. */
-export const isUnreleased = ({ state }: VaultPart): boolean => state === 'reserved' || state === 'ready';
 
 export const releaseSlice = (draft: Draft, command: Release, ctx: RuleContext): Fault | undefined => {
-  const { receipt } = command;
+  const { receipt, signature } = command;
   const task = draft.get('task', receipt.task);
   if (!task) return fault('TaskUnknown', `there is no task ${receipt.task}`);
   const part = task.parts.find(({ vault }) => vault === receipt.vault);
   if (!part) return fault('NotAsked', `task ${task.uid} does not ask ${receipt.vault}`);
-  const found = receiptFault(task, part, command, ctx) ?? journalFault(draft, receipt.vault, receipt.journal);
+  if (!statementFits(part.key, 'slice.release', ctx.genesisDigest, receipt, signature))
+    return fault('SignatureInvalid', `the receipt is not signed by ${part.vault}`);
+  if (isReleased(part)) return releasedBefore(part, receipt);
+  if (!isIn(task, 'dispatched') || task.survivors || task.cancelRequested) return stageFault(task);
+  if (!isUnreleased(part)) return fault('TooLate', `the part of ${part.vault} is ${part.state}`);
+  const found = receiptFault(task, part, receipt) ?? journalFault(draft, receipt.vault, receipt.journal);
   if (found) return found;
   noteJournal(draft, receipt.vault, receipt.journal);
   settleOdometers(draft, useOf(task, part.vault), {
     actor: task.spec.submitter,
-    epoch: task.reservedEpoch!,
-    reserved: part.reservedMicroRho!,
+    epoch: task.reservedEpoch,
+    reserved: part.reservedMicroRho,
     spent: receipt.committedMicroRho,
   });
   const released = { ...task, parts: task.parts.map((p) => (p === part ? releasedPart(part, command, ctx.height) : p)) };

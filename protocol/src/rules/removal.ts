@@ -4,30 +4,31 @@
  */
 import type { Command } from '../commands.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
+import { isIn, isReleased, isUnreleased, type DispatchedTask, type ResolvedTask } from '../task-stages.ts';
 import { isSaidBy } from './agents.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { dueBefore, slotTime } from './due-index.ts';
-import { endTask, isReleased, withoutReservation } from './ending.ts';
+import { endTask, withoutReservation } from './ending.ts';
 import { saveTask } from './lifecycle.ts';
 import { withdrawOffer } from './registration.ts';
-import { fixSurvivors, isUnreleased } from './release.ts';
+import { fixSurvivors } from './release.ts';
 import { afterAnswer } from './reservation.ts';
 
 type Remove = Extract<Command, { type: 'vault.remove' }>;
 const REFUSAL = { code: 'VaultRemoved', message: 'its enterprise removed this Vault' };
 
-const withPart = (task: TaskRecord, part: VaultPart, next: VaultPart): TaskRecord => ({
+const withPart = <Task extends TaskRecord>(task: Task, part: VaultPart, next: VaultPart): Task => ({
   ...task,
   parts: task.parts.map((p) => (p === part ? next : p)),
 });
 
 /** As if it had refused, whatever it answered. */
-const unasked = (draft: Draft, task: TaskRecord, part: VaultPart, ctx: RuleContext): void => {
+const unasked = (draft: Draft, task: ResolvedTask, part: VaultPart, ctx: RuleContext): void => {
   const { vault, enterprise, key, sizeBand, state } = withoutReservation(draft, task, part, 'refused');
   afterAnswer(draft, withPart(task, part, { vault, enterprise, key, sizeBand, state, refusal: REFUSAL }), ctx);
 };
-const unreleased = (draft: Draft, task: TaskRecord, part: VaultPart, ctx: RuleContext): void => {
+const unreleased = (draft: Draft, task: DispatchedTask, part: VaultPart, ctx: RuleContext): void => {
   const next = withPart(task, part, { ...withoutReservation(draft, task, part, 'late'), refusal: REFUSAL });
   const possible = next.parts.filter((p) => isReleased(p) || isUnreleased(p)).length;
   const { quorum } = task.spec.coordination;
@@ -40,8 +41,8 @@ const goOnWithout = (draft: Draft, vault: string, uid: string, ctx: RuleContext)
   const task = draft.must('task', uid);
   const part = task.parts.find((p) => p.vault === vault);
   if (!part) return;
-  if (task.state === 'resolving' && (part.state === 'asked' || part.state === 'reserved')) unasked(draft, task, part, ctx);
-  if (task.state === 'dispatched' && !task.survivors && isUnreleased(part)) unreleased(draft, task, part, ctx);
+  if (isIn(task, 'resolving') && (part.state === 'asked' || part.state === 'reserved')) unasked(draft, task, part, ctx);
+  if (isIn(task, 'dispatched') && !task.survivors && isUnreleased(part)) unreleased(draft, task, part, ctx);
 };
 /** Tasks that wait for answers or outputs: each falls due within the longer of the two windows. */
 const tasksUnderWay = (draft: Draft, ctx: RuleContext): ReadonlySet<string> => {

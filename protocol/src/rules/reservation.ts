@@ -6,6 +6,7 @@ import type { Command, VaultAnswer } from '../commands.ts';
 import { statementFits } from '../evidence.ts';
 import type { Rejection } from '../rejection.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
+import { isReserved, wasResolved, type ResolvedTask } from '../task-stages.ts';
 import { NEXT } from './admission.ts';
 import { comesBack, noteHeard, waitsForAnswers } from './away.ts';
 import { fault, type Fault, type RuleContext } from './context.ts';
@@ -34,16 +35,16 @@ const signatureFault = (part: VaultPart, { statement, signature }: Answer, ctx: 
   statementFits(part.key, 'vault.answer', ctx.genesisDigest, statement, signature)
     ? undefined
     : fault('SignatureInvalid', `the answer is not signed by ${part.vault}`);
-const answerFault = (task: TaskRecord, part: VaultPart, { statement }: Answer): Fault | undefined => {
+const answerFault = (task: ResolvedTask, part: VaultPart, { statement }: Answer): Fault | undefined => {
   if (part.state !== 'asked') return answeredBefore(part, statement.answer);
   if (task.state !== 'resolving') return fault('TooLate', `task ${task.uid} is ${task.state}`);
   const { answer } = statement;
-  return answer.kind === 'reserved' && answer.microRho !== task.plan!.microRho
-    ? fault('ReservationMismatch', `the plan costs ${task.plan!.microRho} micro-rho, ${part.vault} reserved ${answer.microRho}`)
+  return answer.kind === 'reserved' && answer.microRho !== task.plan.microRho
+    ? fault('ReservationMismatch', `the plan costs ${task.plan.microRho} micro-rho, ${part.vault} reserved ${answer.microRho}`)
     : undefined;
 };
 
-const answeredPart = (draft: Draft, task: TaskRecord, part: VaultPart, answer: Given): VaultPart => {
+const answeredPart = (draft: Draft, task: ResolvedTask, part: VaultPart, answer: Given): VaultPart => {
   if (answer.kind === 'refused') {
     const { code, message } = answer;
     return { ...withoutReservation(draft, task, part, 'refused'), refusal: { code, message } };
@@ -63,7 +64,6 @@ export const quorumRejection = (task: TaskRecord, possible: number): Rejection =
   ].join('; ');
   return { code: 'QuorumUnreachable', quorum: task.spec.coordination.quorum, possible, why };
 };
-export const isReserved = ({ state }: VaultPart): boolean => state === 'reserved';
 
 /** M4: ends the task if the quorum can't be reached any more; dispatches it if nothing more is waited for. */
 export const afterAnswer = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
@@ -79,7 +79,7 @@ export const answerOfVault = (draft: Draft, command: Answer, ctx: RuleContext): 
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   const part = task.parts.find((p) => p.vault === vault);
-  if (!part) return fault('NotAsked', `task ${uid} does not ask ${vault}`);
+  if (!part || !wasResolved(task)) return fault('NotAsked', `task ${uid} does not ask ${vault}`);
   const journal = answer.kind === 'reserved' ? answer.journal : undefined;
   const unsigned = signatureFault(part, command, ctx);
   const isBack = unsigned === undefined && comesBack(draft, task, part, ctx);

@@ -4,6 +4,7 @@ import type { Plan } from '../plan.ts';
 import { THIRD_PROTOCOL } from '../protocol-version.ts';
 import type { Rejection } from '../rejection.ts';
 import type { TaskRecord, VaultPart, VaultRecord } from '../state.ts';
+import type { ResolvedTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { endTask } from './ending.ts';
@@ -26,8 +27,8 @@ const askedPart = ({ vault, enterprise, publicKey, sizeBand }: VaultRecord): Vau
 const feeRejection = (quote: bigint, maximum: bigint): Rejection | undefined =>
   quote <= maximum ? undefined : { code: 'FeeAboveMaximum', quote, maximum };
 
-const ask = (draft: Draft, task: TaskRecord, plan: Plan, { vaults, part }: Extract<Selection, { ok: true }>): TaskRecord => {
-  const resolved: TaskRecord = { ...task, plan, ...(isSince(draft, THIRD_PROTOCOL) && { vaultPart: part }) };
+const ask = (draft: Draft, task: TaskRecord, plan: Plan, { vaults, part }: Extract<Selection, { ok: true }>): ResolvedTask => {
+  const resolved = { ...task, plan, ...(isSince(draft, THIRD_PROTOCOL) && { vaultPart: part }) };
   for (const { vault } of vaults) reserveOdometers(draft, useOf(resolved, vault), task.spec.submitter);
   const replenished = replenishments(draft, plan.usage);
   return {

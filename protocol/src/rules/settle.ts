@@ -8,18 +8,18 @@ import { encodeCanonical } from '../encoding/canonical.ts';
 import type { Genesis } from '../genesis.ts';
 import type { Transfer } from '../settlement-layout.ts';
 import type { TaskRecord } from '../state.ts';
+import { aggregatorOf, isReleased, wasDispatched } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import { applyCredits, creditsOfBatch, paidOf } from './credits.ts';
 import { fillPots, shareOfVault } from './dividend-pots.ts';
 import type { Draft } from './draft.ts';
-import { isReleased } from './ending.ts';
 import { lineState } from './economy.ts';
 import { collect, nextWaiting, takeReady, waitingTasks } from './ready.ts';
 
 /** A failed task has no aggregate: its evidence is the receipts of the Vaults whose output left (K10). */
 const evidenceOf = (task: TaskRecord): string =>
   task.evidence ??
-  evidenceDigest(encodeCanonical(task.parts.filter(isReleased).map(({ vault, release }) => ({ vault, evidence: release!.evidence }))));
+  evidenceDigest(encodeCanonical(task.parts.filter(isReleased).map(({ vault, release }) => ({ vault, evidence: release.evidence }))));
 
 /** The task's leaf under its batch's `tasksRoot`; the same before and after the batch lands. Throws when the task has no charge. */
 export const settlementLeafOf = (task: TaskRecord): SettlementLeaf => {
@@ -32,7 +32,7 @@ export const settlementLeafOf = (task: TaskRecord): SettlementLeaf => {
 /** K3: operators of the Vaults that delivered; the enterprises that ran slices, and the aggregator if there is an aggregate; the masters. */
 export const contributorsOf = (task: TaskRecord, genesis: Genesis): Contributors => {
   const operators = task.parts.filter(isReleased).map(({ enterprise }) => enterprise);
-  const aggregator = task.evidence === undefined ? [] : [task.aggregators![task.aggregator!]!];
+  const aggregator = wasDispatched(task) && task.evidence !== undefined ? [aggregatorOf(task)] : [];
   return { operators, executors: [...operators, ...aggregator], verifiers: genesis.masters.map(({ rewardAddress }) => rewardAddress) };
 };
 interface Entry {

@@ -8,6 +8,7 @@
  */
 import type { TaskState } from '../resources/task.ts';
 import type { TaskRecord } from '../state.ts';
+import { aggregatorOf, isReleased, type DispatchedTask, type ResolvedTask, type TaskIn } from '../task-stages.ts';
 import { nextAggregator, VERIFIED } from './aggregation.ts';
 import { noteAway } from './away.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
@@ -16,7 +17,7 @@ import type { Draft } from './draft.ts';
 import { earliestDue, takeDue } from './due-index.ts';
 import { handOver } from './replacement.ts';
 import { replenishDue } from './replenishment.ts';
-import { endTask, isReleased } from './ending.ts';
+import { endTask } from './ending.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { closePots } from './dividend-pots.ts';
 import { recordEpoch } from './governance-record.ts';
@@ -31,7 +32,7 @@ import { adoptVersion } from './versions.ts';
 const MAX_CHUNKS = 8;
 const MAX_VERIFIED = 500;
 
-type OnDeadline = (draft: Draft, task: TaskRecord, ctx: RuleContext) => void;
+type OnDeadline<Task = TaskRecord> = (draft: Draft, task: Task, ctx: RuleContext) => void;
 
 const timeOut = (draft: Draft, task: TaskRecord, waitingFor: string, ctx: RuleContext): void =>
   endTask(draft, task, 'timed_out', { code: 'DeadlineExceeded', waitingFor }, ctx);
@@ -45,22 +46,22 @@ const unresolved: OnDeadline = (draft, task, ctx) =>
   endTask(draft, task, 'rejected', { code: 'DeadlineExceeded', waitingFor: 'its resolution by the masters' }, ctx);
 
 /** Past its own end a task starts nothing new, whoever has answered. */
-const unanswered: OnDeadline = (draft, task, ctx) => {
+const unanswered: OnDeadline<ResolvedTask> = (draft, task, ctx) => {
   noteAway(draft, task, ctx);
   if (ctx.time < task.finalDeadline) return proceedToDispatch(draft, task, ctx);
   return timeOut(draft, task, `answers of ${missing(task, ({ state }) => state !== 'asked')}`, ctx);
 };
 
-const unreleased = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
+const unreleased = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
   const possible = task.parts.filter(isReleased).length;
   const { quorum } = task.spec.coordination;
   const why = `no output by the deadline from ${missing(task, isReleased)}`;
   if (possible < quorum) endTask(draft, task, 'rejected', { code: 'QuorumUnreachable', quorum, possible, why }, ctx);
   else saveTask(draft, fixSurvivors(draft, task, ctx));
 };
-const unfinished: OnDeadline = (draft, task, ctx) => {
+const unfinished: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
   if (ctx.time >= task.finalDeadline) {
-    const waitingFor = task.survivors ? `the aggregator ${task.aggregators![task.aggregator!]}` : `output of ${missing(task, isReleased)}`;
+    const waitingFor = task.survivors ? `the aggregator ${aggregatorOf(task)}` : `output of ${missing(task, isReleased)}`;
     return timeOut(draft, task, waitingFor, ctx);
   }
   return task.survivors ? saveTask(draft, nextAggregator(task, ctx)) : unreleased(draft, task, ctx);
@@ -75,7 +76,7 @@ const verified: OnDeadline = (draft, task, ctx) => {
 };
 const unreviewed: OnDeadline = (draft, task, ctx) => saveTask(draft, moved(task, task.history.at(-2)!.state, ctx));
 
-const onDeadline: { readonly [S in TaskState]?: OnDeadline } = {
+const onDeadline: { readonly [S in TaskState]?: OnDeadline<TaskIn<S>> } = {
   accepted: unresolved,
   resolving: unanswered,
   dispatched: unfinished,
@@ -83,12 +84,14 @@ const onDeadline: { readonly [S in TaskState]?: OnDeadline } = {
   awaiting_settlement: readyToSettle,
   challenged: unreviewed,
 };
+const passDeadline = <S extends TaskState>(draft: Draft, task: TaskIn<S>, state: S, ctx: RuleContext): void =>
+  onDeadline[state]?.(draft, task, ctx);
 
 /** Entries are not searched for when a task moves on, so one may be out of date: then its task has a later deadline, or none. */
 const taskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
   const task = draft.must('task', uid);
   if (task.deadline > ctx.time || task.readyAt !== undefined) return;
-  onDeadline[task.state]?.(draft, task, ctx);
+  passDeadline(draft, task, task.state, ctx);
 };
 const entryDue = (draft: Draft, entry: string, ctx: RuleContext): void => {
   const [kind, name] = [entry.slice(0, entry.indexOf('/')), entry.slice(entry.indexOf('/') + 1)];

@@ -1,0 +1,42 @@
+/**
+ * What a task's record is sure to hold at each stage, and a Vault's part in it (T2). A record only
+ * gains fields, so each stage extends the one before. `moved` asks for the fields of a state on the
+ * way in, and `isIn` gives them back.
+ */
+import type { TaskState } from './resources/task.ts';
+import type { TaskRecord, VaultPart } from './state.ts';
+
+type With<T, K extends keyof T> = T & Required<Pick<T, K>>;
+
+export type ResolvedTask = With<TaskRecord, 'plan' | 'reservedEpoch'>;
+export type QuotedTask = With<ResolvedTask, 'quote' | 'aggregators' | 'aggregator'>;
+export type DispatchedTask = With<QuotedTask, 'envelope'>;
+/** It has a result, or it ended after output had left (K10). Either way it settles. */
+export type ChargedTask = With<TaskRecord, 'verifiedEpoch'>;
+
+interface Stages extends Record<TaskState, TaskRecord> {
+  resolving: ResolvedTask;
+  dispatched: DispatchedTask;
+  awaiting_settlement: ChargedTask;
+}
+export type TaskIn<S extends TaskState> = Stages[S];
+
+export const isIn = <S extends TaskState>(task: TaskRecord, state: S): task is TaskIn<S> & { readonly state: S } => task.state === state;
+/** These two stay true whatever becomes of the task. */
+export const wasResolved = (task: TaskRecord): task is ResolvedTask => task.plan !== undefined;
+export const wasDispatched = (task: TaskRecord): task is DispatchedTask => task.envelope !== undefined;
+
+export type ReservedPart = With<VaultPart, 'reservedMicroRho' | 'snapshotCommitment' | 'consentCommitment'>;
+export type ReleasedPart = With<ReservedPart, 'release'>;
+
+export const isReserved = (part: VaultPart): part is ReservedPart => part.state === 'reserved';
+/** The Vault has reserved, and its output is still to come. */
+export const isUnreleased = (part: VaultPart): part is ReservedPart => part.state === 'reserved' || part.state === 'ready';
+export const isReleased = (part: VaultPart): part is ReleasedPart => part.state === 'released';
+
+/** The parts whose output enters the aggregate (M4). There are none until the survivors are fixed. */
+export const survivingParts = ({ parts, survivors = [] }: TaskRecord): readonly ReleasedPart[] =>
+  parts.filter(isReleased).filter(({ vault }) => survivors.includes(vault));
+
+/** The enterprise whose turn it is to aggregate. */
+export const aggregatorOf = ({ aggregators, aggregator }: QuotedTask): string => aggregators[aggregator]!;
