@@ -99,7 +99,7 @@ spec:
                     - query
                     - compute
                     - train
-                  description: What kind of work it is. Only query is served; the others are refused.
+                  description: What kind of work it is. Query and compute are served; the others are refused.
                 submitter:
                   type: string
                   maxLength: 66
@@ -287,6 +287,425 @@ spec:
                       maxLength: 100
                   required:
                     - domain
+                compute:
+                  description: What is computed; for class compute.
+                  type: object
+                  properties:
+                    domain:
+                      type: string
+                      minLength: 1
+                      maxLength: 100
+                      description: Concrete domain, for example retail.purchase.
+                    where:
+                      default: []
+                      description: Records that are read; all must hold.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          attribute:
+                            type: string
+                            minLength: 1
+                            maxLength: 100
+                            description: Name of a query attribute of the semantic catalogue.
+                          in:
+                            description: Buckets that match; for bucketed attributes.
+                            minItems: 1
+                            maxItems: 100
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 64
+                          from:
+                            description: First day that matches; for dates.
+                            type: string
+                            maxLength: 10
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                          until:
+                            description: First day that no longer matches; for dates.
+                            type: string
+                            maxLength: 10
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                        required:
+                          - attribute
+                        x-kubernetes-validations:
+                          - rule: "has(self.__in__) ? !has(self.from) && !has(self.until) : has(self.from) && has(self.until)"
+                            message: a predicate names either groups (in) or a range of days (from and until)
+                          - rule: "!has(self.from) || !has(self.until) || self.from < self.until"
+                            message: from must be before until
+                          - rule: "!has(self.from) || (self.from.matches('-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$') &&
+                              !self.from.matches('-(02-3.|0[469]-31|11-31)$'))"
+                            message: from is a day that no calendar has
+                          - rule: "!has(self.until) || (self.until.matches('-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$') &&
+                              !self.until.matches('-(02-3.|0[469]-31|11-31)$'))"
+                            message: until is a day that no calendar has
+                    kept:
+                      description: Features that an earlier task left in the Vaults. A rule or a program's inputs name one as kept/FEATURE.
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          maxLength: 64
+                          pattern: ^[a-z][a-z0-9_-]*$
+                          description: The name under which they were kept.
+                        names:
+                          minItems: 1
+                          maxItems: 32
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 64
+                            pattern: ^[a-z][a-z0-9_-]*$
+                          description: Those of them that are read.
+                      required:
+                        - name
+                        - names
+                    features:
+                      description: "Built in: numbers of each subject, alone or for a rule."
+                      minItems: 1
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 64
+                            description: Its name in the model.
+                          kind:
+                            type: string
+                            enum:
+                              - count
+                              - days
+                              - sum
+                              - recency
+                            description: Number of matching records, number of days that have one, total of an attribute, or days since the last
+                              one.
+                          attribute:
+                            description: A measurable query attribute; for kind sum.
+                            type: string
+                            minLength: 1
+                            maxLength: 100
+                          where:
+                            description: Records that match. Kinds days and recency need a range of days here.
+                            minItems: 1
+                            maxItems: 8
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                attribute:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 100
+                                  description: Name of a query attribute of the semantic catalogue.
+                                in:
+                                  description: Buckets that match; for bucketed attributes.
+                                  minItems: 1
+                                  maxItems: 100
+                                  type: array
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 64
+                                from:
+                                  description: First day that matches; for dates.
+                                  type: string
+                                  maxLength: 10
+                                  pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                until:
+                                  description: First day that no longer matches; for dates.
+                                  type: string
+                                  maxLength: 10
+                                  pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                              required:
+                                - attribute
+                          most:
+                            type: integer
+                            minimum: 1
+                            maximum: 1000000000
+                            description: "Public bound: a larger value counts as this much."
+                            format: int64
+                          scale:
+                            description: How a model sees the value; log if absent.
+                            type: string
+                            enum:
+                              - log
+                              - linear
+                        required:
+                          - name
+                          - kind
+                          - most
+                    rule:
+                      description: "Built in: 1 for a subject of whom all of these hold, else 0."
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          feature:
+                            type: string
+                            minLength: 1
+                            maxLength: 100
+                            description: Name of one of the features, or kept/FEATURE.
+                          atLeast:
+                            description: Least value that holds.
+                            type: integer
+                            minimum: -2147483648
+                            maximum: 2147483647
+                            format: int64
+                          below:
+                            description: Least value that no longer holds.
+                            type: integer
+                            minimum: -2147483648
+                            maximum: 2147483647
+                            format: int64
+                        required:
+                          - feature
+                    score:
+                      description: "Built in: a trained model's score of each subject."
+                      type: object
+                      properties:
+                        model:
+                          type: object
+                          properties:
+                            kind:
+                              type: string
+                              enum:
+                                - logistic
+                                - items
+                                - trees
+                              description: Logistic regression, item-to-item recommendation, or gradient-boosted trees.
+                            features:
+                              minItems: 1
+                              maxItems: 100
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  name:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 64
+                                    description: Its name in the model.
+                                  kind:
+                                    type: string
+                                    enum:
+                                      - count
+                                      - days
+                                      - sum
+                                      - recency
+                                    description: Number of matching records, number of days that have one, total of an attribute, or days since the last
+                                      one.
+                                  attribute:
+                                    description: A measurable query attribute; for kind sum.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 100
+                                  where:
+                                    description: Records that match. Kinds days and recency need a range of days here.
+                                    minItems: 1
+                                    maxItems: 8
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        attribute:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 100
+                                          description: Name of a query attribute of the semantic catalogue.
+                                        in:
+                                          description: Buckets that match; for bucketed attributes.
+                                          minItems: 1
+                                          maxItems: 100
+                                          type: array
+                                          items:
+                                            type: string
+                                            minLength: 1
+                                            maxLength: 64
+                                        from:
+                                          description: First day that matches; for dates.
+                                          type: string
+                                          maxLength: 10
+                                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                        until:
+                                          description: First day that no longer matches; for dates.
+                                          type: string
+                                          maxLength: 10
+                                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                      required:
+                                        - attribute
+                                  most:
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 1000000000
+                                    description: "Public bound: a larger value counts as this much."
+                                    format: int64
+                                  scale:
+                                    description: How a model sees the value; log if absent.
+                                    type: string
+                                    enum:
+                                      - log
+                                      - linear
+                                required:
+                                  - name
+                                  - kind
+                                  - most
+                              description: The features that it was trained with; their days may be later ones.
+                            parameters:
+                              maxItems: 5150
+                              type: array
+                              items:
+                                type: integer
+                                minimum: -2147483647
+                                maximum: 2147483647
+                                format: int64
+                              description: As kubectl symphony result -o model prints them.
+                          required:
+                            - kind
+                            - features
+                            - parameters
+                          description: kubectl symphony submit fills it in where the manifest has `file`.
+                      required:
+                        - model
+                    program:
+                      description: The submitter's own program, which sees one subject at a time.
+                      type: object
+                      properties:
+                        digest:
+                          type: string
+                          maxLength: 64
+                          pattern: ^[0-9a-f]{64}$
+                          description: SHA-256 of the WebAssembly module. kubectl symphony submit fills it in where the manifest has `file`.
+                        inputs:
+                          minItems: 1
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 100
+                            description: Name of a query attribute of the semantic catalogue.
+                          description: "What the program sees of each record: query attributes, or kept/FEATURE."
+                        parameters:
+                          description: Numbers that the program gets beside the records.
+                          maxItems: 1024
+                          type: array
+                          items:
+                            type: integer
+                            minimum: -2147483648
+                            maximum: 2147483647
+                            format: int64
+                        fuel:
+                          default: 50000
+                          description: Instructions for one subject at most. Price and time follow from it.
+                          type: integer
+                          minimum: 100
+                          maximum: 10000000
+                          format: int64
+                        pages:
+                          default: 1
+                          description: Memory, in pages of 64 KiB.
+                          type: integer
+                          minimum: 1
+                          maximum: 256
+                          format: int64
+                        mostRecords:
+                          default: 1000
+                          description: Records of one subject that the program sees at most.
+                          type: integer
+                          minimum: 1
+                          maximum: 100000
+                          format: int64
+                      required:
+                        - digest
+                        - inputs
+                    output:
+                      type: object
+                      properties:
+                        vector:
+                          description: The subjects' numbers are added up, noised, and sealed to the submitter.
+                          type: object
+                          properties:
+                            names:
+                              description: Names of a program's numbers.
+                              minItems: 1
+                              maxItems: 32
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 64
+                                pattern: ^[a-z][a-z0-9_-]*$
+                            length:
+                              description: How many numbers a program returns, if they have no names.
+                              type: integer
+                              minimum: 1
+                              maximum: 4096
+                              format: int64
+                            bound:
+                              description: Euclidean length that a subject's numbers are clipped to; noise grows with it. A program needs it.
+                              type: integer
+                              minimum: 1
+                              maximum: 1000000000
+                              format: int64
+                        audience:
+                          description: Each Vault keeps who is selected, for usage marketing. Without best and chance, a number above 0 selects.
+                          type: object
+                          properties:
+                            expiresSeconds:
+                              type: integer
+                              minimum: 60
+                              maximum: 7776000
+                              description: How long Vaults keep it.
+                              format: int64
+                            best:
+                              description: The part with the highest numbers in each Vault; "0.001" is a thousandth.
+                              type: string
+                              maxLength: 8
+                              pattern: ^0[.][0-9]{1,6}$
+                            chance:
+                              description: Those whom the model gives at least this chance, such as "0.5"; for score.
+                              type: string
+                              maxLength: 8
+                              pattern: ^0[.][0-9]{1,6}$
+                          required:
+                            - expiresSeconds
+                        features:
+                          description: Each Vault keeps the subjects' numbers for later tasks of the same submitter, domain and usage.
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 64
+                              pattern: ^[a-z][a-z0-9_-]*$
+                              description: What later tasks call them. They replace earlier ones of that name.
+                            names:
+                              description: Names of a program's numbers.
+                              minItems: 1
+                              maxItems: 32
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 64
+                                pattern: ^[a-z][a-z0-9_-]*$
+                            expiresSeconds:
+                              type: integer
+                              minimum: 60
+                              maximum: 7776000
+                              description: How long Vaults keep it.
+                              format: int64
+                          required:
+                            - name
+                            - expiresSeconds
+                      description: "What comes out: one of vector, audience and features."
+                  required:
+                    - domain
+                    - output
                 privacy:
                   type: object
                   properties:
@@ -346,6 +765,11 @@ spec:
                   minimum: 0
                   maximum: 31536000
                   format: int64
+                module:
+                  description: The program's WebAssembly code in base64. The actor signs its digest.
+                  type: string
+                  maxLength: 349528
+                  pattern: ^([A-Za-z0-9+/]+={0,2})$
                 authorization:
                   description: The actor's signature over the rest of the spec (kubectl symphony submit or sign).
                   type: object
@@ -391,6 +815,8 @@ spec:
                   message: a task of class query needs spec.query
                 - rule: self.class == 'query' || !has(self.query)
                   message: spec.query is for tasks of class query
+                - rule: self.class == 'compute' || !has(self.compute)
+                  message: spec.compute is for tasks of class compute
                 - rule: self.usage == 'marketing' || !has(self.query) || !has(self.query.audience)
                   message: an audience is for usage marketing
             status:

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest, type Digest } from './encoding/hash.ts';
 import { PlanWhere } from './plan-predicate.ts';
+import { PlanCompute } from './plan-compute.ts';
 import { usages } from './policy.ts';
 
 export { PlanPredicate } from './plan-predicate.ts';
@@ -54,6 +55,8 @@ export const Plan = z.strictObject({
   measures: z.array(PlanMeasure).min(1).max(4).exactOptional(),
   /** The Vault keeps who entered a cell, for so long, for activation by its operator alone (T1). */
   audience: z.strictObject({ expiresSeconds: z.int().min(1) }).exactOptional(),
+  /** Of class compute: the program that each subject's records go through, and what comes out. */
+  compute: PlanCompute.exactOptional(),
   /** k of S8: cells that a subject may enter; noise has scale k bound / epsilon. */
   cellsPerSubject: z.int().min(1).max(100),
   epsilon: z.bigint().min(1n),

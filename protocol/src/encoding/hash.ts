@@ -44,4 +44,6 @@ const prefixOf = (tag: string): Uint8Array => {
 export const digest = <Of extends string>(of: Of, ...parts: readonly Uint8Array[]): Digest<Of> =>
   hash('sha3-256', joined([prefixOf(`SCS::${of}`), ...parts]), 'hex') as Digest<Of>;
 
+export const sha256Hex = (bytes: Uint8Array): string => hash('sha256', bytes, 'hex');
+
 export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);

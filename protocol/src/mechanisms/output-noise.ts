@@ -6,19 +6,25 @@
  *   counts      k in L1                                      Laplace, scale k / share
  *   sum, mean   k max(|low|, |high|) in L1                   Laplace, scale k max(|low|, |high|) / share
  *   quantile    sqrt(k) in L2: one bin of each of k cells    Gaussian, variance k / (2 rho), rho = share^2 / 2; at least 1
+ *   vector      its bound in L2                              Gaussian, variance bound^2 / (2 rho), rho as the plan says; at least 1
  */
 import { rhoOfEpsilon, type MicroEpsilon, type MicroRho } from '../amounts.ts';
 import { discreteLaplace, queryScale, type Scale } from '../noise.ts';
-import { outputParts, type OutputPart } from '../output-layout.ts';
+import { outputParts, vectorOf, type OutputPart } from '../output-layout.ts';
+import type { PlanVector } from '../plan-compute.ts';
 import type { Plan, PlanMeasure } from '../plan.ts';
 import { sumScale } from '../noise.ts';
 import { gaussianVariance, noiseVector, type Variance } from './gaussian.ts';
 
-type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon'>;
+type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon' | 'compute'>;
 
-/** Epsilon of the counts and of each measure, in millionths: equal shares, rounded down. */
-export const epsilonShare = ({ epsilon, measures = [] }: Pick<Plan, 'epsilon' | 'measures'>): MicroEpsilon =>
-  (epsilon / BigInt(1 + measures.length)) as MicroEpsilon;
+/** Epsilon of the counts and of each measure or vector, in millionths: equal shares, rounded down. */
+export const epsilonShare = ({
+  epsilon,
+  measures = [],
+  vector,
+}: Pick<Plan, 'epsilon' | 'measures'> & { readonly vector?: object | undefined }): MicroEpsilon =>
+  (epsilon / BigInt(1 + measures.length + (vector ? 1 : 0))) as MicroEpsilon;
 /** What all parts cost together; a histogram is charged as if it were pure. */
 export const rhoOfParts = (of: Pick<Plan, 'epsilon' | 'measures'>): MicroRho =>
   (BigInt(1 + (of.measures?.length ?? 0)) * rhoOfEpsilon(epsilonShare(of))) as MicroRho;
@@ -32,18 +38,24 @@ export const measureScale = (
   const bound = magnitude(low) > magnitude(high) ? magnitude(low) : magnitude(high);
   return sumScale(bound * BigInt(plan.cellsPerSubject), epsilonShare(plan));
 };
-/** Variance of each bin's noise. The sampler's least variance is 1: more noise than owed, never less. */
+/** The sampler's least variance is 1: more noise than owed, never less. */
+const atLeastOne = (variance: Variance): Variance =>
+  variance.numerator < variance.denominator ? { numerator: 1n, denominator: 1n } : variance;
+/** Variance of the noise on each number of a vector. */
+export const vectorVariance = ({ bound, microRho }: Pick<PlanVector, 'bound' | 'microRho'>): Variance =>
+  atLeastOne(gaussianVariance(BigInt(bound), microRho));
+/** Variance of each bin's noise. */
 export const histogramVariance = (plan: Pick<Plan, 'cellsPerSubject' | 'epsilon' | 'measures'>): Variance => {
   const one = gaussianVariance(1n, rhoOfEpsilon(epsilonShare(plan)));
-  const numerator = one.numerator * BigInt(plan.cellsPerSubject);
-  return numerator < one.denominator ? { numerator: 1n, denominator: 1n } : { numerator, denominator: one.denominator };
+  return atLeastOne({ ...one, numerator: one.numerator * BigInt(plan.cellsPerSubject) });
 };
 
 const laplace = (seed: Uint8Array, values: readonly bigint[], offset: number, scale: Scale): bigint[] =>
   values.map((value, i) => value + discreteLaplace(seed, offset + i, scale));
 
-const noisePart = (seed: Uint8Array, values: readonly bigint[], { measure, offset }: OutputPart, plan: Noised): bigint[] => {
-  if (!measure) return laplace(seed, values, offset, queryScale(plan.cellsPerSubject, epsilonShare(plan)));
+const noisePart = (seed: Uint8Array, values: readonly bigint[], { measure, vector, offset }: OutputPart, plan: Noised): bigint[] => {
+  if (vector) return noiseVector(seed, offset, values, vectorVariance(vector));
+  if (!measure) return laplace(seed, values, offset, queryScale(plan.cellsPerSubject, epsilonShare({ ...plan, vector: vectorOf(plan) })));
   if (measure.kind === 'quantile') return noiseVector(seed, offset, values, histogramVariance(plan));
   return laplace(seed, values, offset, measureScale(measure, plan));
 };

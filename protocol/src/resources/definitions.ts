@@ -132,6 +132,7 @@ export const Task: Definition = {
       ),
       { rule: "self.class != 'query' || has(self.query)", message: 'a task of class query needs spec.query' },
       { rule: "self.class == 'query' || !has(self.query)", message: 'spec.query is for tasks of class query' },
+      { rule: "self.class == 'compute' || !has(self.compute)", message: 'spec.compute is for tasks of class compute' },
       {
         rule: "self.usage == 'marketing' || !has(self.query) || !has(self.query.audience)",
         message: 'an audience is for usage marketing',
@@ -141,6 +142,7 @@ export const Task: Definition = {
       { rule: "self.epsilon.matches('[1-9]')", message: 'epsilon must be above zero' },
       { rule: "!self.epsilon.matches('[.][0-9]{7}')", message: 'epsilon has six decimals at most' },
     ],
+    'spec.compute.where[]': predicateRules,
     'spec.query.where[]': predicateRules,
     'spec.query.anyOf[][]': predicateRules,
     'spec.query.measures[]': [

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { taskClasses, usages } from '../policy.ts';
 import { Address, Condition, Decimal, DigestHex, GROUP, Hex, Proof, PublicKey, Timestamp, type Resource } from './common.ts';
+import { Compute, ModuleCode } from './compute.ts';
 import { attribute, Predicate } from './predicate.ts';
 
 export { Predicate };
@@ -53,10 +54,11 @@ export const Query = z.object({
 });
 /** What the actor signs, with defaults filled in. */
 export const TaskTerms = z.object({
-  class: z.enum(taskClasses).describe('What kind of work it is. Only query is served; the others are refused.'),
+  class: z.enum(taskClasses).describe('What kind of work it is. Query and compute are served; the others are refused.'),
   submitter: Address.describe('Account address of the actor who pays.'),
   usage: z.enum(usages).describe('The usage category that data subjects must have consented to.'),
   query: Query.optional().describe('What is asked; for class query.'),
+  compute: Compute.optional().describe('What is computed; for class compute.'),
   privacy: z
     .object({
       epsilon: Decimal.describe('Differential-privacy epsilon of the result, per Vault.'),
@@ -88,6 +90,7 @@ export const TaskSpec = TaskTerms.extend({
     .max(31_536_000)
     .optional()
     .describe('How long the object stays after its end; for ever if absent (T7).'),
+  module: ModuleCode.optional().describe("The program's WebAssembly code in base64. The actor signs its digest."),
   authorization: Authorization.optional().describe("The actor's signature over the rest of the spec (kubectl symphony submit or sign)."),
 });
 

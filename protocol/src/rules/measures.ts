@@ -4,11 +4,14 @@
  */
 import { epsilonShare, measureScale } from '../mechanisms/output-noise.ts';
 import { digitsOf } from '../noise.ts';
-import { MAX_OUTPUT_VALUES, outputLength } from '../output-layout.ts';
+import { outputLength } from '../output-layout.ts';
 import type { Plan, PlanMeasure } from '../plan.ts';
 import type { Rejection } from '../rejection.ts';
 import type { Measure } from '../resources/task.ts';
 import { refused, resolved, type Derived, type Resolved } from './resolved.ts';
+
+/** In the answer to a query. */
+const MOST_NUMBERS = 4096;
 
 const notMeasurable = (attribute: string, problem: string): Rejection => ({ code: 'NotMeasurable', attribute, problem });
 
@@ -61,10 +64,7 @@ export const measuresRejection = (plan: Plan, asked: readonly Measure[]): Reject
   const place = plan.measures!.findIndex((measure) => !fitsSampler(measure, plan));
   if (place >= 0) return notMeasurable(asked[place]!.attribute, "epsilon is too small for the attribute's bounds; raise it");
   const numbers = outputLength(plan);
-  return numbers <= MAX_OUTPUT_VALUES
+  return numbers <= MOST_NUMBERS
     ? undefined
-    : notMeasurable(
-        first.attribute,
-        `the answer would have ${numbers} numbers, above ${MAX_OUTPUT_VALUES}; ask for fewer cells or measures`,
-      );
+    : notMeasurable(first.attribute, `the answer would have ${numbers} numbers, above ${MOST_NUMBERS}; ask for fewer cells or measures`);
 };

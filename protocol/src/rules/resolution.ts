@@ -16,10 +16,10 @@ import { semanticHashKey } from '../semantic-hash.ts';
 import { directPredicateOf, groupOf, predicateOf, type HashKeyOf } from './derivation.ts';
 import { measureOf, measuresRejection } from './measures.ts';
 import { nearestName } from './nearest-name.ts';
-import { refused, resolved, type Derived, type Resolved } from './resolved.ts';
+import { all, refused, resolved, type Derived, type Resolved } from './resolved.ts';
 
 /** What resolution sees of the world (S6). */
-interface Semantics {
+export interface Semantics {
   readonly catalogue: Catalogue;
   readonly own: OwnAttributesOf;
   /** Of admission. */
@@ -45,7 +45,7 @@ const unknownAttribute = (catalogue: Catalogue, attribute: string): Rejection =>
 };
 
 /** S1, S4, S7: the attribute exists, is served, and it and its source belong to the query's domain or one above it. */
-const derive = (semantics: Semantics, wanted: string, name: string): Resolved<Derived> => {
+export const derive = (semantics: Semantics, wanted: string, name: string): Resolved<Derived> => {
   const scoped = ownNameOf(name);
   if (scoped) return deriveOwn(semantics, wanted, name, scoped);
   const { catalogue } = semantics;
@@ -100,10 +100,13 @@ const nameOf = ({ attribute, canonical }: Derived): string => attribute?.name ??
 
 /** A condition: alternatives, of which one must hold. */
 type Condition = readonly Predicate[];
-const conditionsOf = ({ where, anyOf = [] }: Query): readonly Condition[] => [...where.map((predicate) => [predicate]), ...anyOf];
+const conditionsOf = ({ where, anyOf = [] }: Pick<Query, 'where' | 'anyOf'>): readonly Condition[] => [
+  ...where.map((predicate) => [predicate]),
+  ...anyOf,
+];
 
 /** S2: two conditions on one source could meet in a range finer than either may be; alternatives of one can only be wider. */
-const combinedRejection = (conditions: readonly (readonly Derived[])[]): Rejection | undefined => {
+export const combinedRejection = (conditions: readonly (readonly Derived[])[]): Rejection | undefined => {
   const twice = conditions.flatMap((derived, i) =>
     derived.filter(({ canonical }) => conditions.slice(0, i).some((before) => before.some((d) => d.canonical.name === canonical.name))),
   )[0];
@@ -113,7 +116,7 @@ const combinedRejection = (conditions: readonly (readonly Derived[])[]): Rejecti
 };
 
 /** S2: so could a cell and a condition that are of two attributes of one source. A source that is asked directly is at its finest already. */
-const cutRejection = (used: readonly Derived[], group: Derived | undefined): Rejection | undefined => {
+export const cutRejection = (used: readonly Derived[], group: Derived | undefined): Rejection | undefined => {
   if (!group) return undefined;
   const cut = used.find(
     ({ attribute, canonical }) => canonical.name === group.canonical.name && attribute && attribute.name !== nameOf(group),
@@ -127,16 +130,6 @@ const byText = (a: unknown, b: unknown): number => {
   const [first, second] = [hex(encodeCanonical(a)), hex(encodeCanonical(b))];
   if (first === second) return 0;
   return first < second ? -1 : 1;
-};
-
-/** All values, or the first rejection in order. */
-const all = <T>(results: readonly Resolved<T>[]): Resolved<readonly T[]> => {
-  const values: T[] = [];
-  for (const result of results) {
-    if (!result.ok) return result;
-    values.push(result.value);
-  }
-  return resolved(values);
 };
 
 /** Alternatives in one order, each once, whatever the order they were asked in (S6). */
@@ -154,7 +147,12 @@ const byColumn = (a: Plan['where'][number], b: Plan['where'][number]): number =>
   return a[0]!.column < b[0]!.column ? -1 : 1;
 };
 
-const resolveWhere = (semantics: Semantics, query: Query): Resolved<{ where: Plan['where']; used: readonly Derived[] }> => {
+export const resolveWhere = (
+  semantics: Semantics,
+  query: Pick<Query, 'domain' | 'where' | 'anyOf'>,
+): Resolved<{ where: Plan['where']; used: readonly Derived[] }> => {
+  const { catalogue } = semantics;
+  if (!catalogue.domains.some(({ name }) => name === query.domain)) return refused(unknownDomain(catalogue, query.domain));
   const conditions = conditionsOf(query);
   const used = all(conditions.map((condition) => all(condition.map(({ attribute }) => derive(semantics, query.domain, attribute)))));
   if (!used.ok) return used;
@@ -174,7 +172,7 @@ const resolveMeasures = (
   return found.ok ? resolved({ measures: found.value, used: used.value }) : found;
 };
 
-const ALL: Plan['group'] = { cells: [{ label: 'all' }] };
+export const ALL: Plan['group'] = { cells: [{ label: 'all' }] };
 const resolveGroup = (semantics: Semantics, query: Query): Resolved<{ group: Plan['group']; used: readonly Derived[] }> => {
   if (query.groupBy === undefined) return resolved({ group: ALL, used: [] });
   const derived = derive(semantics, query.domain, query.groupBy);
@@ -207,10 +205,38 @@ const unknownDomain = (catalogue: Catalogue, domain: string): Rejection => {
   return { code: 'UnknownDomain', domain, ...(nearest === undefined ? {} : { nearest }) };
 };
 
-/** What the noise costs, or the policy's least (B4). */
-const costOf = (noised: Pick<Plan, 'epsilon' | 'measures'>, { privacy }: Policy): bigint => {
-  const [cost, least] = [rhoOfParts(noised), privacy.leastMicroRhoPerTask ?? 0n];
-  return cost > least ? cost : least;
+export const semanticsOf = (catalogue: Catalogue, epoch: number, own: OwnAttributesOf): Semantics => ({
+  catalogue,
+  keyOf: (attribute) => semanticHashKey(semanticVersion(catalogue), epoch, attribute),
+  own,
+  epoch,
+});
+
+/** Completes a plan of any class with what follows from the attributes used, and from the policy. */
+export const resolutionOf = (
+  terms: TaskTerms,
+  { catalogue }: Semantics,
+  { privacy }: Policy,
+  used: readonly Derived[],
+  asked: Omit<Plan, 'crossed' | 'vault' | 'usage' | 'count' | 'minimumResultCardinality' | 'overlapBound'>,
+): Resolved<Resolution> => {
+  const scope = scopeOf(used);
+  if (!scope.ok) return scope;
+  const crossed = crossedBy(used);
+  const least = privacy.leastMicroRhoPerTask ?? 0n;
+  const plan: Plan = {
+    ...asked,
+    ...(crossed.length > 0 && { crossed }),
+    ...(scope.value !== undefined && { vault: scope.value }),
+    usage: terms.usage,
+    count: 'subjects',
+    // B4: what the noise costs, or the policy's least.
+    microRho: asked.microRho > least ? asked.microRho : least,
+    // S5: the larger of the task's and the policy's.
+    minimumResultCardinality: Math.max(terms.privacy.minimumResultCardinality, privacy.minimumResultCardinality),
+    overlapBound: largestBound(catalogue, domainsRead({ domain: asked.domain, crossed })),
+  };
+  return resolved({ plan, warnings: warningsOf(used) });
 };
 
 /**
@@ -225,9 +251,7 @@ export const resolveQuery = (
   own: OwnAttributesOf = () => undefined,
 ): Resolved<Resolution> => {
   const query = terms.query!;
-  const keyOf: HashKeyOf = (attribute) => semanticHashKey(semanticVersion(catalogue), epoch, attribute);
-  if (!catalogue.domains.some(({ name }) => name === query.domain)) return refused(unknownDomain(catalogue, query.domain));
-  const semantics: Semantics = { catalogue, keyOf, own, epoch };
+  const semantics = semanticsOf(catalogue, epoch, own);
   const where = resolveWhere(semantics, query);
   if (!where.ok) return where;
   const group = resolveGroup(semantics, query);
@@ -237,28 +261,16 @@ export const resolveQuery = (
   const measures = [...measured.value.measures];
   const budget = { epsilon: parseEpsilon(terms.privacy.epsilon), ...(measures.length > 0 && { measures }) };
   const used = [...where.value.used, ...group.value.used, ...measured.value.used];
-  const scope = scopeOf(used);
-  if (!scope.ok) return scope;
-  const cut = cutRejection(where.value.used, group.value.used[0]);
-  if (cut) return refused(cut);
-  const crossed = crossedBy(used);
-  const place = { domain: query.domain, ...(crossed.length > 0 && { crossed }) };
-  const plan: Plan = {
-    ...place,
-    ...(scope.value !== undefined && { vault: scope.value }),
-    usage: terms.usage,
-    count: 'subjects',
+  const resolution = resolutionOf(terms, semantics, policy, used, {
+    domain: query.domain,
     where: [...where.value.where],
     group: group.value.group,
     ...budget,
     ...(query.audience && { audience: { expiresSeconds: query.audience.expiresSeconds } }),
     cellsPerSubject: Math.min(query.cellsPerSubject ?? 1, group.value.group.cells.length),
-    microRho: costOf(budget, policy),
-    // S5: the larger of the task's and the policy's.
-    minimumResultCardinality: Math.max(terms.privacy.minimumResultCardinality, policy.privacy.minimumResultCardinality),
-    overlapBound: largestBound(catalogue, domainsRead(place)),
-  };
-  const rejection = measuresRejection(plan, query.measures ?? []);
-  if (rejection) return refused(rejection);
-  return resolved({ plan, warnings: warningsOf(used) });
+    microRho: rhoOfParts(budget),
+  });
+  if (!resolution.ok) return resolution;
+  const rejection = cutRejection(where.value.used, group.value.used[0]) ?? measuresRejection(resolution.value.plan, query.measures ?? []);
+  return rejection ? refused(rejection) : resolution;
 };

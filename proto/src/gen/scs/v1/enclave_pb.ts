@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/enclave.proto.
  */
 export const file_scs_v1_enclave: GenFile = /*@__PURE__*/
-  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIhAKDkdldFdvcmtSZXF1ZXN0IoUBCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDSJQCg1GaW5pc2hSZXF1ZXN0Eg0KBWNlbGxzGAEgAygJEg8KB3Byb2dyYW0YAiABKAkSEAoIYXVkaWVuY2UYAyABKAwSDQoFcm91bmQYBCABKA0iPgoLRmluaXNoUmVwbHkSEAoIcmVsZWFzZWQYASABKAgSDAoEY29kZRgCIAEoCRIPCgdtZXNzYWdlGAMgASgJIjsKC0ZhaWxSZXF1ZXN0EgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRINCgVyb3VuZBgDIAEoDSIhChBXaXRoZHJhd25SZXF1ZXN0Eg0KBXJvdW5kGAEgASgNIhAKDldpdGhkcmF3blJlcGx5MuEBCgdFbmNsYXZlEi8KB0dldFdvcmsSFi5zY3MudjEuR2V0V29ya1JlcXVlc3QaDC5zY3MudjEuV29yaxI0CgZGaW5pc2gSFS5zY3MudjEuRmluaXNoUmVxdWVzdBoTLnNjcy52MS5GaW5pc2hSZXBseRIwCgRGYWlsEhMuc2NzLnYxLkZhaWxSZXF1ZXN0GhMuc2NzLnYxLkZpbmlzaFJlcGx5Ej0KCVdpdGhkcmF3bhIYLnNjcy52MS5XaXRoZHJhd25SZXF1ZXN0GhYuc2NzLnYxLldpdGhkcmF3blJlcGx5YgZwcm90bzM");
+  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIhAKDkdldFdvcmtSZXF1ZXN0IsABCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDRIOCgZtb2R1bGUYCCABKAwSEgoKcGFyYW1ldGVycxgJIAMoERIVCg1iYW5kX3N1YmplY3RzGAogASgNImIKDUZpbmlzaFJlcXVlc3QSDQoFY2VsbHMYASADKAkSDwoHcHJvZ3JhbRgCIAEoCRIQCghhdWRpZW5jZRgDIAEoDBINCgVyb3VuZBgEIAEoDRIQCghmZWF0dXJlcxgFIAEoDCI+CgtGaW5pc2hSZXBseRIQCghyZWxlYXNlZBgBIAEoCBIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiOwoLRmFpbFJlcXVlc3QSDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg0KBXJvdW5kGAMgASgNIiEKEFdpdGhkcmF3blJlcXVlc3QSDQoFcm91bmQYASABKA0iEAoOV2l0aGRyYXduUmVwbHky4QEKB0VuY2xhdmUSLwoHR2V0V29yaxIWLnNjcy52MS5HZXRXb3JrUmVxdWVzdBoMLnNjcy52MS5Xb3JrEjQKBkZpbmlzaBIVLnNjcy52MS5GaW5pc2hSZXF1ZXN0GhMuc2NzLnYxLkZpbmlzaFJlcGx5EjAKBEZhaWwSEy5zY3MudjEuRmFpbFJlcXVlc3QaEy5zY3MudjEuRmluaXNoUmVwbHkSPQoJV2l0aGRyYXduEhguc2NzLnYxLldpdGhkcmF3blJlcXVlc3QaFi5zY3MudjEuV2l0aGRyYXduUmVwbHliBnByb3RvMw");
 
 /**
  * @generated from message scs.v1.GetWorkRequest
@@ -69,6 +69,27 @@ export type Work = Message<"scs.v1.Work"> & {
    * @generated from field: uint32 round = 7;
    */
   round: number;
+
+  /**
+   * The WebAssembly module that the plan names by its digest, if it names one.
+   *
+   * @generated from field: bytes module = 8;
+   */
+  module: Uint8Array;
+
+  /**
+   * What a round of training starts from.
+   *
+   * @generated from field: repeated sint32 parameters = 9;
+   */
+  parameters: number[];
+
+  /**
+   * Most subjects that the Vault has by its public size band: a module's run is held to a time that follows from it.
+   *
+   * @generated from field: uint32 band_subjects = 10;
+   */
+  bandSubjects: number;
 };
 
 /**
@@ -81,6 +102,7 @@ export const WorkSchema: GenMessage<Work> = /*@__PURE__*/
 /**
  * `program`: hex SHA3-256 of the executor's own program file, for the evidence.
  * `audience`: where the plan keeps one, a bit for each eligible subject in ascending order.
+ * `features`: where the plan keeps them, a row of int32, little endian, for each of those; `audience` then says who took part.
  *
  * @generated from message scs.v1.FinishRequest
  */
@@ -104,6 +126,11 @@ export type FinishRequest = Message<"scs.v1.FinishRequest"> & {
    * @generated from field: uint32 round = 4;
    */
   round: number;
+
+  /**
+   * @generated from field: bytes features = 5;
+   */
+  features: Uint8Array;
 };
 
 /**
