@@ -1,0 +1,43 @@
+/** What each kind of model brings to `training.ts`, which adds the counts and the measurement. */
+import type { PlanFeature, PlanTraining, Row } from './plan.ts';
+import type { Finding, ModelState, Quality } from './state.ts';
+
+/** A stretch of a round's vector. */
+export interface Part {
+  readonly length: number;
+  /** A subject's numbers are clipped to this in L2 (B7). */
+  readonly bound: number;
+  /** Writes one subject's numbers over zeros. */
+  readonly writer: (parameters: readonly number[]) => (row: Row, into: Int32Array) => void;
+}
+/** A part's sums over all Vaults, and the standard deviation of the noise in each. */
+export interface Noised {
+  readonly sums: readonly bigint[];
+  readonly deviation: bigint;
+}
+export interface Learner {
+  readonly rounds: { readonly least: number; readonly usual: number; readonly most: number };
+  readonly part: (training: PlanTraining, round: number) => Part;
+  readonly start: (
+    training: PlanTraining,
+    noised: Noised,
+    subjects: ModelState['subjects'],
+  ) => { parameters: number[]; memory: bigint[]; findings: Finding[] };
+  /** Absent where the first round learns all. */
+  readonly improve?: (training: PlanTraining, noised: Noised, state: ModelState) => number[];
+  readonly measure: Measurement;
+  readonly scorer: Scorer;
+  /** Why a model with these features can't score with these parameters. */
+  readonly problem: (features: number, parameters: readonly number[]) => string | undefined;
+}
+export type Scorer = (features: readonly PlanFeature[], parameters: readonly number[]) => (row: Row) => number;
+export interface Measurement {
+  readonly part: (training: PlanTraining, bound: number) => Part;
+  readonly quality: (noised: Noised, bound: number, state: ModelState) => Quality;
+}
+
+/** 1 for yes, 0 for no, undefined for a subject without a label. */
+export const labelOf = ({ features, label, known }: PlanTraining, row: Row): 0 | 1 | undefined => {
+  if (!label || (known && row[features.length + 1] === 0)) return undefined;
+  return row[features.length]! > 0 ? 1 : 0;
+};

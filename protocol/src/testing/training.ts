@@ -1,0 +1,75 @@
+/** Training without a cluster: the sums, the noise and the step of each round, as slices and aggregator take them. */
+import { createHash } from 'node:crypto';
+import { gaussianVariance, noiseVector } from '../mechanisms/gaussian.ts';
+import type { PlanFeature, PlanTraining, Row } from '../models/plan.ts';
+import { scorer } from '../models/score.ts';
+import type { ModelState } from '../models/state.ts';
+import { roundOf, roundRho, roundSums, step } from '../models/training.ts';
+
+/** `microRho` undefined trains without noise. */
+export const trainOn = (training: PlanTraining, vaults: readonly (readonly Row[])[], microRho?: bigint, seed = 0): ModelState => {
+  let state: ModelState | undefined;
+  for (let round = 0; round < training.rounds && !state?.stop; round++) {
+    const share = roundRho(training, round, microRho ?? 10n ** 20n);
+    const variance = gaussianVariance(BigInt(roundOf(training, round).bound), share);
+    const parameters = state?.parameters ?? [];
+    const outputs = vaults.map((rows, vault) => {
+      const sums = roundSums(training, round, parameters);
+      for (const row of rows) sums.add(row);
+      const key = createHash('sha256').update(`${seed}/${round}/${vault}`).digest();
+      return microRho === undefined ? sums.total() : noiseVector(key, 0, sums.total(), variance);
+    });
+    const sums = outputs.reduce((all, output) => all.map((sum, i) => sum + output[i]!));
+    state = step(training, state, { sums, vaults: vaults.length, microRho: share });
+  }
+  return state!;
+};
+
+/** The share of pairs of a yes and a no that the model puts in order; a tie counts half. */
+export const exactAuc = ({ kind, features }: PlanTraining, parameters: number[], rows: readonly Row[]): number => {
+  const scoreOf = scorer({ kind, features, parameters });
+  const scores = (label: number) => rows.filter((row) => row[features.length] === label).map(scoreOf);
+  const [no, yes] = [scores(0), scores(1)];
+  let right = 0;
+  for (const a of yes) for (const b of no) right += 1 + Math.sign(a - b);
+  return right / (2 * no.length * yes.length);
+};
+
+export const aFeature = (name: string, most = 100, scale: PlanFeature['scale'] = 'linear'): PlanFeature => ({
+  name,
+  kind: 'count',
+  where: [],
+  most,
+  scale,
+});
+/** Four features, the last two on the log scale; kind items has twelve items. */
+export const aTraining = (kind: PlanTraining['kind'], change: Partial<PlanTraining> = {}): PlanTraining =>
+  kind === 'items'
+    ? { kind, features: Array.from({ length: 12 }, (_, i) => aFeature(`item_${i}`, 1)), rounds: 2, ...change }
+    : {
+        kind,
+        features: [aFeature('a'), aFeature('b'), aFeature('c', 100, 'log'), aFeature('d', 100_000, 'log')],
+        label: aFeature('label', 1),
+        rounds: kind === 'trees' ? 6 : 3,
+        ...change,
+      };
+
+const uniform = (seed: number): (() => number) => {
+  let state = 7919 * (seed + 1);
+  return () => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
+};
+/** Rows for `aTraining`, whose label has these log-odds of the first two features, each from 0 to 1. */
+export const labelledRows = (length: number, seed = 0, logOdds = (a: number, b: number) => 5 * a - 3 * b - 2): number[][] => {
+  const next = uniform(seed);
+  return Array.from({ length }, () => {
+    const values = [100, 100, 100, 100_000].map((most) => Math.round(next() * most));
+    return [...values, Number(next() < 1 / (1 + Math.exp(-logOdds(values[0]! / 100, values[1]! / 100))))];
+  });
+};
+/** Rows for `aTraining('items')`: a subject likes the items whose numbers leave one remainder by 4. */
+export const itemRows = (length: number, seed = 0): number[][] => {
+  const next = uniform(seed);
+  return Array.from({ length }, (_, subject) =>
+    Array.from({ length: 12 }, (__, i) => Number(next() < (i % 4 === subject % 4 ? 0.7 : 0.05))),
+  );
+};
