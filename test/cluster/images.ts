@@ -2,6 +2,7 @@ import { createRequire } from 'node:module';
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { build as bundle, type Plugin } from 'esbuild';
+import { leanBundle } from '../../cli/lean-bundle.ts';
 import { librariesOf } from './libraries.ts';
 import { pauseImage } from './node-config.ts';
 import { type Image, storeImage, storeLayer } from './oci.ts';
@@ -73,7 +74,7 @@ export const bundleProgram = async (spec: ImageSpec): Promise<Buffer> => {
     logLevel: 'silent',
     banner: { js: banner },
     define: { __filename: 'scsBundleFile', __dirname: 'scsBundleFolder', ...spec.define },
-    ...(spec.instead && { plugins: [replacing(spec.instead)] }),
+    plugins: [...(spec.instead ? [replacing(spec.instead)] : []), leanBundle],
     external: [
       '*.node',
       ...(spec.external ?? []),

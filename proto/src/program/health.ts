@@ -1,5 +1,5 @@
 /** A program's /livez, /readyz and /metrics over HTTP, without credentials: they tell names, codes and public figures only. */
-import http from 'node:http';
+import type http from 'node:http';
 import { errorCode, type Logger } from './logger.ts';
 import { close, listen } from './server.ts';
 
@@ -37,7 +37,9 @@ export const serveHealth = async (pages: HealthPages, { logger, ...address }: He
     if (path === '/readyz') return lines(pages.unready());
     return path === '/metrics' ? [200, await pages.metrics(), METRICS] : [404, 'not found\n'];
   };
-  const server = http.createServer({ headersTimeout: 5_000, requestTimeout: 10_000, maxHeaderSize: 8_192 }, (request, response) => {
+  // An import would read each export of the module, and one of them loads a whole HTTP client.
+  const { createServer } = process.getBuiltinModule('node:http');
+  const server = createServer({ headersTimeout: 5_000, requestTimeout: 10_000, maxHeaderSize: 8_192 }, (request, response) => {
     void answer(request)
       .catch((error: unknown): Reply => {
         logger?.error({ path: request.url, code: errorCode(error) }, 'a health page failed');
