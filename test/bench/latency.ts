@@ -1,4 +1,4 @@
-/** Apply to completed for the demo's task on the embedded cluster, beside a bare Job of three pods on the same one. */
+/** Apply to opened result, and to completed, for the demo's task on the embedded cluster, beside a bare Job of three pods on the same one. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -38,35 +38,55 @@ const stageOf = async (attach: boolean): Promise<Stage> => {
 
 interface Measured {
   readonly ms: number;
+  /** Until the plugin has opened the result. */
+  readonly openedMs: number;
   /** Milliseconds in each state. */
   readonly states: readonly { readonly state: string; readonly ms: number }[];
 }
 
 /** Signed by the plugin before the clock starts. */
-const signedTask = async ({ group, submitter }: Stage, name: string): Promise<unknown> => {
+const signedTask = async ({ group }: Stage, name: string): Promise<unknown> => {
   const file = join(group.folder, 'bench-task.yaml');
   const text = readFileSync(join(repository, 'examples/campaign/task.yaml'), 'utf8').replace(/epsilon: .*/, `epsilon: "${EPSILON}"`);
   writeFileSync(file, text);
-  const words = ['sign', '-f', file, '--name', name, '--keys', group.keys('submitter-roastery')];
-  const { code, stdout, stderr } = await group.trySymphony(words, { KUBECONFIG: submitter });
-  if (code !== 0) throw new Error(stderr);
-  return parse(stdout) as unknown;
+  return parse(await group.symphony('sign', '-f', file, '--name', name, '--keys', group.keys('submitter-roastery'))) as unknown;
+};
+
+const TASKS = '/apis/scp.symphony.foundation/v1alpha1/namespaces/roastery/tasks';
+const ENDED = ['completed', 'rejected', 'timed_out'];
+const untilTask = (api: Api, name: string, holds: (status: Task['status']) => boolean, everyMs = LOOK_MS): Promise<Task> =>
+  until(
+    `task ${name}`,
+    async () => {
+      const task = (await api.get(`${TASKS}/${name}`)) as Task;
+      return holds(task.status) || ENDED.includes(task.status?.state ?? '') ? task : undefined;
+    },
+    { timeoutMs: 300_000, everyMs },
+  );
+
+/** Applies the task, and opens its result. */
+const ask = async (api: Api, { group, submitter }: Stage, name: string, signed: unknown, everyMs?: number): Promise<void> => {
+  const answer = await api.send('POST', TASKS, signed);
+  if (answer.status !== 201) throw new Error(`the task was refused: ${answer.body.slice(0, 500)}`);
+  await untilTask(api, name, (status) => status?.result !== undefined, everyMs);
+  await group.symphony('result', `task/${name}`, '-n', 'roastery', '--keys', group.keys('submitter-roastery'), '--kubeconfig', submitter);
+};
+
+/** Milliseconds until all have their results opened. */
+const atOnce = async (api: Api, stage: Stage, names: readonly string[]): Promise<number> => {
+  const signed: unknown[] = [];
+  for (const name of names) signed.push(await signedTask(stage, name));
+  const start = Date.now();
+  await Promise.all(names.map((name, i) => ask(api, stage, name, signed[i], LOOK_MS * names.length)));
+  return Date.now() - start;
 };
 
 const oneTask = async (api: Api, stage: Stage, name: string): Promise<Measured> => {
   const signed = await signedTask(stage, name);
-  const tasks = '/apis/scp.symphony.foundation/v1alpha1/namespaces/roastery/tasks';
   const start = Date.now();
-  const answer = await api.send('POST', tasks, signed);
-  if (answer.status !== 201) throw new Error(`the task was refused: ${answer.body.slice(0, 500)}`);
-  const ended = await until(
-    `task ${name} to complete`,
-    async () => {
-      const task = (await api.get(`${tasks}/${name}`)) as Task;
-      return ['completed', 'rejected', 'timed_out'].includes(task.status?.state ?? '') ? task : undefined;
-    },
-    { timeoutMs: 300_000, everyMs: LOOK_MS },
-  );
+  await ask(api, stage, name, signed);
+  const openedMs = Date.now() - start;
+  const ended = await untilTask(api, name, () => false);
   const end = Date.now();
   if (ended.status?.state !== 'completed') throw new Error(`the task ended ${ended.status?.state}: ${ended.status?.message}`);
   const history = ended.status.history ?? [];
@@ -74,7 +94,7 @@ const oneTask = async (api: Api, stage: Stage, name: string): Promise<Measured> 
   const states = history.map(({ state }, i) =>
     at[i + 1] === undefined ? { state: `${state}, until seen in the status`, ms: end - at[i]! } : { state, ms: at[i + 1]! - at[i]! },
   );
-  return { ms: end - start, states: [{ state: 'create to accepted', ms: at[0]! - start }, ...states] };
+  return { ms: end - start, openedMs, states: [{ state: 'create to accepted', ms: at[0]! - start }, ...states] };
 };
 
 const oneJob = async (api: Api, name: string, image: string): Promise<number> => {
@@ -113,11 +133,15 @@ export const latency = async (quick: boolean, attach: boolean): Promise<Report> 
   const mark = Date.now().toString(36);
   try {
     await loadImages([image]);
+    await step('a first task, which is not counted', () => oneTask(submitter, stage, `bench-${mark}-first`));
     const [tasks, jobs]: [Measured[], number[]] = [[], []];
     for (let i = 0; i < runs; i++) {
       tasks.push(await step(`task ${i + 1} of ${runs}`, () => oneTask(submitter, stage, `bench-${mark}-${i}`)));
       jobs.push(await step(`bare Job ${i + 1} of ${runs}`, () => oneJob(admin, `bench-${mark}-${i}`, image.ref)));
     }
+    const burst = Array.from({ length: 2 * runs }, (_, i) => `bench-${mark}-burst-${i}`);
+    const burstMs = await step(`${burst.length} tasks at once`, () => atOnce(submitter, stage, burst));
+    const opened = tasks.map(({ openedMs }) => openedMs);
     const kubectl = await kubectlOf(stage.kubeconfig);
     for (let i = 0; i < runs; i++) await kubectl('delete', 'job', '-n', 'default', `bench-${mark}-${i}`);
     const [task, job] = [median(tasks.map(({ ms }) => ms)), median(jobs)];
@@ -129,10 +153,12 @@ export const latency = async (quick: boolean, attach: boolean): Promise<Report> 
       ],
       tables: [
         {
-          head: ['apply to completed', 'median', 'range', 'times'],
+          head: ['from apply', 'median', 'range', 'times'],
           rows: [
-            ['task: 3 slices and 1 aggregator, 4 pods', seconds(task), spread(tasks.map(({ ms }) => ms)), times(task, job)],
+            ['task in 4 warm pods, to the opened result', seconds(median(opened)), spread(opened), times(median(opened), job)],
+            ['the same task, to completed', seconds(task), spread(tasks.map(({ ms }) => ms)), times(task, job)],
             ['bare Job, 3 pods', seconds(job), spread(jobs), '1'],
+            [`${burst.length} tasks at once, to the last opened result`, seconds(burstMs), '', ''],
           ],
         },
         { head: ['the task by state (log time)', 'median', 'least', 'most'], rows: stateRows(tasks) },

@@ -15,6 +15,8 @@ export type KwokOptions = {
   nodes?: number;
   /** Milliseconds from a pod's start to its completion, for pods of Jobs and pods labelled `kwok.scs/complete=true`. */
   completeAfterMs?: number;
+  /** Pods with this label are not started: the caller writes their status. */
+  leaves?: string;
 };
 
 export type Kwok = { stop(): Promise<void> };
@@ -83,7 +85,7 @@ phase: Succeeded
 `;
 
 /** kwok's configuration: its options and the stages that nodes and pods go through. Parallelism of 0, the default of the plain binary, would play none. */
-export const kwokConfig = ({ completeAfterMs = 0 }: KwokOptions): string => {
+export const kwokConfig = ({ completeAfterMs = 0, leaves }: KwokOptions): string => {
   const options = {
     apiVersion: 'config.kwok.x-k8s.io/v1alpha1',
     kind: 'KwokConfiguration',
@@ -97,10 +99,13 @@ export const kwokConfig = ({ completeAfterMs = 0 }: KwokOptions): string => {
     },
   };
   const running: Rule = { key: '.status.phase', operator: 'In', values: ['Running'] };
+  const ours: Rule[] = leaves === undefined ? [] : [{ key: `.metadata.labels["${leaves}"]`, operator: 'DoesNotExist' }];
   const complete = { statusTemplate: completedStatus };
   const stages = [
     stage('node-ready', 'Node', [{ key: ready, operator: 'NotIn', values: ['True'] }], { statusTemplate: nodeStatus }),
-    stage('pod-running', 'Pod', [living, { key: '.status.phase', operator: 'In', values: ['Pending'] }], { statusTemplate: runningStatus }),
+    stage('pod-running', 'Pod', [living, ...ours, { key: '.status.phase', operator: 'In', values: ['Pending'] }], {
+      statusTemplate: runningStatus,
+    }),
     stage(
       'job-complete',
       'Pod',

@@ -10,6 +10,7 @@ import { fakeNodeLabel, startKwok } from '../../cluster/kwok.ts';
 import { openHelm, type Rendered } from '../../integration/charts/helm.ts';
 import { serviceAccount } from '../../integration/charts/access.ts';
 import { SUBMITTER, type BenchGroup } from './group.ts';
+import { WARM_LABEL } from './warm-pods.ts';
 
 export const SYSTEM = 'scs';
 export const BARE = 'bare';
@@ -82,7 +83,7 @@ export const startBenchCluster = async (group: BenchGroup): Promise<BenchCluster
   const rate = { qps: 2000, burst: 4000 };
   const plane = await startControlPlane({ name: 'bench', controllerManager: true, scheduler: true, rate });
   try {
-    const kwok = await startKwok(plane.folder, plane.kubeconfig, { nodes: NODES });
+    const kwok = await startKwok(plane.folder, plane.kubeconfig, { nodes: NODES, leaves: WARM_LABEL });
     await openNodes(plane.kubeconfig);
     const kubectl = await kubectlOf(plane.kubeconfig);
     await kubectl.apply(...[SYSTEM, SUBMITTER, BARE, ...enterprises].map(namespaceObject));

@@ -20,6 +20,7 @@ import { startBenchCluster, SYSTEM, type BenchCluster } from './cluster.ts';
 import { settleBenchChain } from './chain.ts';
 import { Enterprise } from './enterprise.ts';
 import { makeBenchGroup, SUBMITTER, type BenchGroup } from './group.ts';
+import { playWarmPods, vaultObject, WARM_PODS } from './warm-pods.ts';
 
 const TASK_LABEL = 'scp.symphony.foundation/task-uid';
 const ROLE_LABEL = 'app.kubernetes.io/component';
@@ -68,7 +69,7 @@ const startMaster = (base: BenchCluster, group: BenchGroup, program: string, por
       args: [program],
       env: {
         ...own(),
-        // To look inside: SCS_BENCH_NODE_OPTIONS='--cpu-prof --cpu-prof-dir=...' writes a profile of each master.
+        // To look inside: SCS_BENCH_NODE_OPTIONS='--cpu-prof --cpu-prof-dir=...' writes a profile of each master and agent.
         NODE_OPTIONS: process.env['SCS_BENCH_NODE_OPTIONS'] ?? '',
         KUBECONFIG: base.asServiceAccount(SYSTEM, `scs-master-${index}`),
         SCS_MASTER_INDEX: String(index),
@@ -98,6 +99,7 @@ const startAgent = (base: BenchCluster, group: BenchGroup, program: string, port
       args: [program],
       env: {
         ...own(),
+        NODE_OPTIONS: process.env['SCS_BENCH_NODE_OPTIONS'] ?? '',
         KUBECONFIG: base.asServiceAccount(name, 'scs-agent'),
         SCS_NAMESPACE: name,
         SCS_GENESIS: group.genesisFile,
@@ -108,6 +110,8 @@ const startAgent = (base: BenchCluster, group: BenchGroup, program: string, port
         SCS_IMAGE_SIDECAR: 'scs.local/none',
         SCS_IMAGE_EXECUTOR: 'scs.local/none',
         SCS_HEALTH_PORT: '0',
+        SCS_WARM_LEAST: String(WARM_PODS),
+        SCS_WARM_MOST: String(WARM_PODS),
         SCS_LOG_LEVEL: process.env['SCS_LOG_LEVEL'] ?? 'warn',
       },
     },
@@ -195,13 +199,15 @@ export const startBenchSystem = async (escrow: string): Promise<BenchSystem> => 
     });
     await step('three agents; Vaults register', async () => {
       const program = await bundled(folder, 'scs-agent');
-      for (const name of enterprises) ours.push(await startAgent(base, group, program, ports, name));
       for (const player of players) {
         await player.register();
+        await base.cluster.create(vaultObject(player.name));
+        ours.push(await startAgent(base, group, program, ports, player.name));
         void player.follow();
         await followPods(base, player, stopping.signal).hasSynced();
       }
     });
+    await step('warm pods', () => Promise.all(players.map((player) => playWarmPods(base.cluster, group, player, stopping.signal))));
     stopping.signal.addEventListener('abort', () => players.forEach((player) => player.stop()));
     return {
       ...base,

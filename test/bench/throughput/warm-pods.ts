@@ -1,0 +1,76 @@
+/** The warm pods that a real agent makes, played by this process: each has a loopback address, and the sidecar's own server there. */
+import { startInformer } from '@scs/operator/kube/informer.ts';
+import * as kinds from '@scs/operator/kube/kinds.ts';
+import type { Pod } from '@scs/operator/kube/objects.ts';
+import { WORKER_PORT } from '@scs/operator/agent/slice-objects.ts';
+import { API_VERSION } from '@scs/protocol';
+import { authoritiesOf, enterpriseIdentity } from '@scs/proto/tls.ts';
+import { serveWorker } from '../../../enclave-sidecar/src/worker-server.ts';
+import { until } from '../../cluster/api.ts';
+import type { Cluster } from '@scs/operator/kube/client.ts';
+import type { Enterprise } from './enterprise.ts';
+import type { BenchGroup } from './group.ts';
+
+export const WARM_LABEL = 'scp.symphony.foundation/warm';
+/** For each Vault, and as many for each enterprise's aggregators. */
+export const WARM_PODS = 32;
+
+let addresses = 0;
+const nextAddress = (): string => `127.77.${Math.floor(++addresses / 200)}.${(addresses % 200) + 1}`;
+
+const oneAfterAnother = (begin: (task: string) => void) => {
+  let served = '';
+  return {
+    serve: (task: string): string => {
+      if (served === '' && task !== '') begin((served = task));
+      return served;
+    },
+    leave: async (task: string): Promise<void> => {
+      if (served === task) served = '';
+    },
+  };
+};
+
+/** The agent keeps pods warm for a registered Vault that has an object. It starts no Vault for it, as it names no enterprise. */
+export const vaultObject = (namespace: string) => ({
+  apiVersion: API_VERSION,
+  kind: 'Vault',
+  metadata: { name: 'shoppers', namespace },
+  spec: {
+    enterprise: `0x${'0'.repeat(64)}`,
+    domains: [{ name: 'retail.purchase', usages: ['marketing'], classes: ['query'] }],
+    actors: [`0x${'0'.repeat(64)}`],
+    sizeBand: 1,
+    storage: { size: '1Gi' },
+  },
+});
+
+/** Resolves when all warm pods of the enterprise are ready. */
+export const playWarmPods = async (cluster: Cluster, group: BenchGroup, enterprise: Enterprise, signal: AbortSignal): Promise<void> => {
+  const access = { tls: group.tls(enterpriseIdentity(enterprise.address)), authorities: authoritiesOf(group.genesis) };
+  const started = new Map<string, Promise<void>>();
+  const start = async ({ metadata: { name, labels } }: Pod): Promise<void> => {
+    const role = labels?.['app.kubernetes.io/component'] === 'slice' ? 'slice' : 'aggregator';
+    const podIP = nextAddress();
+    const server = await serveWorker(
+      oneAfterAnother((task) => enterprise.podRuns(task, role)),
+      { ...access, listen: `${podIP}:${WORKER_PORT}` },
+    );
+    signal.addEventListener('abort', () => server.close());
+    const status = { phase: 'Running', podIP, conditions: [{ type: 'Ready', status: 'True' }] };
+    await cluster.applyStatus<Pod>({ apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: enterprise.name }, status });
+  };
+  startInformer<Pod>({
+    logger: console,
+    cluster,
+    kind: kinds.Pod,
+    namespace: enterprise.name,
+    labelSelector: WARM_LABEL,
+    signal,
+    onChange: ({ object }) => {
+      if (object.spec?.nodeName && !started.has(object.metadata.name)) started.set(object.metadata.name, start(object));
+    },
+  });
+  await until(`the warm pods of ${enterprise.name}`, async () => started.size >= 2 * WARM_PODS || undefined, { timeoutMs: 300_000 });
+  await Promise.all(started.values());
+};
