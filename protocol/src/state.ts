@@ -8,7 +8,7 @@ import type { CanonicalAttribute, Catalogue, Domain, QueryAttribute } from './ca
 import type { Actor } from './genesis.ts';
 import type { Attestation } from './attestation.ts';
 import type { VaultOffer, EnclaveReady } from './commands.ts';
-import { decodeCanonical, encodeCanonical } from './encoding/canonical.ts';
+import { decodeCanonical, decodeOwn, encodeCanonical } from './encoding/canonical.ts';
 import { fromHex } from './encoding/bytes.ts';
 import { MerkleMap } from './merkle.ts';
 import type { LeafKind } from './leaf-kinds.ts';
@@ -331,7 +331,7 @@ const decoded = new WeakMap<Uint8Array, unknown>();
 const cached = (bytes: Uint8Array): unknown => {
   let value = decoded.get(bytes);
   if (value === undefined) {
-    value = decodeCanonical(bytes);
+    value = decodeOwn(bytes);
     decoded.set(bytes, value);
   }
   return value;

@@ -86,5 +86,8 @@ export const decodeCanonicalAs = <T>(parse: (value: unknown) => T, bytes: Uint8A
   return value;
 };
 
+/** For bytes that `encodeCanonical` is known to have made, such as an entry of one's own state. */
+export const decodeOwn = (bytes: Uint8Array): unknown => revive(JSON.parse(fromUtf8(bytes)));
+
 /** Inverse of `encodeCanonical`; throws RangeError or SyntaxError on anything that is not the one canonical spelling. */
 export const decodeCanonical = (bytes: Uint8Array): unknown => decodeCanonicalAs((value) => value, bytes);
