@@ -46,7 +46,7 @@ const reconcileWith = async (
     },
     config,
     events: { record: () => undefined },
-    tasks: { find: async () => ({ record, leaf: { key: '', value: '', siblings: [], certificate: { head: {} as never, votes: [] } } }) },
+    tasks: { find: async () => ({ record, heardAt: 0 }) },
     enterprise,
     simulated: true,
     owner,

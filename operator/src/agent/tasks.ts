@@ -5,29 +5,29 @@ import { lineAt, type InLine, type Place } from './warm-line.ts';
 
 export interface KnownTask {
   readonly record: TaskRecord;
-  readonly leaf: CertifiedLeaf;
+  readonly heardAt: number;
 }
 const TERMINAL: ReadonlySet<string> = new Set(['completed', 'rejected', 'timed_out']);
 /** Finished tasks remembered, so that their slices can be cleared away. */
 const MAX_KNOWN = 10_000;
+/** A stream that begins anew lists unfinished tasks only, so one that it does not mention for so long may have ended. */
+const SILENT_MS = 60_000;
+type Source = Pick<Masters, 'watchTasks' | 'getLeaf'>;
 
 export class CertifiedTasks {
-  readonly #masters: Masters;
+  readonly #masters: Source;
   readonly #known = new Map<string, KnownTask>();
   readonly #dispatched = new Map<string, TaskRecord>();
   readonly #lines = new Map<string, readonly InLine[]>();
-  #lastHeard: number;
   readonly #now: () => number;
-  constructor(masters: Masters, now: () => number) {
+  constructor(masters: Source, now: () => number) {
     this.#masters = masters;
     this.#now = now;
-    this.#lastHeard = now();
   }
 
   /** Follows until the signal aborts; `onChange` gets the task's uid. */
   async follow(onChange: (uid: string) => void, signal: AbortSignal): Promise<void> {
     for await (const leaf of this.#masters.watchTasks({ signal })) {
-      this.#lastHeard = this.#now();
       onChange(this.#remember(leaf).record.uid);
     }
   }
@@ -39,13 +39,7 @@ export class CertifiedTasks {
   /** The certified task, asked for if it isn't known: it may have ended while nobody was listening. */
   async find(uid: string, signal: AbortSignal): Promise<KnownTask | undefined> {
     const known = this.#known.get(uid);
-    if (known) return known;
-    const leaf = await this.#masters.getLeaf(`task/${uid}`, { signal, timeoutMs: 10_000 });
-    return leaf && this.#remember(leaf);
-  }
-
-  /** Asks again, whatever is known: for what the stream may have missed. */
-  async refresh(uid: string, signal: AbortSignal): Promise<KnownTask | undefined> {
+    if (known && (TERMINAL.has(known.record.state) || this.#now() - known.heardAt < SILENT_MS)) return known;
     const leaf = await this.#masters.getLeaf(`task/${uid}`, { signal, timeoutMs: 10_000 });
     return leaf && this.#remember(leaf);
   }
@@ -58,12 +52,8 @@ export class CertifiedTasks {
     return line;
   }
 
-  lastHeard(): number {
-    return this.#lastHeard;
-  }
-
   #remember(leaf: CertifiedLeaf): KnownTask {
-    const task = { record: decodeRecord('task', leaf.value), leaf };
+    const task = { record: decodeRecord('task', leaf.value), heardAt: this.#now() };
     this.#known.delete(task.record.uid);
     this.#known.set(task.record.uid, task);
     if (task.record.state === 'dispatched') this.#dispatched.set(task.record.uid, task.record);

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { hex } from '@scs/protocol';
+import { certified } from '@scs/protocol/testing/log.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import { CertifiedTasks } from './tasks.ts';
+
+test('a task that ended while no master was heard leaves the line', async () => {
+  const world = World.ready();
+  const uid = world.submit(aTask());
+  world.answer(uid);
+  let now = 0;
+  const leaf = (key: string) => ({
+    key,
+    value: hex(world.state.map.get(key)!),
+    siblings: [],
+    certificate: certified(world, world.blocks.at(-1)!, '0'.repeat(64)),
+  });
+  const masters = {
+    getLeaf: async (key: string) => leaf(key),
+    async *watchTasks() {
+      yield leaf(`task/${uid}`);
+    },
+  };
+  const tasks = new CertifiedTasks(masters, () => now);
+  const { signal } = new AbortController();
+  await tasks.follow(() => undefined, signal);
+  world.advance(world.genesis.policy.windows.maxTaskMs);
+  expect((await tasks.find(uid, signal))?.record.state).toBe('dispatched');
+  expect(tasks.line({ vault: 'alder/shoppers' })).toHaveLength(1);
+  now = 60_000;
+  expect((await tasks.find(uid, signal))?.record.state).toBe('timed_out');
+  expect(tasks.line({ vault: 'alder/shoppers' })).toEqual([]);
+});
