@@ -19,6 +19,8 @@ export interface Group {
   readonly addressOf: (identity: string) => string;
   /** What `kubectl symphony` prints, run in this process, which spares its start; throws with its error sentence. */
   readonly symphony: (...args: readonly string[]) => Promise<string>;
+  /** The same with exit code, as the user of `kubeconfig`. */
+  readonly symphonyAs: (kubeconfig: string, ...args: readonly string[]) => Promise<RunResult>;
   /** The plugin as users run it, with exit code. */
   readonly trySymphony: (args: readonly string[], environment?: Readonly<Record<string, string>>) => Promise<RunResult>;
   /** Folder to put on the PATH, so that kubectl finds the plugin. */
@@ -67,11 +69,15 @@ export const makeGroup = async (name: string, measurement: string, fresh: boolea
   return groupOf(folder, launcher, genesisFile);
 };
 
-const plugin = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<string> => {
+const inProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<RunResult> => {
   const set = Object.entries(environment).filter((entry): entry is [string, string] => entry[1] !== undefined);
   const { code, out, err } = await symphony(args, { environment: Object.fromEntries(set), now: new Date() });
-  if (code !== 0) throw new Error(`kubectl symphony ${args.slice(0, 3).join(' ')} failed with ${code}:\n${err}`);
-  return `${out}\n`;
+  return { code, stdout: out && `${out}\n`, stderr: err && `${err}\n` };
+};
+const plugin = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<string> => {
+  const { code, stdout, stderr } = await inProcess(args, environment);
+  if (code !== 0) throw new Error(`kubectl symphony ${args.slice(0, 3).join(' ')} failed with ${code}:\n${stderr}`);
+  return stdout;
 };
 
 const groupOf = (folder: string, launcher: string, genesisFile: string): Group => {
@@ -86,6 +92,7 @@ const groupOf = (folder: string, launcher: string, genesisFile: string): Group =
     keys,
     addressOf: (identity) => publicFile(keys(identity)).address,
     symphony: (...args) => plugin(args, withGroup),
+    symphonyAs: (kubeconfig, ...args) => inProcess([...args, '--kubeconfig', kubeconfig], withGroup),
     trySymphony: (args, environment = {}) => attempt(launcher, args, { env: { ...withGroup, ...environment } }),
     bin: dirname(launcher),
     withGenesis: (later) => groupOf(folder, launcher, later),

@@ -177,7 +177,7 @@ export const manifestFile = async (scene: Pick<Stage, 'group'>, name: string, ma
 /** Signs with `keys` and creates as Kubernetes user `as`. Resolves with exit code and both streams. */
 export const submit = async (scene: Stage, name: string, manifest: TaskManifest, as: Submitter = 'roastery') => {
   const file = await manifestFile(scene, name, manifest);
-  return scene.group.trySymphony(['submit', '-f', file, '--keys', scene.group.keys(`submitter-${as}`)], { KUBECONFIG: scene.as[as] });
+  return scene.group.symphonyAs(scene.as[as], 'submit', '-f', file, '--keys', scene.group.keys(`submitter-${as}`));
 };
 /** Signed, as text for kubectl apply. */
 export const signedManifest = async (scene: Stage, name: string, manifest: TaskManifest, keys: Submitter = 'roastery'): Promise<string> =>

@@ -28,7 +28,7 @@ let images: { readonly liar: Image; readonly next: Image };
 beforeAll(async () => {
   // A replacement takes effect at the end of an epoch; and each scene waits for a task to settle.
   const genesis = demoScript.files.genesis
-    .replace('epoch: { length: 10m }', 'epoch: { length: 1m }')
+    .replace('epoch: { length: 10m }', 'epoch: { length: 30s }')
     .replace('maxDelay: 6s', 'maxDelay: 1s');
   const files = { ...demoScript.files, genesis };
   scene = await setUp('e2e', undefined, { ...demoScript, files });
@@ -38,7 +38,7 @@ beforeAll(async () => {
   const { keys, symphony } = scene.group;
   await symphony('fund', MORE_ESCROW, '--keys', keys('submitter-roastery'), '--chain-url', `${scene.chainUrl}/v1`);
   stream = await TaskStream.start(scene, IN_FLIGHT);
-  await stream.oneMore();
+  await stream.answered();
 }, 20 * MINUTES);
 afterAll(async () => {
   await stream?.stop();
@@ -56,9 +56,11 @@ let looks = 0;
 /** The group is whole again, a task from after the fault is through and proven, and a master's log, of each in turn, gives the certified state. */
 const whole = async (): Promise<readonly Row[]> => {
   const { rows } = await masters.allFine();
-  await proven(await stream.oneMore());
+  const task = await stream.answered();
   looks += 1;
   expect(await masters.replayed(looks % 3)).toMatch(REPLAYED);
+  await stream.completed(task);
+  await proven(task);
   return rows;
 };
 const REPLAYED = /^ok +\d+ blocks/m;

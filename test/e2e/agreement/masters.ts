@@ -11,8 +11,6 @@ import { deletePods, SYSTEM, until, waitForPod } from '../../demo/system.ts';
 
 export const indexes = [0, 1, 2] as const;
 const MINUTES = 60_000;
-/** A look starts the plugin: a second of a slow processor, which the masters need themselves. */
-const LOOK_EVERY_MS = 2_000;
 
 export interface Row {
   readonly index: number;
@@ -41,7 +39,7 @@ export class Masters {
     this.#scene = scene;
   }
   async table(): Promise<Table> {
-    const { stdout } = await this.#scene.group.trySymphony(['masters', '-n', SYSTEM, '-o', 'json'], { KUBECONFIG: this.#scene.kubeconfig });
+    const { stdout } = await this.#scene.group.symphonyAs(this.#scene.kubeconfig, 'masters', '-n', SYSTEM, '-o', 'json');
     const now = stdout === '' ? NOBODY : (JSON.parse(stdout) as GroupNow); // the API server may be busy
     return { rows: now.masters.map(rowOf), text: groupLines(now).join('\n') };
   }
@@ -53,7 +51,7 @@ export class Masters {
       last = table.text;
       return find(table);
     };
-    return until(what, timeoutMs, look, () => Promise.resolve(`\n${last}`), LOOK_EVERY_MS);
+    return until(what, timeoutMs, look, () => Promise.resolve(`\n${last}`));
   }
   /** All three take part, and nobody is far behind. */
   allFine(): Promise<Table> {

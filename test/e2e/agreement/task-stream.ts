@@ -7,7 +7,6 @@ import { campaign, submit, type Scene } from '../../demo/scenario.ts';
 
 const NAMESPACE = 'roastery';
 const ENDED = new Set(['completed', 'rejected', 'timed_out']);
-const COMPLETED = new Set(['completed']);
 const ANSWERED = new Set(['awaiting_settlement', 'completed']);
 /** A small epsilon: budgets and escrow hold hundreds of them. */
 const small = () =>
@@ -78,18 +77,14 @@ export class TaskStream {
     return promise;
   }
 
-  /** One task more than those of the stream, now: its name, once it has completed. */
-  oneMore(): Promise<string> {
-    return this.#more(COMPLETED);
-  }
-  /** The same, once it has its result. `finish` waits until it is settled. */
-  answered(): Promise<string> {
-    return this.#more(ANSWERED);
-  }
-  async #more(states: ReadonlySet<string>): Promise<string> {
+  /** One task more than those of the stream, now: its name, once it has its result. */
+  async answered(): Promise<string> {
     const name = await this.#submit();
-    await this.#until(() => states.has(this.#states.get(name) ?? ''));
+    await this.#until(() => ANSWERED.has(this.#states.get(name) ?? ''));
     return name;
+  }
+  completed(name: string): Promise<void> {
+    return this.#until(() => this.#states.get(name) === 'completed');
   }
   /** Submits no more, and waits until each has ended. */
   async finish(): Promise<void> {
