@@ -3,7 +3,7 @@
  * more time; not for ever, lest it leave one out.
  *
  * An object doesn't say which master wrote it. So all that comes right counts, what this master mends, too: both that follow then wait alike,
- * and each finds its share of what a bad primary leaves undone. If only the work of others counted, one would mend all, and the other never accuse.
+ * and each finds its share of what a bad primary leaves undone. If only the work of others counted, one would mend all.
  */
 import { type Clock, monotonic } from '@scs/proto/program/clock.ts';
 
@@ -15,8 +15,8 @@ export class Patience {
   readonly #ms: number;
   /** When something that was owed last came right. */
   #workedAt = -Infinity;
-  /** What was decided and isn't shown yet: when first, when last. */
-  readonly #owed = new Map<string, { readonly first: number; readonly last: number }>();
+  /** When each thing was first decided that isn't shown yet. */
+  readonly #owed = new Map<string, number>();
 
   constructor(clock: Clock, ms: number) {
     this.#clock = clock;
@@ -24,8 +24,7 @@ export class Patience {
   }
 
   decided(key: string): void {
-    const now = monotonic(this.#clock);
-    this.#owed.set(key, { first: this.#owed.get(key)?.first ?? now, last: now });
+    if (!this.#owed.has(key)) this.#owed.set(key, monotonic(this.#clock));
   }
   /** It shows what was decided, whoever did it. */
   shown(key: string): void {
@@ -35,12 +34,7 @@ export class Patience {
   /** Whether it is left to the primary for now. */
   leaves(key: string): boolean {
     const now = monotonic(this.#clock);
-    const { first } = this.#owed.get(key) ?? { first: -Infinity };
+    const first = this.#owed.get(key) ?? -Infinity;
     return now - this.#workedAt <= this.#ms && now - first < MOST * this.#ms;
-  }
-  /** Whether the primary has had time for it since it was last decided anew. */
-  isLate(key: string): boolean {
-    const { last } = this.#owed.get(key) ?? { last: -Infinity };
-    return monotonic(this.#clock) - last >= this.#ms;
   }
 }

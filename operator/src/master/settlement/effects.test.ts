@@ -38,18 +38,13 @@ const chainOf = (world: World): SimulatedChain =>
 
 const FOLLOW_MS = 60_000;
 /** A master's process for the chain; `faults` it reports. A new one knows nothing of the one before. */
-const processOn = (
-  world: World,
-  chain: SimulatedChain,
-  change: { primary?: boolean; offences?: () => readonly Equivocation[]; onNeglected?: (what: string) => void } = {},
-) => {
+const processOn = (world: World, chain: SimulatedChain, change: { primary?: boolean; offences?: () => readonly Equivocation[] } = {}) => {
   const clock = fakeClock(world.time);
   const faults: string[] = [];
   const effects = new SettlementEffects({
     chain,
     log: { state: () => world.state, leaf: (key) => leafOf(world, key), isPrimary: () => change.primary ?? true },
     ...(change.offences && { offences: change.offences }),
-    ...(change.onNeglected && { onNeglected: change.onNeglected }),
     followMs: FOLLOW_MS,
     clock,
     logger: silent,
