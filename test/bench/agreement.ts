@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
+import { Account, Ed25519PrivateKey, isUserTransactionResponse } from '@aptos-labs/ts-sdk';
 import { committeeOf, genesisDigest, type Genesis } from '@scs/protocol';
 import { signAnchor, type AnchorStatement } from '@scs/protocol/anchor.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
@@ -24,6 +24,11 @@ import { digits, median, perSecond, quantile } from './figures.ts';
 import type { Report } from './report.ts';
 
 const CHAIN_ID = 4;
+/** From sending a transaction to its finality on Aptos mainnet, over public nodes; by NEAR's documentation team, December 2025. */
+const MAINNET_FINALITY_MS = 620;
+/** A master that did not send the block looks for it four times in that time (`register-watch.ts`). */
+const MAINNET_LOOK_MS = MAINNET_FINALITY_MS / 4;
+
 const registerOf = async (devnet: TestDevnet, genesis: Genesis, name: string, address = genesis.chain.contract): Promise<AptosRegister> => {
   const { seed, address: gasAccount } = testKey(name);
   await devnet.aptos.fundAccount({ accountAddress: gasAccount, amount: defaultGas, options: { waitForIndexer: false } });
@@ -38,7 +43,7 @@ const peerOf = (logs: readonly AnchoredLog[], from: number, to: number): Peer =>
   sign: (proposal) => logs[to]!.sign(from, proposal),
   vote: async (head, vote) => logs[to]!.vote(from, head, vote),
   body: async (block) => logs[to]!.body(block),
-  certified: async () => logs[to]!.certified(),
+  last: async () => logs[to]!.last(),
   snapshot: async () => logs[to]!.snapshot(from),
   part: async (height, prefix) => logs[to]!.part(from, height, prefix),
   async *history() {},
@@ -74,6 +79,14 @@ const bareAnchors = async (devnet: TestDevnet, genesis: Genesis, count: number):
   return took;
 };
 
+/** The gas of the chain's last transaction, which has ordered a block. */
+const lastGas = async ({ aptos }: TestDevnet): Promise<string> => {
+  const { ledger_version: version } = await aptos.getLedgerInfo();
+  const last = await aptos.getTransactionByVersion({ ledgerVersion: BigInt(version) });
+  if (!isUserTransactionResponse(last) || !last.success) throw new Error('the last transaction ordered no block');
+  return last.gas_used;
+};
+
 const timed = async (work: () => Promise<unknown>): Promise<number> => {
   const start = performance.now();
   await work();
@@ -90,6 +103,7 @@ export const agreement = async (quick: boolean): Promise<Report> => {
   try {
     await setUp({ chainUrl: `${devnet.url}/v1`, genesis, publisherKey: testKey('publisher').seed, devnet: true });
     const bare = await bareAnchors(devnet, genesis, single);
+    const gas = await lastGas(devnet);
     for (const index of [0, 1, 2])
       logs.push(
         new AnchoredLog({
@@ -119,6 +133,7 @@ export const agreement = async (quick: boolean): Promise<Report> => {
     const before = logs[0]!.height();
     const all = await timed(() => Promise.all(Array.from({ length: many }, (_, i) => decide(`many ${i}`))));
     const blocks = Number(logs[0]!.height() - before);
+    const mainnet = median(one) - median(bare) + MAINNET_FINALITY_MS + MAINNET_LOOK_MS;
     const row = (what: string, took: readonly number[]): string[] => [
       what,
       digits(median(took)),
@@ -128,12 +143,17 @@ export const agreement = async (quick: boolean): Promise<Report> => {
     return {
       name: 'consensus',
       work: [
-        `${committeeOf(genesis).keys.length} masters in one process, each with its disk and its own way to the devnet, decide commands of no content. The bare transaction is the one that orders a block, sent by the same client without masters.`,
+        `${committeeOf(genesis).keys.length} masters in one process, each with its disk and its own way to the devnet, decide commands of no content. The bare transaction is the one that orders a block, sent by the same client without masters. It takes ${gas} units of the devnet's gas, however many commands the block has.`,
+        `The row for Aptos mainnet is computed, not measured. In place of the bare transaction it has ${MAINNET_FINALITY_MS} ms to finality over public nodes (published by NEAR's documentation team, December 2025), and ${MAINNET_LOOK_MS} ms until the second master has looked at the register. Add the ways between the masters.`,
       ],
       tables: [
         {
           head: ['one command after the other', 'ms, median', 'ms, 90 %', 'a second'],
-          rows: [row('decided', one), row('bare transaction', bare)],
+          rows: [
+            row('decided', one),
+            row('bare transaction', bare),
+            ['decided on Aptos mainnet, computed', digits(mainnet), '', perSecond(1, mainnet)],
+          ],
         },
         {
           head: ['at once', 'commands', 'blocks', 'seconds', 'a second'],

@@ -59,7 +59,7 @@ spec:
           for: 2m
           labels: { severity: critical }
           annotations:
-            summary: Something can't land on the chain until somebody acts. The primary's log says what and why.
+            summary: Something can't land on the chain until somebody acts. The masters' logs say what and why.
         - alert: ChainAway
           expr: time() - max(scs_chain_read_timestamp_seconds) > 120
           for: 1m
@@ -67,7 +67,7 @@ spec:
           annotations:
             summary: No master has read the settlement chain for minutes. Paid tasks soon wait.
         - alert: ChainNodeUnfit
-          expr: scs_agreement_condition{code=~"ChainAway|ChainNodeLies|ChainReadsOtherwise|OrderMissing"} == 1
+          expr: scs_agreement_condition{code=~"ChainAway|ChainNodeBehind|ChainNodeLies|ChainReadsOtherwise|OrderMissing"} == 1
           for: 2m
           labels: { severity: warning }
           annotations:
@@ -78,6 +78,12 @@ spec:
           labels: { severity: critical }
           annotations:
             summary: A master hears no other one. Alone it decides nothing.
+        - alert: ClockWrong
+          expr: scs_agreement_condition{code="ClockWrong"} == 1
+          for: 2m
+          labels: { severity: warning }
+          annotations:
+            summary: A master's clock differs from the others', so they may refuse each other's blocks.
         - alert: ArchiveIncomplete
           expr: scs_archive_missing_blocks > 0
           for: 1h

@@ -27,10 +27,13 @@ export interface Measured {
 /** Codes of `Condition`, so that each has a series from the start and an alert can tell "fine" from "unknown". */
 export const conditions = [
   'ChainAway',
+  'ChainNodeBehind',
   'ChainNodeLies',
   'ChainReadsOtherwise',
   'OrderMissing',
   'PeersAway',
+  'ClockWrong',
+  'GasUsedUp',
   'Fork',
   'StateRootMismatch',
   'DecidedInvalid',
@@ -115,7 +118,7 @@ const agreementMetrics = (registry: Registry, { log, peers }: Pick<Measured, 'lo
     labelNames: ['code'],
     registers,
     collect() {
-      const now = log.condition()?.code;
+      const now = (log.condition() ?? log.warning())?.code;
       for (const code of conditions) this.set({ code }, code === now ? 1 : 0);
     },
   });

@@ -137,8 +137,8 @@ export const peersService = ({ log, about, blobs, archive }: PeersApi, context: 
   }),
   last: unary(LastRequestSchema, LastReplySchema, context, (_request, identity) => {
     indexOf(identity);
-    const certificate = log.certified();
-    return certificate ? { certificate: certificateToWire(certificate) } : {};
+    const { certificate, time = 0 } = log.last();
+    return { ...(certificate && { certificate: certificateToWire(certificate) }), time: BigInt(Math.floor(time)) };
   }),
   snapshot: unary(SnapshotRequestSchema, HistoryBlockSchema, context, (_request, identity) => {
     const block = log.snapshot(indexOf(identity));
@@ -213,9 +213,9 @@ export const connectPeer = (index: number, address: string, tls: TlsFiles, autho
       return { ...(known.vote && { vote: voteFromWire(known.vote) }), ...(certificate && { certificate }) };
     },
     body: async (digest) => (await orNone(client.body({ digest: fromHex(digest) }, { timeoutMs: BLOB_MS })))?.block,
-    certified: async () => {
-      const { certificate } = await client.last({}, { timeoutMs: QUICK_MS });
-      return certificate && certificateFromWire(certificate);
+    last: async () => {
+      const { certificate, time } = await client.last({}, { timeoutMs: QUICK_MS });
+      return { certificate: certificate && certificateFromWire(certificate), time: time > 0n ? Number(time) : undefined };
     },
     snapshot: async () => {
       const block = await orNone(client.snapshot({}, { timeoutMs: BLOB_MS }));

@@ -3,19 +3,19 @@
  * by the register, voted for, and decided: `waiting-commands`, `proposing`, `signing`, `register-watch`, `voting` and `replica`, in this order.
  * This file says what comes next.
  */
-import { committeeOf, partAt, type Certificate, type Command, type Committee, type Genesis, type Head } from '@scs/protocol';
+import { committeeOf, partAt, type Command, type Committee, type Genesis, type Head } from '@scs/protocol';
 import type { MerkleMap, Part, Vote } from '@scs/protocol';
 import { signAnchor } from '@scs/protocol/anchor.ts';
 import { backoffMs } from '@scs/proto/program/backoff.ts';
 import { type Clock, monotonic } from '@scs/proto/program/clock.ts';
 import { errorFields, type Logger } from '@scs/proto/program/logger.ts';
 import { catchUp } from './catch-up.ts';
-import { type Condition, conditionOf, endOf } from './condition.ts';
+import { type Condition, conditionAt, conditionOf, endOf } from './condition.ts';
 import { DiskError, type Disk, type StoredBlock } from './disk.ts';
 import type { Candidates, Decision, Log, Witness } from './log.ts';
 import { Following } from './following.ts';
 import { Neighbours } from './neighbours.ts';
-import type { Known, Peer, PeerHandlers, Proposal, Signed } from './peers.ts';
+import type { Known, Last, Peer, PeerHandlers, Proposal, Signed } from './peers.ts';
 import { type Place, placeOf } from './place.ts';
 import { Proposing } from './proposing.ts';
 import type { Anchored, Register } from './register.ts';
@@ -91,11 +91,12 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   /** Passes with the next block. */
   #hindered: Condition | undefined;
   #wasPrimary = false;
+  #loggedCode: string | undefined;
   #lastTurnAt: number;
 
   /** Reads the disk; throws DiskError or ReplicaError. */
   constructor(options: AnchoredLogOptions) {
-    const { genesis: group, genesisDigest: genesis, disk, rules, logger, clock, register, index, peers } = options;
+    const { genesis: group, genesisDigest: genesis, disk, rules, logger, clock, register, index } = options;
     const committee = committeeOf(group);
     super({ disk, rules, logger, committee, genesis, genesisTime: group.time });
     this.#o = options;
@@ -116,8 +117,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       height: () => this.height(),
       onOffence: (master, height) => logger.error({ master, height: Number(height) }, 'a master voted for two blocks at one height (G4)'),
     });
-    this.#watch = new RegisterWatch({ ...options, committee, onReading: () => this.#readingCame() });
-    this.#neighbours = new Neighbours({ peers, clock, holds: (c) => this.#votes.holds(c), onAhead: () => this.wake() });
+    this.#watch = new RegisterWatch({ ...options, committee, decided: () => this.height(), onReading: () => this.#readingCame() });
+    this.#neighbours = new Neighbours({ ...shared, holds: (c) => this.#votes.holds(c), onAhead: () => this.wake() });
     this.#signing = new Signing({
       ...shared,
       place: () => this.#freshPlace(),
@@ -190,6 +191,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     const ended = endOf(this.state(), this.#committee.generation, this.#o.index); // P5: it goes on answering, and signs nothing more
     if (ended) this.#halted = ended;
     this.#notePrimary();
+    this.#noteCondition();
     if (ended) return false;
     const place = this.#place();
     const ahead = this.#neighbours.ahead(this.height());
@@ -305,6 +307,11 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       if (!applied.ok) this.#commands.refused(command, applied.fault.code, applied.fault.message);
     }
   }
+  #noteCondition(): void {
+    const now = this.condition() ?? this.warning();
+    if (now && now.code !== this.#loggedCode) this.#o.logger.warn({ code: now.code }, now.message);
+    this.#loggedCode = now?.code;
+  }
   #notePrimary(): void {
     const is = this.isPrimary();
     if (is && !this.#wasPrimary) this.#o.onPrimary?.();
@@ -362,8 +369,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   body(block: string): Uint8Array | undefined {
     return this.#o.disk.signed(block);
   }
-  certified(): Certificate | undefined {
-    return this.certificate();
+  last(): Last {
+    return { certificate: this.certificate(), time: this.#o.clock.now() };
   }
   snapshot(from: number): StoredBlock | undefined {
     const last = this.#o.disk.block(this.height());
@@ -397,6 +404,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       return conditionOf('PeersAway', 'No other master was heard for seconds; alone this one decides nothing.');
     return conditionAt(this.#place());
   }
+  /** A fault that the other two make up for. Unlike a condition it leaves the master ready for callers. */
+  warning(): Condition | undefined {
+    return this.#watch.warning() ?? this.#neighbours.clockWarning();
+  }
   /** Blocks that a peer is behind, by its last word. */
   lagOf(peer: number): number {
     return Math.max(0, Number(this.height() - this.#neighbours.heightOf(peer)));
@@ -413,15 +424,3 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
 
 /** Bytes of one part of a state. */
 const PART_BYTES = 256 * 1024;
-const conditionAt = (place: Place | undefined): Condition | undefined => {
-  switch (place) {
-    case 'no-order':
-      return conditionOf('OrderMissing', 'The register on the chain holds no order for this group, and this generation can not begin one.');
-    case 'replaced':
-      return conditionOf('GenerationOver', 'The register belongs to a later generation: this master waits for its genesis file.');
-    case 'elsewhere':
-      return conditionOf('ChainReadsOtherwise', 'The register shows another block than the one that is decided here.');
-    default:
-      return undefined;
-  }
-};

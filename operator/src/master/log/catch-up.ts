@@ -17,7 +17,7 @@ export interface CatchUpOptions {
 export const catchUp = async ({ replica, logger, signal }: CatchUpOptions, peer: Peer): Promise<boolean> => {
   const start = replica.height();
   try {
-    const last = await peer.certified();
+    const { certificate: last } = await peer.last();
     if (!last || last.head.height <= start) return false;
     if (last.head.height - start > FAR) {
       const top = await peer.snapshot();

@@ -1,5 +1,6 @@
 /** Why a master does not take part as it should. Each code is a heading of docs/troubleshooting.md. */
 import type { State } from '@scs/protocol';
+import type { Place } from './place.ts';
 
 export interface Condition {
   readonly code: string;
@@ -20,4 +21,18 @@ export const endOf = (state: Pick<State, 'get'>, generation: bigint, index: numb
   return master === index
     ? conditionOf('MasterReplaced', `${at}, and another key took the seat of this master: it signs nothing more.`)
     : conditionOf('GenerationOver', `${at}: this master waits for the genesis file of generation ${generation + 1n}.`);
+};
+
+/** What a master says when the register does not fit its log. */
+export const conditionAt = (place: Place | undefined): Condition | undefined => {
+  switch (place) {
+    case 'no-order':
+      return conditionOf('OrderMissing', 'The register on the chain holds no order for this group, and this generation can not begin one.');
+    case 'replaced':
+      return conditionOf('GenerationOver', 'The register belongs to a later generation: this master waits for its genesis file.');
+    case 'elsewhere':
+      return conditionOf('ChainReadsOtherwise', 'The register shows another block than the one that is decided here.');
+    default:
+      return undefined;
+  }
 };

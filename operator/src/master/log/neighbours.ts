@@ -2,11 +2,14 @@
 import type { Certificate, Command } from '@scs/protocol';
 import { type Clock, monotonic } from '@scs/proto/program/clock.ts';
 import { bytesOfCommand } from './command-bytes.ts';
+import { type Condition, conditionOf } from './condition.ts';
 import type { Peer } from './peers.ts';
 
 export interface NeighboursOptions {
   readonly peers: readonly Peer[];
   readonly clock: Clock;
+  /** T5's bound, milliseconds. */
+  readonly clockBoundMs: number;
   readonly holds: (certificate: Certificate) => boolean;
   /** One of them has decided more than it said before. */
   readonly onAhead: () => void;
@@ -21,6 +24,8 @@ const MOST = { commands: 1_000, bytes: 8 * 1024 * 1024 } as const;
 export class Neighbours {
   readonly #o: NeighboursOptions;
   readonly #heights = new Map<number, bigint>();
+  /** How far this master's clock is ahead of each one's, at least; negative when it is behind. */
+  readonly #leadsMs = new Map<number, number>();
   readonly #news: Command[] = [];
   #heardAt: number;
 
@@ -43,6 +48,14 @@ export class Neighbours {
   allAway(): boolean {
     return monotonic(this.#o.clock) - this.#heardAt > AWAY_MS;
   }
+  /** This master's clock differs from that of every master that it hears, in one direction (T5). */
+  clockWarning(): Condition | undefined {
+    const leads = [...this.#leadsMs.values()];
+    const [ahead, behind] = [Math.min(...leads), -Math.max(...leads)];
+    if (leads.length === 0 || Math.max(ahead, behind) <= this.#o.clockBoundMs) return undefined;
+    const off = ahead > 0 ? `${ahead} ms ahead of` : `${behind} ms behind`;
+    return conditionOf('ClockWrong', `The clock of this master is at least ${off} those of the masters that it hears.`);
+  }
 
   async run(signal: AbortSignal): Promise<void> {
     await Promise.all(this.#o.peers.map((peer) => this.#greet(peer, signal)));
@@ -51,7 +64,10 @@ export class Neighbours {
     const { clock, holds, onAhead } = this.#o;
     while (!signal.aborted) {
       try {
-        const certificate = await peer.certified();
+        const asked = clock.now();
+        const { certificate, time = asked } = await peer.last();
+        // The other master read its clock between question and answer, so a slow answer adds nothing.
+        this.#leadsMs.set(peer.index, Math.max(0, asked - time) + Math.min(0, clock.now() - time));
         this.#heardAt = monotonic(clock);
         const height = certificate && holds(certificate) ? certificate.head.height : 0n;
         const before = this.heightOf(peer.index);
@@ -59,6 +75,7 @@ export class Neighbours {
         if (height > before) onAhead();
       } catch {
         this.#heights.delete(peer.index); // away: the next greeting tells
+        this.#leadsMs.delete(peer.index);
       }
       await clock.sleep(GREET_MS, signal);
     }

@@ -20,6 +20,14 @@ export interface Known {
   readonly certificate?: Certificate;
 }
 
+/** How far a master is. */
+export interface Last {
+  /** The certificate of its last decided block. */
+  readonly certificate: Certificate | undefined;
+  /** What its clock shows, milliseconds. An earlier release does not tell it. */
+  readonly time: number | undefined;
+}
+
 export interface Peer {
   readonly index: number;
   /** Commands that wait here, canonical bytes: whoever proposes next takes them into its block. */
@@ -30,9 +38,8 @@ export interface Peer {
   vote(head: Head, vote: Vote): Promise<Known>;
   /** Bytes of a block that it has signed and not decided. */
   body(digest: string): Promise<Uint8Array | undefined>;
-  /** Of its last decided block. */
-  certified(): Promise<Certificate | undefined>;
-  /** That block. The peer keeps the state after it, to be asked for in parts, until the next call. */
+  last(): Promise<Last>;
+  /** Its last decided block. The peer keeps the state after it, to be asked for in parts, until the next call. */
   snapshot(): Promise<StoredBlock | undefined>;
   part(height: bigint, prefix: string): Promise<Part | undefined>;
   /** Certified blocks from a height on, some of them. */
@@ -45,7 +52,7 @@ export interface PeerHandlers {
   sign(from: number, proposal: Proposal): Promise<Signed>;
   vote(from: number, head: Head, vote: Vote): Known;
   body(digest: string): Uint8Array | undefined;
-  certified(): Certificate | undefined;
+  last(): Last;
   snapshot(from: number): StoredBlock | undefined;
   part(from: number, height: bigint, prefix: string): Part | undefined;
 }

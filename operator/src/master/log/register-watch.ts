@@ -6,6 +6,7 @@ import { committeeIn, type Committee } from '@scs/protocol';
 import { backoffMs } from '@scs/proto/program/backoff.ts';
 import { type Clock, monotonic } from '@scs/proto/program/clock.ts';
 import { errorFields, type Logger } from '@scs/proto/program/logger.ts';
+import { ChainError } from '../settlement/chain.ts';
 import { type Condition, conditionOf } from './condition.ts';
 import { type Anchored, isForged, type Register, type RegisterReading } from './register.ts';
 
@@ -15,6 +16,8 @@ export interface RegisterWatchOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly logger: Logger;
+  /** Height of the last decided block. */
+  readonly decided: () => bigint;
   /** There is a new reading. */
   readonly onReading: () => void;
 }
@@ -26,6 +29,7 @@ const LATEST_MS = 500;
 /** Of the usual time from the second signature to the chain: so often it is looked for. */
 const LOOKS = 4;
 const AWAY_MS = 10_000;
+const BEHIND_MS = 10_000;
 const retry = { baseMs: 200, capMs: 5_000 };
 
 export class RegisterWatch {
@@ -36,6 +40,9 @@ export class RegisterWatch {
   /** Of the chain's clock over the one of this master that never steps, milliseconds. */
   #leadMs = -Infinity;
   #forged = false;
+  /** A decided block that the node does not show yet. */
+  #awaited: { readonly height: bigint; readonly since: number } | undefined;
+  #unpaid: Condition | undefined;
   #under: Promise<void> | undefined;
   #asked = new AbortController();
   #askedAt = -Infinity;
@@ -97,11 +104,18 @@ export class RegisterWatch {
     const { clock } = this.#o;
     while (!signal.aborted) {
       await this.look();
+      this.#noteLag();
       const soon = Math.min(LATEST_MS, Math.max(SOONEST_MS, this.#usualMs / LOOKS));
       const isDue = this.#open.size > 0 || monotonic(clock) - this.#askedAt < IDLE_MS;
       await clock.sleep(isDue ? soon : IDLE_MS, AbortSignal.any([signal, this.#asked.signal]));
       if (this.#asked.signal.aborted) this.#asked = new AbortController();
     }
+  }
+  #noteLag(): void {
+    const shown = this.#reading?.head?.height ?? 0n;
+    if (this.#awaited && shown < this.#awaited.height) return;
+    const height = this.#o.decided();
+    this.#awaited = shown < height ? { height, since: monotonic(this.#o.clock) } : undefined;
   }
 
   /** Brings a block that two masters signed to the chain, after a delay in which somebody else should have. */
@@ -117,9 +131,12 @@ export class RegisterWatch {
     for (let tries = 1; !signal.aborted && this.#open.has(block.block); tries += 1) {
       try {
         await (block.parent === '' ? register.begin(block) : register.anchor(block));
+        this.#unpaid = undefined;
         await this.look();
         if (this.#reading?.head?.block === block.block) this.#usualMs += (monotonic(clock) - began - this.#usualMs) / 8;
       } catch (thrown) {
+        if (thrown instanceof ChainError && thrown.fault.code === 'GasInsufficient')
+          this.#unpaid = conditionOf('GasUsedUp', thrown.message);
         logger.warn({ height: Number(block.height), ...errorFields(thrown) }, 'a signed block did not get to the chain; tried again');
       }
       if (this.#open.has(block.block)) await clock.sleep(backoffMs(tries, retry, random), signal);
@@ -130,6 +147,10 @@ export class RegisterWatch {
     if (this.#forged) return conditionOf('ChainNodeLies', 'The chain node of this master shows a block that two masters have not signed.');
     if (monotonic(this.#o.clock) - this.#readAt < AWAY_MS) return undefined;
     return conditionOf('ChainAway', 'The chain node of this master does not answer: it signs nothing and votes for nothing.');
+  }
+  warning(): Condition | undefined {
+    if (!this.#awaited || monotonic(this.#o.clock) - this.#awaited.since < BEHIND_MS) return this.#unpaid;
+    return conditionOf('ChainNodeBehind', `The chain node of this master does not show block ${this.#awaited.height}, which is decided.`);
   }
 }
 

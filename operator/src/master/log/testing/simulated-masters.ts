@@ -55,6 +55,8 @@ export class SimulatedMasters {
   readonly nodes: readonly SimulatedNode[];
   readonly decided = new Map<bigint, string>();
   readonly heights = [0n, 0n, 0n];
+  /** How far each master's clock is ahead of the true time. */
+  readonly aheadMs = [0, 0, 0];
   /** Whether a master takes calls of another one and lets it wait; it still tells how far it is. */
   isSilent: (master: number, caller: number) => boolean = () => false;
   readonly conflicts: string[] = [];
@@ -108,7 +110,7 @@ export class SimulatedMasters {
       this.#running[index] = undefined;
     };
     const disk = this.#disks[index]!;
-    const clock = this.#clockOf(isAlive);
+    const clock = this.#clockOf(index, isAlive);
     const lies = index === this.#liar;
     const { rules, keys, history = async (_master: number, from: bigint) => disk.blocks(from, 100) } = this.#installed;
     const peers = [0, 1, 2]
@@ -160,10 +162,11 @@ export class SimulatedMasters {
   /** No more faults; a liar goes on lying. */
   heal(): void {
     this.#fuse.fill(Infinity);
+    this.aheadMs.fill(0);
     this.network.heal();
     this.isSilent = (master) => master === this.#liar;
     Object.assign(this.chain, { away: false, slowMs: 60 });
-    for (const node of this.nodes) Object.assign(node, { lag: 0, away: false });
+    for (const node of this.nodes) Object.assign(node, { lag: 0, away: false, lies: false, hasGas: true });
   }
 
   /** One happening: a message or a bit of time. */
@@ -177,9 +180,9 @@ export class SimulatedMasters {
   }
 
   /** Its sleepers never wake once the process is dead. */
-  #clockOf(alive: () => boolean): Clock {
+  #clockOf(index: number, alive: () => boolean): Clock {
     return {
-      now: () => this.clock.now(),
+      now: () => this.clock.now() + this.aheadMs[index]!,
       monotonic: () => this.clock.monotonic(),
       sleep: async (ms, signal) => {
         await this.clock.sleep(ms, signal);
@@ -215,7 +218,7 @@ const bound = (log: AnchoredLog) => ({
   sign: log.sign.bind(log),
   vote: log.vote.bind(log),
   body: log.body.bind(log),
-  certified: log.certified.bind(log),
+  last: log.last.bind(log),
   snapshot: log.snapshot.bind(log),
   part: log.part.bind(log),
 });

@@ -79,7 +79,7 @@ export class SimulatedNetwork {
       sign: (proposal) => call((a) => a.sign(from, proposal)),
       vote: (head, vote) => call((a) => a.vote(from, head, vote)),
       body: (block) => call((a) => a.body(block)),
-      certified: () => call((a) => a.certified()),
+      last: () => call((a) => a.last()),
       snapshot: () => call((a) => a.snapshot(from)),
       part: (height, prefix) => call((a) => a.part(from, height, prefix)),
       async *history(at) {
@@ -104,7 +104,7 @@ export const orSilence = (peer: Peer, isSilent: () => boolean, clock: Clock): Pe
     sign: (proposal) => gone().then(() => peer.sign(proposal)),
     vote: (head, vote) => gone().then(() => peer.vote(head, vote)),
     body: (block) => gone().then(() => peer.body(block)),
-    certified: () => peer.certified(),
+    last: () => peer.last(),
     snapshot: () => gone().then(() => peer.snapshot()),
     part: (height, prefix) => gone().then(() => peer.part(height, prefix)),
     async *history(from, signal) {

@@ -67,6 +67,9 @@ export class SimulatedNode implements Register {
   /** Heads that it lags behind. */
   lag = 0;
   away = false;
+  /** It shows a block that nobody signed. */
+  lies = false;
+  hasGas = true;
 
   constructor(chain: SimulatedChain, delay: () => Promise<void>) {
     this.#chain = chain;
@@ -79,11 +82,13 @@ export class SimulatedNode implements Register {
   async read(): Promise<RegisterReading> {
     await this.#reach();
     const { heads } = this.#chain;
-    const head = heads[Math.max(0, heads.length - 1 - this.lag)];
+    const known = heads[Math.max(0, heads.length - 1 - this.lag)];
+    const head = known && this.lies ? { ...known, height: known.height + 1n, parent: known.block } : known;
     return { ...(head && { head }), seconds: this.#chain.seconds() - BigInt(this.lag) };
   }
   async anchor(block: Anchored): Promise<void> {
     await this.#reach();
+    if (!this.hasGas) throw new ChainError({ code: 'GasInsufficient', account: '0x1' });
     this.#chain.anchor(block);
     await this.#delay();
   }
