@@ -1,5 +1,7 @@
 /** A plan's predicates as conditions on a record `r` (rules S2, X3), and why a snapshot's columns don't fit a plan. */
 import type { Plan, PlanMeasure, PlanPredicate } from '@scs/protocol';
+import type { PlanFeature } from '@scs/protocol/models/plan.ts';
+import type { PlanInput } from '@scs/protocol/plan-compute.ts';
 import { failed, type Outcome } from './fault.ts';
 import { GROUP_OF } from './hash-groups.ts';
 import { integer, quote, type Columns, type Parameters } from './statement.ts';
@@ -64,7 +66,16 @@ const predicateFault = (p: PlanPredicate, columns: Columns): Outcome<never> | un
       );
 };
 
-const measureFault = ({ column }: PlanMeasure, columns: Columns): Outcome<never> | undefined => {
+const whereFault = (where: Plan['where'], columns: Columns): Outcome<never> | undefined =>
+  where
+    .flat()
+    .map((p) => predicateFault(p, columns))
+    .find((f) => f !== undefined);
+
+const dateFault = (column: string, columns: Columns, day = '1970-01-01'): Outcome<never> | undefined =>
+  predicateFault({ op: 'days', column, from: day, until: day }, columns);
+
+const measureFault = ({ column }: Pick<PlanMeasure, 'column'>, columns: Columns): Outcome<never> | undefined => {
   const type = columns.get(column);
   if (type === undefined) return failed('ColumnMissing', `The snapshot has no column ${column}.`);
   return SUMMABLE.has(type) ? undefined : failed('ColumnTypeUnfit', `Column ${column} is ${type}; only integers are measured.`);
@@ -87,14 +98,22 @@ const planFault = (plan: Plan, columns: Columns): Outcome<never> | undefined => 
 };
 
 /** Whether a record satisfies all of `where`: true, or else false or unknown. */
-export const condition = ({ where }: Plan, parameters: Parameters): string =>
+export const condition = ({ where }: Pick<Plan, 'where'>, parameters: Parameters): string =>
   ['TRUE', ...where.map((anyOf) => `(${anyOf.map((p) => predicate(p, parameters)).join(' OR ')})`)].join(' AND ');
 
 /** undefined when the snapshot has what the plan reads. It follows from types alone, and so from nobody's values (B4). */
 export const unfitness = (plan: Plan, columns: Columns): Outcome<never> | undefined =>
   planFault(plan, columns) ??
   plan.measures?.map((m) => measureFault(m, columns)).find((f) => f !== undefined) ??
-  plan.where
-    .flat()
-    .map((p) => predicateFault(p, columns))
-    .find((f) => f !== undefined);
+  whereFault(plan.where, columns);
+
+export const featureFault = ({ kind, column = '', where, until }: PlanFeature, columns: Columns): Outcome<never> | undefined => {
+  const fault = whereFault(where, columns);
+  if (fault || kind === 'count') return fault;
+  return kind === 'sum' ? measureFault({ column }, columns) : dateFault(column, columns, until);
+};
+
+export const inputFault = (input: PlanInput, columns: Columns): Outcome<never> | undefined => {
+  if (input.kind === 'group') return whereFault(input.groups, columns);
+  return input.kind === 'day' ? dateFault(input.column, columns) : measureFault(input, columns);
+};

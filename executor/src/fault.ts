@@ -1,6 +1,7 @@
 /** Why an executor gives no answer. Messages name columns and limits, never a value out of a record: they leave the pod. */
 export type ExecutorFault =
   | { readonly code: 'PlanUnfit'; readonly message: string }
+  | { readonly code: 'ProgramRefused'; readonly message: string }
   | { readonly code: 'ColumnMissing'; readonly message: string }
   | { readonly code: 'ColumnTypeUnfit'; readonly message: string }
   | { readonly code: 'SnapshotUnreadable'; readonly message: string }

@@ -2,7 +2,17 @@
  * DuckDB with nothing but two files to read: no other path, no network, no extension, no change of configuration, no spilling. It starts
  * before the files are known, as that takes longer than most queries, and is locked to them before it runs one.
  */
-import { DuckDBInstance, INTEGER, LIST, VARCHAR, type DuckDBConnection, type DuckDBPreparedStatement } from '@duckdb/node-api';
+import { setImmediate } from 'node:timers/promises';
+import {
+  DuckDBInstance,
+  INTEGER,
+  LIST,
+  VARCHAR,
+  type DuckDBConnection,
+  type DuckDBMaterializedResult,
+  type DuckDBPreparedStatement,
+  type DuckDBVector,
+} from '@duckdb/node-api';
 import { groupFunction } from './hash-groups.ts';
 import type { Columns, Parameter, Statement } from './statement.ts';
 
@@ -81,11 +91,32 @@ export class LockedDatabase implements Disposable {
     return new Map(result.columnNames().map((name, i) => [name, String(types[i])]));
   }
 
-  async rows({ sql, parameters }: Statement): Promise<readonly (readonly unknown[])[]> {
+  async #result({ sql, parameters }: Statement): Promise<DuckDBMaterializedResult> {
     const prepared = await this.#connection.prepare(sql);
     parameters.forEach((parameter, i) => bind(prepared, i + 1, parameter));
     if (this.#interrupted) throw new Error('the query was interrupted');
-    return (await prepared.run()).getRows();
+    return prepared.run();
+  }
+
+  async rows(statement: Statement): Promise<readonly (readonly unknown[])[]> {
+    return (await this.#result(statement)).getRows();
+  }
+
+  /**
+   * Hands over columns of INTEGER without missing values, some rows at a time, and lets timers run in
+   * between. The statement has ended before the first rows are taken.
+   */
+  async integers(statement: Statement, take: (columns: readonly Int32Array[]) => void, mostRows = Infinity): Promise<void> {
+    const result = await this.#result(statement);
+    for (let index = 0; index < result.chunkCount; index++) {
+      const chunk = result.getChunk(index);
+      const columns = Array.from({ length: chunk.columnCount }, (_, i) => integersOf(chunk.getColumnVector(i)));
+      for (let from = 0; from < chunk.rowCount; from += mostRows) {
+        take(columns.map((column) => column.subarray(from, from + mostRows)));
+        await setImmediate();
+        if (this.#interrupted) throw new Error('the query was interrupted');
+      }
+    }
   }
 
   /** For tests of the lock. */
@@ -104,6 +135,12 @@ export class LockedDatabase implements Disposable {
     this.#instance.closeSync();
   }
 }
+
+/** The vector's own array: asking for each item takes many times as long. */
+const integersOf = (vector: DuckDBVector): Int32Array => {
+  if ('items' in vector && vector.items instanceof Int32Array) return vector.items;
+  throw new TypeError('not a column of INTEGER');
+};
 
 const bind = (prepared: DuckDBPreparedStatement, place: number, parameter: Parameter): void => {
   switch (parameter.type) {

@@ -2,22 +2,16 @@
 import { stat } from 'node:fs/promises';
 import { outputLength, type Plan } from '@scs/protocol';
 import { AUDIENCE_WORD, compile, compileAudience } from './compile.ts';
+import { runBuiltIn } from './compute/built-in.ts';
+import { runModule } from './compute/module.ts';
+import { outputOf } from './compute/outputs.ts';
 import { unfitness } from './conditions.ts';
 import { done, failed, type Outcome } from './fault.ts';
 import { realTimer, StartedDatabase, type Limits, type LockedDatabase, type Timer } from './locked-database.ts';
-import type { Columns } from './statement.ts';
+import type { Files, Found, Scene } from './scene.ts';
 import { countOf, inRanges, isOutOfMemory } from './subject-ranges.ts';
 
-export interface Files {
-  readonly snapshot: string;
-  readonly eligible: string;
-}
-export interface Found {
-  /** The output's numbers (`outputParts`), of all cells, empty ones too, clipped, not yet noised. */
-  readonly cells: readonly bigint[];
-  /** Who is in any cell, as a bit for each eligible subject in ascending order: for their own Vault alone. Empty where the plan keeps none. */
-  readonly audience: Uint8Array;
-}
+export type { Files, Found };
 
 /** DuckDB's messages may quote values: only its kind of error is looked at, and none of its words leave. */
 const readFault = (thrown: unknown): Outcome<never> =>
@@ -25,14 +19,6 @@ const readFault = (thrown: unknown): Outcome<never> =>
     ? failed('MemoryExceeded', "The slice's memory limit is too small to read this Vault's snapshots.")
     : failed('SnapshotUnreadable', 'The snapshot or the list of eligible subjects is not a readable Parquet file.');
 
-/** Where a plan's statements run, and over what. */
-interface Scene {
-  readonly database: LockedDatabase;
-  readonly plan: Plan;
-  readonly files: Files;
-  readonly columns: Columns;
-  readonly memoryBytes: number;
-}
 type Rows = readonly (readonly unknown[])[];
 
 /** The rows of a statement for each range of subjects, in turn. */
@@ -59,7 +45,13 @@ const audienceOf = async (scene: Scene): Promise<Uint8Array> => {
   });
   return bitmap;
 };
-const evaluate = async (database: LockedDatabase, plan: Plan, files: Files, memoryBytes: number): Promise<Outcome<Found>> => {
+const computed = async (scene: Scene, compute: NonNullable<Plan['compute']>): Promise<Outcome<Found>> => {
+  const { program } = compute;
+  const output = outputOf(compute, await countOf(scene.database, scene.files.eligible), scene.files.parameters ?? []);
+  return program.kind === 'module' ? runModule(scene, compute, program, output) : runBuiltIn(scene, program, output);
+};
+const evaluate = async (given: Omit<Scene, 'columns'>): Promise<Outcome<Found>> => {
+  const { database, plan, files } = given;
   const columns = await database.columns(files.snapshot);
   const eligible = await database.columns(files.eligible);
   // One type in both: a conversion could make two subjects one.
@@ -67,7 +59,8 @@ const evaluate = async (database: LockedDatabase, plan: Plan, files: Files, memo
     return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
   const unfit = unfitness(plan, columns);
   if (unfit) return unfit;
-  const scene: Scene = { database, plan, files, columns, memoryBytes };
+  const scene: Scene = { ...given, columns };
+  if (plan.compute) return computed(scene, plan.compute);
   return done({ cells: await cellsOf(scene), audience: await audienceOf(scene) });
 };
 
@@ -86,8 +79,11 @@ export const runPlan = async (
 ): Promise<Outcome<Found>> => {
   let expired = false;
   let database: LockedDatabase | undefined;
+  const waited = Promise.withResolvers<void>();
+  const wait = (ms: number): Promise<void> => waited.promise.finally(timer(ms, waited.resolve));
   const callOff = timer(limits.timeoutMs, () => {
     expired = true;
+    waited.resolve();
     database?.interrupt();
   });
   const tooSlow = () => failed('ExecutorTimeout', `The query did not end within ${limits.timeoutMs} ms.`);
@@ -95,7 +91,7 @@ export const runPlan = async (
     const threads = await threadsFor(files, limits.threads);
     database = await (await started).lock([files.snapshot, files.eligible], { ...limits, threads });
     if (expired) return tooSlow();
-    const outcome = await evaluate(database, plan, files, limits.memoryBytes);
+    const outcome = await evaluate({ ...limits, database, plan, files, wait });
     return expired ? tooSlow() : outcome;
   } catch (thrown) {
     return expired ? tooSlow() : readFault(thrown);

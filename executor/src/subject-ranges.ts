@@ -6,7 +6,8 @@
 import type { Plan } from '@scs/protocol';
 import { isWithin, type SubjectRange } from './compile.ts';
 import type { LockedDatabase } from './locked-database.ts';
-import { integer, Parameters, type Columns } from './statement.ts';
+import type { Scene } from './scene.ts';
+import { integer, Parameters } from './statement.ts';
 
 export const isOutOfMemory = (thrown: unknown): boolean => thrown instanceof Error && /Out of Memory/i.test(thrown.message);
 
@@ -17,12 +18,10 @@ export const countOf = async (database: LockedDatabase, file: string): Promise<n
   return Number(count);
 };
 
-interface Ground {
-  readonly database: LockedDatabase;
-  readonly plan: Plan;
-  readonly files: { readonly snapshot: string; readonly eligible: string };
-  readonly columns: Columns;
-  readonly memoryBytes: number;
+/** Bytes that a program's statement takes beyond a count, for each subject and each record. */
+interface Weight {
+  readonly subject: number;
+  readonly record: number;
 }
 
 /** Bytes that DuckDB takes at most for a subject, for a subject in a cell, and for each measure there. */
@@ -36,15 +35,17 @@ const band = (size: number): number => 2 ** Math.ceil(Math.log2(Math.max(1, size
 export const rangesFor = (
   { measures = [], group }: Pick<Plan, 'measures' | 'group'>,
   { subjects, records, memoryBytes }: { readonly subjects: number; readonly records: number; readonly memoryBytes: number },
+  weight: Weight = { subject: 0, record: 0 },
 ): number => {
   const people = band(subjects);
   const totals = measures.length === 0 ? 0 : Math.min(band(records), people * group.cells.length);
-  const needed = people * SUBJECT_BYTES + totals * (TOTAL_BYTES + measures.length * MEASURE_BYTES);
+  const needed =
+    people * (SUBJECT_BYTES + weight.subject) + band(records) * weight.record + totals * (TOTAL_BYTES + measures.length * MEASURE_BYTES);
   return Math.min(people, band(needed / (memoryBytes / 2)));
 };
 
 /** Ranges of about as many eligible subjects each; fewer when there are not so many. */
-const cut = async ({ database, files, columns }: Ground, whole: SubjectRange, parts: number): Promise<readonly SubjectRange[]> => {
+const cut = async ({ database, files, columns }: Scene, whole: SubjectRange, parts: number): Promise<readonly SubjectRange[]> => {
   if (parts === 1) return [whole];
   const parameters = new Parameters();
   const eligible = parameters.add({ type: 'text', value: files.eligible });
@@ -59,17 +60,25 @@ const cut = async ({ database, files, columns }: Ground, whole: SubjectRange, pa
   }));
 };
 
-/** Does `work` for each range; `work` takes nothing of a range for which it throws. Throws when there is no memory for one subject alone. */
-export const inRanges = async (ground: Ground, work: (subjects: SubjectRange) => Promise<void>): Promise<void> => {
+/**
+ * Does `work` for each range, in ascending order; `work` takes nothing of a range for which it lacks
+ * memory. One subject that lacks memory is tried once more, `alone`, and then the error is thrown.
+ */
+export const inRanges = async (
+  ground: Scene,
+  work: (subjects: SubjectRange, alone: boolean) => Promise<void>,
+  weight?: Weight,
+): Promise<void> => {
   const { database, files, plan, memoryBytes } = ground;
   const [subjects, records] = [await countOf(database, files.eligible), await countOf(database, files.snapshot)];
-  const waiting = [...(await cut(ground, {}, rangesFor(plan, { subjects, records, memoryBytes })))];
+  const waiting = [...(await cut(ground, {}, rangesFor(plan, { subjects, records, memoryBytes }, weight)))];
   for (let next = waiting.shift(); next; next = waiting.shift())
     try {
-      await work(next);
+      await work(next, false);
     } catch (thrown) {
-      const halves = isOutOfMemory(thrown) ? await cut(ground, next, 2) : [];
-      if (halves.length < 2) throw thrown;
-      waiting.unshift(...halves);
+      if (!isOutOfMemory(thrown)) throw thrown;
+      const halves = await cut(ground, next, 2);
+      if (halves.length < 2) await work(next, true);
+      else waiting.unshift(...halves);
     }
 };

@@ -52,10 +52,7 @@ const evaluate = async (work: Work, { plans }: Ports, timer: Timer): Promise<Out
 
 const report = (outcome: Outcome<Found>, work: number, { enclave, program }: Ports): Promise<FinishReply> =>
   outcome.ok
-    ? enclave.finish(
-        { cells: outcome.value.cells.map(String), audience: outcome.value.audience, program, round: work },
-        { timeoutMs: WAIT_MS },
-      )
+    ? enclave.finish({ ...outcome.value, cells: outcome.value.cells.map(String), program, round: work }, { timeoutMs: WAIT_MS })
     : enclave.fail({ code: outcome.fault.code, message: outcome.fault.message, round: work }, { timeoutMs: WAIT_MS });
 
 /** C2: a query whose work is withdrawn ends as one whose time is over does, at once. */

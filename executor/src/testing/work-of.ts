@@ -1,6 +1,8 @@
 /** For tests: how much work a plan is, in rows and not in time. */
 import type { Plan } from '@scs/protocol';
 import { compile } from '../compile.ts';
+import { featuresOf } from '../compute/built-in.ts';
+import { featuresStatement, recordsStatement } from '../compute/statements.ts';
 import { StartedDatabase } from '../locked-database.ts';
 import type { Files } from '../run-plan.ts';
 
@@ -19,11 +21,18 @@ const stepsOf = ({ operator_name: name = '', operator_cardinality: rows = 0, chi
   { name, rows },
   ...children.flatMap(stepsOf),
 ];
+const statementOf: typeof compile = (plan, columns, input) => {
+  const program = plan.compute?.program;
+  if (!program) return compile(plan, columns, input);
+  return program.kind === 'module'
+    ? recordsStatement(plan, program.inputs, columns, input)
+    : featuresStatement(plan, featuresOf(program), columns, input);
+};
 /** Each step of the plan's statement, with the rows that it gave. */
 export const workOf = async (plan: Plan, files: Files): Promise<readonly Step[]> => {
   const limits = { memoryBytes: MEMORY_BYTES, threads: 1 };
   using database = await (await StartedDatabase.start()).lock([files.snapshot, files.eligible], limits);
-  const { sql, parameters } = compile(plan, await database.columns(files.snapshot), files);
+  const { sql, parameters } = statementOf(plan, await database.columns(files.snapshot), files);
   const rows = await database.rows({ sql: `EXPLAIN (ANALYZE, FORMAT json) ${sql}`, parameters });
   return stepsOf(JSON.parse(String(rows[0]?.at(-1))) as Operator);
 };

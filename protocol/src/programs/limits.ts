@@ -24,13 +24,14 @@ export interface ProgramShape extends ProgramLimits {
   readonly parameters: number;
 }
 
-/** Nanoseconds that are allowed for a subject whose program traps, for a page, and for fuel. */
+/** Nanoseconds that are allowed for a subject whose program traps, and for setting a page back. */
 const SUBJECT_NS = 20_000;
 const PAGE_NS = 8_000;
-const FUEL_NS = 2;
+/** In a larger memory a program can make every load miss the processor's caches. */
+const fuelNs = (pages: number): number => 2 + (pages >> 3);
 /** For compiling, and for what else the machine does meanwhile. */
 const LEAST_MS = 250;
 
 /** How long a module is made to take over that many subjects, whatever it does with them. */
 export const programMs = ({ fuel, pages }: Pick<ProgramLimits, 'fuel' | 'pages'>, subjects: number): number =>
-  LEAST_MS + Math.ceil((subjects * (SUBJECT_NS + pages * PAGE_NS + fuel * FUEL_NS)) / 1_000_000);
+  LEAST_MS + Math.ceil((subjects * (SUBJECT_NS + pages * PAGE_NS + fuel * fuelNs(pages))) / 1_000_000);

@@ -1,0 +1,48 @@
+/** The built-in programs: SQL computes each subject's features, and a function makes its row. */
+import { columnsOf, type PlanFeature } from '@scs/protocol/models/plan.ts';
+import { scorer } from '@scs/protocol/models/score.ts';
+import type { PlanProgram } from '@scs/protocol/plan-compute.ts';
+import { featureFault } from '../conditions.ts';
+import { done, type Outcome } from '../fault.ts';
+import type { Found, Scene } from '../scene.ts';
+import { inRanges } from '../subject-ranges.ts';
+import type { Output } from './outputs.ts';
+import { featuresStatement } from './statements.ts';
+
+type BuiltIn = Exclude<PlanProgram, { kind: 'module' }>;
+
+export const featuresOf = (program: BuiltIn): readonly PlanFeature[] => {
+  if (program.kind === 'training') return columnsOf(program.training);
+  return program.kind === 'score' ? program.model.features : program.features;
+};
+
+/** Undefined where the features themselves are the row. */
+const verdictOf = (program: BuiltIn): ((features: Int32Array) => number) | undefined => {
+  if (program.kind === 'score') return scorer(program.model);
+  if (program.kind !== 'rule') return undefined;
+  return (features) =>
+    program.ranges.reduce(
+      (all, { feature, atLeast = 0, below = 2 ** 31 }) => all & Number(features[feature]! >= atLeast) & Number(features[feature]! < below),
+      1,
+    );
+};
+
+export const runBuiltIn = async (scene: Scene, program: BuiltIn, output: Output): Promise<Outcome<Found>> => {
+  const { database, plan, columns, files } = scene;
+  const features = featuresOf(program);
+  const unfit = features.map((feature) => featureFault(feature, columns)).find(Boolean);
+  if (unfit) return unfit;
+  const verdict = verdictOf(program);
+  const values = new Int32Array(features.length);
+  const row = { values: verdict ? new Int32Array(1) : values };
+  const take = ([parts, ...found]: readonly Int32Array[]): void =>
+    parts!.forEach((part, subject) => {
+      for (let i = 0; i < values.length; i++) values[i] = found[i]![subject]!;
+      if (verdict) row.values[0] = verdict(values);
+      output.take(part, row);
+    });
+  const days = features.filter(({ kind }) => kind === 'days').length;
+  const bytes = { subject: 40 * features.length, record: days === 0 ? 0 : 40 + 2 * days };
+  await inRanges(scene, (subjects) => database.integers(featuresStatement(plan, features, columns, { ...files, subjects }), take), bytes);
+  return done(output.found());
+};

@@ -1,0 +1,201 @@
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, describe, expect, test } from 'vitest';
+import { MISSING, programMs, type Plan } from '@scs/protocol';
+import { scorer } from '@scs/protocol/models/score.ts';
+import { roundOf, roundSums } from '@scs/protocol/models/training.ts';
+import type { PlanInput, PlanOutput, PlanProgram } from '@scs/protocol/plan-compute.ts';
+import { aModule } from '@scs/protocol/testing/modules.ts';
+import type { Timer } from '../locked-database.ts';
+import { runPlan, type Files } from '../run-plan.ts';
+import { aComputePlan, aFeature, aProgram, withoutWaiting } from '../testing/compute-plans.ts';
+import { temporaryFolder, writeQuery } from '../testing/parquet.ts';
+import { workOf } from '../testing/work-of.ts';
+import { heldMs } from './module.ts';
+import { outputOf } from './outputs.ts';
+
+const folder = temporaryFolder();
+afterAll(() => folder[Symbol.dispose]());
+let count = 0;
+const written = (select: string): Promise<string> => writeQuery(join(folder.path, `${count++}.parquet`), select);
+const MIB = 1024 * 1024;
+const LIMITS = { memoryBytes: 256 * MIB, threads: 1, timeoutMs: 600_000 };
+const found = async (plan: Plan, files: Files, limits: Partial<typeof LIMITS> = {}) => {
+  const outcome = await runPlan(plan, files, { ...LIMITS, ...limits }, withoutWaiting());
+  if (!outcome.ok) throw new Error(`${outcome.fault.code}: ${outcome.fault.message}`);
+  const { cells, audience, features = new Uint8Array() } = outcome.value;
+  return { cells, audience: [...audience], rows: [...new Int32Array(features.buffer)] };
+};
+
+/** Subject 2 has no record that matches, 3 has none at all, and 9 is not eligible. */
+const shop: Files = {
+  snapshot: await written(`SELECT subject::BIGINT AS subject, shelf, DATE '1970-01-01' + day AS day, cents::BIGINT AS cents FROM (VALUES
+    (1, 'tea', 20, 300), (4, 'tea', 1, -5), (1, 'coffee', 10, 200), (2, 'wine', 25, 900), (1, 'wine', 29, 900), (9, 'tea', 5, 1),
+    (1, 'coffee', 10, 100), (5, NULL, NULL, NULL), (5, 'coffee', 28, 9e15)) t(subject, shelf, day, cents)`),
+  eligible: await written('SELECT unnest([5, 3, 1, 2, 4])::BIGINT AS subject'),
+};
+const on = (...values: string[]): Plan['where'] => [[{ op: 'in', column: 'shelf', values }]];
+const NO_WINE: Plan['where'] = [[{ op: 'notIn', column: 'shelf', values: ['wine'] }]];
+const features = [
+  aFeature('count', 9),
+  aFeature('days', 9, { column: 'day' }),
+  aFeature('sum', 1000, { column: 'cents' }),
+  aFeature('recency', 99, { column: 'day', until: '1970-01-31', where: on('coffee') }),
+];
+const [ONE, FOUR, FIVE] = [
+  [3, 2, 600, 20],
+  [1, 1, 0, 99],
+  [2, 1, 1000, 2],
+];
+const zeros = (length: number): number[] => Array.from({ length }, () => 0);
+const keeping = (width: number): PlanOutput => ({ kind: 'features', name: 'kept', names: zeros(width).map(String), expiresSeconds: 60 });
+const vector = (length: number, bound: number): PlanOutput => ({ kind: 'vector', length, bound, microRho: 1n });
+const plan = (program: PlanProgram, output: PlanOutput): Plan => aComputePlan({ program, output }, NO_WINE);
+
+describe('built-in programs', () => {
+  test('T1: features are bounded, of matching records, in the order of the eligible subjects', async () => {
+    const rows = [...ONE, ...zeros(8), ...FOUR, ...FIVE];
+    expect(await found(plan({ kind: 'features', features }, keeping(4)), shop)).toEqual({ cells: [3n], audience: [0b11001], rows });
+  });
+  test('T1: a rule selects only among those who take part', async () => {
+    const rule: PlanProgram = {
+      kind: 'rule',
+      features,
+      ranges: [
+        { feature: 0, below: 3 },
+        { feature: 3, atLeast: 20 },
+      ],
+    };
+    expect(await found(plan(rule, { kind: 'audience', atLeast: 1 }), shop)).toMatchObject({ cells: [1n], audience: [0b01000] });
+    expect((await found(plan(rule, vector(1, 1)), shop)).cells).toEqual([3n, 1n]);
+  });
+  test('a model scores the features', async () => {
+    const model = { kind: 'logistic' as const, features, parameters: [100, 4000, -3000, 2000, 500] };
+    const [one, four, five] = [ONE, FOUR, FIVE].map(scorer(model));
+    expect((await found(plan({ kind: 'score', model }, keeping(1)), shop)).rows).toEqual([one, 0, 0, four, five]);
+  });
+  test('I2: a round gives the sums of those who take part, from its parameters', async () => {
+    const training = { kind: 'logistic' as const, features, label: aFeature('count', 1, { where: on('tea') }), rounds: 3 };
+    const parameters = [100, 4000, -3000, 2000, 500];
+    const sums = roundSums(training, 1, parameters);
+    for (const row of [
+      [...ONE, 1],
+      [...FOUR, 1],
+      [...FIVE, 0],
+    ])
+      sums.add(row);
+    const { length, bound } = roundOf(training, 1);
+    const round = aComputePlan({ program: { kind: 'training', training }, output: vector(length, bound), round: { index: 1 } }, NO_WINE);
+    expect((await found(round, { ...shop, parameters })).cells).toEqual(sums.total());
+  });
+  test('a column of another type is named', async () => {
+    const program: PlanProgram = { kind: 'features', features: [aFeature('days', 9, { column: 'cents' })] };
+    await expect(found(plan(program, keeping(1)), shop)).rejects.toThrow('ColumnTypeUnfit: Column cents is BIGINT');
+  });
+});
+
+test('T1: the best part is what sorting by score and subject gives', () => {
+  const score = fc.oneof(fc.integer({ min: -2, max: 2 }), fc.constantFrom(MISSING, 2 ** 31 - 1));
+  const subjects = fc.array(fc.record({ part: fc.nat(1), score }), { maxLength: 30 });
+  fc.assert(
+    fc.property(subjects, score, fc.integer({ min: 1, max: 1_000_000 }), (all, atLeast, bestPerMillion) => {
+      const output = outputOf(
+        { program: { kind: 'features', features }, output: { kind: 'audience', atLeast, bestPerMillion } },
+        all.length,
+        [],
+      );
+      for (const one of all) output.take(one.part, { values: Int32Array.of(one.score) });
+      const ranked = all.filter(({ part }) => part).toSorted((a, b) => b.score - a.score);
+      const best = ranked.slice(0, Math.ceil((ranked.length * bestPerMillion) / 1e6)).filter((one) => one.score >= atLeast);
+      const { cells, audience } = output.found();
+      expect(all.map((_, i) => (audience[i >> 3]! >> (i & 7)) & 1)).toEqual(all.map((one) => Number(best.includes(one))));
+      expect(cells).toEqual([BigInt(best.length)]);
+    }),
+    { numRuns: 500, seed: 22 },
+  );
+});
+
+const ECHO = aModule('(memory.copy (i32.const 0) (i32.const 4096) (i32.const 64))');
+const CENTS: PlanInput = { kind: 'number', column: 'cents', low: 0, high: 1000 };
+const INPUTS: PlanInput[] = [
+  { kind: 'group', groups: [...on('coffee'), ...on('tea')] },
+  { kind: 'day', column: 'day', origin: 4, step: 7 },
+  CENTS,
+];
+
+describe('a module', () => {
+  const echoing = { ...shop, module: ECHO };
+  test('S2: sees the first matching records in order, as coarse as the plan says', async () => {
+    const { rows } = await found(plan(aProgram(ECHO, INPUTS, { mostRecords: 2 }), keeping(7)), echoing);
+    expect(rows).toEqual(
+      [[0, 4, 100, 0, 4, 200, 0], zeros(14), [1, -3, 0, 0, 0, 0, 0], [MISSING, MISSING, MISSING, 0, 25, 1000, 0]].flat(),
+    );
+  });
+  test('B7: is clipped, and where it fails the subject counts with zeros', async () => {
+    const module = aModule(`(i32.store (i32.const 0) (i32.const 3000)) (i32.store (i32.const 4) (i32.const -4000))
+      (loop (br_if 0 (i32.eq (local.get $records) (i32.const 3))))`);
+    expect((await found(plan(aProgram(module, INPUTS), vector(2, 5)), { ...shop, module })).cells).toEqual([3n, 6n, -8n]);
+  });
+  test("I2: gets a round's number and parameters", async () => {
+    const module = aModule('(i64.store (i32.const 0) (i64.load (i32.const 1024)))');
+    const round = aComputePlan({ program: aProgram(module, INPUTS), output: vector(2, 99), round: { index: 2 } }, on('tea'));
+    expect((await found(round, { ...shop, module, parameters: [-7] })).cells).toEqual([4n, -14n]);
+  });
+  const FLOATS = aModule('(local f64)');
+  test.each([
+    [ECHO, { module: FLOATS }, 'not the one that the task names'],
+    [FLOATS, { module: FLOATS }, 'floating-point'],
+    [ECHO, { module: ECHO, bandSubjects: 1e9 }, 'Declare less fuel'],
+  ])('is refused in words: %#', async (named, given, words) => {
+    await expect(found(plan(aProgram(named, INPUTS), keeping(1)), { ...shop, ...given })).rejects.toThrow(
+      new RegExp(`ProgramRefused.*${words}`),
+    );
+  });
+  test('B4: is held to the time of the size band, or to a doubling of it', async () => {
+    const [holds, limits, bandSubjects] = [new Array<number>(), { fuel: 10_000_000, pages: 1 }, 100_000];
+    const of = plan(aProgram(ECHO, INPUTS, limits), keeping(1));
+    await runPlan(of, { ...echoing, bandSubjects }, { ...LIMITS, timeoutMs: 1e9 }, withoutWaiting(holds));
+    expect(holds.map((ms) => ms / programMs(limits, bandSubjects))).toEqual([expect.closeTo(1, 1)]);
+    expect([0, 100, 101, 399].map((busyMs) => heldMs(100, busyMs))).toEqual([100, 100, 200, 400]);
+  });
+  test('C2: is held no longer than its work is wanted', async () => {
+    let deadline: (() => void) | undefined;
+    const timer: Timer = (_, fire) => {
+      deadline?.();
+      deadline = fire;
+      return () => undefined;
+    };
+    expect(await runPlan(plan(aProgram(ECHO, INPUTS), keeping(1)), echoing, LIMITS, timer)).toMatchObject({
+      fault: { code: 'ExecutorTimeout' },
+    });
+  });
+  test('B4: is not failed by one person with more records than there is memory for', async () => {
+    const snapshot = await written('SELECT least(i, 4) AS subject, 2000000 - i AS cents FROM range(2000000) t(i)');
+    const program = aProgram(ECHO, [{ ...CENTS, high: 9 }], { mostRecords: 2 });
+    const of = aComputePlan({ program, output: keeping(2) }, [[{ op: 'range', column: 'cents', atLeast: 3 }]]);
+    expect((await found(of, { ...echoing, snapshot }, { memoryBytes: 32 * MIB })).rows).toEqual([9, 0, 9, 0, 9, 0, 3, 4, 0, 0]);
+  });
+});
+
+const crowd = async (subjects: number, order: string): Promise<Files> => ({
+  snapshot: await written(`SELECT i // 4 AS subject, ['tea', 'coffee', 'wine'][1 + i % 3] AS shelf,
+    DATE '1970-01-01' + (i % 29)::INTEGER AS day, i * 7 % 1000 AS cents FROM range(${4 * subjects}) t(i) ORDER BY ${order}`),
+  eligible: await written(`SELECT i AS subject FROM range(${subjects}) t(i) ORDER BY ${order}`),
+  module: ECHO,
+});
+describe.each<PlanProgram>([{ kind: 'features', features }, aProgram(ECHO, INPUTS)])('$kind', (program) => {
+  test('X3: the same bytes in any order of the records, and in ranges of subjects', async () => {
+    const whole = await found(plan(program, keeping(4)), await crowd(33_000, 'i'));
+    expect(whole.cells).toEqual([33_000n]);
+    expect((await found(plan(program, keeping(4)), await crowd(33_000, 'hash(i)'), { memoryBytes: 40 * MIB })).rows.join()).toBe(
+      whole.rows.join(),
+    );
+  });
+  test('B4: as many rows go through as many steps, whoever matches', async () => {
+    const files = await crowd(500, 'i');
+    const work = (below: number) =>
+      workOf(aComputePlan({ program, output: keeping(4) }, [[{ op: 'range', column: 'cents', below }]]), files);
+    const few = await work(1);
+    for (const below of [500, 999]) expect(await work(below)).toEqual(few);
+  });
+});

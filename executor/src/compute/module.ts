@@ -1,0 +1,87 @@
+/**
+ * A submitter's module over each subject's records. The module decides how long it runs, so the
+ * answer is held until a time that follows from public numbers (rule B4, ADR 0037).
+ */
+import { hash } from 'node:crypto';
+import { moduleProblem, programMs, Sandbox } from '@scs/protocol';
+import { rowLength, type PlanCompute, type PlanProgram } from '@scs/protocol/plan-compute.ts';
+import { inputFault } from '../conditions.ts';
+import { done, failed, type Outcome } from '../fault.ts';
+import type { Found, Scene } from '../scene.ts';
+import { inRanges } from '../subject-ranges.ts';
+import type { Output } from './outputs.ts';
+import { recordsStatement } from './statements.ts';
+
+type Program = Extract<PlanProgram, { kind: 'module' }>;
+
+/** A run that took longer than was allowed is held to the next doubling. */
+export const heldMs = (allowedMs: number, busyMs: number): number => (busyMs <= allowedMs ? allowedMs : heldMs(2 * allowedMs, busyMs));
+
+/** Between two looks at whether the work is still wanted. */
+const FUEL_AT_ONCE = 200_000_000;
+const NOTHING = { values: new Int32Array() };
+
+/** Gathers the rows of `recordsStatement` into subjects. `end` finishes the last one of a range. */
+const gathering = ({ inputs, mostRecords }: Program, sandbox: Sandbox, output: Output) => {
+  const width = inputs.length;
+  const numbers = new Int32Array(mostRecords * width);
+  let [current, records] = [0, 0];
+  const end = (): void => {
+    if (records > 0) output.take(1, sandbox.run(numbers.subarray(0, records * width), records));
+    else if (current > 0) output.take(0, NOTHING);
+    current = records = 0;
+  };
+  const take = ([places, matches, ...values]: readonly Int32Array[]): void => {
+    for (let row = 0; row < places!.length; row++) {
+      if (places![row] !== current) end();
+      current = places![row]!;
+      if (records === mostRecords) continue;
+      for (let i = 0; i < width; i++) numbers[records * width + i] = values[i]![row]!;
+      records += matches![row]!;
+    }
+  };
+  return { take, end };
+};
+
+/** Gives the time that the module took. */
+const overSubjects = async (scene: Scene, program: Program, sandbox: Sandbox, output: Output): Promise<number> => {
+  const { database, plan, columns, files } = scene;
+  const { take, end } = gathering(program, sandbox, output);
+  let busyMs = 0;
+  const timed = (work: () => void): void => {
+    const begun = performance.now();
+    work();
+    busyMs += performance.now() - begun;
+  };
+  await inRanges(
+    scene,
+    async (subjects, alone) => {
+      const statement = recordsStatement(plan, program.inputs, columns, { ...files, subjects }, alone ? program.mostRecords : undefined);
+      await database.integers(statement, (chunk) => timed(() => take(chunk)), Math.ceil(FUEL_AT_ONCE / program.fuel));
+      timed(end);
+    },
+    { subject: 0, record: 30 + 10 * program.inputs.length },
+  );
+  return busyMs;
+};
+
+export const runModule = async (scene: Scene, compute: PlanCompute, program: Program, output: Output): Promise<Outcome<Found>> => {
+  const { module = new Uint8Array(), parameters: ofRound = [], bandSubjects = 0 } = scene.files;
+  const unfit = program.inputs.map((input) => inputFault(input, scene.columns)).find(Boolean);
+  if (unfit) return unfit;
+  if (hash('sha256', module, 'hex') !== program.digest) return failed('ProgramRefused', 'The module is not the one that the task names.');
+  const allowedMs = programMs(program, bandSubjects);
+  if (allowedMs >= scene.timeoutMs)
+    return failed(
+      'ProgramRefused',
+      `At this Vault's size band the program is held for ${allowedMs} ms, and a slice has ${scene.timeoutMs}. Declare less fuel or fewer pages.`,
+    );
+  const parameters = compute.round ? [compute.round.index, ...ofRound] : program.parameters;
+  const shape = { ...program, columns: program.inputs.length, outputs: rowLength(compute), parameters: parameters.length };
+  // A round's parameters are not public, so no refusal may follow from their values.
+  const problem = moduleProblem(module, shape, compute.round ? [] : parameters);
+  if (problem !== undefined) return failed('ProgramRefused', problem);
+  const busyMs = await overSubjects(scene, program, new Sandbox(module, shape, parameters), output);
+  await scene.wait(heldMs(allowedMs, busyMs) - busyMs);
+  return done(output.found());
+};

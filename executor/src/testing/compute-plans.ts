@@ -1,0 +1,48 @@
+/** Plans of compute tasks, for tests and the benchmark. */
+import { hash } from 'node:crypto';
+import { DEFAULT_PROGRAM_LIMITS, type Plan, type ProgramLimits } from '@scs/protocol';
+import type { PlanFeature } from '@scs/protocol/models/plan.ts';
+import type { PlanCompute, PlanInput, PlanProgram } from '@scs/protocol/plan-compute.ts';
+import type { Timer } from '../locked-database.ts';
+
+export const aComputePlan = (compute: PlanCompute, where: Plan['where'] = []): Plan => ({
+  domain: 'retail.purchase',
+  usage: 'marketing',
+  count: 'subjects',
+  where,
+  group: { cells: [{ label: 'all' }] },
+  cellsPerSubject: 1,
+  epsilon: 500_000n,
+  microRho: 125_000n,
+  minimumResultCardinality: 20,
+  overlapBound: 1,
+  compute,
+});
+export const aFeature = (kind: PlanFeature['kind'], most: number, more: Partial<PlanFeature> = {}): PlanFeature => ({
+  name: kind,
+  kind,
+  most,
+  where: [],
+  scale: 'linear',
+  ...more,
+});
+export const aProgram = (module: Uint8Array, inputs: PlanInput[], limits: Partial<ProgramLimits> = {}): PlanProgram => ({
+  kind: 'module',
+  digest: hash('sha256', module, 'hex'),
+  inputs,
+  parameters: [],
+  ...DEFAULT_PROGRAM_LIMITS,
+  ...limits,
+});
+
+/** A timer whose first call, the deadline, never comes. A hold ends at once, and is noted. */
+export const withoutWaiting = (holds: number[] = []): Timer => {
+  let calls = 0;
+  return (ms, fire) => {
+    if (calls++ > 0) {
+      holds.push(ms);
+      fire();
+    }
+    return () => undefined;
+  };
+};
