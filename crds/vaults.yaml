@@ -140,6 +140,28 @@ spec:
                     maxLength: 66
                     pattern: ^0x[0-9a-f]{64}$
                   x-kubernetes-list-type: set
+                programs:
+                  description: Which of the submitters' own programs may run here; none if absent. Built-in programs need only their
+                    class.
+                  type: object
+                  properties:
+                    allow:
+                      type: string
+                      enum:
+                        - all
+                        - listed
+                        - none
+                      description: Every module, those in `digests`, or none.
+                    digests:
+                      description: "SHA-256 of each module that may run; for allow: listed."
+                      maxItems: 256
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 64
+                        pattern: ^[0-9a-f]{64}$
+                  required:
+                    - allow
                 sizeBand:
                   type: integer
                   minimum: 0

@@ -7,11 +7,13 @@ import {
   explain,
   formatEpsilon,
   formatSym,
+  loadRejection,
+  NEWEST_PROTOCOL,
   parseEpsilon,
   parseSym,
   planDigest,
-  queryPrice,
-  resolveQuery,
+  priceOf,
+  resolveTerms,
   semanticVersion,
   termsOf,
   type Genesis,
@@ -24,9 +26,10 @@ import {
 } from '@scs/protocol';
 import { epsilonOfRho } from '@scs/protocol/mechanisms/accounting.ts';
 import { oneVault } from '@scs/protocol/rules/vault-selection.ts';
-import { specProblem } from '@scs/protocol/rules/task-spec.ts';
+import { isServed, specProblem } from '@scs/protocol/rules/task-spec.ts';
 import { CliError } from './errors.ts';
 import { suppressionOf, type Suppression } from './minimum.ts';
+import { checkModule, computeLines } from './resolve-compute.ts';
 import { measureName } from './result-measures.ts';
 
 export interface Quote {
@@ -67,18 +70,21 @@ export const resolveTask = (
   own: OwnAttributesOf = () => undefined,
 ): ResolvedTask => {
   const { policy, catalogue } = genesis;
-  if (spec.class !== 'query') refuse({ code: 'ClassNotSupported', class: spec.class });
+  if (!isServed(spec.class, NEWEST_PROTOCOL)) refuse({ code: 'ClassNotSupported', class: spec.class });
   const problem = specProblem(spec, policy);
   if (problem !== undefined) refuse({ code: 'SpecInvalid', problem });
   const asked = parseEpsilon(spec.privacy.epsilon);
   const maximum = policy.privacy.maxEpsilonPerTask;
   if (asked > maximum) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
-  const resolution = resolveQuery(termsOf(spec), catalogue, policy, SOME_EPOCH, own);
+  const resolution = resolveTerms(termsOf(spec), catalogue, policy, SOME_EPOCH, own);
   if (!resolution.ok) return refuse(resolution.rejection);
   const { plan, warnings } = resolution.value;
   const { quorum } = spec.coordination;
   if (plan.vault !== undefined && quorum > 1) refuse({ code: 'QuorumUnreachable', quorum, possible: 1, why: oneVault(plan.vault) });
   const quotes = quotesOf(spec, genesis, plan, sizeBands);
+  if (plan.compute) checkModule(spec, plan.compute);
+  const tooMuch = loadRejection(plan, sizeBands ?? [0], spec.deadlineSeconds, policy);
+  if (tooMuch) refuse(tooMuch);
   const maxFee = parseSym(spec.maxFee);
   const least = quotes[0]!.amount;
   if (least > maxFee) refuse({ code: 'FeeAboveMaximum', quote: least, maximum: maxFee });
@@ -111,10 +117,10 @@ const quotesOf = (
 ): Quote[] => {
   const bands = policy.fees.query.perSizeBand.length;
   const price = (of: readonly number[]): bigint =>
-    queryPrice(
+    priceOf(
       policy,
       of.map((sizeBand) => ({ sizeBand })),
-      plan.epsilon,
+      plan,
     );
   if (sizeBands) {
     const unpriced = sizeBands.find((band) => band >= bands);
@@ -151,6 +157,7 @@ const predicateText = (predicate: Plan['where'][number][number]): string => {
   const values = listed(predicate.values);
   return predicate.op === 'in' ? `${predicate.column} in (${values})` : `${predicate.column} missing or not in (${values})`;
 };
+const conditionText = (alternatives: Readonly<Plan['where'][number]>): string => alternatives.map(predicateText).join(' or ');
 const cellText = ({ label, values }: Plan['group']['cells'][number], column: string | undefined): string => {
   if (column === undefined) return `${label}: all subjects`;
   return `${label}: ${values ? `${column} in (${listed(values)})` : `any other ${column}`}`;
@@ -177,8 +184,10 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
     ...(plan.vault === undefined ? [] : [line('vault', `${plan.vault} alone, of whose own the query asks`)]),
     ...(plan.crossed ?? []).map(({ column, domain }) => line('across', `${column}, from the subject's records of ${domain}`)),
     line('count', plan.count),
-    ...plan.where.map((alternatives) => line('where', alternatives.map(predicateText).join(' or '))),
-    ...plan.group.cells.map((cell) => line('cell', cellText(cell, plan.group.column))),
+    ...plan.where.map((alternatives) => line('where', conditionText(alternatives))),
+    ...(plan.compute
+      ? computeLines(plan.compute, plan.overlapBound, conditionText).map((said) => line(...said))
+      : plan.group.cells.map((cell) => line('cell', cellText(cell, plan.group.column)))),
     ...(plan.measures ?? []).map((measure) => line('measure', measureText(measure))),
     ...(plan.audience ? [line('audience', `kept by each Vault for ${plan.audience.expiresSeconds} s, for its operator alone`)] : []),
     ...(plan.cellsPerSubject > 1 ? [line('cells a subject', `${plan.cellsPerSubject}: noise grows with it`)] : []),
@@ -218,7 +227,7 @@ export const resolvedJson = (resolved: ResolvedTask, budget?: object): string =>
       limit: { ...limit, microRho: String(limit.microRho), ...(limit.epsilon !== undefined && { epsilon: formatEpsilon(limit.epsilon) }) },
       ...(budget && { budget }),
     },
-    null,
+    (_name, value: unknown) => (typeof value === 'bigint' ? Number(value) : value),
     2,
   );
 };

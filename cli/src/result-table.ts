@@ -1,6 +1,7 @@
 /** A result in the terminal: table, 95 % interval, bars. Pure. */
 import { epsilonShare, formatEpsilon, type TaskResult } from '@scs/protocol';
 import { countHalfWidth, measureLines, measureName, shownValue } from './result-measures.ts';
+import { vectorJson, vectorLines } from './result-vector.ts';
 
 const BAR = 40;
 const SUPPRESSED = 'suppressed: the noisy count is below the minimum cardinality';
@@ -32,6 +33,7 @@ export const resultLines = (result: TaskResult): string[] => {
     ...rows,
     `Noise: ${vaults} discrete Laplace at epsilon ${formatEpsilon(epsilonShare(result))}; together within +-${width} in 95 of 100 cases. ${LIFTED}`,
     ...measureLines(result),
+    ...vectorLines(result),
   ];
 };
 
@@ -50,6 +52,7 @@ export const resultJson = (result: TaskResult): string =>
       epsilon: formatEpsilon(result.epsilon),
       halfWidth95: countHalfWidth(result),
       cells: result.cells.map((cell) => cellJson(result, cell)),
+      vector: vectorJson(result),
     },
     null,
     2,

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { API_VERSION, authorizationMessage, genesisDigest, sign, TaskSpec, type Genesis, type Task } from '@scs/protocol';
 import { CliError } from './errors.ts';
 import { readPublic, readSeed } from './keys/key-folder.ts';
+import { withFiles } from './task-files.ts';
 import { unknownFields } from './unknown-fields.ts';
 import { checked, parseYaml, type Places, within } from './yaml-file.ts';
 
@@ -93,7 +94,7 @@ export const completeSpec = (
   known: Readonly<Record<string, unknown>>,
   file: string,
 ): TaskSpec => {
-  const { authorization: _replaced, ...asked } = given;
+  const { authorization: _replaced, ...asked } = withFiles(given, file);
   const complete = { ...known, ...asked };
   const spec = checked(TaskSpec, complete, `${file}: the spec`, CODE, places);
   const [unknown] = unknownFields(complete, spec);

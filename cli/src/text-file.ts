@@ -19,15 +19,19 @@ export const decodeText = (bytes: Uint8Array, file: string): string => {
 
 export const isErrno = (cause: unknown, code: string): boolean => cause instanceof Error && 'code' in cause && cause.code === code;
 
+/** What to throw when a file could not be read. `what` was expected there. */
+export const unreadable = (cause: unknown, path: string, what: string): unknown => {
+  if (cause instanceof CliError) return cause;
+  if (isErrno(cause, 'ENOENT')) return new CliError('FileMissing', `There is no ${path} (${what} was expected).`);
+  if (isErrno(cause, 'EISDIR')) return new CliError('FileUnreadable', `${path} is a folder; ${what} was expected.`);
+  return cause instanceof Error && 'code' in cause ? new CliError('FileUnreadable', `${path} can't be read: ${cause.message}`) : cause;
+};
+
 /** `what` was expected there, for messages. Throws CliError. */
 export const readText = async (path: string, what: string): Promise<string> => {
   try {
     return decodeText(await readFile(path), path);
   } catch (cause) {
-    if (cause instanceof CliError) throw cause;
-    if (isErrno(cause, 'ENOENT')) throw new CliError('FileMissing', `There is no ${path} (${what} was expected).`);
-    if (isErrno(cause, 'EISDIR')) throw new CliError('FileUnreadable', `${path} is a folder; ${what} was expected.`);
-    if (cause instanceof Error && 'code' in cause) throw new CliError('FileUnreadable', `${path} can't be read: ${cause.message}`);
-    throw cause;
+    throw unreadable(cause, path, what);
   }
 };

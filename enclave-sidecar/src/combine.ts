@@ -1,5 +1,14 @@
 /** From the slices' noised outputs to the result (rules S5, S8, B7, M2): sums number by number, cells below the minimum suppressed. Pure. */
-import { outputParts, quantileOfHistogram, type OutputPart, type Plan, type SliceOutput, type TaskResult } from '@scs/protocol';
+import {
+  outputLength,
+  outputParts,
+  quantileOfHistogram,
+  vectorOf,
+  type OutputPart,
+  type Plan,
+  type SliceOutput,
+  type TaskResult,
+} from '@scs/protocol';
 
 /**
  * The noisy sum is what is tested, so that suppression says no more than the sum would (S5). A subject may be counted by up to
@@ -20,11 +29,9 @@ const quantileOfRank = (bins: readonly bigint[], { numerator, denominator }: { n
   quantileOfHistogram(bins, { numerator: BigInt(numerator), denominator: BigInt(denominator) });
 
 export const combine = (envelope: string, plan: Plan, outputs: readonly SliceOutput[]): TaskResult => {
-  const [counts, ...measures] = outputParts(plan);
-  const sums = summed(
-    outputs,
-    [counts!, ...measures].reduce((sum, { length }) => sum + length, 0),
-  );
+  const measures = outputParts(plan).filter(({ measure }) => measure);
+  const vector = vectorOf(plan);
+  const sums = summed(outputs, outputLength(plan));
   const shown = (label: string, cell: number, count: bigint): TaskResult['cells'][number] =>
     measures.length === 0 ? { label, count } : { label, count, values: measures.map((part) => valueOf(sums, cell, part)) };
   return {
@@ -33,6 +40,7 @@ export const combine = (envelope: string, plan: Plan, outputs: readonly SliceOut
     vaults: outputs.length,
     epsilon: plan.epsilon,
     cellsPerSubject: plan.cellsPerSubject,
+    ...(vector && { vector: isSuppressed(sums[0]!, plan) ? vector : { ...vector, values: sums.slice(1) } }),
     ...(plan.measures && { measures: plan.measures }),
   };
 };

@@ -16,7 +16,7 @@ import {
   type WithdrawnRequest,
   type Work,
 } from '@scs/proto';
-import { MAX_OUTPUT_VALUES } from '@scs/protocol';
+import { MAX_OUTPUT_VALUES, MOST_KEPT_VALUES } from '@scs/protocol';
 import type { WorkDesk, WorkResult } from './work-desk.ts';
 
 /** Exact numbers: sums of a column may be below zero, and are never beyond 128 bits. */
@@ -30,10 +30,10 @@ const callerSignal = <A, B>(call: ServerUnaryCall<A, B>): AbortSignal => {
   return gone.signal;
 };
 
-const resultOf = ({ cells, audience, program }: FinishRequest): WorkResult => {
+const resultOf = ({ cells, audience, features, program }: FinishRequest): WorkResult => {
   const fits = cells.length <= MAX_OUTPUT_VALUES && cells.every((c) => NUMBER.test(c)) && /^[0-9a-f]{64}$/.test(program);
   return fits
-    ? { kind: 'cells', cells: cells.map(BigInt), audience, program }
+    ? { kind: 'cells', cells: cells.map(BigInt), audience, program, ...(features.length > 0 && { features }) }
     : { kind: 'failed', code: 'ExecutorFaulty', message: 'The executor handed in what is no list of integers.' };
 };
 const failureOf = ({ code, message }: FailRequest): WorkResult => ({
@@ -85,8 +85,8 @@ export interface LocalServer {
 /** Listens at `socket` (absolute path); a socket that an earlier process left there is removed. Rejects if it can't. */
 export const serveExecutor = async (desk: WorkDesk, socket: string): Promise<LocalServer> => {
   const server = new Server({
-    // An audience has a bit for each eligible subject.
-    'grpc.max_receive_message_length': 4 * 1024 * 1024 + 256 * 1024,
+    // Kept features are the largest, with a bit for each eligible subject beside them.
+    'grpc.max_receive_message_length': 4 * MOST_KEPT_VALUES + 512 * 1024,
     'grpc.max_concurrent_streams': 8,
   });
   server.addService(serviceDefinition(Enclave), {

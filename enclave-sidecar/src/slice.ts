@@ -15,10 +15,12 @@ import { status } from '@grpc/grpc-js';
 import {
   audienceCommitment,
   audienceNonce,
+  bandSubjects,
   encodeCanonical,
   encodePlan,
   encodeSliceRelease,
   envelopeAad,
+  featuresToKeep,
   fromHex,
   hex,
   noiseOutput,
@@ -41,6 +43,7 @@ import { errorCode } from '@scs/proto/program/logger.ts';
 import { backOff } from './back-off.ts';
 import { deliver } from './deliver.ts';
 import { EnclaveFault } from './fault.ts';
+import { fetchModule } from './module.ts';
 import { openSlice, type ExpectedSlice, type OpenedSlice, type VaultPort } from './open-slice.ts';
 import { writeSliceFiles } from './scratch.ts';
 import { becomeReady, hasEnded, isDispatched, type Ending, type Session } from './session.ts';
@@ -159,6 +162,7 @@ const whileConsented = (
 interface Counted {
   readonly cells: readonly bigint[];
   readonly audience: Uint8Array;
+  readonly features?: Uint8Array;
   readonly program: string;
 }
 /**
@@ -177,7 +181,15 @@ const count = async (
   const { snapshot } = opened;
   const { eligible } = files;
   const limits = { memoryLimitBytes: session.executorMemoryBytes, timeoutMs: session.genesis.policy.windows.executionMs };
-  const result = await session.desk.offer({ task: expected.task, plan: encodePlan(expected.plan), snapshot, eligible, ...limits }, wanted);
+  const { sizeBand } = partOf(session.view.latest!, expected.vault)!;
+  const program = expected.plan.compute && {
+    module: await fetchModule(session, expected.plan, wanted),
+    bandSubjects: bandSubjects(session.genesis.policy, sizeBand),
+  };
+  const result = await session.desk.offer(
+    { task: expected.task, plan: encodePlan(expected.plan), snapshot, eligible, ...limits, ...program },
+    wanted,
+  );
   if (!result) return undefined;
   if (result.kind === 'failed') throw new EnclaveFault(result.code, result.message);
   if (result.cells.length !== outputLength(expected.plan))
@@ -192,9 +204,11 @@ const noised = (input: SnapshotInput, cells: readonly bigint[]): SliceOutput => 
   return output;
 };
 
-/** Who was selected, for the Vault alone (T1); undefined where the plan keeps no audience. */
-const kept = ({ plan, noiseSeed }: SnapshotInput, { audience }: Counted): KeptAudience | undefined =>
-  plan.audience && { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
+/** The audience or the features, for the Vault alone (T1); undefined where the plan keeps neither. */
+const kept = ({ plan, noiseSeed }: SnapshotInput, { audience, features = new Uint8Array() }: Counted): KeptAudience | undefined => {
+  const who = { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
+  return featuresToKeep(plan) ? { ...who, features: Buffer.from(features).toString('base64') } : plan.audience && who;
+};
 
 const signEvidence = (
   session: Session,

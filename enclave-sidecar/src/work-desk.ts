@@ -11,13 +11,21 @@ export interface WorkItem {
   readonly eligible: string;
   readonly memoryLimitBytes: bigint;
   readonly timeoutMs: number;
+  readonly module?: Uint8Array;
+  readonly bandSubjects?: number;
 }
 /** As the executor gets it. */
 export interface GivenWork extends WorkItem {
   readonly round: number;
 }
 export type WorkResult =
-  | { readonly kind: 'cells'; readonly cells: readonly bigint[]; readonly audience: Uint8Array; readonly program: string }
+  | {
+      readonly kind: 'cells';
+      readonly cells: readonly bigint[];
+      readonly audience: Uint8Array;
+      readonly features?: Uint8Array;
+      readonly program: string;
+    }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string };
 export interface WorkReply {
   readonly released: boolean;

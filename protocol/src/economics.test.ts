@@ -5,7 +5,7 @@ import { utf8 } from './encoding/bytes.ts';
 import { mintedBy } from './inflation.ts';
 import type { Policy } from './policy.ts';
 import { freeOf } from './rules/escrow.ts';
-import { queryPrice } from './rules/pricing.ts';
+import { priceOf } from './rules/pricing.ts';
 import { decodeBatch, batchKey } from './settlement-layout.ts';
 import { distribute, settlementSums, splitFee } from './settlement.ts';
 import { offences, penaltyOf, type Offence } from './staking.ts';
@@ -42,7 +42,7 @@ const policy: Policy = {
 
 test.each(rowsOf('Quote'))('K1: bands $size bands of the Vaults cost $quote', (row) => {
   const vaults = list(row['size bands of the Vaults']!).map((band) => ({ sizeBand: Number(band) }));
-  expect(formatSym(queryPrice(policy, vaults, parseEpsilon(row['epsilon']!)))).toBe(row['quote']);
+  expect(formatSym(priceOf(policy, vaults, { epsilon: parseEpsilon(row['epsilon']!) }))).toBe(row['quote']);
 });
 
 const [first] = vaultNames as [string];

@@ -6,6 +6,7 @@ import { taggedHash, digest, type Digest } from './encoding/hash.ts';
 import { fromHex, concat, utf8, hex } from './encoding/bytes.ts';
 import { sign, verifySignature } from './keys.ts';
 import { MAX_OUTPUT_VALUES } from './output-layout.ts';
+import { PlanVector } from './plan-compute.ts';
 import { MOST_CELLS, PlanMeasure } from './plan.ts';
 
 const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
@@ -85,6 +86,8 @@ export const TaskResult = z.strictObject({
   vaults: z.int().min(1),
   epsilon: z.bigint(),
   cellsPerSubject: z.int().min(1),
+  /** Of a plan with a vector: its noised sums, which are suppressed with the count. */
+  vector: PlanVector.extend({ values: z.array(z.bigint()).min(1).max(MAX_OUTPUT_VALUES).exactOptional() }).exactOptional(),
   /** As in the plan. */
   measures: z.array(PlanMeasure).min(1).max(4).exactOptional(),
 });

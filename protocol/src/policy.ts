@@ -58,6 +58,8 @@ export const Policy = z.strictObject({
       /** For one whole epsilon. */
       perEpsilon: sym,
     }),
+    /** K1: what a billion of declared fuel costs beside that; a tenth of `perVault` if absent. */
+    compute: z.strictObject({ perUnit: sym }).exactOptional(),
     shares: FeeShares,
   }),
   privacy: z.strictObject({

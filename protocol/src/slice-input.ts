@@ -15,6 +15,7 @@ import { concat, fromHex, hex, utf8 } from './encoding/bytes.ts';
 import { decodeCanonical, encodeCanonical } from './encoding/canonical.ts';
 import { digest, sha3, taggedHash, type Digest } from './encoding/hash.ts';
 import { commit, SignedSliceEvidence, SliceOutput, TaskResult } from './evidence.ts';
+import { MOST_KEPT_VALUES } from './plan-compute.ts';
 import { encodePlan, Plan } from './plan.ts';
 import { padded, unpadded, WIDEST } from './size-class.ts';
 
@@ -78,6 +79,11 @@ export const KeptAudience = z.strictObject({
     .string()
     .regex(/^([0-9a-f]{2})*$/)
     .max(8_000_000),
+  /** Where the plan keeps features: a row of int32 for each of those subjects, in base64. The bitmap then says who took part. */
+  features: z
+    .string()
+    .max(4 * Math.ceil((4 * MOST_KEPT_VALUES) / 3))
+    .exactOptional(),
   /** Opens `SliceEvidence.audienceCommitment`. */
   nonce: digestHex,
 });
@@ -111,6 +117,7 @@ const widestInput = (input: SliceInput): object =>
 /** As if no cell were suppressed. */
 const widestResult = (result: TaskResult): object => ({
   ...result,
+  ...(result.vector && { vector: { ...result.vector, values: Array.from({ length: result.vector.length }, () => WIDEST) } }),
   cells: result.cells.map(({ label }) => ({ label, count: WIDEST, values: (result.measures ?? []).map(() => WIDEST) })),
 });
 
@@ -139,7 +146,10 @@ export const snapshotCommitment = (nonce: string, file: Uint8Array): string => c
 /** `receipt`: hex. */
 export const consentCommitment = (nonce: string, receipt: string): string => commit('consent', nonce, sha3(fromHex(receipt)));
 /** `bitmap`: hex. */
-export const audienceCommitment = ({ nonce, bitmap }: KeptAudience): string => commit('audience', nonce, sha3(fromHex(bitmap)));
+export const audienceCommitment = ({ nonce, bitmap, features }: KeptAudience): string =>
+  features === undefined
+    ? commit('audience', nonce, sha3(fromHex(bitmap)))
+    : commit('features', nonce, sha3(sha3(fromHex(bitmap)), utf8(features)));
 /** From the noise seed, as an output's. */
 export const audienceNonce = (noiseSeed: string): string => hex(taggedHash('SCS::audience-nonce', fromHex(noiseSeed)));
 

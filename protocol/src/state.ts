@@ -263,6 +263,8 @@ export interface Records {
   epoch: EpochRecord;
   settlement: SettlementRecord;
   nonce: { readonly expiry: number };
+  /** By digest: a program's code in base64, and the log time until which a task may run it. */
+  module: { readonly code: string; readonly until: number };
   journal: JournalRecord;
   counter: CounterRecord;
   /** By enterprise: the key that its agent signs with, and the number of the appointment. */
@@ -293,7 +295,7 @@ export type RecordKind = keyof Records;
 
 /**
  * keys: meta/ · semantics/ · catalogue/<semantic version> · domain/, canonical/, attribute/<name> · actor/, agent/<address> · vault/, own/<ns>/<name> · task/<uid> · escrow/<address> · odometer/<ns>/<name>/<usage>/<domain> ·
- * replenishment/<usage> ·
+ * replenishment/<usage> · module/<digest> ·
  * epoch/<n> · settlement/<n> · settlement/<leaf kind>-<n> · economy/ · bond/enterprise/<address> · bond/master/<public key> · work/<epoch>/<address> · pot/<epoch>/<ns>/<name> · credit/<address> · offence/<uid>/<what>/<who> · conduct/<address> · nonce/<address>/<nonce> · journal/<ns>/<name> · counter/<master> · version/<master> · upgrade/ · replacement/ · withdrawn/<public key> · succession/<generation> · queue/<name> · index/<name> · and raw BCS: envelope/<uid> · batch/<n> · <leaf kind>/<n> · committee/<generation>
  */
 export class State {

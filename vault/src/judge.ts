@@ -9,9 +9,10 @@ import {
   encodePlan,
   equalBytes,
   instantMs,
+  NEWEST_PROTOCOL,
   ownNameOf,
   ownOfManifest,
-  resolveQuery,
+  resolveTerms,
   termsOf,
   verifySignature,
   type Genesis,
@@ -22,6 +23,7 @@ import {
 import { subjectLimit, wholeMicroRho } from '@scs/protocol/rules/odometer.ts';
 import { ownReplenishments } from '@scs/protocol/rules/replenishment.ts';
 import { useRefusal } from '@scs/protocol/rules/consent.ts';
+import { isServed } from '@scs/protocol/rules/task-spec.ts';
 import type { Catalogues } from './catalogues.ts';
 import { refusal, type Refusal } from './refusal.ts';
 
@@ -53,17 +55,13 @@ const authorizationRefusal = ({ namespace, name, spec }: TaskRecord, { genesis, 
       );
 };
 
-/** S3, C5: an attribute of this Vault's own is served while the manifest has it. */
-const ownRefusal = ({ spec }: TaskRecord, { manifest, store }: Judge): Refusal | undefined => {
-  const { where = [], anyOf = [], measures = [], groupBy } = spec.query ?? {};
-  const asked = [...where, ...anyOf.flat(), ...measures].map(({ attribute }) => attribute);
-  const missing = [...asked, ...(groupBy === undefined ? [] : [groupBy])].find((name) => {
-    const scoped = ownNameOf(name);
-    return scoped && !(scoped.vault === store.vault && manifest.attributes.some((kept) => kept.name === scoped.own));
-  });
-  return missing === undefined
+/** C5: a submitter's own program runs only where the manifest allows it. */
+const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | undefined => {
+  if (compute?.program.kind !== 'module') return undefined;
+  const { digest } = compute.program;
+  return programs?.allow === 'all' || (programs?.allow === 'listed' && programs.digests?.includes(digest))
     ? undefined
-    : refusal('AttributeNotOffered', `this Vault serves no attribute ${missing}; its operator may, in spec.attributes`);
+    : refusal('ProgramNotAllowed', `this Vault does not allow the program ${digest}; its operator may, in spec.programs`);
 };
 
 /** S6: the plan follows from the terms, the catalogue and the policy; the Vault resolves it by itself. */
@@ -81,9 +79,15 @@ const planRefusal = (record: TaskRecord, plan: Plan, { genesis, catalogues, mani
       `semantic version ${version} is not known here: submit the task again once this Vault has heard of it`,
     );
   const attributes = ownOfManifest(manifest.attributes);
-  const own = resolveQuery(termsOf(record.spec), catalogue, genesis.policy, record.epoch, (vault) =>
+  const own = resolveTerms(termsOf(record.spec), catalogue, genesis.policy, record.epoch, (vault) =>
     vault === store.vault ? attributes : undefined,
   );
+  // S3, C5: an attribute of this Vault's own is served while the manifest has it.
+  if (!own.ok && own.rejection.code === 'UnknownAttribute' && ownNameOf(own.rejection.attribute))
+    return refusal(
+      'AttributeNotOffered',
+      `this Vault serves no attribute ${own.rejection.attribute}; its operator may, in spec.attributes`,
+    );
   return own.ok && equalBytes(encodePlan(own.value.plan), encodePlan(plan))
     ? undefined
     : refusal(
@@ -96,14 +100,14 @@ const planRefusal = (record: TaskRecord, plan: Plan, { genesis, catalogues, mani
 export const taskRefusal = (record: TaskRecord, judge: Judge): Refusal | undefined => {
   const { plan, spec } = record;
   if (!plan) return refusal('PlanMissing', 'the task is not resolved');
-  if (spec.class !== 'query') return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}, only query`);
+  if (!isServed(spec.class, NEWEST_PROTOCOL)) return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}`);
   const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
   // C1: for each record touched, so of each domain read (S4).
   const unfit = domainsRead(plan).map((domain) => useRefusal(judge.manifest, { ...use, domain }));
   return (
     unfit.find((refused) => refused !== undefined) ??
     authorizationRefusal(record, judge) ??
-    ownRefusal(record, judge) ??
+    programRefusal(plan, judge.manifest) ??
     planRefusal(record, plan, judge)
   );
 };

@@ -103,6 +103,7 @@ export const GenesisConfig = z.strictObject({
   policy: z.strictObject({
     fees: z.strictObject({
       query: z.strictObject({ base: amount, perVault: amount, perSizeBand: z.array(amount).min(1), perEpsilon: amount }),
+      compute: z.strictObject({ perUnit: amount }).exactOptional(),
       shares: Policy.shape.fees.shape.shares,
     }),
     privacy: z.strictObject({

@@ -22,7 +22,8 @@ import {
 } from '@scs/protocol';
 import { policyOf } from '@scs/protocol/rules/context.ts';
 import { envelopeOf } from '@scs/protocol/rules/dispatch.ts';
-import { resolveQuery } from '@scs/protocol/rules/resolution.ts';
+import { withoutModule } from '@scs/protocol/rules/modules.ts';
+import { resolveTerms } from '@scs/protocol/rules/resolve-terms.ts';
 import { wasDispatched } from '@scs/protocol/task-stages.ts';
 import { check, type Check } from './check.ts';
 import { differs, first, partOf, same, type Subject } from './subject.ts';
@@ -90,7 +91,7 @@ export const projection = ({ task, record }: Subject): Check =>
     const certified = record();
     const entries = status?.history?.map((h) => [h.state, h.height, instantMs(h.time) ?? 'no time', h.reason ?? '']);
     return first(
-      differs('the spec', same(spec, certified.spec)),
+      differs('the spec', same(withoutModule(spec), certified.spec)),
       differs('the state', status?.state === certified.state),
       differs('the envelope digest', status?.envelopeDigest === certified.envelope),
       differs('the result digest', status?.result?.digest === certified.sealedResult),
@@ -164,7 +165,7 @@ export const plan = (subject: Subject): Check =>
     const unproven = vault !== undefined && own ? leafProblem(subject, own, `own/${vault}`) : undefined;
     if (unproven !== undefined) return `the attributes of Vault ${vault}: ${unproven}`;
     const attributes = own && decodeRecord('own', own.value);
-    const resolved = resolveQuery(termsOf(task.spec), catalogue, policyOf(genesis, Number(policyVersion)), record().epoch, (of) =>
+    const resolved = resolveTerms(termsOf(task.spec), catalogue, policyOf(genesis, Number(policyVersion)), record().epoch, (of) =>
       of === vault ? attributes : undefined,
     );
     if (!resolved.ok) return 'the manifest does not resolve';

@@ -17,7 +17,7 @@ import {
 } from '@scs/protocol';
 import { batchFault, splitFee, type FeeSplit } from '@scs/protocol/settlement.ts';
 import { policyOf } from '@scs/protocol/rules/context.ts';
-import { queryPrice } from '@scs/protocol/rules/pricing.ts';
+import { priceOf } from '@scs/protocol/rules/pricing.ts';
 import { check, skip, type Basis, type Check } from './check.ts';
 import { differs, first, type Subject } from './subject.ts';
 
@@ -34,7 +34,7 @@ export const fee = ({ record, genesis, envelope }: Subject): Check =>
       const policy = policyOf(genesis, policyVersion);
       const delivered = parts.filter((p) => p.release);
       return first(
-        differs('the charge', charge === queryPrice(policy, delivered, plan.epsilon)),
+        differs('the charge', charge === priceOf(policy, delivered, plan)),
         differs('the quote', quote === envelope().quote),
         charge > quote || quote > maxFee ? 'the charge is above the quote or maxFee' : undefined,
       );

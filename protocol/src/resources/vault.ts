@@ -20,6 +20,13 @@ export const VaultSpec = z.object({
     .max(32)
     .describe('What the Vault offers.'),
   actors: z.array(Address).max(1000).default([]).describe('Actors that may use it; "deny by default".'),
+  programs: z
+    .object({
+      allow: z.enum(['all', 'listed', 'none']).describe('Every module, those in `digests`, or none.'),
+      digests: z.array(DigestHex).max(256).optional().describe('SHA-256 of each module that may run; for allow: listed.'),
+    })
+    .optional()
+    .describe("Which of the submitters' own programs may run here; none if absent. Built-in programs need only their class."),
   sizeBand: z.int().min(0).max(31).describe('Public size band (price, K1); never depends on who matched.'),
   measurements: z.array(Hex(48)).max(32).default([]).describe('Enclave measurements accepted, a subset of the policy; empty = the policy.'),
   limits: z

@@ -18,8 +18,9 @@ import { addDue, slotTime } from './due-index.ts';
 import { changeLock, freeOf } from './escrow.ts';
 import { deadlineOf, moved, saveTask } from './lifecycle.ts';
 import { instantMs } from './log-time.ts';
+import { keepModule, withoutModule } from './modules.ts';
 import { enqueue } from './queue.ts';
-import { specProblem } from './task-spec.ts';
+import { isServed, specProblem } from './task-spec.ts';
 
 type Admit = Extract<Command, { type: 'task.admit' }>;
 /** An authorization may not reach further ahead: its nonce is remembered until it expires (N5). Milliseconds. */
@@ -38,8 +39,8 @@ export interface AdmissionInput {
 }
 type AdmissionPolicy = (input: AdmissionInput) => Rejection | undefined;
 
-const classSupported: AdmissionPolicy = ({ task: { spec } }) =>
-  spec.class === 'query' ? undefined : { code: 'ClassNotSupported', class: spec.class };
+const classSupported: AdmissionPolicy = ({ task: { spec }, meta }) =>
+  isServed(spec.class, meta.protocolVersion) ? undefined : { code: 'ClassNotSupported', class: spec.class };
 const specValid: AdmissionPolicy = ({ task: { spec }, policy }) => {
   const problem = specProblem(spec, policy);
   return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
@@ -123,7 +124,7 @@ const newRecord = (task: Admit, meta: MetaRecord, policy: Policy, ctx: RuleConte
     uid,
     namespace,
     name,
-    spec,
+    spec: withoutModule(spec),
     state: 'accepted',
     history: [{ state: 'accepted', height: ctx.height, time: ctx.time }],
     policyVersion: meta.policyVersion,
@@ -167,6 +168,7 @@ export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | unde
 
 const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
   rememberNonce(draft, task);
+  keepModule(draft, task.spec, record.finalDeadline);
   changeLock(draft, task.spec.submitter, record.maxFee);
   saveTask(draft, { ...record, locked: record.maxFee });
   enqueue(draft, NEXT, ['resolve', task.uid]);
@@ -174,7 +176,9 @@ const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
 
 const admittedBefore = (known: TaskRecord, task: Admit): Fault => {
   const same =
-    known.namespace === task.namespace && known.name === task.name && equalBytes(encodeCanonical(known.spec), encodeCanonical(task.spec));
+    known.namespace === task.namespace &&
+    known.name === task.name &&
+    equalBytes(encodeCanonical(known.spec), encodeCanonical(withoutModule(task.spec)));
   return same
     ? fault('AlreadyDecided', `task ${task.uid} is ${known.state}`)
     : fault('Conflicts', `task ${task.uid} was decided with another spec, name or namespace`);

@@ -16,7 +16,7 @@ import type { Draft } from './draft.ts';
 import { slotTime } from './due-index.ts';
 import { retire } from './enclave-ready.ts';
 import { moved, saveTask } from './lifecycle.ts';
-import { queryPrice } from './pricing.ts';
+import { priceOf } from './pricing.ts';
 import { isAttestedBy } from './enclave-record.ts';
 import { enqueue } from './queue.ts';
 
@@ -114,7 +114,7 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
   const found = aggregateFault(task, aggregate, ctx) ?? slicesFault(task, slices, ctx);
   if (found) return found;
   const policy = policyOf(ctx.genesis, task.policyVersion);
-  const charge = queryPrice(policy, task.parts.filter(isReleased), task.plan.epsilon);
+  const charge = priceOf(policy, task.parts.filter(isReleased), task.plan);
   saveTask(draft, moved({ ...task, evidence: digest, sealedResult: aggregate.evidence.sealedResult, charge }, 'verifying', ctx));
   enqueue(draft, VERIFIED, [uid]);
   return undefined;

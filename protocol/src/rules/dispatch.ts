@@ -18,7 +18,7 @@ import { endTask, withoutReservation } from './ending.ts';
 import { changeLock } from './escrow.ts';
 import { AGGREGATORS } from './genesis-state.ts';
 import { moved, saveTask } from './lifecycle.ts';
-import { queryPrice } from './pricing.ts';
+import { priceOf } from './pricing.ts';
 import { quorumRejection } from './reservation.ts';
 
 const MAX_AGGREGATORS = 16;
@@ -90,7 +90,7 @@ export const proceedToDispatch = (draft: Draft, task: ResolvedTask, ctx: RuleCon
 
 const dispatch = (draft: Draft, task: ResolvedTask, aggregators: readonly string[], ctx: RuleContext): void => {
   const policy = policyOf(ctx.genesis, task.policyVersion);
-  const quote = queryPrice(policy, task.parts.filter(isReserved), task.plan.epsilon);
+  const quote = priceOf(policy, task.parts.filter(isReserved), task.plan);
   changeLock(draft, task.spec.submitter, quote - task.locked);
   const quoted: QuotedTask = { ...task, quote, locked: quote, aggregators, aggregator: 0 };
   const envelope = envelopeOf(quoted, BigInt(draft.must('meta').protocolVersion), ctx);

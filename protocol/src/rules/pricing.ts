@@ -1,8 +1,11 @@
 /**
- * What a query costs (rule K1): base + per Vault + per public size band + per epsilon. Base units of SYM, integers, rounded up.
+ * What a task costs (rule K1): base + per Vault + per public size band + per epsilon, and compute
+ * units where it runs a program. Base units of SYM, integers, rounded up.
  * Nothing here depends on how many records were eligible, matched or left out.
  */
+import type { Plan } from '../plan.ts';
 import type { Policy } from '../policy.ts';
+import { bandSubjects, fuelOf } from './compute-load.ts';
 
 const MICRO = 1_000_000n;
 const ceilDiv = (a: bigint, b: bigint): bigint => (a + b - 1n) / b;
@@ -20,17 +23,25 @@ const vaultsPrice = (fees: Fees, vaults: readonly Priced[]): bigint => vaults.re
 /** `epsilon` in millionths. */
 const epsilonPrice = (fees: Fees, epsilon: bigint): bigint => ceilDiv(fees.perEpsilon * epsilon, MICRO);
 
+type Asked = Pick<Plan, 'epsilon' | 'compute'>;
+const FUEL_A_UNIT = 1_000_000_000n;
+/** For the declared fuel of as many subjects as the Vaults' bands allow, never for the fuel that was used. */
+const unitsPrice = (policy: Policy, vaults: readonly Priced[], { compute }: Asked): bigint => {
+  if (!compute) return 0n;
+  const perUnit = policy.fees.compute?.perUnit ?? ceilDiv(policy.fees.query.perVault, 10n);
+  const subjects = vaults.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
+  return ceilDiv(perUnit * BigInt(subjects) * BigInt(fuelOf(compute.program)), FUEL_A_UNIT);
+};
+
 /** The quote over these Vaults: the upper quote when all asked are given, the charge when those that delivered are. */
-export const queryPrice = (policy: Policy, vaults: readonly Priced[], epsilon: bigint): bigint => {
+export const priceOf = (policy: Policy, vaults: readonly Priced[], plan: Asked): bigint => {
   const fees = policy.fees.query;
-  return fees.base + vaultsPrice(fees, vaults) + epsilonPrice(fees, epsilon);
+  return fees.base + vaultsPrice(fees, vaults) + unitsPrice(policy, vaults, plan) + epsilonPrice(fees, plan.epsilon);
 };
 
 /**
  * K10: a task that ends without a result pays nothing if no output left, else for the Vaults whose output left and for the
  * privacy they spent. The base fee is for a result, so it is not owed. Never above the quote, whose Vaults include these.
  */
-export const failedPrice = (policy: Policy, released: readonly Priced[], epsilon: bigint): bigint => {
-  const fees = policy.fees.query;
-  return released.length === 0 ? 0n : vaultsPrice(fees, released) + epsilonPrice(fees, epsilon);
-};
+export const failedPrice = (policy: Policy, released: readonly Priced[], plan: Asked): bigint =>
+  released.length === 0 ? 0n : priceOf(policy, released, plan) - policy.fees.query.base;

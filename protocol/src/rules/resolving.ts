@@ -5,14 +5,15 @@ import { THIRD_PROTOCOL } from '../protocol-version.ts';
 import type { Rejection } from '../rejection.ts';
 import type { TaskRecord, VaultPart, VaultRecord } from '../state.ts';
 import type { ResolvedTask } from '../task-stages.ts';
+import { loadRejection } from './compute-load.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { endTask } from './ending.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { reserveOdometers, useOf } from './odometer.ts';
-import { queryPrice } from './pricing.ts';
+import { priceOf } from './pricing.ts';
 import { replenishments } from './replenishment.ts';
-import { resolveQuery } from './resolution.ts';
+import { resolveTerms } from './resolve-terms.ts';
 import { catalogueOf } from './semantics.ts';
 import { selectVaults, type Selection } from './vault-selection.ts';
 import { isSince } from './versions.ts';
@@ -45,15 +46,17 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   if (task.state !== 'accepted') return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
   const policy = policyOf(ctx.genesis, task.policyVersion);
   // S6, S7: the catalogue that it was admitted under, whatever came since.
-  const resolution = resolveQuery(termsOf(task.spec), catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
+  const resolution = resolveTerms(termsOf(task.spec), catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
     draft.get('own', vault),
   );
   if (!resolution.ok) return end(draft, task, resolution.rejection, ctx);
   const { plan, warnings } = resolution.value;
   const selection = selectVaults(draft, task, plan, policy);
   if (!selection.ok) return end(draft, task, selection.rejection, ctx);
-  const tooDear = feeRejection(queryPrice(policy, selection.vaults, plan.epsilon), task.maxFee);
-  if (tooDear) return end(draft, task, tooDear, ctx);
+  const bands = selection.vaults.map(({ sizeBand }) => sizeBand);
+  const tooMuch =
+    loadRejection(plan, bands, task.spec.deadlineSeconds, policy) ?? feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
+  if (tooMuch) return end(draft, task, tooMuch, ctx);
   const asked = ask(draft, task, plan, selection);
   saveTask(draft, moved({ ...asked, ...(warnings.length > 0 ? { warnings } : {}) }, 'resolving', ctx));
   return undefined;

@@ -1,8 +1,16 @@
-/** What a schema can't say of a query's spec (rules N5, S2, B5): cross-field rules, decimals, dates. One sentence, or undefined. */
+/** What a schema can't say of a task's spec (rules N5, S2, B5): cross-field rules, decimals, dates. One sentence, or undefined. */
 import { parseEpsilon, parseSym, U64_MAX } from '../amounts.ts';
-import type { Policy } from '../policy.ts';
+import type { Policy, TaskClass } from '../policy.ts';
+import { THIRD_PROTOCOL } from '../protocol-version.ts';
 import type { Measure, Predicate, TaskSpec } from '../resources/task.ts';
+import { computeProblem } from './compute-spec.ts';
 import { instantMs } from './log-time.ts';
+import { codeProblem } from './modules.ts';
+
+/** The classes that are served; each has a section of its name in the spec. */
+const sections = ['query', 'compute'] as const;
+export const isServed = (taskClass: TaskClass, protocolVersion: number): boolean =>
+  taskClass === 'query' || (protocolVersion >= THIRD_PROTOCOL && sections.some((section) => section === taskClass));
 
 type Check = (spec: TaskSpec, policy: Policy) => string | undefined;
 
@@ -27,7 +35,16 @@ const measureProblem = ({ kind, attribute, rank, clipAt }: Measure): string | un
   return rank !== undefined && /[1-9]/.test(rank) ? undefined : `the quantile of ${attribute} needs a rank between 0 and 1, such as "0.5"`;
 };
 
-const hasQuery: Check = ({ query }) => (query ? undefined : 'class query needs spec.query');
+const hasItsSection: Check = (spec) => {
+  const wrong = sections.find((section) => (spec[section] !== undefined) !== (spec.class === section));
+  return wrong && (wrong === spec.class ? `class ${wrong} needs spec.${wrong}` : `spec.${wrong} is for tasks of class ${wrong}`);
+};
+const computeWhole: Check = ({ compute, usage }) => {
+  if (!compute) return undefined;
+  const features = compute.features ?? compute.score?.model.features ?? [];
+  const predicates = [compute, ...features].flatMap(({ where = [] }) => where);
+  return computeProblem(compute, usage) ?? predicates.map(predicateProblem).find((problem) => problem !== undefined);
+};
 const predicatesWhole: Check = ({ query }) =>
   [...(query?.where ?? []), ...(query?.anyOf ?? []).flat()].map(predicateProblem).find((problem) => problem !== undefined);
 const measuresWhole: Check = ({ query }) => query?.measures?.map(measureProblem).find((problem) => problem !== undefined);
@@ -46,7 +63,9 @@ const audienceForMarketing: Check = ({ query, usage }) =>
   query?.audience === undefined || usage === 'marketing' ? undefined : `an audience is for usage marketing, not ${usage}`;
 
 const checks: readonly Check[] = [
-  hasQuery,
+  hasItsSection,
+  computeWhole,
+  codeProblem,
   predicatesWhole,
   measuresWhole,
   audienceForMarketing,

@@ -21,6 +21,7 @@ import { endTask } from './ending.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { closePots } from './dividend-pots.ts';
 import { recordEpoch } from './governance-record.ts';
+import { moduleDue } from './modules.ts';
 import { noteWork, rewardNodes } from './node-rewards.ts';
 import { dequeue, firstItems, queueLength } from './queue.ts';
 import { readyToSettle } from './ready.ts';
@@ -96,6 +97,7 @@ const taskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
 const entryDue = (draft: Draft, entry: string, ctx: RuleContext): void => {
   const [kind, name] = [entry.slice(0, entry.indexOf('/')), entry.slice(entry.indexOf('/') + 1)];
   if (kind === 'nonce') draft.drop('nonce', name);
+  else if (kind === 'module') moduleDue(draft, name, ctx.time);
   else taskDue(draft, name, ctx);
 };
 

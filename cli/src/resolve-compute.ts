@@ -1,0 +1,78 @@
+/** What `resolve` and `submit` check and say of a task's program and output. */
+import {
+  moduleBytes,
+  moduleProblem,
+  programMs,
+  rowLength,
+  type PlanCompute,
+  type PlanInput,
+  type PlanOutput,
+  type PlanPredicate,
+  type PlanProgram,
+  type TaskSpec,
+} from '@scs/protocol';
+import { CliError } from './errors.ts';
+import { vectorHalfWidth } from './result-vector.ts';
+
+/** Throws CliError for a module that the slices would refuse. */
+export const checkModule = ({ module: code }: TaskSpec, compute: PlanCompute): void => {
+  const { program } = compute;
+  if (program.kind !== 'module' || code === undefined) return;
+  const shape = { ...program, columns: program.inputs.length, outputs: rowLength(compute), parameters: program.parameters.length };
+  const problem = moduleProblem(moduleBytes(code), shape, program.parameters);
+  if (problem !== undefined) throw new CliError('ProgramRefused', problem);
+};
+
+type Line = readonly [name: string, value: string];
+/** Puts alternatives into words. */
+type Words = (alternatives: readonly PlanPredicate[]) => string;
+
+const inputLines = (input: PlanInput, place: number, words: Words): Line[] => {
+  const name = `input ${place}`;
+  if (input.kind === 'group') return input.groups.map((group, i) => [i === 0 ? name : '', `${i}: ${words(group)}`]);
+  if (input.kind === 'day') return [[name, `${input.column} as days since 1970, in steps of ${input.step}`]];
+  return [[name, `${input.column}, clipped to ${input.low}..${input.high}`]];
+};
+
+const programLines = (program: PlanProgram, words: Words): Line[] => {
+  if (program.kind === 'module') {
+    const { digest, fuel, pages, mostRecords, inputs } = program;
+    return [
+      ['program', `module ${digest}`],
+      ['each subject', `${fuel} fuel, ${64 * pages} KiB of memory, ${mostRecords} records at most`],
+      ['time', `${Math.ceil(programMs(program, 1_000_000) / 1000)} s for a million subjects, whatever the program does`],
+      ...inputs.flatMap((input, place) => inputLines(input, place, words)),
+    ];
+  }
+  if (program.kind === 'training') return [];
+  if (program.kind === 'score')
+    return [['program', `score by a model of kind ${program.model.kind} with ${program.model.features.length} features`]];
+  const features = program.features.map(({ name, kind, column, where, most }): Line => {
+    const conditions = where.length === 0 ? '' : ` where ${where.map(words).join(' and ')}`;
+    return ['feature', `${name}: ${kind} of ${column ?? 'records'}${conditions}, at most ${most}`];
+  });
+  const ranges = program.kind === 'rule' ? program.ranges : [];
+  return [
+    ...features,
+    ...ranges.map(({ feature, ...range }): Line => ['rule', words([{ op: 'range', column: program.features[feature]!.name, ...range }])]),
+  ];
+};
+
+const outputText = (output: PlanOutput, vaults: number): string => {
+  if (output.kind === 'features') return `${output.names.join(', ')}, kept by each Vault as ${output.name} for ${output.expiresSeconds} s`;
+  if (output.kind === 'vector')
+    return `a vector of ${output.length}, each subject's clipped to length ${output.bound}; the noise of ${vaults} Vaults is within +-${vectorHalfWidth(output, vaults)} in 95 of 100 cases`;
+  const { atLeast, bestPerMillion } = output;
+  const who = bestPerMillion === undefined ? 'subjects' : `the best ${bestPerMillion / 10_000} % of each Vault's subjects`;
+  return atLeast === undefined ? who : `${who} whose number is at least ${atLeast}`;
+};
+
+/** Nothing of a training, whose rounds differ. */
+export const computeLines = ({ program, output, kept, round }: PlanCompute, vaults: number, words: Words): Line[] =>
+  round || program.kind === 'training'
+    ? []
+    : [
+        ...(kept ? [['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`] as const] : []),
+        ...programLines(program, words),
+        ['output', outputText(output, vaults)],
+      ];
