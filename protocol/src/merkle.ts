@@ -4,65 +4,73 @@
  *
  *   leaf  = SHA3(0x00 || SHA3(key) || SHA3(value))     node = SHA3(0x01 || left || right)     empty = 32 zero bytes
  */
-import { concat, equalBytes, utf8 } from './encoding/bytes.ts';
-import { sha3 } from './encoding/hash.ts';
+import { equalBytes, hex, utf8 } from './encoding/bytes.ts';
+import { bytesOfCharacters, sha3, sha3Characters } from './encoding/hash.ts';
+import { Recent } from './recent.ts';
 
+/** Gives back a value that has left memory: the bytes with this SHA3-256, in hex. It throws if it can't. */
+export type Shelved = (key: string, digest: string) => Uint8Array;
+
+/** 32 bytes, one character each. */
+type Hash = string;
 interface Leaf {
   readonly kind: 'leaf';
   readonly key: string;
-  readonly path: Uint8Array;
-  readonly value: Uint8Array;
-  hash?: Uint8Array;
+  readonly path: Hash;
+  value: Uint8Array | { readonly digest: Hash; readonly read: Shelved };
+  hash: Hash | undefined;
 }
 interface Branch {
   readonly kind: 'branch';
   readonly left: Node | undefined;
   readonly right: Node | undefined;
-  hash?: Uint8Array;
+  hash: Hash | undefined;
 }
 type Node = Leaf | Branch;
+const branch = (left: Node | undefined, right: Node | undefined): Branch => ({ kind: 'branch', left, right, hash: undefined });
 
-const EMPTY = new Uint8Array(32);
-const LEAF = Uint8Array.of(0);
-const NODE = Uint8Array.of(1);
+const EMPTY: Hash = '\0'.repeat(32);
+const LEAF = 0;
+const NODE = 1;
 
-const bitAt = (path: Uint8Array, depth: number): 0 | 1 => (((path[depth >> 3] ?? 0) >> (7 - (depth & 7))) & 1) as 0 | 1;
+const bitAt = (path: Hash, depth: number): number => (path.charCodeAt(depth >> 3) >> (7 - (depth & 7))) & 1;
 
-/** Paths of keys, the latest few thousand: the rules read and write the same ones again and again. */
-const paths = new Map<string, Uint8Array>();
-const MOST_PATHS = 16_384;
-const pathOf = (key: string): Uint8Array => {
-  const known = paths.get(key);
-  if (known) return known;
-  const path = sha3(utf8(key));
-  paths.set(key, path);
-  const oldest = paths.keys().next().value;
-  if (paths.size > MOST_PATHS && oldest !== undefined) paths.delete(oldest);
-  return path;
+/** The rules read and write the same keys again and again. */
+const paths = new Recent<Hash>(4096);
+const pathOf = (key: string): Hash => paths.get(key) ?? paths.keep(key, sha3Characters(utf8(key)));
+
+const pair = new Uint8Array(65);
+const hashPair = (tag: number, first: Hash, second: Hash): Hash => {
+  pair[0] = tag;
+  for (let i = 0; i < 32; i++) {
+    pair[1 + i] = first.charCodeAt(i);
+    pair[33 + i] = second.charCodeAt(i);
+  }
+  return sha3Characters(pair);
 };
-const leafHash = (path: Uint8Array, value: Uint8Array): Uint8Array => leafHashOf(path, sha3(value));
-const leafHashOf = (path: Uint8Array, digest: Uint8Array): Uint8Array => sha3(LEAF, path, digest);
+const digestOf = ({ value }: Leaf): Hash => ('read' in value ? value.digest : sha3Characters(value));
+const valueOf = ({ key, value }: Leaf): Uint8Array => ('read' in value ? value.read(key, hex(bytesOfCharacters(value.digest))) : value);
 
 /** Hashes are computed when first asked for and kept: a block of many writes hashes each changed node once. */
-const hashOf = (node: Node | undefined): Uint8Array => {
+const hashOf = (node: Node | undefined): Hash => {
   if (!node) return EMPTY;
-  node.hash ??= node.kind === 'leaf' ? leafHash(node.path, node.value) : sha3(NODE, hashOf(node.left), hashOf(node.right));
+  node.hash ??= node.kind === 'leaf' ? hashPair(LEAF, node.path, digestOf(node)) : hashPair(NODE, hashOf(node.left), hashOf(node.right));
   return node.hash;
 };
+const hashBytes = (node: Node | undefined): Uint8Array => bytesOfCharacters(hashOf(node));
 
 const insert = (node: Node | undefined, leaf: Leaf, depth: number): Node => {
   if (!node) return leaf;
   if (node.kind === 'leaf') {
     if (node.key === leaf.key) return leaf;
-    const old = bitAt(node.path, depth) === 0 ? { left: node, right: undefined } : { left: undefined, right: node };
-    return insert({ kind: 'branch', ...old }, leaf, depth);
+    return insert(bitAt(node.path, depth) === 0 ? branch(node, undefined) : branch(undefined, node), leaf, depth);
   }
   return bitAt(leaf.path, depth) === 0
-    ? { kind: 'branch', left: insert(node.left, leaf, depth + 1), right: node.right }
-    : { kind: 'branch', left: node.left, right: insert(node.right, leaf, depth + 1) };
+    ? branch(insert(node.left, leaf, depth + 1), node.right)
+    : branch(node.left, insert(node.right, leaf, depth + 1));
 };
 
-const without = (node: Node | undefined, key: string, path: Uint8Array, depth: number): Node | undefined => {
+const without = (node: Node | undefined, key: string, path: Hash, depth: number): Node | undefined => {
   if (!node) return undefined;
   if (node.kind === 'leaf') return node.key === key ? undefined : node;
   const goesLeft = bitAt(path, depth) === 0;
@@ -71,7 +79,7 @@ const without = (node: Node | undefined, key: string, path: Uint8Array, depth: n
   if (!left && !right) return undefined;
   if (!left && right?.kind === 'leaf') return right;
   if (!right && left?.kind === 'leaf') return left;
-  return { kind: 'branch', left, right };
+  return branch(left, right);
 };
 
 function* leavesOf(root: Node | undefined): Generator<Leaf> {
@@ -94,7 +102,7 @@ const nodeAt = (root: Node | undefined, prefix: string): Node | undefined => {
 };
 
 /** Where both versions have a branch it is entered; below that, one side is a single entry at most and the leaves are compared. */
-function* differences(before: Node | undefined, after: Node | undefined): Generator<readonly [string, Uint8Array | undefined]> {
+function* differences(before: Node | undefined, after: Node | undefined): Generator<string> {
   if (before === after) return;
   if (before?.kind === 'branch' && after?.kind === 'branch') {
     yield* differences(before.left, after.left);
@@ -102,12 +110,11 @@ function* differences(before: Node | undefined, after: Node | undefined): Genera
     return;
   }
   const old = new Map([...leavesOf(before)].map((leaf) => [leaf.key, leaf]));
-  for (const { key, value } of leavesOf(after)) {
-    const known = old.get(key);
-    old.delete(key);
-    if (!known || !equalBytes(known.value, value)) yield [key, value];
+  for (const leaf of leavesOf(after)) {
+    if (hashOf(old.get(leaf.key)) !== hashOf(leaf)) yield leaf.key;
+    old.delete(leaf.key);
   }
-  for (const key of old.keys()) yield [key, undefined];
+  yield* old.keys();
 }
 
 /** Siblings from the root downwards; 32 bytes each, at most 256. */
@@ -122,15 +129,41 @@ export class MerkleMap {
   }
   static readonly empty = new MerkleMap(undefined);
 
-  get(key: string): Uint8Array | undefined {
+  #leaf(key: string): Leaf | undefined {
     const path = pathOf(key);
     let node = this.#root;
     for (let depth = 0; node?.kind === 'branch'; depth++) node = bitAt(path, depth) === 0 ? node.left : node.right;
-    return node?.key === key ? node.value : undefined;
+    return node?.key === key ? node : undefined;
+  }
+  get(key: string): Uint8Array | undefined {
+    const leaf = this.#leaf(key);
+    return leaf && valueOf(leaf);
+  }
+  has(key: string): boolean {
+    return this.#leaf(key) !== undefined;
+  }
+  /** SHA3-256 of the value, in hex. */
+  digestOf(key: string): string | undefined {
+    const leaf = this.#leaf(key);
+    return leaf && hex(bytesOfCharacters(digestOf(leaf)));
+  }
+
+  /** Keeps only the value's digest, in every version that shares the entry. No answer of any version changes. */
+  shelve(key: string, read: Shelved): void {
+    const leaf = this.#leaf(key);
+    if (leaf) leaf.value = { digest: digestOf(leaf), read };
+  }
+  unshelve(key: string): void {
+    const leaf = this.#leaf(key);
+    if (leaf) leaf.value = valueOf(leaf);
+  }
+  isShelved(key: string): boolean {
+    const leaf = this.#leaf(key);
+    return leaf !== undefined && 'read' in leaf.value;
   }
 
   set(key: string, value: Uint8Array): MerkleMap {
-    return new MerkleMap(insert(this.#root, { kind: 'leaf', key, path: pathOf(key), value }, 0));
+    return new MerkleMap(insert(this.#root, { kind: 'leaf', key, path: pathOf(key), value, hash: undefined }, 0));
   }
 
   delete(key: string): MerkleMap {
@@ -138,7 +171,7 @@ export class MerkleMap {
   }
 
   root(): Uint8Array {
-    return hashOf(this.#root);
+    return hashBytes(this.#root);
   }
 
   /** The path that proves `key` under `root()`; undefined when it is absent. */
@@ -148,7 +181,7 @@ export class MerkleMap {
     let node = this.#root;
     for (let depth = 0; node?.kind === 'branch'; depth++) {
       const goesLeft = bitAt(path, depth) === 0;
-      siblings.push(hashOf(goesLeft ? node.right : node.left));
+      siblings.push(hashBytes(goesLeft ? node.right : node.left));
       node = goesLeft ? node.left : node.right;
     }
     return node?.key === key ? { siblings } : undefined;
@@ -156,24 +189,27 @@ export class MerkleMap {
 
   /** Entries in the order of their hashed keys: deterministic, but meaningless to people; for snapshots. */
   *entries(): Generator<readonly [string, Uint8Array]> {
-    for (const { key, value } of leavesOf(this.#root)) yield [key, value];
+    for (const leaf of leavesOf(this.#root)) yield [leaf.key, valueOf(leaf)];
+  }
+  *keys(): Generator<string> {
+    for (const { key } of leavesOf(this.#root)) yield key;
   }
 
   /** Hash of the subtree with all entries whose hashed keys begin with these bits; see merkle-parts.ts. */
   hashAt(prefix: string): Uint8Array {
-    return hashOf(nodeAt(this.#root, prefix));
+    return hashBytes(nodeAt(this.#root, prefix));
   }
   /** Hashes of that subtree's two halves; undefined when it has fewer than two entries. */
   halvesAt(prefix: string): readonly [Uint8Array, Uint8Array] | undefined {
     const node = nodeAt(this.#root, prefix);
-    return node?.kind === 'branch' ? [hashOf(node.left), hashOf(node.right)] : undefined;
+    return node?.kind === 'branch' ? [hashBytes(node.left), hashBytes(node.right)] : undefined;
   }
   *entriesAt(prefix: string): Generator<readonly [string, Uint8Array]> {
-    for (const { key, value } of leavesOf(nodeAt(this.#root, prefix))) yield [key, value];
+    for (const leaf of leavesOf(nodeAt(this.#root, prefix))) yield [leaf.key, valueOf(leaf)];
   }
 
-  /** Entries that differ from an earlier version, undefined where deleted. Shared subtrees are skipped: the cost is that of the changes. */
-  changesSince(before: MerkleMap): Generator<readonly [string, Uint8Array | undefined]> {
+  /** Keys that were set or deleted since an earlier version. Shared subtrees are skipped: the cost is that of the changes. */
+  changedSince(before: MerkleMap): Generator<string> {
     return differences(before.#root, this.#root);
   }
 }
@@ -185,12 +221,13 @@ export const provesEntry = (root: Uint8Array, key: string, value: Uint8Array, pa
 /** The same of a value that only its SHA3-256 is known of. */
 export const provesDigest = (root: Uint8Array, key: string, digest: Uint8Array, path: MerklePath): boolean => {
   if (path.siblings.length > 256) return false;
-  const keyPath = sha3(utf8(key));
-  let hash = leafHashOf(keyPath, digest);
+  const keyPath = sha3Characters(utf8(key));
+  const node = Uint8Array.of(NODE);
+  let hash = sha3(Uint8Array.of(LEAF), bytesOfCharacters(keyPath), digest);
   for (let depth = path.siblings.length - 1; depth >= 0; depth--) {
     const sibling = path.siblings[depth]!;
     if (sibling.length !== 32) return false;
-    hash = bitAt(keyPath, depth) === 0 ? sha3(NODE, concat(hash, sibling)) : sha3(NODE, concat(sibling, hash));
+    hash = bitAt(keyPath, depth) === 0 ? sha3(node, hash, sibling) : sha3(node, sibling, hash);
   }
   return equalBytes(hash, root);
 };

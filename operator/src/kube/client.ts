@@ -6,7 +6,7 @@ import { type ObjectRef, type ResourceKind, collectionPath, kindOf, objectPath, 
 import type { KubeObject } from './objects.ts';
 import { type HttpRequest, type Transport, createTransport } from './transport.ts';
 import { type WatchEvent, type WatchOptions, watchEvents } from './watch.ts';
-import { type ListBounds, type Selection, asObject, listAll } from './wire.ts';
+import { type Keeping, type ListBounds, type Selection, asObject, listAll } from './wire.ts';
 
 export interface CallOptions {
   readonly signal?: AbortSignal;
@@ -41,7 +41,7 @@ export interface DeleteOptions extends CallOptions {
 export interface Cluster {
   get<T extends KubeObject>(ref: ObjectRef, options?: CallOptions): Promise<T | undefined>;
   /** All pages of one consistent snapshot. */
-  list<T extends KubeObject>(kind: ResourceKind, options?: ListOptions): Promise<{ items: T[]; resourceVersion: string }>;
+  list<T extends KubeObject>(kind: ResourceKind, options?: ListOptions & Keeping<T>): Promise<{ items: T[]; resourceVersion: string }>;
   /** Server-side apply under our field manager: the same call twice gives the same object. Never for status. */
   apply<T extends KubeObject>(object: T, options?: ApplyOptions): Promise<T>;
   /** Server-side apply to the status subresource; the object carries identity and status only. */

@@ -6,10 +6,11 @@ import { ApiError, isApiError, isTransient } from './errors.ts';
 import type { ResourceKind } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
 import { type Change, createObjectStore } from './object-store.ts';
+import type { Keeping } from './wire.ts';
 
 export type { Change } from './object-store.ts';
 
-export interface InformerOptions<T extends KubeObject> {
+export interface InformerOptions<T extends KubeObject> extends Keeping<T> {
   readonly cluster: Cluster;
   readonly kind: ResourceKind;
   readonly namespace?: string;
@@ -63,7 +64,7 @@ const shortestHealthyWatchMs = 1_000;
  * It never gives up: whatever fails is tried again after a capped, jittered wait. Objects are shared with all readers: don't change them.
  */
 export function startInformer<T extends KubeObject>(options: InformerOptions<T>): Informer<T> {
-  const { cluster, kind, clock = realClock, random = Math.random, logger, observer = silent } = options;
+  const { cluster, kind, clock = realClock, random = Math.random, logger, observer = silent, keep = (object) => object } = options;
   const backoff = options.backoff ?? { baseMs: 500, capMs: 30_000 };
   const inactivityMs = options.inactivityMs ?? 120_000;
   const stopping = new AbortController();
@@ -106,6 +107,7 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
       ...selection,
       ...(options.pageSize === undefined ? {} : { limit: options.pageSize }),
       ...(options.maxItems === undefined ? {} : { maxItems: options.maxItems }),
+      keep,
       signal: stopping.signal,
     });
     if (stopped()) return;
@@ -152,7 +154,7 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
         failures = 0;
         observer.event();
         resourceVersion = event.type === 'BOOKMARK' ? event.resourceVersion : (event.object.metadata.resourceVersion ?? resourceVersion);
-        if (event.type !== 'BOOKMARK') store.take(event.type, event.object);
+        if (event.type !== 'BOOKMARK') store.take(event.type, keep(event.object));
       }
     } catch (thrown) {
       if (!watch.signal.aborted || stopped()) throw thrown;

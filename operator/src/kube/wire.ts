@@ -16,6 +16,11 @@ export interface ListBounds {
   readonly maxItems?: number;
 }
 
+export interface Keeping<T> {
+  /** What is kept of each object. It is called as objects arrive, so that they are never all in memory whole. */
+  readonly keep?: (object: T) => T;
+}
+
 const pageSize = 500;
 
 export const isRecord = (value: unknown): value is Record<string, unknown> =>
@@ -57,10 +62,10 @@ export const selectionQuery = ({ labelSelector, fieldSelector }: Selection): Rec
 /** Reads page after page. A snapshot that expired in between (410) is begun again, three times at most. */
 export async function listAll<T extends KubeObject>(
   kind: ResourceKind,
-  options: Selection & ListBounds,
+  options: Selection & ListBounds & Keeping<T>,
   fetchPage: (query: Record<string, string>) => Promise<unknown>,
 ): Promise<{ items: T[]; resourceVersion: string }> {
-  const maxItems = options.maxItems ?? 100_000;
+  const { maxItems = 100_000, keep = (object) => object } = options;
   for (let expired = 0; ; expired += 1) {
     try {
       const items: T[] = [];
@@ -69,7 +74,7 @@ export async function listAll<T extends KubeObject>(
         const query: Record<string, string> = { ...selectionQuery(options), limit: String(options.limit ?? pageSize) };
         if (page?.next !== undefined) query['continue'] = page.next;
         page = asPage(await fetchPage(query));
-        for (const item of page.items) items.push({ ...asObject<T>(item), apiVersion: apiVersionOf(kind), kind: kind.kind });
+        for (const item of page.items) items.push(keep({ ...asObject<T>(item), apiVersion: apiVersionOf(kind), kind: kind.kind }));
         if (items.length > maxItems) throw new ApiError('TooLarge', 200, `there are more than ${maxItems} ${kind.plural}`);
       } while (page.next !== undefined);
       return { items, resourceVersion: page.resourceVersion };

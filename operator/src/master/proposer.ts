@@ -55,7 +55,7 @@ export class Proposer implements Candidates {
     if (type === 'deleted') {
       this.#admissions.delete(uid);
       void this.checkGone(uid);
-    } else if (!this.#admissions.has(uid) && this.#admissions.size < MOST_WAITING && !this.#o.state().get('task', uid)) {
+    } else if (!this.#admissions.has(uid) && this.#admissions.size < MOST_WAITING && !this.#o.state().map.has(`task/${uid}`)) {
       const seen = seenTask(object);
       if (typeof seen === 'string') return this.#o.logger.warn({ uid }, `a Task can not be judged: ${seen}`);
       const now = this.#o.clock.now();

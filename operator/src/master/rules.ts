@@ -3,6 +3,7 @@ import { NEWEST_PROTOCOL, type Genesis } from '@scs/protocol';
 import { apply, applyBlock } from '@scs/protocol/rules/apply.ts';
 import { nextCommands } from '@scs/protocol/rules/due.ts';
 import { initialState } from '@scs/protocol/rules/genesis-state.ts';
+import { DiskError } from './log/disk.ts';
 import type { Applied, Rules } from './log/rules-port.ts';
 
 /**
@@ -13,6 +14,7 @@ const orFault = (work: () => Applied): Applied => {
   try {
     return work();
   } catch (error) {
+    if (error instanceof DiskError) throw error; // a shelved entry did not read back: that is this master's trouble alone
     const message = error instanceof Error ? error.message.slice(0, 300) : 'unknown';
     return { ok: false, fault: { code: 'RulesFailed', message: `the rules failed on it: ${message}` } };
   }

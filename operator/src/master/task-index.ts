@@ -9,7 +9,7 @@ export class TaskIndex {
 
   constructor(log: Pick<Log, 'state' | 'onDecided'>) {
     this.#log = log;
-    for (const [key] of log.state().map.entries()) this.#note(key);
+    for (const key of log.state().map.keys()) this.#note(key);
     log.onDecided(({ touched }) => {
       for (const key of touched) this.#note(key);
     });

@@ -1,5 +1,6 @@
 /** Task objects as this master sees them itself: one informer a listed namespace, and a memory of what it has seen (rule N5). */
-import { Command, encodeCanonical, equalBytes, SUBMITTED_BY, TaskSpec, type Task } from '@scs/protocol';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { Command, encodeCanonical, equalBytes, isTerminal, SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import type { Logger } from '@scs/proto/program/logger.ts';
 import type { z } from 'zod';
@@ -8,7 +9,8 @@ import { startInformer, type Change, type Informer, type InformerObserver } from
 import { scpKind } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
-export type TaskObject = KubeObject & Pick<Task, 'spec' | 'status'>;
+/** It lacks its spec once the task has ended. */
+export type TaskObject = KubeObject & Partial<Pick<Task, 'spec' | 'status'>>;
 /** The part of a Task that agreement is about. */
 export interface SeenTask {
   readonly uid: string;
@@ -37,7 +39,23 @@ const problems = ({ issues }: z.ZodError): string =>
     .slice(0, 500);
 export const sameTask = (a: SeenTask, b: SeenTask): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
 
+/** Ended Tasks stay by the thousand. A master keeps who each is, and its status in packed form, to see whether somebody alters it (N6). */
+class EndedTask implements TaskObject {
+  readonly metadata: TaskObject['metadata'];
+  readonly #status: string;
+  constructor({ metadata, status }: TaskObject) {
+    const { name, namespace = '', uid = '', resourceVersion = '', deletionTimestamp } = metadata;
+    this.metadata = { name, namespace, uid, resourceVersion, ...(deletionTimestamp !== undefined && { deletionTimestamp }) };
+    this.#status = deflateRawSync(JSON.stringify(status)).toString('latin1');
+  }
+  get status(): TaskStatus {
+    return JSON.parse(inflateRawSync(Buffer.from(this.#status, 'latin1')).toString()) as TaskStatus;
+  }
+}
+
 export interface TaskObjectsOptions {
+  /** Whether the log has the task. A status alone does not tell: it may be forged. */
+  readonly isAdmitted: (uid: string) => boolean;
   readonly cluster: Cluster;
   readonly namespaces: readonly string[];
   readonly clock: Clock;
@@ -51,7 +69,7 @@ export class TaskObjects {
   readonly #cluster: Cluster;
   readonly #byUid = new Map<string, TaskObject>();
 
-  constructor({ cluster, namespaces, clock, logger, observer, onChange }: TaskObjectsOptions) {
+  constructor({ cluster, namespaces, clock, logger, observer, onChange, isAdmitted }: TaskObjectsOptions) {
     this.#cluster = cluster;
     const told = (change: Change<TaskObject>): void => {
       const { uid } = change.object.metadata;
@@ -59,7 +77,9 @@ export class TaskObjects {
       else if (uid !== undefined) this.#byUid.set(uid, change.object);
       onChange(change);
     };
-    const shared = { cluster, kind: scpKind('Task'), clock, logger, onChange: told, ...(observer && { observer }) };
+    const keep = (object: TaskObject): TaskObject =>
+      object.status?.state && isTerminal(object.status.state) && isAdmitted(object.metadata.uid ?? '') ? new EndedTask(object) : object;
+    const shared = { cluster, kind: scpKind('Task'), clock, logger, keep, onChange: told, ...(observer && { observer }) };
     this.#informers = new Map(namespaces.map((namespace) => [namespace, startInformer<TaskObject>({ ...shared, namespace })]));
   }
 

@@ -44,6 +44,7 @@ export const watchWorld = (o: WorldOptions): World => {
   const objects: TaskObjects = new TaskObjects({
     ...o,
     observer: informerMetrics(o.registry, 'Task'),
+    isAdmitted: (uid) => log().state().map.has(`task/${uid}`),
     onChange: (change) => {
       proposer.changed(change);
       o.projector().taskChanged(change);

@@ -18,13 +18,14 @@ const joined = (parts: readonly Uint8Array[]): Uint8Array => {
   return scratch.subarray(0, length);
 };
 
-/** SHA3-256 as raw bytes. By way of a string of one character a byte: node makes one in half the time that a Buffer takes. */
-export const sha3 = (...parts: readonly Uint8Array[]): Uint8Array => {
-  const characters = hash('sha3-256', joined(parts), 'binary');
+/** SHA3-256 as a string of one character a byte. Node makes it in half the time of a Buffer, and it takes a fifth of the memory. */
+export const sha3Characters = (bytes: Uint8Array): string => hash('sha3-256', bytes, 'binary');
+export const bytesOfCharacters = (characters: string): Uint8Array => {
   const bytes = new Uint8Array(characters.length);
   for (let i = 0; i < bytes.length; i++) bytes[i] = characters.charCodeAt(i);
   return bytes;
 };
+export const sha3 = (...parts: readonly Uint8Array[]): Uint8Array => bytesOfCharacters(sha3Characters(joined(parts)));
 
 /** Domain-separated digest: SHA3-256(len(tag) || tag || parts). Same construction in Move (`scs::digest`). */
 export const taggedHash = (tag: string, ...parts: readonly Uint8Array[]): Uint8Array => sha3(prefixOf(tag), ...parts);

@@ -1,6 +1,5 @@
 /** Brings this master's copy up to another's: block after block, or by the state when it is far behind (N6: certificates prove both). */
 import { errorFields, type Logger } from '@scs/proto/program/logger.ts';
-import { fetchState } from './fetch-state.ts';
 import type { Peer } from './peers.ts';
 import type { Replica } from './replica.ts';
 
@@ -21,7 +20,7 @@ export const catchUp = async ({ replica, logger, signal }: CatchUpOptions, peer:
     if (!last || last.head.height <= start) return false;
     if (last.head.height - start > FAR) {
       const top = await peer.snapshot();
-      if (top) replica.leap(top.bytes, top.certificate, await fetchState(peer, top.certificate.head, replica.state().map));
+      if (top) await replica.leap(top, peer);
     } else for await (const { bytes, certificate } of peer.history(start + 1n, signal)) replica.decide(bytes, certificate);
   } catch (thrown) {
     if (replica.halted() || (thrown instanceof Error && thrown.name === 'DiskError')) throw thrown;

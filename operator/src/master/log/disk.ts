@@ -41,6 +41,12 @@ export interface Disk {
   blocks(from: bigint, limit: number): readonly StoredBlock[];
   /** Entries of the state after the last block. */
   entries(): Iterable<readonly [string, Uint8Array]>;
+  /** What is stored under a key: the state's entry, and whatever `keepFetched` holds. */
+  valuesOf(key: string): readonly Uint8Array[];
+  /** Keeps entries of another master's state beside this one's, until they are appended. Not durable. */
+  keepFetched(entries: Iterable<readonly [string, Uint8Array]>): void;
+  /** Drops the fetched entries that the state holds by now. */
+  forgetFetched(): void;
   /**
    * Block, certificate and the state's changes in one transaction; votes below lose their block bytes. Durable with the next
    * vote at the latest: a block is decided only when two masters have stored their votes for it, with its bytes, so that it

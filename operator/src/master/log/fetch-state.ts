@@ -4,6 +4,7 @@
  */
 import { EMPTY_PART, hex, isPartOf, type MerkleMap, withPart } from '@scs/protocol';
 import type { Peer } from './peers.ts';
+import type { Shelf } from './shelf.ts';
 
 /** Parts asked for at a time. */
 const AT_ONCE = 8;
@@ -15,15 +16,22 @@ export interface WantedState {
 }
 
 /** Rejects when the peer is away, no longer has that state, or sends what does not belong to it. */
-export const fetchState = async (peer: Pick<Peer, 'part'>, { height, stateRoot }: WantedState, have: MerkleMap): Promise<MerkleMap> => {
+export const fetchState = async (
+  peer: Pick<Peer, 'part'>,
+  { height, stateRoot }: WantedState,
+  have: MerkleMap,
+  shelf: Shelf,
+): Promise<MerkleMap> => {
   const wanted = [{ prefix: '', hash: stateRoot }];
   let map = have;
   const fetchNext = async ({ prefix, hash }: { prefix: string; hash: string }): Promise<void> => {
     const part = await peer.part(height, prefix);
     if (!part) throw new Error(`the state after block ${height} is no longer there`);
     if (!isPartOf(hash, prefix, part)) throw new Error(`what came is no part of the state after block ${height}`);
-    if (part.kind === 'entries') map = withPart(map, prefix, part.entries);
-    else wanted.push({ prefix: `${prefix}1`, hash: part.right }, { prefix: `${prefix}0`, hash: part.left });
+    if (part.kind === 'entries') {
+      map = withPart(map, prefix, part.entries);
+      shelf.offerFetched(map, part.entries);
+    } else wanted.push({ prefix: `${prefix}1`, hash: part.right }, { prefix: `${prefix}0`, hash: part.left });
   };
   while (wanted.length > 0) {
     const some = wanted.splice(-AT_ONCE);

@@ -19,9 +19,12 @@ import {
 } from '@scs/protocol';
 import type { Logger } from '@scs/proto/program/logger.ts';
 import { CodedError } from '@scs/proto/program/coded-error.ts';
-import { DiskError, type Disk } from './disk.ts';
+import { DiskError, type Disk, type StateChange, type StoredBlock } from './disk.ts';
+import { fetchState } from './fetch-state.ts';
 import type { Decided } from './log.ts';
+import type { Peer } from './peers.ts';
 import type { Fault, Rules } from './rules-port.ts';
+import { Shelf } from './shelf.ts';
 
 export interface ReplicaOptions {
   readonly disk: Disk;
@@ -60,17 +63,17 @@ const KEPT_EVALUATIONS = 4;
 
 export class Replica {
   readonly #o: ReplicaOptions;
+  readonly #shelf: Shelf;
   readonly #handlers = new Set<(decided: Decided) => void>();
   readonly #evaluations = new Map<string, Evaluated>();
   #state: State;
   #certificate: Certificate | undefined;
   #last: Block | undefined;
   #halted: ReplicaError | undefined;
-  /** The disk holds a state: of height 0 it holds none. */
-  #hasEntries = false;
 
   constructor(options: ReplicaOptions) {
     this.#o = options;
+    this.#shelf = new Shelf(options.disk);
     this.#state = options.rules.initial();
     this.#restore();
   }
@@ -175,41 +178,33 @@ export class Replica {
     return 'decided';
   }
 
-  #append(evaluated: Evaluated, certificate: Certificate): void {
-    this.adopt(evaluated, certificate)();
-  }
-
-  /**
-   * For an agreement that has evaluated and certified the block itself: writes it now, on top of `before`, which may be written and not
-   * told yet; what it returns is called once that is durable enough to be told.
-   */
-  adopt({ block, bytes, before, state }: Omit<Evaluated, 'head'>, certificate: Certificate): () => void {
-    const changes = [...state.map.changesSince(before.map)];
-    this.#o.disk.append({ height: block.height, bytes, certificate }, this.#hasEntries ? changes : state.map.entries());
-    this.#hasEntries = true;
-    return () => this.#enter(block, state, certificate, changes);
-  }
-
-  #enter(block: Block, state: State, certificate: Certificate, changes: readonly (readonly [string, Uint8Array | undefined])[]): void {
-    this.#state = state;
-    this.#certificate = certificate;
-    this.#last = block;
+  #append({ block, bytes, state }: Pick<Evaluated, 'block' | 'bytes' | 'state'>, certificate: Certificate): void {
+    const { map } = state;
+    const touched = [...map.changedSince(this.#state.map)];
+    for (const key of touched) this.#state.map.unshelve(key); // the disk is about to lose what earlier states hold there
+    const changes = touched.values().map((key): StateChange => [key, map.get(key)]);
+    // of height 0 the disk holds no state
+    this.#o.disk.append({ height: block.height, bytes, certificate }, this.#last ? changes : map.entries());
+    this.#settle(block, certificate, state);
     this.#evaluations.clear();
-    const decided: Decided = { block, certificate, state, touched: changes.map(([key]) => key) };
-    for (const handler of this.#handlers) handler(decided);
+    for (const handler of this.#handlers) handler({ block, certificate, state, touched });
+    for (const key of touched) this.#shelf.offer(map, key);
   }
 
   /**
-   * Goes on from a certified block far above, whose state was fetched. The blocks between stay missing here until the archive has them.
-   * Throws ReplicaError for what isn't that state.
+   * Goes on from a certified block far above, with the state that the peer gives. The blocks between stay missing here until the archive has
+   * them. Rejects when the peer is away, or gives what isn't that state.
    */
-  leap(bytes: Uint8Array, certificate: Certificate, map: MerkleMap): void {
+  async leap({ bytes, certificate }: StoredBlock, peer: Pick<Peer, 'part'>): Promise<void> {
     const { head } = certificate;
-    const fault = certificateFault(certificate, this.#o.genesis, this.#o.committee);
     const block = decodeBlock(bytes);
-    if (fault || blockDigest(block) !== head.block || hex(map.root()) !== head.stateRoot || head.height <= this.height())
+    if (certificateFault(certificate, this.#o.genesis, this.#o.committee) || blockDigest(block) !== head.block)
+      throw new ReplicaError('CertificateInvalid', `that is not the certified block ${head.height}`);
+    const map = await fetchState(peer, head, this.#state.map, this.#shelf);
+    if (hex(map.root()) !== head.stateRoot || head.height <= this.height())
       throw new ReplicaError('CertificateInvalid', `that is not the state after block ${head.height}`);
-    this.adopt({ block, bytes, before: this.#state, state: new State(map) }, certificate)();
+    this.#append({ block, bytes, state: new State(map) }, certificate);
+    this.#o.disk.forgetFetched();
   }
 
   #compare(certificate: Certificate): 'known' {
@@ -233,13 +228,23 @@ export class Replica {
   #restore(): void {
     const last = this.#o.disk.last();
     if (!last) return;
-    this.#hasEntries = true;
     this.checkGeneration(last.certificate.head);
-    let map = MerkleMap.empty;
-    for (const [key, value] of this.#o.disk.entries()) map = map.set(key, value);
-    const state = new State(map);
-    if (hex(state.root()) === last.certificate.head.stateRoot) this.#settle(decodeBlock(last.bytes), last.certificate, state);
+    const state = this.#stored();
+    if (state && hex(state.root()) === last.certificate.head.stateRoot) this.#settle(decodeBlock(last.bytes), last.certificate, state);
     else this.#replay();
+  }
+  /** undefined when an entry is so damaged that it is no record. */
+  #stored(): State | undefined {
+    let map = MerkleMap.empty;
+    for (const [key, value] of this.#o.disk.entries()) {
+      map = map.set(key, value);
+      try {
+        this.#shelf.offer(map, key);
+      } catch {
+        return undefined;
+      }
+    }
+    return new State(map);
   }
 
   /** A recovery begins at the last certified height, or nobody may go on from it (N9). */
@@ -268,6 +273,7 @@ export class Replica {
       if (stored.length < 100) break;
     }
     this.#o.disk.replaceEntries(this.#state.map.entries());
+    for (const key of this.#state.map.keys()) this.#shelf.offer(this.#state.map, key);
   }
 
   #settle(block: Block, certificate: Certificate, state: State): void {

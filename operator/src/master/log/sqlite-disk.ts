@@ -1,5 +1,5 @@
 /** The Disk in one SQLite file: write-ahead log, `synchronous=FULL`, so a vote that was stored survives a power cut. */
-import { decodeCanonical, encodeCanonical, type Certificate } from '@scs/protocol';
+import { decodeCanonical, encodeCanonical, sha3, type Certificate } from '@scs/protocol';
 import { DiskError, type Disk, type SignedBlock, type StateChange, type StoredBlob, type StoredBlock, type StoredVote } from './disk.ts';
 import { bytesOf, integerOf, type Row, SqliteFile, textOf } from './sqlite-file.ts';
 
@@ -20,7 +20,8 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS blocks (height INTEGER PRIMARY KEY, bytes BLOB NOT NULL, certificate BLOB NOT NULL) STRICT;
   CREATE TABLE IF NOT EXISTS votes (generation INTEGER NOT NULL, height INTEGER NOT NULL, state_root TEXT NOT NULL, block TEXT NOT NULL,
     bytes BLOB, PRIMARY KEY (generation, height)) STRICT, WITHOUT ROWID;
-  CREATE TABLE IF NOT EXISTS entries (key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS entries (key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT;
+  CREATE TABLE IF NOT EXISTS fetched (key TEXT NOT NULL, digest BLOB NOT NULL, value BLOB NOT NULL, PRIMARY KEY (key, digest)) STRICT;
   CREATE TABLE IF NOT EXISTS blobs (task TEXT NOT NULL, name TEXT NOT NULL, bytes BLOB NOT NULL, PRIMARY KEY (task, name)) STRICT;
   CREATE TABLE IF NOT EXISTS signed (block TEXT PRIMARY KEY, height INTEGER NOT NULL, expires INTEGER NOT NULL, bytes BLOB NOT NULL) STRICT;
   CREATE TABLE IF NOT EXISTS offences (id INTEGER PRIMARY KEY, master INTEGER NOT NULL, height INTEGER NOT NULL, proof BLOB NOT NULL,
@@ -63,7 +64,20 @@ class SqliteDisk implements Disk {
     return this.#file.all('SELECT * FROM blocks WHERE height >= ? ORDER BY height LIMIT ?', from, limit).map(blockOf);
   }
   *entries(): Iterable<readonly [string, Uint8Array]> {
-    for (const row of this.#file.all('SELECT key, value FROM entries')) yield [textOf(row, 'key'), bytesOf(row, 'value')];
+    for (const row of this.#file.each('SELECT key, value FROM entries')) yield [textOf(row, 'key'), bytesOf(row, 'value')];
+  }
+  valuesOf(key: string): readonly Uint8Array[] {
+    const rows = this.#file.all('SELECT value FROM entries WHERE key = ?1 UNION ALL SELECT value FROM fetched WHERE key = ?1', key);
+    return rows.map((row) => bytesOf(row, 'value'));
+  }
+  keepFetched(entries: Iterable<readonly [string, Uint8Array]>): void {
+    this.transaction(false, () => {
+      for (const [key, value] of entries)
+        this.#file.run('INSERT OR REPLACE INTO fetched (key, digest, value) VALUES (?, ?, ?)', key, sha3(value), value);
+    });
+  }
+  forgetFetched(): void {
+    this.#file.run('DELETE FROM fetched WHERE value = (SELECT value FROM entries WHERE entries.key = fetched.key)');
   }
 
   append(block: StoredBlock, changes: Iterable<StateChange>): void {

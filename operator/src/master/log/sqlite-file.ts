@@ -90,6 +90,16 @@ export class SqliteFile {
   all(sql: string, ...values: Value[]): readonly Row[] {
     return guarded(this.path, () => this.#prepare(sql).all(...values));
   }
+  /** Row after row, for tables that don't fit into memory. */
+  *each(sql: string): Generator<Row> {
+    const rows = guarded(this.path, () => this.#prepare(sql).iterate());
+    const next = () => guarded(this.path, () => rows.next());
+    try {
+      for (let row = next(); !row.done; row = next()) yield row.value;
+    } finally {
+      rows.return?.();
+    }
+  }
   run(sql: string, ...values: Value[]): void {
     this.#written(() => this.#prepare(sql).run(...values));
   }

@@ -2,7 +2,7 @@
  * Keeps the custom resources what the log says (rules N6, G7). The master that proposes writes at once; the others look a little
  * later, and find nothing to do unless it failed or lied (`patience.ts`). Cost is that of what changed.
  */
-import { hex, isTerminal, sha3, type Block, type Committee, type Genesis } from '@scs/protocol';
+import { isTerminal, type Block, type Committee, type Genesis } from '@scs/protocol';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import type { Logger } from '@scs/proto/program/logger.ts';
 import type { Cluster } from '../../kube/client.ts';
@@ -45,6 +45,8 @@ type Key = `task/${string}` | `object/${string}/${string}`;
 const COALESCE_MS = 500;
 /** The steps of a task between its start, its result and its end are written together, this often. */
 const STEPS_MS = 1_000;
+/** A new list tells of all finished tasks at once. The looks at them are spread over this time. */
+const OLD_MS = 600_000;
 const FOLLOW_MS = 4_000;
 
 export class Projector {
@@ -109,9 +111,11 @@ export class Projector {
     for (const [kind, name] of wantedNames(this.#sources())) this.#add(`object/${kind}/${name}`);
   }
 
-  taskChanged({ object }: Change<TaskObject>): void {
+  taskChanged({ type, object, old }: Change<TaskObject>): void {
     if (object.metadata.uid === undefined) return;
     const key = `task/${object.metadata.uid}` as const;
+    const isAsBefore = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
+    if (isAsBefore && this.#o.log.state().map.isShelved(key)) return void this.#queue.addAfter(key, this.#random() * OLD_MS);
     if (this.#shows(object, key)) this.#patience.shown(key);
     this.#addTask(object.metadata.uid);
   }
@@ -123,8 +127,8 @@ export class Projector {
   }
   /** Whether its proof carries the record as it was decided last. */
   #shows({ status }: TaskObject, key: Key): boolean {
-    const record = this.#o.log.state().map.get(key);
-    return record !== undefined && status?.proof !== undefined && provedEntry(status.proof) === hex(sha3(record));
+    const digest = this.#o.log.state().map.digestOf(key);
+    return digest !== undefined && status?.proof !== undefined && provedEntry(status.proof) === digest;
   }
   /** This master proposes from now on: what the one before left undone is looked at. */
   lookAtAll(): void {

@@ -1,14 +1,17 @@
 /** The ConfigMap beside a task that has a result: the sealed bytes and all that `verify` needs (rules M5, N6, P3, T8). */
 import {
+  decodeBatch,
   decodeCanonical,
   encodeCanonical,
   encodeSettlementLeaf,
   envelopeKey,
   batchKey,
+  fromHex,
   fromUtf8,
   hex,
   leafFault,
   listPath,
+  rootFromPath,
   settlementLeafOf,
   taskEvidenceDigest,
   utf8,
@@ -64,13 +67,20 @@ const leavesOf = ({ tasks }: SettlementRecord, state: State): readonly Uint8Arra
   return lastLeaves.leaves;
 };
 
+/** The path that a result's files hold, whether it is right or not. */
+const pathFound = (found: Pick<ResultMap, 'data'> | undefined): readonly Uint8Array[] =>
+  (found?.data?.['settlement.json']?.match(/[0-9a-f]{64}/g) ?? []).map(fromHex);
+
 /** Index, count and path of the task's leaf under its batch's root. */
-const settlementFile = (record: TaskRecord, log: Pick<Log, 'state'>): string | undefined => {
-  const batch = record.batch === undefined ? undefined : log.state().get('settlement', String(record.batch));
-  if (!batch) return undefined;
-  const leaves = leavesOf(batch, log.state());
-  const index = batch.tasks.indexOf(record.uid);
-  return fromUtf8(encodeCanonical({ index, count: leaves.length, path: listPath(index, leaves).map(hex) }));
+const settlementFile = (record: TaskRecord, state: State, found: readonly Uint8Array[]): string | undefined => {
+  const batch = record.batch === undefined ? undefined : state.get('settlement', String(record.batch));
+  const bytes = batch && state.map.get(batchKey(batch.number));
+  if (!batch || !bytes) return undefined;
+  const [index, count] = [batch.tasks.indexOf(record.uid), batch.tasks.length];
+  // A path that holds is taken as it is: making one reads all records of the batch, from the disk if they are finished.
+  const root = rootFromPath(index, count, encodeSettlementLeaf(settlementLeafOf(record)), found);
+  const path = root && hex(root) === decodeBatch(bytes).tasksRoot ? found : listPath(index, leavesOf(batch, state));
+  return fromUtf8(encodeCanonical({ index, count, path: path.map(hex) }));
 };
 
 /** Leaves room in a ConfigMap for all else. */
@@ -87,11 +97,12 @@ export const resultFiles = (
   sealed: Uint8Array,
   evidence: string | undefined,
   log: Pick<Log, 'leaf' | 'state'>,
+  found?: Pick<ResultMap, 'data'>,
 ): Pick<ResultMap, 'data' | 'binaryData'> => {
   const task = log.leaf(`task/${record.uid}`);
   const envelope = log.leaf(envelopeKey(record.uid));
   const batch = record.batch === undefined ? undefined : log.leaf(batchKey(record.batch));
-  const settlement = settlementFile(record, log);
+  const settlement = settlementFile(record, log.state(), pathFound(found));
   const catalogue = catalogueFile(record, log.state());
   const own = record.plan?.vault === undefined ? undefined : log.leaf(`own/${record.plan.vault}`);
   return {

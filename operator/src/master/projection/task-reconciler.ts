@@ -38,9 +38,9 @@ const FRESH_MS = 3_600_000;
 const PATIENCE_MS = 5_000;
 const PASSING: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 
-/** When a result's ConfigMap was last found right, and for which bytes of the record. */
+/** When a result's ConfigMap was last found right, and for which digest of the record. */
 interface Looked {
-  readonly record: Uint8Array | undefined;
+  readonly record: string | undefined;
   readonly at: number;
 }
 
@@ -116,18 +116,18 @@ export class TaskReconciler {
     if (!record.sealedResult) return undefined;
     const now = clock.now();
     const everyMs = now - (record.history.at(-1)?.time ?? 0) > FRESH_MS ? LOOK_MS.old : LOOK_MS.fresh;
-    const bytes = log.state().map.get(`task/${record.uid}`);
+    const digest = log.state().map.digestOf(`task/${record.uid}`);
     const looked = this.#looked.get(record.uid);
-    if (looked?.record === bytes && looked !== undefined && now < looked.at + everyMs) return looked.at + everyMs - now;
+    if (looked?.record === digest && looked !== undefined && now < looked.at + everyMs) return looked.at + everyMs - now;
     const sealed = await blobs.find(record.uid, `result/${record.sealedResult}`);
     if (!sealed) return everyMs; // no master has it any more; the ConfigMap, if there, is all there is
     const found = await cluster.get<ResultMap>({ kind: ConfigMap, namespace: record.namespace, name: resultName(record.name) });
     const evidence = await this.#evidence(record, found);
     if (evidence === undefined) return everyMs; // its block is not here (yet): another master writes it, or the ConfigMap is all there is
-    const wanted = resultFiles(record, sealed, evidence, log);
+    const wanted = resultFiles(record, sealed, evidence, log, found);
     if (found && !isOurs(found, record.uid)) this.#tellTaken(object);
     else if (!found || !sameFiles(found, wanted, genesis, committee)) await this.#writeResult(object, record, found, wanted);
-    this.#looked.set(record.uid, { record: bytes, at: now });
+    this.#looked.set(record.uid, { record: digest, at: now });
     return everyMs;
   }
 

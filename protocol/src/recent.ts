@@ -1,0 +1,31 @@
+/** A cache of what was used lately. It holds two generations, and drops the older one whole when the newer is full. */
+export class Recent<V> {
+  readonly #most: number;
+  readonly #sizeOf: (value: V) => number;
+  #newer = new Map<string, V>();
+  #older = new Map<string, V>();
+  #size = 0;
+
+  /** A generation holds `most`, counted in values or by `sizeOf`. */
+  constructor(most: number, sizeOf: (value: V) => number = () => 1) {
+    this.#most = most;
+    this.#sizeOf = sizeOf;
+  }
+
+  get(key: string): V | undefined {
+    const newer = this.#newer.get(key);
+    if (newer !== undefined) return newer;
+    const older = this.#older.get(key);
+    return older === undefined ? undefined : this.keep(key, older);
+  }
+  keep(key: string, value: V): V {
+    if (this.#size >= this.#most) {
+      this.#older = this.#newer;
+      this.#newer = new Map();
+      this.#size = 0;
+    }
+    this.#newer.set(key, value);
+    this.#size += this.#sizeOf(value);
+    return value;
+  }
+}
