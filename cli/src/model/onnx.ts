@@ -1,0 +1,73 @@
+/** A model as an ONNX graph of standard operators. It takes the features as they are counted, and bounds and scales them itself. */
+import type { PlanFeature, PlanModel } from '@scs/protocol/models/plan.ts';
+import { unitsOf } from '@scs/protocol/models/scale.ts';
+import { ELEMENT, onnxFile, type Graph, type Tensor } from './onnx-file.ts';
+import { weightsOf, type Weights } from './weights.ts';
+
+/** From "bounded" to "score". */
+type Body = Pick<Graph, 'constants' | 'nodes'>;
+type Of<K> = Extract<Weights, { kind: K }>;
+const list = (values: readonly number[]): Tensor => ({ shape: [values.length], values });
+const table = (rows: readonly (readonly number[])[]): Tensor => ({ shape: [rows.length, rows[0]!.length], values: rows.flat() });
+
+const logistic = (features: readonly PlanFeature[], { intercept, weights }: Of<'logistic'>): Body => ({
+  constants: {
+    one: list([1]),
+    intercept: list([intercept]),
+    unit: list(features.map(({ most }) => most / unitsOf(most))),
+    linear_weights: table(features.map(({ scale, most }, i) => [scale === 'linear' ? weights[i]! / most : 0])),
+    log_weights: table(features.map(({ scale, most }, i) => [scale === 'log' ? weights[i]! / Math.log1p(unitsOf(most)) : 0])),
+  },
+  nodes: [
+    ['units', 'Div', ['bounded', 'unit']],
+    ['units_and_one', 'Add', ['units', 'one']],
+    ['logs', 'Log', ['units_and_one']],
+    ['linear_part', 'Gemm', ['bounded', 'linear_weights', 'intercept']],
+    ['score', 'Gemm', ['logs', 'log_weights', 'linear_part']],
+  ],
+});
+
+const forest = ({ intercept, trees }: Of<'trees'>): Body => ({
+  constants: {
+    intercept: list([intercept]),
+    split_features: { ...table(trees.map(({ splits }) => splits.map(({ feature }) => feature))), element: 'int64' },
+    thresholds: table(trees.map(({ splits }) => splits.map(({ threshold }) => threshold))),
+    powers: list(trees[0]!.splits.map((_, i) => 2 ** i)),
+    first_leaves: list(trees.map(({ leaves }, i) => i * leaves.length)),
+    leaves: list(trees.flatMap(({ leaves }) => leaves)),
+    ones: table(trees.map(() => [1])),
+  },
+  nodes: [
+    ['compared', 'Gather', ['bounded', 'split_features'], { axis: 1 }],
+    ['reached', 'GreaterOrEqual', ['compared', 'thresholds']],
+    ['bits', 'Cast', ['reached'], { to: ELEMENT.float }],
+    ['in_tree', 'MatMul', ['bits', 'powers']],
+    ['in_all', 'Add', ['in_tree', 'first_leaves']],
+    ['places', 'Cast', ['in_all'], { to: ELEMENT.int64 }],
+    ['found', 'Gather', ['leaves', 'places']],
+    ['score', 'Gemm', ['found', 'ones', 'intercept']],
+  ],
+});
+
+const bodyOf = (model: PlanModel): Body & Pick<Graph, 'outputs'> => {
+  const weights = weightsOf(model);
+  if (weights.kind === 'items')
+    return {
+      constants: { towards: table(weights.towards) },
+      nodes: [['score', 'Gemm', ['bounded', 'towards'], { transB: 1 }]],
+      outputs: { score: model.features.length },
+    };
+  const { constants, nodes } = weights.kind === 'trees' ? forest(weights) : logistic(model.features, weights);
+  return { constants, nodes: [...nodes, ['chance', 'Sigmoid', ['score']]], outputs: { score: 1, chance: 1 } };
+};
+
+export const onnxOf = (model: PlanModel, card: object): Uint8Array => {
+  const { constants, nodes, outputs } = bodyOf(model);
+  const graph: Graph = {
+    inputs: { features: model.features.length },
+    outputs,
+    constants: { zero: list([0]), most: list(model.features.map(({ most }) => most)), ...constants },
+    nodes: [['positive', 'Max', ['features', 'zero']], ['bounded', 'Min', ['positive', 'most']], ...nodes],
+  };
+  return onnxFile(model.kind, graph, { features: JSON.stringify(model.features.map(({ name }) => name)), card: JSON.stringify(card) });
+};
