@@ -9,6 +9,7 @@ canonicalAttributes:
   - { name: purchase.commodity, domain: retail.purchase, type: string, state: active, directlyQueryable: false, description: Commodity group of the product bought. }
   - { name: household.age, domain: retail.purchase, type: string, state: active, directlyQueryable: false, description: Age band of the head of the household. }
   - { name: purchase.cents, domain: retail.purchase, type: integer, state: active, directlyQueryable: false, description: "Price paid, in cents." }
+  - { name: purchase.coupon, domain: retail.purchase, type: string, state: active, directlyQueryable: false, description: "Kind of coupon that came with the purchase, if any." }
 queryAttributes:
   - name: purchase_day
     domain: retail.purchase
@@ -71,3 +72,24 @@ queryAttributes:
     groupable: false
     measure: { low: 0, high: 20000, grid: [0, 250, 500, 1000, 1500, 2000, 3000, 4000, 6000, 8000, 12000, 20000] }
     description: Spending of a household on what matched, in cents, clipped to 200 dollars.
+  - name: total_spend
+    domain: retail.purchase
+    state: active
+    derivation: { kind: aggregate, from: purchase.cents, unit: number }
+    granularity: {}
+    groupable: false
+    measure: { low: 0, high: 1000000 }
+    description: Spending of a household over months, in cents, clipped to 10,000 dollars.
+  - name: coupon
+    domain: retail.purchase
+    state: active
+    derivation:
+      kind: bucket
+      from: purchase.coupon
+      buckets:
+        - { name: campaign, values: [campaign] }
+        - { name: maker, values: [maker] }
+      otherwise: none
+    granularity: { minimumBuckets: 1 }
+    groupable: false
+    description: The household redeemed a campaign's coupon on that day, or else a manufacturer's coupon for this product.

@@ -7,7 +7,7 @@ metadata:
 spec:
   enterprise: "${alder}"
   domains:
-    - { name: retail.purchase, usages: [marketing, analytics], classes: [query] }
+    - { name: retail.purchase, usages: [marketing, analytics, training], classes: [query, compute, train] }
   actors: ["${roastery}"]
   sizeBand: 1
   storage: { size: 1Gi }

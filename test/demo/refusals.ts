@@ -115,8 +115,8 @@ export const refusals: readonly Refusal[] = [
   rejected('a predicate finer than its granularity', 'GranularityExceeded', 'one-day', (spec) => {
     spec.query.where = [{ attribute: 'purchase_day', from: '2017-12-24', until: '2017-12-25' }];
   }),
-  rejected('a usage that no Vault offers', 'UsageNotOffered', 'for-training', (spec) => {
-    spec.usage = 'training';
+  rejected('a usage that no Vault offers', 'UsageNotOffered', 'for-personal', (spec) => {
+    spec.usage = 'personal';
   }),
   rejected('an actor whom the Vaults do not permit', 'ActorNotPermitted', 'stranger-asks', () => undefined, 'stranger'),
   rejected('a fee above maxFee', 'FeeAboveMaximum', 'too-cheap', (spec) => {
