@@ -1,5 +1,5 @@
 /** Keyed uniform draws and their comparison (rules B6, B7): as many bytes as a public scale needs, in one go. */
-import { createHash } from 'node:crypto';
+import { createCipheriv, createHash } from 'node:crypto';
 import { concat, utf8 } from '../encoding/bytes.ts';
 import { PRECISION, type Interval } from './enclosure.ts';
 
@@ -31,6 +31,13 @@ export const streamOf = (tag: string, seed: Uint8Array, place: string, length: n
   createHash('shake256', { outputLength: length })
     .update(concat(utf8(tag), seed, utf8(place)))
     .digest();
+
+/** Gives the next `length` bytes of AES-256-CTR, under a key that `streamOf` derives. */
+export const longStreamOf = (tag: string, seed: Uint8Array, place: string, length: number): (() => Uint8Array) => {
+  const cipher = createCipheriv('aes-256-ctr', streamOf(tag, seed, place, 32), new Uint8Array(16));
+  const zeros = new Uint8Array(length);
+  return () => cipher.update(zeros);
+};
 
 /** Throws RangeError on a seed or index no mechanism takes. */
 export const checkKey = (seed: Uint8Array, index: number): void => {

@@ -100,6 +100,13 @@ const stays = (stream: Uint8Array, offset: number, candidate: bigint, plan: Plan
   return kept;
 };
 
+/** The candidate that these draws make, if it stays. */
+export const candidateFrom = (stream: Uint8Array, { numerator, denominator }: Variance): bigint | undefined => {
+  const plan = planOf(`${numerator}/${denominator}`);
+  const candidate = laplaceFrom(stream, 0, plan.scale);
+  return stays(stream, laplaceDraws(plan.scale) * DRAW_BYTES, candidate, plan) ? candidate : undefined;
+};
+
 /** Candidates that a vector of this length draws: public. */
 export const candidatesFor = (length: number): number => SLACK + 2 * length;
 
@@ -118,8 +125,8 @@ export const discreteGaussian = (seed: Uint8Array, index: number, length: number
   const drawn: bigint[] = [];
   for (let i = 0; i < candidatesFor(length); i++) {
     const stream = streamOf('SCS::gaussian::v1|', seed, `|${index}|${length}|${i}|${name}`, bytes);
-    const candidate = laplaceFrom(stream, 0, plan.scale);
-    if (stays(stream, draws * DRAW_BYTES, candidate, plan)) drawn.push(candidate);
+    const candidate = candidateFrom(stream, variance);
+    if (candidate !== undefined) drawn.push(candidate);
     stream.fill(0);
   }
   if (drawn.length < length) throw new Error('the candidates ran out');

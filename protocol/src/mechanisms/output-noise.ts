@@ -15,6 +15,7 @@ import type { PlanVector } from '../plan-compute.ts';
 import type { Plan, PlanMeasure } from '../plan.ts';
 import { sumScale } from '../noise.ts';
 import { gaussianVariance, noiseVector, type Variance } from './gaussian.ts';
+import { quickGaussian } from './quick-gaussian.ts';
 
 type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon' | 'compute'>;
 
@@ -54,7 +55,7 @@ const laplace = (seed: Uint8Array, values: readonly bigint[], offset: number, sc
   values.map((value, i) => value + discreteLaplace(seed, offset + i, scale));
 
 const noisePart = (seed: Uint8Array, values: readonly bigint[], { measure, vector, offset }: OutputPart, plan: Noised): bigint[] => {
-  if (vector) return noiseVector(seed, offset, values, vectorVariance(vector));
+  if (vector) return quickGaussian(seed, offset, values.length, vectorVariance(vector)).map((noise, i) => values[i]! + noise);
   if (!measure) return laplace(seed, values, offset, queryScale(plan.cellsPerSubject, epsilonShare({ ...plan, vector: vectorOf(plan) })));
   if (measure.kind === 'quantile') return noiseVector(seed, offset, values, histogramVariance(plan));
   return laplace(seed, values, offset, measureScale(measure, plan));
