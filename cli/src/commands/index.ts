@@ -6,6 +6,7 @@ import { deposit, fund, withdraw } from './escrow.ts';
 import { genesisBuild, genesisShow } from './genesis.ts';
 import { keygen } from './keygen.ts';
 import { masters } from './masters.ts';
+import { programNew, programTest } from './program.ts';
 import { recoverCommands } from './recover.ts';
 import { replaceCommands } from './replace.ts';
 import { replay } from './replay.ts';
@@ -40,6 +41,8 @@ export const commands: readonly Command[] = [
   status,
   result,
   verify,
+  programNew,
+  programTest,
   replay,
   masters,
   settlement,

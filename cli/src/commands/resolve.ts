@@ -13,7 +13,7 @@ import { resolvedJson, resolvedLines } from '../resolve-task.ts';
 import { completeSpec, readManifest } from '../sign-task.ts';
 
 /** In place of what only the key folder knows: no part of the plan or the price depends on it. */
-const NOBODY = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64) };
+export const NOBODY = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64) };
 
 /** Kubernetes names have no underscores; the masters name a Domain so. */
 const objectName = (domain: string): string => domain.replaceAll('_', '-');
