@@ -13,16 +13,13 @@ import { publishScs } from '../../contracts/publish.ts';
 import { certifiedLeaf, committeeKeys, genesisOfModel, recoveryKeys } from '../../contracts/testing/certified.ts';
 import { vmContracts, type VmContracts } from '../../contracts/testing/vm-contracts.ts';
 import { digits, perSecond, times } from './figures.ts';
+import { processorMs } from './machine.ts';
 import type { Report, Table } from './report.ts';
 
 const MOST = 256;
 const ALLOCATION = 1_000_000_000n;
 const votes = { generation: 0, height: 7, masters: [0, 2] };
 
-const processorMs = (): number => {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
-};
 const timed = <T>(run: () => T): { readonly result: T; readonly ms: number } => {
   const start = processorMs();
   const result = run();

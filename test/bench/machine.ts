@@ -6,3 +6,9 @@ export const machine = (): string => {
   const memory = Math.round(totalmem() / 2 ** 30);
   return `${availableParallelism()} cores (${model}, ${arch()}), ${memory} GiB of memory, Node ${process.versions.node}, load average ${loadavg()[0]?.toFixed(1)} before the run.`;
 };
+
+/** Processor time of this process and its threads, which other work on the machine hardly changes. */
+export const processorMs = (): number => {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+};

@@ -4,6 +4,7 @@ import { interrupt } from '../cluster/interrupt.ts';
 import { stopCommands } from '../cluster/run.ts';
 import { chain } from './chain.ts';
 import { agreement } from './agreement.ts';
+import { compute } from './compute/benchmark.ts';
 import { devnet } from './devnet.ts';
 import { latency } from './latency.ts';
 import { machine } from './machine.ts';
@@ -21,6 +22,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   privacy      samplers beside OpenDP's; a million random steps of the budget ledger; 10,000 races of a revocation with a release;
                whole tasks on data sets that differ in one person
   vault        reservations, queries, import, 1 M to 10 M records, beside bare DuckDB
+  compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   chain        batches by tasks and escrows, trees of claims, claims a second
@@ -56,6 +58,7 @@ const main = async (): Promise<void> => {
     micro: () => micro(values.quick),
     privacy: () => privacy(values.quick),
     vault: () => vault(values.quick, counts('--records', values.records ?? (values.quick ? '100000' : '1000000,10000000'), 9)),
+    compute: () => compute(values.quick),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
     chain: () => chain(values.quick),

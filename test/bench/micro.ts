@@ -22,17 +22,13 @@ import { digestOf, masterKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { digits, perSecond, times } from './figures.ts';
+import { processorMs } from './machine.ts';
 import type { Report } from './report.ts';
 
 interface Measured {
   readonly count: number;
   readonly ms: number;
 }
-/** Processor time of this process, garbage collection included: other work on the machine hardly changes it. */
-const processorMs = (): number => {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
-};
 const measure = (count: number, work: (i: number) => void): Measured => {
   const start = processorMs();
   for (let i = 0; i < count; i++) work(i);

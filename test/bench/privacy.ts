@@ -2,9 +2,7 @@
  * Samplers beside OpenDP's: how well both fit the exact distribution, and how fast; a million steps of the budget ledger (B5, B7); and
  * 10,000 races of a revocation with a release (C2), and whole tasks on pairs of data sets (B4).
  */
-import { existsSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { z } from 'zod';
 import { discreteGaussian, discreteLaplace } from '@scs/protocol';
 import { chiSquareLimit, chiSquareOf } from '@scs/protocol/testing/goodness-of-fit.ts';
@@ -13,8 +11,9 @@ import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { raceRevocations } from '@scs/vault/testing/revocation-race.ts';
 import { run } from '../cluster/run.ts';
 import { leakAmong } from '../privacy/neighbours.ts';
-import { dataFolder } from '../demo/folders.ts';
 import { digits, perSecond, times } from './figures.ts';
+import { processorMs } from './machine.ts';
+import { installed } from './python.ts';
 import type { Report } from './report.ts';
 
 const PACKAGE = 'opendp==0.16.0';
@@ -37,31 +36,17 @@ interface Sample {
 }
 const Rows = z.array(z.object({ seconds: z.number(), histogram: z.array(z.tuple([z.number(), z.number()])) }));
 
-const installed = async (): Promise<string> => {
-  const folder = join(dataFolder(), 'opendp-0.16.0');
-  if (existsSync(folder)) return folder;
-  const partial = `${folder}.partial`;
-  await rm(partial, { recursive: true, force: true });
-  await run('python3', ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--target', partial, PACKAGE], {
-    timeoutMs: 300_000,
-  });
-  await rename(partial, folder);
-  return folder;
-};
 const theirs = async (count: number): Promise<readonly Sample[]> => {
   const args = mechanisms.map(({ kind, scale }) => `${kind}:${scale}`);
-  const text = await run('env', [`PYTHONPATH=${await installed()}`, 'python3', script, String(count), ...args], { timeoutMs: 600_000 });
+  const text = await run('env', [`PYTHONPATH=${await installed(PACKAGE)}`, 'python3', script, String(count), ...args], {
+    timeoutMs: 600_000,
+  });
   return Rows.parse(JSON.parse(text)).map(({ seconds, histogram }) => ({
     values: histogram.flatMap(([value, seen]) => Array.from({ length: seen }, () => value)),
     ms: seconds * 1000,
   }));
 };
 
-/** Processor time of this process, so that other work on the machine hardly changes it; OpenDP's is measured so, too. */
-const processorMs = (): number => {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
-};
 const SEED = new Uint8Array(32).fill(9);
 /** Vectors as a query has them. */
 const VECTOR = 1_000;

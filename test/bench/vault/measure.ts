@@ -1,4 +1,5 @@
 /** Wall time beside processor time of this process: what else runs on the machine changes the first far more than the second. */
+import { processorMs } from '../machine.ts';
 export interface Took {
   readonly wallMs: number;
   readonly processorMs: number;
@@ -6,10 +7,6 @@ export interface Took {
 export const NOTHING: Took = { wallMs: 0, processorMs: 0 };
 export const plus = (a: Took, b: Took): Took => ({ wallMs: a.wallMs + b.wallMs, processorMs: a.processorMs + b.processorMs });
 export const minus = (a: Took, b: Took): Took => ({ wallMs: a.wallMs - b.wallMs, processorMs: a.processorMs - b.processorMs });
-const processorMs = (): number => {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
-};
 export const took = async (work: () => Promise<unknown>): Promise<Took> => {
   const [wall, processor] = [performance.now(), processorMs()];
   await work();
