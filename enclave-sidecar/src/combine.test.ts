@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol';
-import { combine } from './combine.ts';
+import { combine, summed } from './combine.ts';
 
 const plan = (minimumResultCardinality: number, overlapBound: number, cells = 1): Plan => ({
   domain: 'retail.purchase',
@@ -27,7 +27,7 @@ test.each`
   ${-5n} | ${1}    | ${1}    | ${false}
   ${1n}  | ${1}    | ${1}    | ${true}
 `('S5, B1: a noisy count of $noisy at minimum $minimum, overlap $overlap: shown is $shown', ({ noisy, minimum, overlap, shown }) => {
-  const result = combine('ab', plan(minimum, overlap), [{ cells: [noisy], nonce }]);
+  const result = combine('ab', plan(minimum, overlap), [noisy], 1);
   expect(result.cells).toEqual([shown ? { label: 'c0', count: noisy } : { label: 'c0' }]);
 });
 
@@ -36,7 +36,7 @@ test('S5: the sum decides, cell by cell, not any one Vault', () => {
     { cells: [30n, -4n, 10n], nonce },
     { cells: [-9n, 5n, 11n], nonce },
   ];
-  expect(combine('ab', plan(21, 1, 3), outputs)).toEqual({
+  expect(combine('ab', plan(21, 1, 3), summed(outputs), outputs.length)).toEqual({
     envelope: 'ab',
     cells: [{ label: 'c0', count: 21n }, { label: 'c1' }, { label: 'c2', count: 21n }],
     vaults: 2,
@@ -49,7 +49,9 @@ test('M2: the order of the slices does not matter', () => {
   fc.assert(
     fc.property(fc.array(fc.array(fc.bigInt(-1000n, 1000n), { minLength: 3, maxLength: 3 }), { minLength: 1 }), (all) => {
       const outputs = all.map((cells) => ({ cells, nonce }));
-      expect(combine('ab', plan(5, 2, 3), outputs.toReversed())).toEqual(combine('ab', plan(5, 2, 3), outputs));
+      expect(combine('ab', plan(5, 2, 3), summed(outputs.toReversed()), outputs.length)).toEqual(
+        combine('ab', plan(5, 2, 3), summed(outputs), outputs.length),
+      );
     }),
   );
 });
@@ -66,7 +68,7 @@ test('B7, S5: measures are added over the Vaults, quantiles read off the sum; a 
     { cells: [8n, 5n, 300n, -7n, 4n, 3n, 1n, 9n, 9n, 9n], nonce },
     { cells: [8n, 4n, 310n, 900n, -1n, 5n, 2n, 0n, 0n, 0n], nonce },
   ];
-  const result = combine('ab', measured, outputs);
+  const result = combine('ab', measured, summed(outputs), outputs.length);
   expect(result.cells).toEqual([{ label: 'c0', count: 16n, values: [610n, 50n] }, { label: 'c1' }]);
   expect(result.measures).toEqual(measured.measures);
 });

@@ -1,62 +1,65 @@
-/** Sealing a released output to the aggregator's enclave, and again to each that takes its place (rules A2, M4, B6). */
-import {
-  attestationFault,
-  encodeSlicePayload,
-  sliceBlobName,
-  sliceOutputAad,
-  type EnclaveRecord,
-  type SlicePayload,
-  type TaskRecord,
-} from '@scs/protocol';
+/**
+ * Seals a released output to the aggregator's enclave, and again for each new set or aggregator
+ * (rules A2, M3, M4, B6).
+ */
+import { attestationFault, sliceBlobName, sliceOutputAad, type EnclaveRecord, type SlicePayload, type TaskRecord } from '@scs/protocol';
+import { identityOf } from '@scs/protocol/rules/enclave-ready.ts';
+import { isClosed } from '@scs/protocol/rules/mask-set.ts';
+import { mailboxOf } from '@scs/protocol/sums/letters.ts';
+import { aggregatorOf, wasDispatched, type DispatchedTask } from '@scs/protocol/task-stages.ts';
 import { packSealed, seal } from '@scs/proto';
 import { errorCode } from '@scs/proto/program/logger.ts';
 import { backOff } from './back-off.ts';
-import type { Session } from './session.ts';
+import { letterFor } from './letter.ts';
+import { during, isDispatched, type Session } from './session.ts';
 
-/** The masters have checked it; an enclave trusts its own check. */
-const isGenuine = (session: Session, record: TaskRecord, { role, subject, signKey, sealKey, attestation }: EnclaveRecord): boolean => {
-  const expected = record.aggregators?.[record.aggregator ?? 0];
-  const identity = { genesis: session.genesisDigest, task: session.task, role, subject, signKey, sealKey };
-  const isAttested = attestation !== undefined && !attestationFault(attestation, identity, session.genesis, session.genesis.policy);
-  return role === 'aggregator' && subject === expected && isAttested;
+/** Who does not prove itself. The masters have checked them all; an enclave trusts its own check. */
+const impostorIn = (record: DispatchedTask, { task, genesis, genesisDigest, keys }: Session): string | undefined => {
+  const attests = (enclave: EnclaveRecord | undefined, as: Partial<EnclaveRecord>): boolean =>
+    enclave?.attestation !== undefined &&
+    !attestationFault(enclave.attestation, identityOf({ ...enclave, ...as, task }, genesisDigest), genesis, genesis.policy);
+  const aggregator = aggregatorOf(record);
+  if (!attests(record.aggregatorEnclave, { role: 'aggregator', subject: aggregator })) return aggregator;
+  // The members of a closed set were checked while it was open, and may have been replaced since.
+  if (isClosed(record)) return undefined;
+  const enclaves = new Map(record.parts.map(({ vault, enclave }) => [vault, enclave]));
+  return record.maskSet?.members.find(
+    ({ vault, sealKey }) => sealKey !== keys.sealKey && !attests(enclaves.get(vault), { role: 'slice', subject: vault, sealKey }),
+  )?.vault;
 };
 
-const putSealed = async (
-  session: Session,
-  envelope: string,
-  sealKey: string,
-  payload: SlicePayload,
-  wanted: AbortSignal,
-): Promise<void> => {
-  const sealed = await seal(sealKey, 'slice-output', encodeSlicePayload(payload), sliceOutputAad(envelope, session.subject));
-  await session.masters.putBlob(session.task, sliceBlobName(session.subject, sealKey), packSealed(sealed), { signal: wanted });
-};
-
-/** Until `wanted` aborts: the output lies sealed to whichever aggregator enclave is current. */
-export const deliver = async (session: Session, payload: SlicePayload, wanted: AbortSignal): Promise<void> => {
-  let delivered: string | undefined;
-  let failures = 0;
-  while (!wanted.aborted) {
-    session.enter(delivered ? 'waiting' : 'delivering');
-    const record = await session.view.until((r) => r.aggregatorEnclave !== undefined && r.aggregatorEnclave.sealKey !== delivered, wanted);
-    const enclave = record?.aggregatorEnclave;
-    if (!record?.envelope || !enclave) return;
-    if (!isGenuine(session, record, enclave)) {
-      session.log.warn(
-        { code: 'AttestationInvalid', subject: enclave.subject },
-        'the aggregator does not prove itself; nothing is sealed to it',
-      );
-      delivered = enclave.sealKey;
-      continue;
-    }
+/** Tries until the masters hold the letter, or the session's signal aborts. */
+const send = async (session: Session, record: TaskRecord, mailbox: string, payload: SlicePayload): Promise<void> => {
+  const { masters, task, subject, log, signal } = session;
+  if (!wasDispatched(record) || !record.aggregatorEnclave) return;
+  const impostor = impostorIn(record, session);
+  if (impostor) return log.warn({ code: 'AttestationInvalid', subject: impostor }, 'an enclave does not prove itself; nothing is sealed');
+  const letter = letterFor(record, payload, session);
+  if (!letter) return;
+  const blob = packSealed(await seal(record.aggregatorEnclave.sealKey, 'slice-output', letter, sliceOutputAad(record.envelope, subject)));
+  for (let failures = 0; !signal.aborted; failures++)
     try {
-      await putSealed(session, record.envelope, enclave.sealKey, payload, wanted);
-      session.log.info({ aggregator: enclave.subject, again: delivered !== undefined }, 'output sealed to the aggregator');
-      delivered = enclave.sealKey;
-      failures = 0;
+      await masters.putBlob(task, sliceBlobName(subject, mailbox), blob, { signal });
+      const what = isClosed(record) ? 'keys' : 'output';
+      return log.info({ aggregator: aggregatorOf(record), set: record.maskSet?.number }, `${what} sealed to the aggregator`);
     } catch (error) {
-      session.log.warn({ code: errorCode(error) }, 'the sealed output could not be stored; trying again');
-      await backOff(failures++, session, wanted);
+      if (!signal.aborted) log.warn({ code: errorCode(error) }, 'the sealed output could not be stored; trying again');
+      await backOff(failures, session, signal);
     }
+};
+
+/** Until `wanted` aborts, the aggregator finds what it waits for from this slice. */
+export const deliver = async (session: Session, payload: SlicePayload, wanted: AbortSignal): Promise<void> => {
+  for (let served: string | undefined; ;) {
+    session.enter(served ? 'waiting' : 'delivering');
+    const record = await session.view.until((r) => isDispatched(r) && (mailboxOf(r) ?? served) !== served, wanted);
+    const mailbox = record && mailboxOf(record);
+    if (!record || !mailbox) return;
+    await during(
+      { ...session, signal: wanted },
+      (r) => mailboxOf(r) === mailbox,
+      (current) => send(current, record, mailbox, payload),
+    );
+    served = mailbox;
   }
 };

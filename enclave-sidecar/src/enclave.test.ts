@@ -29,6 +29,9 @@ const cellsOf: Readonly<Record<string, readonly bigint[]>> = {
 const startSlices = (group: TestGroup, vaults: readonly string[] = vaultNames) =>
   Promise.all(vaults.map((vault) => group.slice(vault, { cells: () => cellsOf[vault]! })));
 
+/** A task that was dispatched under the second version; `masked-sum.test.ts` has the third's faults. */
+const withoutMasks = () => TestGroup.start(undefined, (genesis) => ({ ...genesis, protocolVersion: 2 }));
+
 const resultOf = async (group: TestGroup): Promise<TaskResult> => {
   const { sealedResult, envelope } = group.world.task(group.uid);
   const blob = group.server.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
@@ -162,7 +165,7 @@ describe('a query, enclave by enclave', () => {
   });
 
   test('M4, B6: outputs are sealed again to the enclave that replaces an aggregator', async () => {
-    await using group = await TestGroup.start();
+    await using group = await withoutMasks();
     await startSlices(group, [alder, birch]);
     const first = await group.aggregator();
     await group.until(() => [alder, birch].every((vault) => group.server.put.includes(sliceBlobName(vault, first.keys.sealKey))));
@@ -180,7 +183,8 @@ describe('a query, enclave by enclave', () => {
     await group.until(() => first.phases.includes('waiting'));
     await startSlices(group);
     // The first is kept from finishing: its enterprise is slow, so the rules move on.
-    group.server.tamper = (name, blob) => (name.endsWith(first.keys.sealKey) ? new Promise(() => undefined) : Promise.resolve(blob));
+    group.server.tamper = (_, blob) =>
+      group.world.task(group.uid).aggregator === 0 ? new Promise(() => undefined) : Promise.resolve(blob);
     await group.until(() => group.world.task(group.uid).survivors !== undefined);
     group.world.advance(group.world.genesis.policy.windows.aggregatorReplaceMs + 1);
     group.server.tellAll();
@@ -245,7 +249,7 @@ describe('what a Vault may do', () => {
   });
 
   test('B3: "released" from the Vault alone moves nothing; the masters’ certified word does', async () => {
-    await using group = await TestGroup.start();
+    await using group = await withoutMasks();
     const vault = group.vaults.get(alder)!;
     vault.silent = true;
     const aggregator = await group.aggregator();
@@ -381,7 +385,7 @@ describe('refusals', () => {
   });
 
   test('M2, B3: a blob that does not open its released commitment names its Vault', async () => {
-    await using group = await TestGroup.start();
+    await using group = await withoutMasks();
     await startSlices(group);
     const { envelope } = group.world.task(group.uid);
     let wrongKey = '';
@@ -401,7 +405,7 @@ describe('refusals', () => {
   });
 
   test("M3: another Vault's sealed output does not open in this Vault's place", async () => {
-    await using group = await TestGroup.start();
+    await using group = await withoutMasks();
     await startSlices(group);
     group.server.tamper = async (name, blob) => {
       if (!name.startsWith(`slice/${birch}/`)) return blob;
@@ -431,7 +435,7 @@ describe('refusals', () => {
     const aggregator = await group.aggregator();
     expect(await aggregator.ended).toBe('TaskEnded');
     expect(await Promise.all(slices.map((s) => s.ended))).toEqual(['TaskEnded', 'TaskEnded', 'TaskEnded']);
-    expect([...dropped].toSorted()).toEqual(['aggregate.evidence', 'enclave.ready']);
+    expect([...dropped].toSorted()).toEqual(['aggregate.evidence', 'enclave.ready', 'set.report']);
   });
 
   test('N1: an enclave that another took the place of ends, and sends nothing', async () => {

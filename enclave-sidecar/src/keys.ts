@@ -1,5 +1,5 @@
 /** The enclave's keys: fresh at each start, in memory only, gone with the process (rules A1, A2). */
-import { randomBytes } from 'node:crypto';
+import { createPrivateKey, createPublicKey, diffieHellman, randomBytes, type KeyObject } from 'node:crypto';
 import { hex, publicKeyOf, signStatement, type StatementKind } from '@scs/protocol';
 import { generateSealKey } from '@scs/proto';
 
@@ -10,9 +10,25 @@ export interface EnclaveKeys {
   sign(kind: StatementKind, genesis: string, statement: unknown): string;
   /** X25519 private key, hex. Throws once the keys are wiped. */
   sealPrivateKey(): string;
+  /** What this enclave shares with the one of that seal key, and with nobody else (M3). */
+  secretWith(sealKey: string): Uint8Array;
   /** Best effort: JavaScript strings made from the seed live until the collector takes them. */
   wipe(): void;
 }
+
+const base64url = (key: string): string => Buffer.from(key, 'hex').toString('base64url');
+const jwkOf = (publicKey: string) => ({ kty: 'OKP', crv: 'X25519', x: base64url(publicKey) });
+
+const agree = (privateKey: KeyObject, sealKey: string): Uint8Array => {
+  const publicKey = createPublicKey({ format: 'jwk', key: jwkOf(sealKey) });
+  try {
+    return diffieHellman({ privateKey, publicKey });
+  } catch {
+    // OpenSSL refuses a key of small order, whose secret is zero. Its owner gives away its own pair
+    // masks alone, which it could do anyway, and must not stop the other slices.
+    return new Uint8Array(32);
+  }
+};
 
 export const generateKeys = async (): Promise<EnclaveKeys> => {
   const seed = randomBytes(32);
@@ -27,6 +43,8 @@ export const generateKeys = async (): Promise<EnclaveKeys> => {
     sealKey: seal.publicKey,
     sign: (kind, genesis, statement) => signStatement(hex(needed(seed)), kind, genesis, statement),
     sealPrivateKey: () => needed(sealPrivate),
+    secretWith: (sealKey) =>
+      agree(createPrivateKey({ format: 'jwk', key: { ...jwkOf(seal.publicKey), d: base64url(needed(sealPrivate)) } }), sealKey),
     wipe: () => {
       seed.fill(0);
       sealPrivate = undefined;

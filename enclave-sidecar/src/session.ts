@@ -1,4 +1,5 @@
 /** What both roles of an enclave have in hand, and how both begin: keys, attestation, enclave.ready (rules A1, A5). */
+import { setMaxListeners } from 'node:events';
 import type { Attestation, Command, EnclaveIdentity, EnclaveReady, Genesis, TaskRecord } from '@scs/protocol';
 import { MastersUnavailable, type MastersPort, type Submitted } from '@scs/proto';
 import type { Clock } from '@scs/proto/program/clock.ts';
@@ -44,6 +45,23 @@ export const identityOf = ({ genesisDigest, task, role, subject, keys }: Session
   sealKey: keys.sealKey,
 });
 
+/** Runs `work` in a session whose signal also aborts once `holds` is false of the certified record. */
+export const during = async <T>(
+  session: Session,
+  holds: (record: TaskRecord) => boolean,
+  work: (session: Session) => Promise<T>,
+): Promise<T> => {
+  const over = new AbortController();
+  const signal = AbortSignal.any([session.signal, over.signal]);
+  setMaxListeners(0, signal);
+  void session.view.until((record) => !holds(record), signal).then(() => over.abort());
+  try {
+    return await work({ ...session, signal });
+  } finally {
+    over.abort();
+  }
+};
+
 /** Keeps trying while no master answers; undefined when stopped. Refusals come back as they are. */
 export const submit = async (session: Session, command: Command): Promise<Submitted | undefined> => {
   for (let failures = 0; !session.signal.aborted; failures++) {
@@ -85,7 +103,7 @@ export const submitUntilDecided = async (session: Session, command: Command, sho
   for (let failures = 0; ; failures++) {
     const submitted = await submit(session, command);
     if (!submitted) return 'Stopped';
-    if (submitted.ok || submitted.code === 'AlreadyDecided') {
+    if (submitted.ok || submitted.code === 'AlreadyDecided' || submitted.code === 'SetReplaced') {
       if (await isShown(session, shows)) return 'decided';
       if (session.signal.aborted) return 'Stopped';
       session.log.warn({ command: command.type }, 'a master said that the command is decided, but nothing shows it; submitting it again');

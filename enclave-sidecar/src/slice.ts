@@ -4,7 +4,7 @@
  *   attest -> enclave.ready -> open at the Vault -> count -> add noise -> sign evidence -> release
  *                                   ^                                                      |
  *                                   `------- a subject revoked: a fresh snapshot ----------'
- *   -> once the masters have decided the release: seal the output to the aggregator
+ *   -> once the masters have decided the release: mask the output and seal it to the aggregator
  *
  * Nothing leaves before the masters have decided the release. If the Vault has stored an output of
  * this slice before, the enclave sends that one and computes nothing. It stays until the task moves
@@ -316,7 +316,7 @@ const produce = async (
       if (!counted && ended.aborted) return endingNow(session);
       // A subject revoked, and the executor has stopped. The next snapshot is without them (C2).
       if (!counted) continue;
-      const output = noised(input, counted.cells);
+      const output: SliceOutput = { ...noised(input, counted.cells), ...(record.masked && { additive: true }) };
       const audience = kept(input, counted);
       const evidence = signEvidence(session, expected, input, output, audience, counted.program, attestation);
       computed = { input, payload: { output, evidence }, audience };

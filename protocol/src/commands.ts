@@ -10,6 +10,7 @@ import { ReleaseReceipt, SignedAggregateEvidence, SignedSliceEvidence } from './
 import { taskClasses, usages } from './policy.ts';
 import { OwnAttribute } from './resources/own-attribute.ts';
 import { Seat } from './seat.ts';
+import { SetReport } from './sums/statements.ts';
 import { TaskSpec } from './resources/task.ts';
 
 const uid = z.string().regex(/^[0-9a-f-]{1,64}$/);
@@ -194,6 +195,8 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('task.dispatch'), uid }),
   z.strictObject({ type: z.literal('enclave.ready'), statement: EnclaveReady, signature }),
   z.strictObject({ type: z.literal('slice.release'), receipt: ReleaseReceipt, signature }),
+  /** From the third version of the protocol on. */
+  z.strictObject({ type: z.literal('set.report'), statement: SetReport, signature }),
   z.strictObject({ type: z.literal('aggregator.replace'), uid, failed: address }),
   z.strictObject({
     type: z.literal('aggregate.evidence'),

@@ -8,6 +8,10 @@ import { sign, verifySignature } from './keys.ts';
 import { MAX_OUTPUT_VALUES } from './output-layout.ts';
 import { PlanVector } from './plan-compute.ts';
 import { MOST_CELLS, PlanMeasure } from './plan.ts';
+import { commitTo, type Blinded } from './sums/curve.ts';
+import { SumOpening } from './sums/opening.ts';
+import { drawScalar } from './sums/scalars.ts';
+import { SumProof } from './sums/statements.ts';
 
 const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
 const signature = z.string().regex(/^[0-9a-f]{128}$/);
@@ -60,15 +64,27 @@ export const AggregateEvidence = z.strictObject({
     .max(1000),
   /** SHA3 digest (`blobDigest`) of the sealed result. */
   sealedResult: digestHex,
+  /** Of a masked task (M3). */
+  sum: SumProof.exactOptional(),
 });
 export type AggregateEvidence = z.infer<typeof AggregateEvidence>;
 export const SignedAggregateEvidence = z.strictObject({ evidence: AggregateEvidence, signature });
 export type SignedAggregateEvidence = z.infer<typeof SignedAggregateEvidence>;
 
-/** What a slice seals to the aggregator, and what opens its commitment: the numbers of `outputParts`, noised, maybe negative. */
-export const SliceOutput = z.strictObject({ cells: z.array(z.bigint()).min(1).max(MAX_OUTPUT_VALUES), nonce: digestHex });
+/** What opens a slice's commitment: the numbers of `outputParts`, noised, maybe negative. */
+export const SliceOutput = z.strictObject({
+  cells: z.array(z.bigint()).min(1).max(MAX_OUTPUT_VALUES),
+  nonce: digestHex,
+  /** Of a masked task: its commitment is a point that adds up with others, and no digest (M3). */
+  additive: z.literal(true).exactOptional(),
+});
 export type SliceOutput = z.infer<typeof SliceOutput>;
-export const outputCommitment = (output: SliceOutput): Digest<'output'> => digest('output', encodeCanonical(output));
+export const openingOf = ({ cells, nonce }: SliceOutput): Blinded => ({
+  numbers: cells,
+  blinding: drawScalar('blinding of an output', fromHex(nonce)),
+});
+export const outputCommitment = (output: SliceOutput): string =>
+  output.additive ? commitTo(openingOf(output)) : digest('output', encodeCanonical(output));
 
 /** What the submitter opens. A suppressed cell has neither count nor values (S5). `values`, one a measure: noised sums (of means, too), values of a grid. */
 export const TaskResult = z.strictObject({
@@ -83,6 +99,8 @@ export const TaskResult = z.strictObject({
     )
     .min(1)
     .max(MOST_CELLS),
+  /** Of a masked task: proves the numbers shown (M3); null where none is. */
+  opening: SumOpening.nullable().exactOptional(),
   vaults: z.int().min(1),
   epsilon: z.bigint(),
   cellsPerSubject: z.int().min(1),
@@ -108,6 +126,8 @@ export type StatementKind =
   | 'vault.answer'
   | 'slice.release'
   | 'slice.evidence'
+  | 'slice.masks'
+  | 'set.report'
   | 'aggregate.evidence'
   | 'enclave.ready'
   | 'counter.admit'

@@ -7,7 +7,7 @@
  *              SLICE_CHUNK_BYTES each, and zeros up to `fileClass`. The lengths are in the header, so that a cut stream shows.
  *   Release    purpose slice-release, AAD = envelope digest: canonical `SliceRelease`, to `vaultSealKey`.
  *   Blob       `slice/<vault>/<aggregator's seal key>`: purpose slice-output, AAD = envelope digest || vault (UTF-8), packed
- *              enc || ciphertext: canonical `SlicePayload`.
+ *              enc || ciphertext: canonical `SlicePayload`. A masked task has `sums/letters.ts` in its place.
  *   Blob       `result/<digest>`: purpose task-result, AAD = envelope digest, packed: canonical `TaskResult`.
  */
 import { z } from 'zod';
@@ -114,9 +114,16 @@ const widestInput = (input: SliceInput): object =>
   input.kind === 'stored'
     ? { ...input, output: widestOutput(input.output) }
     : { ...input, snapshot: { ...input.snapshot, bytes: MAX_SLICE_BYTES, held: true }, eligibleBytes: MAX_SLICE_BYTES };
+/** As if every number of every cell were hidden. A vector is shown whole or has no opening. */
+const widestOpening = ({ cells, measures = [] }: TaskResult): TaskResult['opening'] => {
+  const scalar = '0'.repeat(64);
+  const width = measures.reduce((sum, measure) => sum + (measure.kind === 'quantile' ? measure.grid.length : 1), 1);
+  return { announcement: scalar, blinding: scalar, hidden: Array.from({ length: cells.length * width }, () => scalar) };
+};
 /** As if no cell were suppressed. */
 const widestResult = (result: TaskResult): object => ({
   ...result,
+  ...(result.opening !== undefined && { opening: widestOpening(result) }),
   ...(result.vector && { vector: { ...result.vector, values: Array.from({ length: result.vector.length }, () => WIDEST) } }),
   cells: result.cells.map(({ label }) => ({ label, count: WIDEST, values: (result.measures ?? []).map(() => WIDEST) })),
 });
@@ -138,7 +145,7 @@ export const decodeTaskResult: (bytes: Uint8Array) => TaskResult = decodePadded(
 export const envelopeAad = (envelope: string): Uint8Array => fromHex(envelope);
 /** AAD of slice-output: an output sealed for one Vault's place does not open in another's. */
 export const sliceOutputAad = (envelope: string, vault: string): Uint8Array => concat(fromHex(envelope), utf8(vault));
-export const sliceBlobName = (vault: string, aggregatorSealKey: string): string => `slice/${vault}/${aggregatorSealKey}`;
+export const sliceBlobName = (vault: string, mailbox: string): string => `slice/${vault}/${mailbox}`;
 export const resultBlobName = (blob: Digest<'blob'>): string => `result/${blob}`;
 
 /** `file`: the Parquet bytes. */

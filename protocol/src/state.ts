@@ -3,6 +3,7 @@
  * anyone may be shown one with its path. Keys are listed in `keys`; nothing else is in the map.
  */
 import type { Handover } from './succession.ts';
+import type { MaskSet } from './sums/statements.ts';
 import type { Seat } from './seat.ts';
 import type { CanonicalAttribute, Catalogue, Domain, QueryAttribute } from './catalogue.ts';
 import type { Actor } from './genesis.ts';
@@ -124,8 +125,11 @@ export interface TaskRecord {
   readonly formerAggregatorEnclaves?: readonly string[];
   /** How often the current aggregator has started anew. */
   readonly aggregatorRestarts?: number;
-  /** Vaults whose output enters the aggregate, fixed once (M4). */
+  /** Vaults whose output enters the aggregate (M4). Only an open set can still lose some (M3). */
   readonly survivors?: readonly string[];
+  /** It was dispatched under the third version or later: its sum is masked and proven (M3). */
+  readonly masked?: true;
+  readonly maskSet?: MaskSet;
   /** Digest of the aggregate's evidence and its slices' (`taskEvidenceDigest`). */
   readonly evidence?: string;
   readonly sealedResult?: string;

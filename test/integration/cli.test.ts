@@ -289,8 +289,9 @@ describe('a task from submission to the chain', () => {
     expect([code, err]).toEqual([0, '']);
     const lines = out.split('\n');
     expect(lines[0]).toBe(`genesis from ${join(folder, 'genesis.bin')}`);
-    expect(lines.slice(1, -1).filter((line) => !line.startsWith('ok '))).toEqual([]);
-    expect(lines.slice(1, -1)).toHaveLength(23);
+    expect(lines.slice(1, -2).filter((line) => !line.startsWith('ok '))).toEqual([]);
+    expect(lines.slice(1, -2)).toHaveLength(26);
+    expect(lines.at(-2)).toMatch(/^Without trusting any enclave hold: manifest, .* masks, sum, numbers, /);
     expect(lines.at(-1)).toMatch(/^On attestation alone rest: slice alder\/shoppers, .*aggregate\./);
   });
   test('verify: what it could not check, it says', async () => {
@@ -299,6 +300,7 @@ describe('a task from submission to the chain', () => {
     expect(pinned).toBe(true);
     expect(checks.filter((c) => c.skipped)).toMatchObject([
       { name: 'opening', skipped: 'no --keys given' },
+      { name: 'numbers', skipped: 'no --keys given' },
       { name: 'chain', skipped: 'no --chain-url given' },
     ]);
   });
@@ -319,7 +321,7 @@ describe('a task from submission to the chain', () => {
       binaryData: { 'result.sealed': sealed.toString('base64') },
     } as KubeObject);
     const { code, out, err } = await verify();
-    expect([code, err]).toEqual([1, '2 of 23 checks failed: sealed-result, opening. (VerificationFailed)']);
+    expect([code, err]).toEqual([1, '3 of 26 checks failed: sealed-result, opening, numbers. (VerificationFailed)']);
     expect(out).toMatch(/^FAIL sealed-result/m);
     expect((await scs(['result', `task/${NAME}`, '-n', 'roastery'])).err).toContain('(ResultMismatch)');
     await cluster.delete(map);

@@ -20,8 +20,8 @@ export const verify: Command = {
   help: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL]
 kubectl symphony verify -f FILE --genesis FILE
 
-Checks everything here: signatures, certificates, Merkle paths, the plan, attestations, the fee, the settlement. Exit code 1
-if a line fails. Masters are believed only where two of three signed.
+Checks everything here: signatures, certificates, Merkle paths, the plan, attestations, the sum, the fee, the settlement.
+Exit code 1 if a line fails. Masters are believed only where two of three signed.
 
   --keys FOLDER         the submitter's key folder, to check the opening too (or $SCS_KEYS)
   --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL), to check the settlement there
@@ -91,6 +91,7 @@ const markOf = ({ problem, skipped }: Check): string => (problem !== undefined ?
 /** One line a check, and what the proof does not cover. Pure. */
 export const report = (checks: readonly Check[], { source, pinned }: Pick<FoundGenesis, 'source' | 'pinned'>): string[] => {
   const width = Math.max(...checks.map((c) => c.name.length));
+  const free = held(checks).filter((c) => c.basis !== 'attestation');
   const resting = held(checks).filter((c) => c.basis === 'attestation');
   return [
     `genesis from ${source}${pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE'}`,
@@ -98,6 +99,7 @@ export const report = (checks: readonly Check[], { source, pinned }: Pick<FoundG
     ...(resting.length === 0
       ? []
       : [
+          `Without trusting any enclave hold: ${free.map((c) => c.name).join(', ')}.`,
           `On attestation alone rest: ${resting.map((c) => c.name).join(', ')}. Certificates are two masters' word: they hold though one of the three lies.`,
         ]),
   ];

@@ -16,6 +16,8 @@ import {
   genesisDigest,
   headOf,
   hex,
+  openingOf,
+  outputLength,
   ownName,
   settlementLeafOf,
   sign,
@@ -29,10 +31,12 @@ import {
 } from '@scs/protocol';
 import { encodeTaskResult, envelopeAad } from '@scs/protocol/slice-input.ts';
 import { listPath } from '@scs/protocol/settlement-layout.ts';
+import { commitTo, plus } from '@scs/protocol/sums/curve.ts';
+import { withOpening } from '@scs/protocol/sums/shown.ts';
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
-import { aggregateCommand, anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
+import { aggregateCommand, anOffer, outputOf, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask, type AdmitCommand, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { packSealed, seal } from '@scs/proto/sealing.ts';
@@ -71,6 +75,13 @@ const resultOf = (record: TaskRecord): TaskResult => ({
   epsilon: record.plan!.epsilon,
   cellsPerSubject: record.plan!.cellsPerSubject,
 });
+
+const proven = (record: TaskRecord, result: TaskResult): TaskResult => {
+  if (!record.masked) return result;
+  const { numbers, blinding } = record.survivors!.map((vault) => openingOf(outputOf(record, vault))).reduce(plus);
+  const sum = { numbers: Array.from({ length: outputLength(record.plan!) }, (_, i) => numbers[i] ?? 0n), blinding };
+  return withOpening(result, record.plan!, commitTo(sum), sum);
+};
 
 const sealed = async (result: TaskResult, key: string): Promise<Uint8Array> =>
   packSealed(await seal(key, 'task-result', encodeTaskResult(result), envelopeAad(result.envelope)));
@@ -134,6 +145,8 @@ export interface SettleOptions {
   readonly changes?: CatalogueChange[];
   /** The first Vault's own, in force before the admission; the task is grouped by the first of them. */
   readonly attributes?: OwnAttribute[];
+  /** What a dishonest aggregator makes of the result, before it proves and seals it. */
+  readonly alter?: (result: TaskResult) => TaskResult;
   /** Lands the batch on a chain; else it is only said to have landed. */
   readonly land?: (batch: CertifiedLeaf) => Promise<{ readonly transaction: string; readonly version: bigint }>;
 }
@@ -177,14 +190,14 @@ const settle = async (world: World, uid: string, land: SettleOptions['land']): P
 };
 
 export const settledTask = async (options: SettleOptions = {}): Promise<SettledTask> => {
-  const { name = 'coffee-by-age', resultKey = newResultKey(), admit, land } = options;
+  const { name = 'coffee-by-age', resultKey = newResultKey(), admit, land, alter = (result) => result } = options;
   const world = startedWorld(options);
   const [own] = options.attributes ?? [];
   const plain = aTask().named(name).with({ resultKey: resultKey.publicKey });
   const built = own ? plain.asking({ groupBy: ownName(vaultNames[0]!, own.name) }).quorum(1) : plain;
   const uid = work(world, admit ?? built);
   const other = work(world, aTask().named(`${name}-other`));
-  const result = resultOf(world.task(uid));
+  const result = proven(world.task(uid), alter(resultOf(world.task(uid))));
   const blob = await sealed(result, resultKey.publicKey);
   const evidence = aggregateCommand(world, world.task(uid), world.aggregator(uid).address, blob);
   world.block(evidence);

@@ -17,6 +17,10 @@ beforeAll(async () => {
   ] as const;
   settled = await settledTask({
     genesis,
+    alter: (result) => ({
+      ...result,
+      cells: result.cells.map((cell) => (cell.count === undefined ? cell : { ...cell, values: [123_456n, 2_500n] })),
+    }),
     admit: aTask()
       .asking({ measures: [...measures] })
       .signed(genesis),
@@ -25,24 +29,25 @@ beforeAll(async () => {
 
 const failing = (changes: Partial<TaskResult>): string[] => {
   const { task, genesis, files, chain, record } = settled;
-  const cells = settled.result.cells.map((cell) => (cell.count === undefined ? cell : { ...cell, values: [123_456n, 2_500n] }));
-  const result = { ...settled.result, cells, measures: record.plan!.measures!, ...changes };
+  const result = { ...settled.result, measures: record.plan!.measures!, ...changes };
   const input = { task, genesis, bundle: decodeBundle(files), opening: { kind: 'opened', result }, chain } as const;
   return failed(verifyTask(input)).map(({ name }) => name);
 };
 const cells = (values: bigint[] | undefined, label: string, count: bigint | undefined): TaskResult['cells'] =>
   settled.result.cells.map((cell) =>
-    cell.label === label
-      ? { label, ...(count !== undefined && { count }), ...(values && { values }) }
-      : { ...cell, ...(cell.count !== undefined && { values: [1n, 0n] }) },
+    cell.label === label ? { label, ...(count !== undefined && { count }), ...(values && { values }) } : cell,
   );
 
 test('values of the plan, from its grid: every line holds', () => expect(failing({})).toEqual([]));
 
 test.each<[string, () => Partial<TaskResult>]>([
-  ['a quantile that is not of the grid', () => ({ cells: cells([1n, 2_501n], 'under_45', 412n) })],
-  ['a value too few', () => ({ cells: cells([1n], 'under_45', 412n) })],
-  ['no values', () => ({ cells: cells(undefined, 'under_45', 412n) })],
-  ['values of a suppressed cell', () => ({ cells: cells([1n, 0n], 'unknown', undefined) })],
+  ['a quantile that is not of the grid', () => ({ cells: cells([123_456n, 2_501n], 'under_45', 412n) })],
+  ['a value too few', () => ({ cells: cells([123_456n], 'under_45', 412n) })],
   ['other bounds', () => ({ measures: settled.record.plan!.measures!.map((m) => (m.kind === 'quantile' ? m : { ...m, high: 1 })) })],
 ])('%s: the line of the opening fails', (_, changes) => expect(failing(changes())).toEqual(['opening']));
+
+test.each<[string, () => TaskResult['cells'], string[]]>([
+  ['another sum', () => cells([123_457n, 2_500n], 'under_45', 412n), ['numbers']],
+  ['no values', () => cells(undefined, 'under_45', 412n), ['opening', 'numbers']],
+  ['values of a suppressed cell', () => cells([1n, 0n], 'unknown', undefined), ['opening', 'numbers']],
+])('M3: %s: the result does not open the commitment', (_, changed, lines) => expect(failing({ cells: changed() })).toEqual(lines));

@@ -184,7 +184,7 @@ export const vaults = ({ record, envelope: decoded, genesis }: Subject): Check =
         const owner = genesis.actors.find(({ address }) => address === enterprise);
         return owner?.enterprise?.namespace !== vault.split('/')[0];
       });
-      const delivered = parts.filter((p) => p.release).map((p) => p.vault);
+      const delivered = parts.filter((p) => p.release && !p.refusal).map((p) => p.vault);
       return first(
         foreign && `${foreign.vault} is not in a namespace of its enterprise`,
         differs('the list of Vaults that delivered', same(delivered, survivors)),

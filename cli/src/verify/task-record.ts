@@ -13,6 +13,7 @@ import {
   type TaskRecord,
   type VaultPart,
 } from '@scs/protocol';
+import { MaskSet } from '@scs/protocol/sums/statements.ts';
 
 /** One schema for each field of `T`: a field that the rules gain is missed here by the compiler, not by a user. */
 type Fields<T> = { readonly [K in keyof T]-?: z.ZodType<T[K]> };
@@ -99,6 +100,8 @@ const record = {
   aggregatorEnclave: EnclaveFile.exactOptional(),
   formerAggregatorEnclaves: keys.exactOptional(),
   aggregatorRestarts: z.int().min(0).exactOptional(),
+  masked: z.literal(true).exactOptional(),
+  maskSet: MaskSet.exactOptional(),
   survivors: z.array(name).max(1000).exactOptional(),
   evidence: digest.exactOptional(),
   sealedResult: digest.exactOptional(),

@@ -136,6 +136,9 @@ test('an honest task: every line holds, none is skipped', () => {
     'aggregate',
     'sealed-result',
     'opening',
+    'masks',
+    'sum',
+    'numbers',
     'fee',
     'settlement-leaf',
     'batch',
@@ -168,6 +171,12 @@ const alterations = (): Record<string, Alteration> => ({
   aggregate: files((f) => inJson(f, 'evidence.json', digitOf('signature'))),
   'sealed-result': files((f) => ({ ...f, 'result.sealed': flipByte(f['result.sealed']!, 40) })),
   opening: files((f) => ({ ...f, 'result.sealed': flipByte(f['result.sealed']!, 5) })),
+  masks: files((f) => inJson(f, 'evidence.json', digitOf('masks', 1))),
+  sum: files((f) => inJson(f, 'evidence.json', digitOf('commitment'))),
+  numbers: () => {
+    const cells = settled.result.cells.with(0, { label: 'under_45', count: 413n });
+    return Promise.resolve({ ...good, opening: { kind: 'opened', result: { ...settled.result, cells } } });
+  },
   fee: files((f) => inRecord(f, `"charge":"#${settled.record.charge}"`, `"charge":"#${flip(String(settled.record.charge), 1)}"`)),
   'settlement-leaf': files((f) => inJson(f, 'settlement.json', (text) => flip(text, text.indexOf('"path":["') + 9))),
   batch: files((f) => inJson(f, 'batch.leaf', digitOf('signature', 1))),
@@ -210,6 +219,9 @@ describe('one byte underneath', () => {
     'aggregate',
     'sealed-result',
     'opening',
+    'masks',
+    'sum',
+    'numbers',
     'fee',
     'settlement-leaf',
     'batch',
@@ -302,10 +314,11 @@ test('a completed task without the proof of its settlement fails; before that, t
   const { 'batch.leaf': _batch, 'settlement.json': _settlement, ...early } = settled.files;
   expect(failing(await inputOf(settled, early))).toEqual(['settlement-leaf', 'batch', 'payout', 'chain']);
 });
-test('without key and chain two lines are skipped, and say why', () => {
+test('without key and chain three lines are skipped, and say why', () => {
   const checks = verifyTask({ ...good, opening: { kind: 'skipped', why: 'no key' }, chain: 'no chain' });
   expect(checks.filter((c) => c.skipped).map((c) => [c.name, c.skipped])).toEqual([
     ['opening', 'no key'],
+    ['numbers', 'no key'],
     ['chain', 'no chain'],
   ]);
   expect(failed(checks)).toEqual([]);
@@ -328,11 +341,16 @@ describe('what is inside the seal', () => {
     ['another envelope', { envelope: 'ab'.repeat(32) }],
     ['another epsilon', { epsilon: 1n }],
     ['another number of Vaults', { vaults: 2 }],
-    ['other cells', { cells: [{ label: 'all', count: 1000n }] }],
     ['more cells a subject', { cellsPerSubject: 2 }],
   ])('%s', (_name, result) => expect(opened(result)).toEqual(['opening']));
   test('S5: a cell below the minimum that is shown', () =>
-    expect(opened({ cells: settled.result.cells.map(({ label }) => ({ label, count: 59n })) })).toEqual(['opening']));
+    expect(opened({ cells: settled.result.cells.map(({ label }) => ({ label, count: 59n })) })).toEqual(['opening', 'numbers']));
+  test('other cells', () => expect(opened({ cells: [{ label: 'all', count: 1000n }] })).toEqual(['opening', 'numbers']));
+  test('M3: numbers without their proof', () => expect(opened({ opening: null })).toEqual(['numbers']));
+  test('M2, M3: a broken enclave seals another count, the masters certify it, and one line finds it', async () => {
+    const lie = await settledTask({ alter: (result) => ({ ...result, cells: result.cells.with(0, { label: 'under_45', count: 413n }) }) });
+    expect(failing(await inputOf(lie))).toEqual(['numbers']);
+  });
 });
 
 describe('hostile bytes', () => {

@@ -6,6 +6,7 @@ import type { Check } from './check.ts';
 import { envelope, envelopeFits, history, manifest, plan, projection, taskRecord, vaults } from './request.ts';
 import { batchCertified, fee, onChain, payout, settlementLeaf } from './settlement.ts';
 import { subjectOf, type Subject, type VerifyInput } from './subject.ts';
+import { sumLines } from './sum.ts';
 import { aggregate, aggregator, opened, receipt, sealedResult, slice } from './work.ts';
 
 /** All lines, in the order of the task's life. Never throws: what can't be read is a problem of the line that reads it. */
@@ -17,7 +18,9 @@ export const verifyTask = (input: VerifyInput): readonly Check[] => {
   return [
     ...request.map((line) => line(subject)),
     ...survivorsOf(subject).flatMap((vault, i) => [receipt(subject, vault), slice(subject, vault, i)]),
-    ...[...work, ...settlement].map((line) => line(subject)),
+    ...work.map((line) => line(subject)),
+    ...sumLines(subject),
+    ...settlement.map((line) => line(subject)),
   ];
 };
 

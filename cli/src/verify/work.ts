@@ -64,7 +64,9 @@ export const aggregate = ({ record, bundle, context }: Subject): Check =>
   check(
     'aggregate',
     'attestation',
-    'an attested enclave added just these outputs (that the sum is right rests on its attestation alone)',
+    bundle.evidence.aggregate.evidence.sum
+      ? 'an attested enclave sealed the sum of just these outputs, and left out only what is below the minimum'
+      : 'an attested enclave added just these outputs (that the sum is right rests on its attestation alone)',
     () => {
       const { aggregate: signed, slices } = bundle.evidence;
       if (slices.length !== record().survivors?.length) return "the number of slices' evidence differs";

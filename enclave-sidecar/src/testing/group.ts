@@ -182,7 +182,7 @@ export class TestGroup implements AsyncDisposable {
       tee,
       keys,
       view,
-      clock: eagerClock,
+      clock: { ...eagerClock, now: () => this.world.time },
       log,
       signal,
       enter,

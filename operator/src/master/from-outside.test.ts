@@ -29,6 +29,7 @@ import {
   type Block,
   type Certificate,
 } from '@scs/protocol';
+import { mailboxOf } from '@scs/protocol/sums/letters.ts';
 import { CertificateSchema, certificateFromWire, certificateToWire, PartReplySchema, Peers, SignRequestSchema } from '@scs/proto';
 import { longerSuccession } from '@scs/proto/succession.ts';
 import { silent } from '@scs/proto/testing/loggers.ts';
@@ -67,7 +68,7 @@ const blobs = (): Blobs => {
   const disk = openDisk({ file: ':memory:', genesis: group, master: 0 });
   return new Blobs(disk, new TaskIndex({ state: () => dispatched.state, onDecided: () => () => {} }), [], silent);
 };
-const sealKey = dispatched.task(task.uid).aggregatorEnclave!.sealKey;
+const mailbox = mailboxOf(dispatched.task(task.uid));
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 const wireCertificate = toBinary(CertificateSchema, create(CertificateSchema, certificateToWire(certificate)));
 const packed = await packFile(group, [{ height: 1n, bytes: encodeBlock(block), certificate }]);
@@ -176,7 +177,7 @@ const readers: readonly Reader[] = [
   {
     name: 'a blob to be kept, and one that was asked for',
     fields: ['PutBlobRequest.task', 'PutBlobRequest.name', 'PutBlobRequest.blob', 'GetBlobReply.blob'],
-    right: [utf8(task.uid), utf8(`slice/${vaultNames[0]}/${sealKey}`), SEALED],
+    right: [utf8(task.uid), utf8(`slice/${vaultNames[0]}/${mailbox}`), SEALED],
     read: (uid = none, name = none, blob = none) => blobs().take(latin1(uid), latin1(name), blob),
     refusals: [Refusal],
   },

@@ -145,6 +145,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
       case 'slice.release':
       case 'task.resolve':
       case 'task.dispatch':
+      case 'set.report':
       case 'aggregator.replace':
       case 'settlement.batch':
         return undefined; // all there is to know of it is in the command and the state

@@ -10,12 +10,14 @@ import { encodeCanonical } from '../encoding/canonical.ts';
 import { sliceEvidenceDigest, statementFits, type SignedAggregateEvidence, type SignedSliceEvidence } from '../evidence.ts';
 import { evidenceDigest } from '../settlement-layout.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
+import { masksProblem, sumProblem } from '../sums/public-check.ts';
 import { aggregatorOf, isIn, isReleased, survivingParts, wasDispatched, type DispatchedTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { slotTime } from './due-index.ts';
 import { retire } from './enclave-ready.ts';
 import { moved, saveTask } from './lifecycle.ts';
+import { isClosed, otherSetFault, withNewSet } from './mask-set.ts';
 import { priceOf } from './pricing.ts';
 import { isAttestedBy } from './enclave-record.ts';
 import { enqueue } from './queue.ts';
@@ -104,6 +106,15 @@ const slicesFault = (task: TaskRecord, slices: readonly SignedSliceEvidence[], c
   return undefined;
 };
 
+/** M3: the sum of a masked task comes with its proof. */
+const sumFault = (task: TaskRecord, { evidence: { sum } }: SignedAggregateEvidence, ctx: RuleContext): Fault | undefined => {
+  if (!task.masked) return sum && invalid('the task was dispatched without masks');
+  if (!sum) return invalid('the aggregate has no proof of its sum');
+  if (sum.set !== task.maskSet?.number) return otherSetFault(task, sum.set);
+  const problem = masksProblem(task, sum, ctx.genesisDigest) ?? sumProblem(task, sum);
+  return problem === undefined ? undefined : invalid(problem);
+};
+
 /** Fixes the charge; the sealed result may be handed over, provisional (T8). */
 export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleContext): Fault | undefined => {
   const { task: uid, aggregate, slices } = command;
@@ -111,7 +122,7 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   const digest = taskEvidenceDigest(aggregate, slices);
   if (!isIn(task, 'dispatched') || !task.survivors) return stageFault(task, digest);
-  const found = aggregateFault(task, aggregate, ctx) ?? slicesFault(task, slices, ctx);
+  const found = aggregateFault(task, aggregate, ctx) ?? slicesFault(task, slices, ctx) ?? sumFault(task, aggregate, ctx);
   if (found) return found;
   const policy = policyOf(ctx.genesis, task.policyVersion);
   const charge = priceOf(policy, task.parts.filter(isReleased), task.plan);
@@ -122,12 +133,12 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
 
 /**
  * M4: the next in the list, the first again after the last, until the task's own deadline. Its enclave starts anew; a single
- * possible aggregator keeps its enclave and gets more time.
+ * possible aggregator keeps its enclave and gets more time, and a new set if the keys of a closed one did not come.
  */
 export const nextAggregator = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const { windows } = policyOf(ctx.genesis, task.policyVersion);
   const deadline = Math.min(slotTime(ctx.time + windows.aggregatorReplaceMs), task.finalDeadline);
-  if (task.aggregators.length === 1) return { ...task, deadline };
+  if (task.aggregators.length === 1) return { ...(isClosed(task) ? withNewSet(task, ctx) : task), deadline };
   const { aggregatorEnclave, aggregatorRestarts: _, ...rest } = task;
   return {
     ...rest,

@@ -32,6 +32,7 @@ import { approveReplenishment } from './replenishment.ts';
 import { answerOfVault } from './reservation.ts';
 import { resolveTask } from './resolving.ts';
 import { changeCatalogue } from './semantics.ts';
+import { reportOnSet } from './set-report.ts';
 import { settleBatch } from './settle.ts';
 import { activateVersion, announceVersion, tooEarly, versionFault } from './versions.ts';
 import { tick } from './windows.ts';
@@ -57,6 +58,7 @@ const first: Rules = {
   'slice.release': releaseSlice,
   'vault.dividends': publishDividends,
   'offence.report': reportOffence,
+  'set.report': reportOnSet,
   'aggregator.replace': (draft, { uid, failed }, ctx) => replaceAggregator(draft, uid, failed, ctx),
   'aggregate.evidence': aggregateEvidence,
   'counter.admit': admitCounter,

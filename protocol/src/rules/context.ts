@@ -38,6 +38,7 @@ export type FaultCode =
   | 'AttestationInvalid'
   | 'EvidenceInvalid'
   | 'NotTheAggregator'
+  | 'SetReplaced'
   | 'BatchMismatch'
   | 'ChangeInvalid'
   | 'NotAgreed'

@@ -8,6 +8,7 @@ import { taggedHash } from '../encoding/hash.ts';
 import { encodeEnvelope, envelopeDigest, envelopeKey, type EnvelopeVault, type TaskEnvelope } from '../envelope.ts';
 import { encodePlan } from '../plan.ts';
 import type { Policy } from '../policy.ts';
+import { THIRD_PROTOCOL } from '../protocol-version.ts';
 import type { TaskRecord } from '../state.ts';
 import { isIn, isReserved, type QuotedTask, type ReservedPart, type ResolvedTask } from '../task-stages.ts';
 import { isActiveEnterprise } from './active.ts';
@@ -20,6 +21,7 @@ import { AGGREGATORS } from './genesis-state.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { priceOf } from './pricing.ts';
 import { quorumRejection } from './reservation.ts';
+import { isSince } from './versions.ts';
 
 const MAX_AGGREGATORS = 16;
 
@@ -92,7 +94,14 @@ const dispatch = (draft: Draft, task: ResolvedTask, aggregators: readonly string
   const policy = policyOf(ctx.genesis, task.policyVersion);
   const quote = priceOf(policy, task.parts.filter(isReserved), task.plan);
   changeLock(draft, task.spec.submitter, quote - task.locked);
-  const quoted: QuotedTask = { ...task, quote, locked: quote, aggregators, aggregator: 0 };
+  const quoted: QuotedTask = {
+    ...task,
+    quote,
+    locked: quote,
+    aggregators,
+    aggregator: 0,
+    ...(isSince(draft, THIRD_PROTOCOL) && { masked: true }),
+  };
   const envelope = envelopeOf(quoted, BigInt(draft.must('meta').protocolVersion), ctx);
   draft.putRaw(envelopeKey(task.uid), encodeEnvelope(envelope));
   saveTask(draft, moved({ ...quoted, envelope: envelopeDigest(envelope) }, 'dispatched', ctx));

@@ -13,6 +13,7 @@ import { aggregatorOf, isIn, type DispatchedTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { saveTask } from './lifecycle.ts';
+import { isClosed, withNewSet } from './mask-set.ts';
 
 type Ready = Extract<Command, { type: 'enclave.ready' }>;
 /** Restarts of one slice, or of one aggregator while it is its turn, that a task stands; a bound on its record, not a policy. */
@@ -65,7 +66,8 @@ const sliceReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: RuleCon
     enclave: statement,
     formerEnclaves: retire(former, part.enclave),
   };
-  saveTask(draft, { ...task, parts: task.parts.map((p) => (p === part ? ready : p)) });
+  const next = { ...task, parts: task.parts.map((p) => (p === part ? ready : p)) };
+  saveTask(draft, isClosed(task) ? next : withNewSet(next, ctx));
   return undefined;
 };
 
@@ -77,12 +79,13 @@ const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx
   const restarts = task.aggregatorRestarts ?? 0;
   const found = replacementFault(task.aggregatorEnclave, former, restarts, statement) ?? proofFault(task, command, ctx);
   if (found) return found;
-  saveTask(draft, {
+  const next = {
     ...task,
     aggregatorEnclave: statement,
     formerAggregatorEnclaves: retire(former, task.aggregatorEnclave),
     ...(task.aggregatorEnclave && { aggregatorRestarts: restarts + 1 }),
-  });
+  };
+  saveTask(draft, withNewSet(next, ctx));
   return undefined;
 };
 

@@ -12,6 +12,7 @@ import { slotTime } from './due-index.ts';
 import { withoutReservation } from './ending.ts';
 import { journalFault, noteJournal } from './journal.ts';
 import { saveTask } from './lifecycle.ts';
+import { withNewSet } from './mask-set.ts';
 import { settleOdometers, useOf } from './odometer.ts';
 
 type Release = Extract<Command, { type: 'slice.release' }>;
@@ -51,12 +52,13 @@ const releasedPart = (part: ReservedPart, { receipt, signature }: Release, heigh
 /** M4: the Vaults whose output enters the aggregate, in the envelope's order; the others' reservations go back. */
 export const fixSurvivors = (draft: Draft, task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const { windows } = policyOf(ctx.genesis, task.policyVersion);
-  return {
+  const fixed = {
     ...task,
     parts: task.parts.map((part) => withoutReservation(draft, task, part, 'late')),
     survivors: task.parts.filter(isReleased).map(({ vault }) => vault),
     deadline: Math.min(slotTime(ctx.time + windows.aggregatorReplaceMs), task.finalDeadline),
   };
+  return withNewSet(fixed, ctx);
 };
 
 export const releaseSlice = (draft: Draft, command: Release, ctx: RuleContext): Fault | undefined => {

@@ -11,11 +11,15 @@ export interface TestKey {
 /** 32 bytes in hex that depend on the text alone. */
 export const digestOf = (text: string): string => hex(sha3(utf8(`SCS testing ${text}`)));
 const made = new Map<string, TestKey>();
+const seeds = new Map<string, string>();
+/** Of a key that `testKey` has made. */
+export const knownSeed = (publicKey: string): string | undefined => seeds.get(publicKey);
 export const testKey = (name: string): TestKey => {
   const known = made.get(name);
   if (known) return known;
   const key = newKey(name);
   made.set(name, key);
+  seeds.set(key.publicKey, key.seed);
   return key;
 };
 const newKey = (name: string): TestKey => {

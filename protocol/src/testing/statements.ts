@@ -1,13 +1,24 @@
 /** Signed statements as Vaults, enclaves and aggregators make them, from what the masters decided. For tests. */
 import { attest } from '../simulated-enclave.ts';
-import { blobDigest, outputCommitment, signStatement, sliceEvidenceDigest, type SignedSliceEvidence } from '../evidence.ts';
+import {
+  blobDigest,
+  outputCommitment,
+  signStatement,
+  sliceEvidenceDigest,
+  type SignedSliceEvidence,
+  type SliceOutput,
+} from '../evidence.ts';
 import { utf8 } from '../encoding/bytes.ts';
 import type { Command, EnclaveReady, VaultOffer } from '../commands.ts';
 import type { Attestation } from '../attestation.ts';
 import type { EnclaveRecord, State, TaskRecord } from '../state.ts';
 import { identityOf } from '../rules/enclave-ready.ts';
+import { outputLength } from '../output-layout.ts';
+import { NOTHING } from '../sums/curve.ts';
+import { releasedSum, setDigest } from '../sums/public-check.ts';
+import type { MaskSet, SetReport, SumProof } from '../sums/statements.ts';
 import { chipOf, enterprises, MEASUREMENT } from './genesis.ts';
-import { actorKey, digestOf, testKey, vaultKey } from './keys.ts';
+import { actorKey, digestOf, knownSeed, testKey, vaultKey } from './keys.ts';
 
 type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
 interface Group {
@@ -107,10 +118,17 @@ const startOf = (task: string, subject: string, signKey: string): number => {
   for (let start = 0; start < 64; start++) if (enclaveKey(task, subject, start).publicKey === signKey) return start;
   throw new Error(`no enclave of ${subject} has key ${signKey}`);
 };
+/** The outputs of all Vaults asked add up to these five numbers. Further ones are zero, and left off. */
+export const outputOf = ({ uid, parts, plan, masked }: TaskRecord, vault: string): SliceOutput => {
+  const cells = [412n, 388n, 3n, 123_456n, 123_456n]
+    .slice(0, outputLength(plan!))
+    .map((sum) => (vault === parts[0]!.vault ? sum - BigInt(parts.length - 1) : 1n));
+  return { cells, nonce: digestOf(`output ${uid} ${vault}`), ...(masked && { additive: true }) };
+};
 const evidenceAt = (group: Group, task: TaskRecord, vault: string, start: number): SignedSliceEvidence => {
   const { signKey, sealKey, attestation } = sliceReadyCommand(group, task, vault, start).statement;
   const part = task.parts.find((p) => p.vault === vault)!;
-  const output = { cells: [1n, 2n, 3n], nonce: digestOf(`output ${task.uid} ${vault}`) };
+  const output = outputOf(task, vault);
   const evidence = {
     envelope: task.envelope!,
     vault,
@@ -162,6 +180,31 @@ const attestedAgain = (group: Group, enclave: EnclaveRecord): Attestation => {
   return attest(chipOf(name), identityOf(enclave, group.genesisDigest), MEASUREMENT);
 };
 
+const seedOf = ({ uid }: TaskRecord, subject: string, signKey: string): string =>
+  knownSeed(signKey) ?? enclaveKey(uid, subject, startOf(uid, subject, signKey)).seed;
+
+/** Each member signs these masks. */
+export const sumProof = (group: Group, task: TaskRecord, set: MaskSet, masks = NOTHING): SumProof => ({
+  set: set.number,
+  commitment: releasedSum(task) ?? NOTHING,
+  members: set.members.map(({ vault, signKey }) => {
+    const sent = digestOf(`sent ${task.uid} ${vault}`);
+    const stated = { masks, sent, set: setDigest(task, set) };
+    return { masks, sent, signature: signStatement(seedOf(task, vault, signKey), 'slice.masks', group.genesisDigest, stated) };
+  }),
+});
+
+/** By the present aggregator, on the present set. */
+export const reportCommand = (group: Group, task: TaskRecord, finding: SetReport['finding']): CommandOf<'set.report'> => {
+  const { subject, signKey } = task.aggregatorEnclave!;
+  const statement = { task: task.uid, set: task.maskSet!.number, finding };
+  return {
+    type: 'set.report',
+    statement,
+    signature: signStatement(seedOf(task, subject, signKey), 'set.report', group.genesisDigest, statement),
+  };
+};
+
 export const aggregateCommand = (
   group: Group,
   task: TaskRecord,
@@ -180,8 +223,9 @@ export const aggregateCommand = (
     enterprise,
     inputs: survivors.map(({ vault, release }) => ({ vault, outputCommitment: release!.outputCommitment })),
     sealedResult: blobDigest(sealedResult),
+    ...(task.maskSet && { sum: sumProof(group, task, task.maskSet) }),
   };
-  const { seed } = enclaveKey(task.uid, enterprise, startOf(task.uid, enterprise, signKey));
+  const seed = seedOf(task, enterprise, signKey);
   return {
     type: 'aggregate.evidence',
     task: task.uid,

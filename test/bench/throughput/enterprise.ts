@@ -2,24 +2,19 @@
  * One enterprise's Vault and all its enclave sidecars, played by this process over the real gRPC: what they say to the masters, when
  * the certified record and the pods that the real agent made call for it. Nothing here has a way around the masters' checks.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  decodeEnvelope,
-  decodeRecord,
-  envelopeKey,
-  fromHex,
-  resultBlobName,
-  blobDigest,
-  signStatement,
-  sliceBlobName,
-  type Command,
-  type SlicePayload,
-  type TaskRecord,
-} from '@scs/protocol';
+import { genesisDigest, signStatement, type Command, type Genesis, type SlicePayload, type TaskRecord } from '@scs/protocol';
 import type { MastersPort } from '@scs/proto';
 import { anOffer, answerCommand, registerCommand } from '@scs/protocol/testing/statements.ts';
+import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, digestOf, vaultKey } from '@scs/protocol/testing/keys.ts';
-import { FakeEnclave, receiptOf, sealPayload, survivors } from './enclave.ts';
+import { realClock } from '@scs/proto/program/clock.ts';
+import { silent } from '@scs/proto/testing/loggers.ts';
+import { aggregate } from '../../../enclave-sidecar/src/aggregator.ts';
+import { simulatedTee } from '../../../enclave-sidecar/src/attest.ts';
+import { deliver } from '../../../enclave-sidecar/src/deliver.ts';
+import { during, isDispatched, type Session } from '../../../enclave-sidecar/src/session.ts';
+import { TaskView } from '../../../enclave-sidecar/src/task-view.ts';
+import { FakeEnclave, receiptOf } from './enclave.ts';
 import { Lane } from './lane.ts';
 
 const AT_A_TIME = 64;
@@ -28,6 +23,7 @@ const MOST_OVERTAKEN = 16;
 
 interface Progress {
   record: TaskRecord;
+  readonly view: TaskView;
   /** Which of its pods run here now. */
   readonly pods: Set<'slice' | 'aggregator'>;
   /** What was begun, so that no news starts it twice. */
@@ -42,24 +38,26 @@ export class Enterprise {
   readonly address: string;
   readonly vault: string;
   readonly #masters: MastersPort;
-  readonly #group: { readonly genesisDigest: string };
+  readonly #group: { readonly genesis: Genesis; readonly genesisDigest: string };
   readonly #tasks = new Map<string, Progress>();
   /** Pods whose task has not been heard of yet. */
   readonly #early = new Map<string, Set<'slice' | 'aggregator'>>();
   readonly #lane = new Lane(AT_A_TIME);
   /** Aggregators wait for the others' outputs: in the same lane they could keep those from being delivered. */
   readonly #aggregations = new Lane(AT_A_TIME);
+  /** A slice stays until its task ends, so none may wait for another's place. */
+  readonly #deliveries = new Lane(Infinity);
   readonly #stopping = new AbortController();
   #sequence = 0n;
   /** Refusals and failures by code. */
   readonly faults = new Map<string, number>();
 
-  constructor(name: string, masters: MastersPort, genesisDigest: string) {
+  constructor(name: string, masters: MastersPort, genesis: Genesis) {
     this.name = name;
     this.address = actorKey(name).address;
     this.vault = `${name}/shoppers`;
     this.#masters = masters;
-    this.#group = { genesisDigest };
+    this.#group = { genesis, genesisDigest: genesisDigest(genesis) };
   }
 
   /** The Vault's registration, signed by the enterprise. Throws when the masters refuse it. */
@@ -70,11 +68,13 @@ export class Enterprise {
 
   async follow(): Promise<void> {
     for await (const leaf of this.#masters.watchTasks({ signal: this.#stopping.signal })) {
-      const record = decodeRecord('task', leaf.value);
-      const { uid } = record;
+      const uid = leaf.key.slice('task/'.length);
       const known = this.#tasks.get(uid);
+      const view = known?.view ?? new TaskView();
+      view.take(leaf);
+      const record = view.latest!;
       if (known) known.record = record;
-      else this.#tasks.set(uid, { record, pods: this.#early.get(uid) ?? new Set(), begun: new Set() });
+      else this.#tasks.set(uid, { record, view, pods: this.#early.get(uid) ?? new Set(), begun: new Set() });
       this.#early.delete(uid);
       this.#look(uid);
     }
@@ -117,7 +117,7 @@ export class Enterprise {
       this.#once(progress, 'release', () => this.#release(progress));
     const current = record.aggregatorEnclave;
     if (part?.state === 'released' && current && progress.payload)
-      this.#once(progress, `deliver ${current.sealKey}`, () => this.#deliver(progress, current.sealKey));
+      this.#once(progress, 'deliver', () => this.#deliver(progress), this.#deliveries);
     if (record.aggregators?.[record.aggregator ?? 0] !== this.address || !pods.has('aggregator')) return;
     this.#once(progress, 'aggregator', () => this.#startAggregator(progress));
     if (record.survivors && current && current.sealKey === progress.aggregator?.sealKey)
@@ -174,35 +174,23 @@ export class Enterprise {
       return { type: 'slice.release', receipt, signature };
     });
   }
-  async #deliver({ record, payload }: Progress, sealKey: string): Promise<void> {
-    const blob = await sealPayload(payload!, sealKey);
-    await this.#masters.putBlob(record.uid, sliceBlobName(this.vault, sealKey), blob, { signal: this.#stopping.signal });
+  #deliver({ view, slice, payload }: Progress): Promise<void> {
+    return during(this.#session(slice!, view), isDispatched, (session) => deliver(session, payload!, session.signal));
   }
   async #startAggregator(progress: Progress): Promise<void> {
     progress.aggregator ??= await FakeEnclave.start(this.#group.genesisDigest, progress.record.uid, 'aggregator', this.address, this.name);
     await this.#submit(progress.aggregator.ready());
   }
 
-  async #blob(uid: string, vault: string, sealKey: string): Promise<Uint8Array> {
-    const { signal } = this.#stopping;
-    for (;;) {
-      const blob = await this.#masters.getBlob(uid, sliceBlobName(vault, sealKey), { signal });
-      if (blob) return blob;
-      await sleep(AGAIN_MS, undefined, { signal });
-    }
+  #aggregate({ view, aggregator }: Progress): Promise<void> {
+    return during(this.#session(aggregator!, view), isDispatched, (session) => aggregate(session, aggregator!.attestation));
   }
-  async #aggregate(progress: Progress): Promise<void> {
-    const { record } = progress;
-    const enclave = progress.aggregator!;
-    const leaf = await this.#masters.getLeaf(envelopeKey(record.uid), { signal: this.#stopping.signal });
-    if (!leaf) throw new Refused('EnvelopeMissing');
-    decodeEnvelope(fromHex(leaf.value));
-    const blobs = await Promise.all(
-      survivors(record).map(async ({ vault }) => ({ vault, blob: await this.#blob(record.uid, vault, enclave.sealKey) })),
-    );
-    const { blob, slices } = await enclave.combine(record, blobs);
-    await this.#masters.putBlob(record.uid, resultBlobName(blobDigest(blob)), blob, { signal: this.#stopping.signal });
-    await this.#submit(enclave.evidence(record, blob, slices));
+  /** From the release on, the sidecar's own code does the work. */
+  #session({ role, task, subject, keys }: FakeEnclave, view: TaskView): Session {
+    const tee = simulatedTee(this.#group.genesis, chipOf(this.name), MEASUREMENT);
+    const log = { ...silent, warn: () => this.#count('SidecarWarning') };
+    const { signal } = this.#stopping;
+    return { ...this.#group, role, task, subject, keys, view, tee, log, signal, masters: this.#masters, clock: realClock, enter: () => {} };
   }
 }
 

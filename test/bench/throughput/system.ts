@@ -195,7 +195,7 @@ export const startBenchSystem = async (escrow: string): Promise<BenchSystem> => 
     const players = enterprises.map((name) => {
       const client = mastersOf(group, ports, name);
       clients.push(client);
-      return new Enterprise(name, client, group.genesisDigest);
+      return new Enterprise(name, client, group.genesis);
     });
     await step('three agents; Vaults register', async () => {
       const program = await bundled(folder, 'scs-agent');

@@ -22,7 +22,7 @@ import {
   fromHex,
 } from '@scs/protocol';
 import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
-import { digestOf } from '@scs/protocol/testing/keys.ts';
+import { digestOf, testKey } from '@scs/protocol/testing/keys.ts';
 import { generateSealKey, openContext, seal, type OpenContext, type SealKeyPair } from '@scs/proto';
 import type { SealedPart } from '../open-slice.ts';
 import type { ReleaseAsked } from '../release.ts';
@@ -45,7 +45,7 @@ export class SliceEnclave {
     this.#measurement = measurement;
   }
   static async start(genesisDigest: string, name = 'first', measurement = MEASUREMENT): Promise<SliceEnclave> {
-    return new SliceEnclave(digestOf(`slice enclave ${name}`), await generateSealKey(), genesisDigest, measurement);
+    return new SliceEnclave(testKey(`slice enclave ${name}`).seed, await generateSealKey(), genesisDigest, measurement);
   }
   get sealKey(): string {
     return this.#seal.publicKey;
@@ -81,7 +81,7 @@ export class SliceEnclave {
     audience?: KeptAudience,
   ): Promise<ReleaseAsked & { readonly output: SliceOutput }> {
     const { plan, noiseSeed } = input;
-    const output = { cells: noiseOutput(fromHex(noiseSeed), cells, plan), nonce: outputNonce(noiseSeed) };
+    const output: SliceOutput = { cells: noiseOutput(fromHex(noiseSeed), cells, plan), nonce: outputNonce(noiseSeed), additive: true };
     const { attestation, signKey, sealKey } = this.ready(task).statement;
     const evidence = {
       envelope: input.envelope,

@@ -1,6 +1,7 @@
 /** Who may store what (rules M3, M5), and that it is stored twice. */
 import { describe, expect, test } from 'vitest';
 import { blobDigest, utf8 } from '@scs/protocol';
+import { mailboxOf } from '@scs/protocol/sums/letters.ts';
 import { enterprises, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -43,13 +44,20 @@ const refusal = async (work: Promise<unknown>): Promise<string> =>
     (error: unknown) => (error instanceof Refusal ? error.message : String(error)),
   );
 const bytes = utf8('sealed');
-const sliceName = (world: World, vault = vaultNames[0]!): string => `slice/${vault}/${world.task(uid).aggregatorEnclave!.sealKey}`;
+const sliceName = (world: World, vault = vaultNames[0]!): string => `slice/${vault}/${mailboxOf(world.task(uid))}`;
 
 test('a slice is stored by its Vault’s enterprise, here and at a peer', async () => {
   const { world, disk, stored, blobs } = setup();
   expect(await blobs.put(address('alder'), uid, sliceName(world), bytes)).toBe(blobDigest(bytes));
   expect(disk.blob(uid, sliceName(world))).toEqual(bytes);
   expect(stored.get(sliceName(world))).toEqual(bytes);
+});
+
+test('M3: an aggregator that asks a moment early gets the blob as it arrives', async () => {
+  const { world, blobs } = setup();
+  const asked = blobs.get(address('birch'), uid, sliceName(world));
+  blobs.take(uid, sliceName(world), bytes);
+  expect(await asked).toEqual(bytes);
 });
 
 /** Takes connections and never answers. */

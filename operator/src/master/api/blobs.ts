@@ -1,5 +1,7 @@
 /** Sealed blobs of tasks (rules M3, M5, H5): bounded by what was decided of the task, held by at least two masters, dropped with it. */
-import { blobDigest, isTerminal, type TaskRecord } from '@scs/protocol';
+import { EventEmitter, once } from 'node:events';
+import { blobDigest, isTerminal, MAX_OUTPUT_VALUES, type TaskRecord } from '@scs/protocol';
+import { mailboxOf } from '@scs/protocol/sums/letters.ts';
 import { type Logger, errorFields } from '@scs/proto/program/logger.ts';
 import type { Disk, StoredBlob } from '../log/disk.ts';
 import type { TaskIndex } from '../task-index.ts';
@@ -15,25 +17,26 @@ export interface BlobPeer {
 }
 
 /** A slice's output and evidence; a result that must fit in a ConfigMap beside its proof, base64 and all. */
-const LIMIT = { slice: 512 * 1024, result: 500 * 1024 } as const;
+const LIMIT = { slice: 256 * 1024 + 32 * MAX_OUTPUT_VALUES, result: 500 * 1024 } as const;
 /** Results beside the one that is decided: an aggregator that starts anew seals anew. */
 const MOST_RESULTS = 16;
 /** Copies under way to one peer: nobody waits for a slow one, so it alone would not slow down what is put. */
 const MOST_COPYING = 32;
+/** Slices and aggregator hear of a set at the same moment, so it asks before they have put. */
+const AWAITED_MS = 500;
 
 type BlobName =
-  { readonly kind: 'slice'; readonly vault: string; readonly sealKey: string } | { readonly kind: 'result'; readonly digest: string };
+  { readonly kind: 'slice'; readonly vault: string; readonly mailbox: string } | { readonly kind: 'result'; readonly digest: string };
 const parseName = (name: string): BlobName | undefined => {
   const slice = /^slice\/([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63})\/([0-9a-f]{64})$/.exec(name);
-  if (slice) return { kind: 'slice', vault: slice[1]!, sealKey: slice[2]! };
+  if (slice) return { kind: 'slice', vault: slice[1]!, mailbox: slice[2]! };
   const result = /^result\/([0-9a-f]{64})$/.exec(name);
   return result ? { kind: 'result', digest: result[1]! } : undefined;
 };
 
 const sliceFolder = (vault: string): string => `slice/${vault}/`;
-/** Sealed to the aggregator's enclave that is decided now. */
-const isCurrent = ({ aggregatorEnclave }: TaskRecord, name: BlobName | undefined): boolean =>
-  name?.kind === 'slice' && name.sealKey === aggregatorEnclave?.sealKey;
+/** Sealed to the aggregator's enclave that is decided now, for the present set. */
+const isCurrent = (record: TaskRecord, name: BlobName | undefined): boolean => name?.kind === 'slice' && name.mailbox === mailboxOf(record);
 
 /** The first that is something, without waiting for the others, one of which may stand still; undefined when none is. They never reject. */
 const firstOf = <T>(asked: readonly Promise<T | undefined>[]): Promise<T | undefined> => {
@@ -49,6 +52,8 @@ export class Blobs {
   readonly #peers: readonly BlobPeer[];
   readonly #logger: Logger;
   readonly #copying = new Map<BlobPeer, number>();
+  /** Emits `task/name` of each blob that is stored. */
+  readonly #arrivals = new EventEmitter().setMaxListeners(0);
   constructor(disk: Disk, tasks: TaskIndex, peers: readonly BlobPeer[], logger: Logger) {
     this.#disk = disk;
     this.#tasks = tasks;
@@ -62,14 +67,14 @@ export class Blobs {
     if (parsed.kind === 'slice') {
       const part = record.parts.find((p) => p.vault === parsed.vault);
       if (part?.enterprise !== enterprise) throw denied(`${parsed.vault} is not a Vault of yours in this task`);
-      if (!isCurrent(record, parsed)) throw notNow('that is not the current aggregator’s seal key, as far as this master knows');
+      if (!isCurrent(record, parsed)) throw notNow('that is not the current aggregator’s seal key and set, as far as this master knows');
       this.#disk.dropBlobs(task, sliceFolder(parsed.vault));
     } else {
       if (record.aggregators?.[record.aggregator ?? 0] !== enterprise) throw denied('another enterprise aggregates this task');
       // nothing is decided yet, and whoever aggregates now must find room: what filled it is of no use any more
       if (this.#results(task, name) >= MOST_RESULTS) this.#disk.dropBlobs(task, 'result/');
     }
-    this.#disk.putBlob({ task, name, bytes });
+    this.#store({ task, name, bytes });
     const stored = await firstOf(this.#peers.map((peer) => this.#copyTo(peer, task, name, bytes)));
     if (!stored) throw notNow('no other master could store the blob');
     return blobDigest(bytes);
@@ -106,7 +111,11 @@ export class Blobs {
       for (const other of this.#disk.blobSizes(task))
         if (other.name.startsWith(sliceFolder(parsed.vault)) && !isCurrent(record, parseName(other.name)))
           this.#disk.dropBlobs(task, other.name);
+    this.#store(blob);
+  }
+  #store(blob: StoredBlob): void {
     this.#disk.putBlob(blob);
+    this.#arrivals.emit(`${blob.task}/${blob.name}`);
   }
   /** How many results beside this one. */
   #results(task: string, name: string): number {
@@ -129,6 +138,9 @@ export class Blobs {
   async get(enterprise: string, task: string, name: string): Promise<Uint8Array | undefined> {
     const record = this.#tasks.record(task);
     if (!record || !concerns(record, enterprise)) throw denied('you have no part in that task');
+    if (isCurrent(record, parseName(name)) && !this.local(task, name))
+      // If it does not arrive in time, another master may still have it.
+      await once(this.#arrivals, `${task}/${name}`, { signal: AbortSignal.timeout(AWAITED_MS) }).catch(() => undefined);
     return this.find(task, name);
   }
   local(task: string, name: string): Uint8Array | undefined {

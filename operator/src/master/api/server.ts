@@ -41,6 +41,7 @@ const fromEnterprises: ReadonlySet<Command['type']> = new Set([
   'enclave.ready',
   'slice.release',
   'vault.dividends',
+  'set.report',
   'aggregate.evidence',
   // Approved by two masters' durable keys: it matters not who brings it (G5).
   'budget.replenish',

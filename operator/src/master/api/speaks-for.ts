@@ -18,6 +18,8 @@ const enterpriseOf = (command: Command, record: (uid: string) => TaskRecord | un
       const { role, task, subject } = command.statement;
       return role === 'aggregator' ? subject : ofVault(task, subject);
     }
+    case 'set.report':
+      return record(command.statement.task)?.aggregatorEnclave?.subject;
     case 'aggregate.evidence':
       return command.aggregate.evidence.enterprise;
     default:

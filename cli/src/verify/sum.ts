@@ -1,0 +1,45 @@
+/** Lines on the sum (rules M2, M3). They are arithmetic, and hold whatever an enclave has done. */
+import { masksProblem, releasedSum, sumProblem } from '@scs/protocol/sums/public-check.ts';
+import { resultOpens, showsNumbers } from '@scs/protocol/sums/shown.ts';
+import type { TaskRecord, TaskResult } from '@scs/protocol';
+import { check, skip, type Check } from './check.ts';
+import type { Subject } from './subject.ts';
+import { readableRecord } from './task-record.ts';
+
+const NO_PROOF = 'the aggregate has no proof of its sum';
+
+/** undefined if the numbers of the result are those that the Vaults of a masked task released. */
+export const numbersProblem = (record: TaskRecord, result: TaskResult): string | undefined => {
+  const commitment = releasedSum(record);
+  return record.plan && commitment && resultOpens(result, record.plan, commitment)
+    ? undefined
+    : 'the numbers of the result are not the sum of what the Vaults released';
+};
+
+const numbers = ({ opening }: Subject, record: TaskRecord): Check => {
+  const hasQuantile = record.plan?.measures?.some(({ kind }) => kind === 'quantile');
+  const proves = `each count and sum in the result opens that commitment${hasQuantile ? ' (quantiles rest on the line aggregate)' : ''}`;
+  if (opening.kind === 'skipped') return skip('numbers', 'recomputation', proves, opening.why);
+  if (opening.kind === 'opened' && record.plan && !showsNumbers(record.plan, opening.result))
+    return skip('numbers', 'recomputation', proves, 'the result shows no number');
+  return check('numbers', 'recomputation', proves, () =>
+    opening.kind === 'failed' ? opening.problem : numbersProblem(record, opening.result),
+  );
+};
+
+/** A task that was dispatched before the third version of the protocol has none of these lines. */
+export const sumLines = (subject: Subject): readonly Check[] => {
+  const { bundle, digest } = subject;
+  const record = readableRecord(bundle.task.value);
+  if (!record?.masked) return [];
+  const { sum } = bundle.evidence.aggregate.evidence;
+  return [
+    check('masks', 'recomputation', 'the masks that the slices of the certified set committed to add up to nothing', () =>
+      sum ? masksProblem(record, sum, digest) : NO_PROOF,
+    ),
+    check('sum', 'recomputation', "the aggregate's commitment is the sum of the commitments in the Vaults' receipts", () =>
+      sum ? sumProblem(record, sum) : NO_PROOF,
+    ),
+    numbers(subject, record),
+  ];
+};

@@ -1,0 +1,20 @@
+/** Members of a set with made-up secrets, and what each of them sends. For tests. */
+import { fromHex } from '../encoding/bytes.ts';
+import type { Addend } from '../sums/adding.ts';
+import { commitTo, type Blinded } from '../sums/curve.ts';
+import { maskOutput, type MaskTerms, type Membership } from '../sums/masking.ts';
+import { digestOf } from './keys.ts';
+
+export const membersOf = (count: number, set = digestOf('set')): Membership[] =>
+  Array.from({ length: count }, (_, index) => ({
+    set,
+    index,
+    secrets: Array.from({ length: count }, (_unused, other) =>
+      fromHex(digestOf(`pair ${Math.min(index, other)} ${Math.max(index, other)}`)),
+    ),
+  }));
+
+export const addendOf = (output: Blinded, member: Membership, terms: MaskTerms): Addend => ({
+  output: commitTo(output),
+  masked: maskOutput(output, member, terms),
+});
