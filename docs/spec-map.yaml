@@ -149,9 +149,12 @@ T1:
   says: >-
     A task has one of four classes: `parse` interprets one record, `query` counts and measures over
     several Vaults, `compute` runs a bounded program, and `train` trains a model in rounds. A query
-    may select an audience, which stays in each Vault until it expires.
+    or a program may select an audience, and a program may leave features for later tasks. Both stay
+    in each Vault until they expire.
   code:
     - protocol/src/rules/resolution.ts#resolveQuery
+    - protocol/src/rules/compute-resolution.ts#resolveCompute
+    - vault/src/store/features.ts#keepFeatures
     - executor/src/compile.ts#compileAudience
     - vault/src/store/audiences.ts#keepAudience
     - vault/src/activation/activate.ts#activate
@@ -159,8 +162,10 @@ T1:
     - executor/src/audience.test.ts
     - enclave-sidecar/src/enclave.test.ts
     - vault/src/activation/activate.test.ts
+    - protocol/src/rules/compute.test.ts
+    - test/integration/compute-in-vault.test.ts
   missing: >-
-    `parse`, `compute` and `train` are refused with `ClassNotSupported`.
+    `parse` and `train` are refused with `ClassNotSupported`.
 T2:
   says: >-
     A task moves forward through `accepted`, `resolving`, `dispatched`, `verifying`,
@@ -824,14 +829,15 @@ P5:
 K1:
   says: >-
     A query costs a base fee, a fee for each Vault and its public size band, and a fee for epsilon.
+    A program adds a fee for its declared fuel, for as many subjects as the size bands allow.
     No price depends on how many records or people matched.
   code:
-    - protocol/src/rules/pricing.ts#queryPrice
+    - protocol/src/rules/pricing.ts#priceOf
   test:
     - protocol/src/rules/pricing.test.ts
     - protocol/src/economics.test.ts
   missing: >-
-    The other classes have no prices.
+    `parse` and `train` have no prices.
 K2:
   says: >-
     A submitter pays SYM into an escrow on the chain, and the masters' log locks a task's `maxFee`

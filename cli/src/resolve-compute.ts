@@ -1,5 +1,6 @@
 /** What `resolve` and `submit` check and say of a task's program and output. */
 import {
+  keptColumn,
   moduleBytes,
   moduleProblem,
   programMs,
@@ -11,6 +12,7 @@ import {
   type PlanProgram,
   type TaskSpec,
 } from '@scs/protocol';
+import type { PlanFeature } from '@scs/protocol/models/plan.ts';
 import { CliError } from './errors.ts';
 import { vectorHalfWidth } from './result-vector.ts';
 
@@ -34,6 +36,9 @@ const inputLines = (input: PlanInput, place: number, words: Words): Line[] => {
   return [[name, `${input.column}, clipped to ${input.low}..${input.high}`]];
 };
 
+/** The plan says a rule on a kept feature as a feature with that one condition. */
+const readsKept = ({ where }: PlanFeature): boolean => where.flat().some(({ column }) => column.startsWith(keptColumn('')));
+
 const programLines = (program: PlanProgram, words: Words): Line[] => {
   if (program.kind === 'module') {
     const { digest, fuel, pages, mostRecords, inputs } = program;
@@ -47,14 +52,19 @@ const programLines = (program: PlanProgram, words: Words): Line[] => {
   if (program.kind === 'training') return [];
   if (program.kind === 'score')
     return [['program', `score by a model of kind ${program.model.kind} with ${program.model.features.length} features`]];
-  const features = program.features.map(({ name, kind, column, where, most }): Line => {
-    const conditions = where.length === 0 ? '' : ` where ${where.map(words).join(' and ')}`;
-    return ['feature', `${name}: ${kind} of ${column ?? 'records'}${conditions}, at most ${most}`];
-  });
+  const features = program.features
+    .filter((feature) => !readsKept(feature))
+    .map(({ name, kind, column, where, most }): Line => {
+      const conditions = where.length === 0 ? '' : ` where ${where.map(words).join(' and ')}`;
+      return ['feature', `${name}: ${kind} of ${column ?? 'records'}${conditions}, at most ${most}`];
+    });
   const ranges = program.kind === 'rule' ? program.ranges : [];
   return [
     ...features,
-    ...ranges.map(({ feature, ...range }): Line => ['rule', words([{ op: 'range', column: program.features[feature]!.name, ...range }])]),
+    ...ranges.map(({ feature: place, ...range }): Line => {
+      const feature = program.features[place]!;
+      return ['rule', words(readsKept(feature) ? feature.where.flat() : [{ op: 'range', column: feature.name, ...range }])];
+    }),
   ];
 };
 

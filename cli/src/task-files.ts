@@ -19,6 +19,7 @@ const WithScore = z.looseObject({ score: Filed });
 const bytesOf = (path: string, what: string): Buffer => {
   try {
     const { size } = statSync(path);
+    if (size === 0) throw new CliError('FileUnreadable', `${path} is empty; ${what} was expected.`);
     if (size <= MOST_MODULE_BYTES) return readFileSync(path);
     throw new CliError('FileTooLarge', `${path} has ${size} bytes, and ${what} may have ${MOST_MODULE_BYTES}.`);
   } catch (cause) {

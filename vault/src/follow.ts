@@ -95,6 +95,8 @@ export class Follower {
     const refused = taskRefusal(record, this.#options) ?? (await olderCopyRefusal(this.#options));
     if (refused) return { kind: 'refused', ...refused };
     const plan = record.plan!;
+    const kept = await store.keptColumns(plan);
+    if (typeof kept === 'string') return { kind: 'refused', ...refusal('FeaturesUnknown', kept) };
     const replenished = replenishedHere(plan.usage, record.replenished ?? 0, this.#options.manifest);
     if (replenished > 0) await store.replenish(plan.usage, replenished);
     const limit = limitOf(plan, this.#options, record.vaultPart);
@@ -102,7 +104,7 @@ export class Follower {
       task: record.uid,
       submitter: record.spec.submitter,
       nonce: record.spec.authorization?.nonce ?? record.uid,
-      domain: readingName(plan),
+      domain: readingName(plan, kept),
       usage: plan.usage,
       ask: plan.microRho,
       limit,

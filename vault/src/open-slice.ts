@@ -29,7 +29,7 @@ import { noiseSeed } from './noise-seed.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { olderCopyRefusal } from './same-vault.ts';
-import { readingName } from './store/reading.ts';
+import { readingName, withoutKept } from './store/reading.ts';
 import type { Reservation, StoredOutput } from './store/reservations.ts';
 import { commitmentsOf } from './store/task-steps.ts';
 
@@ -65,7 +65,7 @@ const envelopeRefusal = async (
     envelope.plan === hex(encodePlan(plan)) &&
     plan.microRho === reservation.ask &&
     plan.usage === reservation.usage &&
-    readingName(plan) === reservation.domain;
+    readingName(plan) === withoutKept(reservation.domain);
   return fits ? undefined : refusal('EnvelopeMismatch', 'the certified envelope is not what this Vault answered to');
 };
 

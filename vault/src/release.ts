@@ -8,10 +8,12 @@ import {
   decodeSliceRelease,
   encodeSliceOutput,
   envelopeAad,
+  featuresToKeep,
   fromHex,
   outputCommitment,
   outputLength,
   type KeptAudience,
+  type Plan,
   SignedSliceEvidence,
   sliceEvidenceDigest,
   statementFits,
@@ -29,6 +31,7 @@ import { refusal, type Refusal } from './refusal.ts';
 import { olderCopyRefusal } from './same-vault.ts';
 import { sendReceipt } from './statements.ts';
 import type { Reservation, StoredOutput } from './store/reservations.ts';
+import type { OutputToStore } from './store/task-steps.ts';
 import type { VaultStore } from './store/vault-store.ts';
 
 export interface ReleaseContext extends Judge {
@@ -89,12 +92,18 @@ const evidenceRefusal = (
   if (outputCommitment(output) !== evidence.outputCommitment) return refusal('EvidenceInvalid', 'the output does not open its commitment');
   if (
     (audience && audienceCommitment(audience)) !== evidence.audienceCommitment ||
-    (audience !== undefined) !== (record.plan!.audience !== undefined)
+    (audience !== undefined) !== ((record.plan!.audience ?? featuresToKeep(record.plan!)) !== undefined)
   )
     return refusal('EvidenceInvalid', 'the audience is not the one that the plan and the evidence speak of');
   return output.cells.length === outputLength(record.plan!)
     ? undefined
     : refusal('EvidenceInvalid', 'the output has not the cells of the plan');
+};
+
+const toKeep = (kept: KeptAudience, plan: Plan): Pick<OutputToStore, 'audience' | 'features'> => {
+  const [bitmap, features] = [fromHex(kept.bitmap), featuresToKeep(plan)];
+  if (features) return { features: { ...features, bitmap, values: Buffer.from(kept.features ?? '', 'base64') } };
+  return plan.audience ? { audience: { ...plan.audience, bitmap } } : {};
 };
 
 const storeFaults: Record<'ConsentChanged' | 'AlreadyStored' | 'NotReserved' | 'AudienceUnfit', string> = {
@@ -134,7 +143,7 @@ export const release = async (asked: ReleaseAsked, context: ReleaseContext): Pro
     consentCommitment: signed.evidence.consentCommitment,
     output: encodeSliceOutput(output),
     evidence: asked.evidence,
-    ...(audience && { audience: { bitmap: fromHex(audience.bitmap), expiresSeconds: record.plan!.audience!.expiresSeconds } }),
+    ...(audience && toKeep(audience, record.plan!)),
   });
   if (!stored.ok) return no(stored.code, storeFaults[stored.code]);
   await context.pace?.due(`release/${asked.task}`);

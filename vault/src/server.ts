@@ -53,8 +53,8 @@ const HEALTH_MS = 1_000;
 const MAX_OPENING = 4;
 const MAX_RELEASING = 64;
 const MAX_WATCHING = 256;
-/** The largest audience as hex, and all the numbers that a plan may ask for, padded. */
-const MAX_SEALED_OUTPUT = 9 * 1024 * 1024;
+/** The most kept features in base64, and all the numbers that a plan may ask for, padded. */
+const MAX_SEALED_OUTPUT = 12 * 1024 * 1024;
 
 type Call = ServerUnaryCall<unknown, unknown> | ServerWritableStream<unknown, unknown>;
 

@@ -61,6 +61,7 @@ export class VaultServer {
   silent = false;
   /** Hex; of the last release. */
   audience: string | undefined;
+  features: string | undefined;
   stored: { readonly output: SliceOutput; readonly evidence: SignedSliceEvidence } | undefined;
   readonly opened: string[] = [];
   /** Of each opening answered: whether the snapshot went with it. */
@@ -169,6 +170,7 @@ export class VaultServer {
     if (!statementFits(evidence.signKey, 'slice.evidence', genesisDigest, evidence, signature)) return { code: 'EvidenceInvalid' };
     if ((audience && audienceCommitment(audience)) !== evidence.audienceCommitment) return { code: 'EvidenceInvalid' };
     this.audience = audience?.bitmap;
+    this.features = audience?.features;
     const input = (await this.#input(request.task)) as SnapshotInput;
     if (evidence.snapshotCommitment !== input.snapshot.commitment || evidence.outputCommitment !== outputCommitment(output))
       return { code: 'EvidenceInvalid' };

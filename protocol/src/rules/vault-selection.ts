@@ -48,14 +48,16 @@ const room = (state: Readable, { vault }: VaultRecord, { task, plan, policy, par
 const notOffered = (vaults: readonly VaultRecord[], wanted: Wanted): Rejection => {
   const { plan, quorum } = wanted;
   const domain = domainsRead(plan).find((name) => !vaults.some((vault) => offersOn(name, vault, wanted)));
-  if (domain === undefined) return { code: 'QuorumUnreachable', quorum, possible: 0, why: tooFew(plan) };
+  if (domain === undefined || wanted.task.spec.class !== 'query')
+    return { code: 'QuorumUnreachable', quorum, possible: 0, why: tooFew(wanted) };
   const inDomain = vaults.flatMap(({ domains }) => domains.filter(({ name }) => name === domain));
   const offered = [...new Set(inDomain.flatMap(({ usages }) => usages))].toSorted();
   return { code: 'UsageNotOffered', usage: plan.usage, domain, offered };
 };
 /** Why no quorum above one can be reached, when a query uses a Vault's own attributes (S3). */
 export const oneVault = (vault: string): string => `the query uses attributes of Vault ${vault} alone; set spec.coordination.quorum to 1`;
-const tooFew = (plan: Plan): string => `no more Vaults offer ${plan.usage} on ${domainsRead(plan).join(' and ')}`;
+const tooFew = ({ plan, task: { spec } }: Wanted): string =>
+  `no more Vaults offer ${spec.class === 'query' ? '' : `class ${spec.class} for `}${plan.usage} on ${domainsRead(plan).join(' and ')}`;
 const budgetExhausted = (exhausted: readonly { vault: VaultRecord; room: Room }[], { plan }: Wanted): Rejection => {
   const fullest = exhausted.reduce((best, next) => (next.room.left > best.room.left ? next : best));
   const { limit, left } = fullest.room;
@@ -80,7 +82,7 @@ export const selectVaults = (state: Readable, task: TaskRecord, plan: Plan, poli
       code: 'QuorumUnreachable',
       quorum,
       possible: offering.length,
-      why: tooFew(plan),
+      why: tooFew(wanted),
     });
 
   const permitting = offering.filter(({ actors }) => actors.includes(task.spec.submitter));

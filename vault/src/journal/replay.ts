@@ -11,6 +11,7 @@ import { lookAgain, noteErasure } from '../store/erasures.ts';
 import type { Cell } from '../store/columns.ts';
 import type { Sql } from '../store/database.ts';
 import { dropDocument } from '../store/document-rows.ts';
+import { noteFeatures } from '../store/features.ts';
 import { journalRow, nextHead, type JournalEntry, type JournalHead } from '../store/journal.ts';
 import { chargedNumbers, dropCharged, releaseCharge } from '../store/ledger.ts';
 import { keepAudience, markActivated, markBatch } from '../store/audiences.ts';
@@ -65,6 +66,7 @@ const Entry = z.discriminatedUnion('kind', [
     envelope: z.string(),
     output: z.string(),
     evidence: z.string(),
+    features: z.object({ name: z.string(), expires: amount }).exactOptional(),
     /** `selected`: a bit for each charged subject. Earlier versions named the members alone. */
     audience: z
       .union([z.object({ expires: amount, selected: z.string() }), z.object({ expires: amount, members: z.string() })])
@@ -172,6 +174,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
     case 'activate':
       return markActivated(sql, e.task, e.time, unpackNumbers(e.members));
     case 'output':
+      if (e.features) await noteFeatures(sql, { task: e.task, ...e.features });
       if (e.audience) await keepAgain(sql, e.task, e.audience);
       return sql.append('outputs', [
         outputRow({ task: e.task, envelope: e.envelope, output: fromHex(e.output), evidence: fromHex(e.evidence), height: undefined }),

@@ -4,7 +4,7 @@ import { dividendProofsJson, usages, type Usage } from '@scs/protocol';
 import { lastTold } from '../same-vault.ts';
 import { odometerBy } from '../store/audit-view.ts';
 import { documentsBy } from '../store/documents.ts';
-import { consentsBy, heldBy, keysBy, usesBy, type HeldRecords, type SubjectUses } from '../store/subject-view.ts';
+import { consentsBy, featuresBy, heldBy, keysBy, usesBy, type HeldRecords, type SubjectUses } from '../store/subject-view.ts';
 import type { Audit, Consents, Earnings, Erased, Holdings, Keys, NewKey, OperationName, Service, Uses } from './api.ts';
 import { documentFile } from './documents.ts';
 import { exportAnswer } from './export.ts';
@@ -119,6 +119,7 @@ const forSubject = async (
       return {
         domains: shown(await heldBy(context.store, subject, SHOWN)),
         documents: documentsShape(await documentsBy(context.store, subject)),
+        features: await featuresBy(context.store, subject),
       };
     case 'document':
       return documentFile(context.store, subject, parameter as string);

@@ -60,7 +60,19 @@ const Documents = z.array(
     of: z.strictObject({ domain: z.string(), record: z.string() }).nullable(),
   }),
 );
-export const Holdings = z.strictObject({ domains: z.array(Held), documents: Documents }).meta({
+const Features = z
+  .array(
+    z.strictObject({
+      name: z.string(),
+      task: z.string(),
+      submitter: z.string(),
+      usage: z.string(),
+      expires: Time,
+      values: z.record(z.string(), z.int()),
+    }),
+  )
+  .meta({ description: 'Numbers that tasks computed of the subject, kept here for later tasks of their submitter.' });
+export const Holdings = z.strictObject({ domains: z.array(Held), documents: Documents, features: Features }).meta({
   description: 'What is held, by domain: how many records, and the first of them; the export has all. Documents are files of their own.',
 });
 
@@ -106,6 +118,7 @@ export const Export = z
     keys: Keys,
     domains: z.array(Held),
     documents: Documents,
+    features: Features,
   })
   .meta({ description: 'All that is held of the subject; documents are named, and taken one by one.' });
 

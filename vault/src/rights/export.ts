@@ -49,6 +49,7 @@ const jsonParts = (held: SubjectExport, subject: string, context: RightsContext)
       records: paged(domains.element.shape.records, records, (record) => record),
     })),
     documents: documentsShape(held.documents),
+    features: held.features,
   });
 const csvParts = async function* (columns: readonly string[], records: Pages<SubjectRecord>): AsyncGenerator<string, void> {
   yield csvRow(columns);

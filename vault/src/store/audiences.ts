@@ -27,7 +27,7 @@ export interface MemberBatch {
 export const isOfAll = (bitmap: Uint8Array, subjects: number): boolean =>
   // Bits behind the last subject stand for nobody.
   bitmap.length === Math.ceil(subjects / 8) && (bitmap.at(-1) ?? 0) >> ((subjects + 7) % 8) <= 1;
-const isSelected = (bitmap: Uint8Array, i: number): boolean => ((bitmap[i >> 3]! >> (i & 7)) & 1) === 1;
+export const isSelected = (bitmap: Uint8Array, i: number): boolean => ((bitmap[i >> 3]! >> (i & 7)) & 1) === 1;
 
 /** Instead of when somebody was activated: never, as they were charged and not selected. */
 const NEVER = 0n;

@@ -114,6 +114,7 @@ export const eraseAccount = async (sql: Sql, id: bigint, recordTables: readonly 
   await sql.run('DELETE FROM consents WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM own_revocations WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM audience_members WHERE id = $id::BIGINT', { id });
+  await sql.run('DELETE FROM feature_values WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM subject_keys WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM subjects WHERE id = $id::BIGINT', { id });
   for (const usage of usages) await raiseVersion(sql, consentVersion(usage));

@@ -2,10 +2,12 @@
 import { forgetAccesses, KEPT_MS } from './access-log.ts';
 import { forgetAudiences } from './audiences.ts';
 import type { Sql } from './database.ts';
+import { forgetFeatures } from './features.ts';
 
 /** `now`: civil time in milliseconds. */
 export const forgetOld = async (sql: Sql, now: number): Promise<void> => {
   await forgetAudiences(sql, now);
+  await forgetFeatures(sql, now);
   await forgetAccesses(sql, now);
   await forgetTasks(sql, now);
 };

@@ -2,6 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { consentCommitment, encodeCanonical, hex, utf8, digest, type Usage } from '@scs/protocol';
 import { dropAudience } from './audiences.ts';
+import { dropFeatures } from './features.ts';
 import type { Cell } from './columns.ts';
 import type { Row, Sql } from './database.ts';
 import type { Snapshot } from './snapshots.ts';
@@ -107,7 +108,7 @@ export const settleReservation = (sql: Sql, task: string, state: 'committed' | '
 /** With the task's commit: what was stored may leave, by the release decided at `height`; or nothing ever does. */
 export const settleOutput = (sql: Sql, task: string, height: bigint | undefined): Promise<void> =>
   height === undefined
-    ? dropAudience(sql, task)
+    ? dropAudience(sql, task).then(() => dropFeatures(sql, task))
     : sql.run('UPDATE outputs SET height = $height::BIGINT WHERE task = $task', { task, height });
 
 export const outputRow = (o: StoredOutput): readonly Cell[] => [o.task, o.envelope, o.output, o.evidence, o.height ?? null];

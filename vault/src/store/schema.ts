@@ -19,6 +19,7 @@ import { named, type Database, type Row, type Sql } from './database.ts';
  * local_attributes      columns of files that are not canonical, by import: names, types and counts, never values (S3)
  * quota_uses    who reserved when, for the quotas of the manifest
  * audiences     who released tasks selected, until they expire (T1); `batch` is what one was sent with, `sent` when that was taken
+ * feature_sets, _values what released tasks computed of each subject, until it expires (T1); `numbers` are int32, big endian
  * subject_keys  keys with which subjects sign their requests (C4)
  * dividend_tasks, _roots, _leaves   what tasks set aside for producers, and what was promised to whom (K6)
  * erasures      when an account was erased, by the journal's sequence, in milliseconds, and by the last reservation before it (C4)
@@ -114,6 +115,10 @@ const migrations: readonly (readonly string[])[] = [
          max(sequence) AS sequence, arg_max(contains(said, '"granted":false'), sequence) AS revoked
        FROM (SELECT sequence, decode(entry) AS said FROM journal WHERE kind = 'consent') GROUP BY 1, 2) own
      WHERE revoked AND NOT EXISTS (SELECT 1 FROM erasures e WHERE e.id = own.id AND e.sequence > own.sequence)`,
+  ],
+  [
+    'CREATE TABLE feature_sets (task VARCHAR NOT NULL, name VARCHAR NOT NULL, names VARCHAR NOT NULL, expires BIGINT NOT NULL)',
+    'CREATE TABLE feature_values (task VARCHAR NOT NULL, id BIGINT NOT NULL, took_part BOOLEAN NOT NULL, numbers BLOB NOT NULL)',
   ],
 ];
 export const SCHEMA_VERSION = migrations.length;

@@ -1,6 +1,7 @@
 /** All that is held of a subject, however much (rule C4): one consistent reading, set aside and read page by page, as fast as it is taken. */
 import type { Aside, Row } from './database.ts';
 import { documentsOf, type HeldDocument } from './documents.ts';
+import { featuresOf, type HeldFeatures } from './features.ts';
 import { keysOf } from './subject-keys.ts';
 import {
   ACCESSES,
@@ -30,6 +31,7 @@ export interface SubjectExport extends Pick<SubjectConsents, 'consents'>, Pick<S
   readonly keys: Awaited<ReturnType<typeof keysOf>>;
   /** Named only: each is a file of its own. */
   readonly documents: readonly HeldDocument[];
+  readonly features: readonly HeldFeatures[];
   readonly domains: readonly (Omit<HeldRecords, 'records'> & { readonly records: Pages<SubjectRecord> })[];
   /** Forgets what was set aside. */
   close(): Promise<void>;
@@ -69,6 +71,7 @@ export const exportOf = async (store: VaultStore, subject: string, domains: read
       consents: await grantedOf(from, id),
       spendings: await spendingsOf(from, id),
       keys: await keysOf(from, id),
+      features: await featuresOf(from, id),
       documents: await documentsOf(from, id),
     };
   }, 'export');

@@ -3,6 +3,8 @@ import { usages, type Usage } from '@scs/protocol';
 import { keysOf } from './subject-keys.ts';
 import { LATEST } from './consents.ts';
 import { named, type Row, type Sql } from './database.ts';
+import { featuresOf, type HeldFeatures } from './features.ts';
+import { withoutKept } from './reading.ts';
 import { originColumns, ORIGINS } from './quality.ts';
 import { recordsTable } from './schema.ts';
 import { subjectId } from './subjects.ts';
@@ -42,6 +44,7 @@ export interface SubjectUses {
 }
 export interface SubjectView extends SubjectConsents, Pick<SubjectUses, 'uses' | 'accesses'> {
   readonly records: Readonly<Record<string, readonly SubjectRecord[]>>;
+  readonly features: readonly HeldFeatures[];
   /** Domains and lists of which there may be more than is shown; the subject's export has all. */
   readonly cut?: readonly string[];
 }
@@ -92,7 +95,7 @@ const consentsOf = async (sql: Sql, id: bigint): Promise<SubjectConsents> => ({
 
 export const useOf = (row: Row): SubjectUse => ({
   task: String(row['task']),
-  domain: String(row['domain']),
+  domain: withoutKept(String(row['domain'])),
   usage: String(row['usage']),
   submitter: String(row['submitter']),
   state: String(row['state']),
@@ -152,6 +155,8 @@ export const heldBy = (store: VaultStore, subject: string, limit: number): Promi
     inTurn([...store.held.keys()], (domain) => recordsOf(sql, store, id, domain, limit)),
   );
 };
+export const featuresBy = (store: VaultStore, subject: string): Promise<readonly HeldFeatures[]> =>
+  about<readonly HeldFeatures[]>('features', { store, subject }, [], featuresOf);
 export const consentsBy = (store: VaultStore, subject: string): Promise<SubjectConsents> =>
   about('consents', { store, subject }, { consents: usages.map((usage) => ({ usage, granted: false })), history: [] }, consentsOf);
 export const usesBy = (store: VaultStore, subject: string): Promise<SubjectUses> =>
@@ -173,5 +178,5 @@ export const viewOf = (store: VaultStore, subject: string): Promise<SubjectView 
     const records = Object.fromEntries(held.map((of) => [of.domain, of.records]));
     const full = Object.entries({ history, uses, accesses }).filter(([, list]) => list.length === MAX_LISTED);
     const cut = [...held.filter((of) => of.total > of.records.length).map((of) => of.domain), ...full.map(([name]) => name)];
-    return { consents, history, uses, accesses, records, ...(cut.length > 0 ? { cut } : {}) };
+    return { consents, history, uses, accesses, records, features: await featuresOf(sql, id), ...(cut.length > 0 ? { cut } : {}) };
   });

@@ -7,6 +7,7 @@ import { packNumbers } from '../journal/numbers.ts';
 import { accessRow, type AccessKind } from './access-log.ts';
 import { isOfAll, keepAudience, type AudienceToKeep } from './audiences.ts';
 import type { Look } from './book.ts';
+import { areOfAll, keepFeatures, type FeaturesToKeep } from './features.ts';
 import { dropCharged, releaseCharge, revokedNumbers } from './ledger.ts';
 import { useRow } from './quota-uses.ts';
 import { quotaFault } from './quotas.ts';
@@ -57,6 +58,7 @@ export interface OutputToStore {
   readonly evidence: Uint8Array;
   /** T1: where the plan keeps one. */
   readonly audience?: AudienceToKeep;
+  readonly features?: FeaturesToKeep;
 }
 export type Stored =
   | { readonly ok: true; readonly stored: StoredOutput; readonly reservation: Reservation }
@@ -181,11 +183,19 @@ export const storeTaskOutput = async (step: Step, given: OutputToStore): Promise
     return { ok: false, code: 'ConsentChanged' };
   const { task, envelope, output, evidence } = given;
   const audience = given.audience && (await kept(step, current, given.audience));
-  if (given.audience && !audience) return { ok: false, code: 'AudienceUnfit' };
+  const features = given.features && (await keptFeatures(step, current, given.features));
+  if ((given.audience && !audience) || (given.features && !features)) return { ok: false, code: 'AudienceUnfit' };
   const stored: StoredOutput = { task, envelope, output, evidence, height: undefined };
   book.noteOutput(task);
   out.add('outputs', outputRow(stored));
-  journal('output', { task, envelope, output: hex(output), evidence: hex(evidence), ...(audience && { audience }) });
+  journal('output', {
+    task,
+    envelope,
+    output: hex(output),
+    evidence: hex(evidence),
+    ...(audience && { audience }),
+    ...(features && { features }),
+  });
   return { ok: true, stored, reservation: current };
 };
 const storedBefore = async ({ sql, book, out }: Step, task: string): Promise<StoredOutput | undefined> => {
@@ -201,6 +211,14 @@ const kept = async (step: Step, { task, id }: Reservation, { bitmap, expiresSeco
   const expires = BigInt(step.now() + 1000 * expiresSeconds);
   await keepAudience(step.sql, task, expires, charged, bitmap);
   return { expires, selected: hex(bitmap) };
+};
+/** The same for features. The journal gets their name and expiry, and none of their numbers (C4). */
+const keptFeatures = async (step: Step, { task, id }: Reservation, given: FeaturesToKeep): Promise<object | undefined> => {
+  const charged = await chargedBy(step, id);
+  if (!areOfAll(given, charged.length)) return undefined;
+  const set = { name: given.name, expires: BigInt(step.now() + 1000 * given.expiresSeconds) };
+  await keepFeatures(step.sql, { task, ...set }, charged, given);
+  return set;
 };
 const chargedBy = async ({ sql, book, out }: Step, id: bigint): Promise<Uint32Array> => {
   await out.flush();

@@ -10,7 +10,7 @@
  */
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Catalogue, Usage } from '@scs/protocol';
+import type { Catalogue, Usage, Plan } from '@scs/protocol';
 import type { RightsSpec } from '@scs/protocol/resources/rights.ts';
 import type { ConsentEntry } from '@scs/protocol/rules/consent.ts';
 import type { JournalCopy } from '../journal/copy.ts';
@@ -20,6 +20,7 @@ import type { Book } from './book.ts';
 import { eraseSubject, recordConsent } from './consents.ts';
 import { Database, storeFolder, quoted, type Sql } from './database.ts';
 import { removeUnheld } from './document-rows.ts';
+import { keptColumns } from './features.ts';
 import { forgetOld } from './forget.ts';
 import { journalHead, type JournalHead } from './journal.ts';
 import { joinGroup } from './group.ts';
@@ -279,6 +280,11 @@ export class VaultStore {
   async end(task: string): Promise<void> {
     await this.#writer.together('end', (hand) => endTask(this.#step(hand), task));
     if (++this.#ended % FOLDED_AFTER === 0) await this.#writer.keeping('fold', foldLedger);
+  }
+
+  /** T1: where the kept features lie that a plan reads, or why it can't read them. */
+  async keptColumns(plan: Plan): ReturnType<typeof keptColumns> {
+    return plan.compute?.kept ? this.database.read((sql) => keptColumns(sql, plan, this.#now())) : [];
   }
 
   /**

@@ -62,6 +62,13 @@ const showDocuments = (session, { documents }) => {
   const heads = ['Since', 'Record', 'Bytes', 'Download'];
   at('documents').replaceChildren(...(documents.length === 0 ? [] : [table('Documents', heads, documents.map(row))]));
 };
+const showFeatures = ({ features }) => {
+  const rows = features.flatMap(({ name, usage, expires, values }) =>
+    Object.entries(values).map(([feature, value]) => [`${name}: ${feature}`, String(value), usage, time(expires)]),
+  );
+  const heads = ['Name', 'Value', 'For', 'Kept until'];
+  at('features').replaceChildren(...(rows.length === 0 ? [] : [table('Computed from your records', heads, rows)]));
+};
 const showHeld = ({ domains }) =>
   at('held').replaceChildren(
     ...domains.map(({ domain, total, columns, records }) =>
@@ -128,6 +135,7 @@ const refresh = async (session, service) => {
   showConsents(session, consents);
   showHeld(held);
   showDocuments(session, held);
+  showFeatures(held);
   showUses(uses);
   showKeys(session, keys);
   showExports(session, service);
@@ -142,7 +150,8 @@ const leave = (session) => {
   session.signOut();
   at('data').hidden = true;
   at('sign-in').hidden = false;
-  for (const id of ['consents', 'held', 'documents', 'uses', 'budgets', 'accesses', 'keys', 'exports']) at(id).replaceChildren();
+  for (const id of ['consents', 'held', 'documents', 'features', 'uses', 'budgets', 'accesses', 'keys', 'exports'])
+    at(id).replaceChildren();
   moveTo('sign-in-title');
 };
 

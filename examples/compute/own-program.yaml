@@ -1,0 +1,22 @@
+# Adds up what a program of yours returns for each household. Build program.wasm first:
+# kubectl symphony program new makes a project for it.
+apiVersion: scp.symphony.foundation/v1alpha1
+kind: Task
+metadata:
+  name: own-program
+  namespace: roastery
+spec:
+  class: compute
+  usage: analytics
+  compute:
+    domain: retail.purchase
+    program:
+      file: program.wasm
+      inputs: [purchase_day, product_group, spend]
+      fuel: 20000
+    output:
+      vector: { names: [switched, stayed], bound: 1 }
+  privacy:
+    epsilon: "0.5"
+    minimumResultCardinality: 20
+  maxFee: "15"
