@@ -35,6 +35,7 @@ import { commitTo, plus } from '@scs/protocol/sums/curve.ts';
 import { withOpening } from '@scs/protocol/sums/shown.ts';
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
+import { offerCompute } from '@scs/protocol/testing/compute.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
 import { aggregateCommand, anOffer, outputOf, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask, type AdmitCommand, type TaskBuilder } from '@scs/protocol/testing/task.ts';
@@ -71,6 +72,7 @@ const COUNTS = [412n, 388n, undefined];
 const resultOf = (record: TaskRecord): TaskResult => ({
   envelope: record.envelope!,
   cells: record.plan!.group.cells.map(({ label }, i) => ({ label, ...(COUNTS[i] !== undefined && { count: COUNTS[i] }) })),
+  ...(record.plan!.compute?.output.kind === 'vector' && { vector: { ...record.plan!.compute.output, values: [388n, 3n] } }),
   vaults: record.survivors!.length,
   epsilon: record.plan!.epsilon,
   cellsPerSubject: record.plan!.cellsPerSubject,
@@ -152,8 +154,9 @@ export interface SettleOptions {
 }
 
 /** The world that a task is about to enter, and that ends in. */
-const startedWorld = ({ genesis = aGenesis(), at, changes, attributes }: SettleOptions): World => {
+const startedWorld = ({ genesis = aGenesis(), at, changes, attributes, admit }: SettleOptions): World => {
   const world = World.ready(genesis);
+  if (admit?.spec.compute) offerCompute(world);
   if (attributes) {
     world.block(registerCommand(world, anOffer(vaultNames[0]!, { revision: 1, attributes })));
     world.advance(genesis.policy.epoch.lengthMs);

@@ -15,6 +15,7 @@ import {
 } from '@scs/protocol';
 import { recoveryMessage } from '@scs/protocol/recovery.ts';
 import { aCatalogue, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
+import { computing } from '@scs/protocol/testing/compute.ts';
 import { masterKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { decodeBundle, type Files } from '../bundle.ts';
 import { CliError } from '../errors.ts';
@@ -69,6 +70,20 @@ test('S3, S6: resolved by a Vault’s own attribute: the proof brings them, cert
   expect(failing(await inputOf(own, without))).toEqual(['plan']);
   const altered = inLeaf(own.files, 'own.leaf', 'STORE_ID', 'STORE_IX');
   expect(failing(await inputOf(own, altered))).toEqual(['plan']);
+});
+
+test('T1, K1: a compute task is proven with its price and its vector', async () => {
+  const program = { code: Uint8Array.of(1), inputs: ['age_group'] };
+  const admit = computing({ program, output: { vector: { length: 2, bound: 1 } } }).signed(aGenesis());
+  const computed = await settledTask({ admit });
+  const input = { ...(await inputOf(computed)), task: { ...computed.task, spec: admit.spec } };
+  expect(failing(input)).toEqual([]);
+  const { result } = computed;
+  const altered = (vector: object) =>
+    failing({ ...input, opening: { kind: 'opened', result: { ...result, vector: { ...result.vector!, ...vector } } } });
+  expect(altered({ bound: 2 })).toEqual(['opening']);
+  expect(altered({ values: [388n, 3n, 0n] })).toEqual(['opening']);
+  expect(altered({ values: [388n, 4n] })).toEqual(['numbers']);
 });
 
 test('P5, N9: a task of before a master was replaced stays proven under the later genesis file, which pays somebody else', () => {

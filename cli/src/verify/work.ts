@@ -1,5 +1,5 @@
 /** Lines on what was done (rules B3, A1-A5, M2, M4, M5, S5): receipts, slices, aggregator, sealed result. */
-import { blobDigest, initialState, statementFits, type Genesis, type Plan, type TaskResult } from '@scs/protocol';
+import { blobDigest, initialState, statementFits, vectorOf, type Genesis, type Plan, type TaskResult } from '@scs/protocol';
 import { aggregateFault, sliceFault, taskEvidenceDigest } from '@scs/protocol/rules/aggregation.ts';
 import { economyOf } from '@scs/protocol/economy.ts';
 import { rankAggregators } from '@scs/protocol/rules/dispatch.ts';
@@ -91,6 +91,13 @@ const valuesFit = ({ count, values = [] }: TaskResult['cells'][number], { measur
     : values.length === measures.length &&
       measures.every((measure, i) => measure.kind !== 'quantile' || measure.grid.some((value) => BigInt(value) === values[i]));
 
+/** It has the plan's shape and noise, and is shown if its count is. */
+const vectorFits = ({ vector, cells }: TaskResult, plan: Plan): boolean => {
+  const { values, ...shape } = vector ?? {};
+  const shown = cells[0]?.count !== undefined;
+  return same(shape, vectorOf(plan) ?? {}) && values?.length === (shown ? vector?.length : undefined);
+};
+
 export const opened = ({ opening, record }: Subject): Check => {
   const proves = "the result opens with the submitter's key, has the cells and the noise of the plan, and nothing below the minimum";
   if (opening.kind === 'skipped') return skip('opening', 'seal', proves, opening.why);
@@ -114,6 +121,7 @@ export const opened = ({ opening, record }: Subject): Check => {
       differs('epsilon', result.epsilon === plan.epsilon),
       differs('the number of cells a subject may enter', result.cellsPerSubject === plan.cellsPerSubject),
       differs('the list of measures', same(result.measures ?? [], plan.measures ?? [])),
+      differs('the vector', vectorFits(result, plan)),
       result.cells.every((c) => valuesFit(c, plan)) ? undefined : 'a cell has not the values of the plan',
       result.cells.some((c) => c.count !== undefined && c.count < least) ? 'a cell below the minimum cardinality is shown' : undefined,
     );

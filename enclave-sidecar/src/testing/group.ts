@@ -117,13 +117,13 @@ export class TestGroup implements AsyncDisposable {
   }
 
   static async start(
-    shape: (task: TaskBuilder) => TaskBuilder = (task) => task,
+    shape: (task: TaskBuilder, world: World) => TaskBuilder = (task) => task,
     alter: (genesis: Genesis) => Genesis = (genesis) => genesis,
   ): Promise<TestGroup> {
     const { genesis, tls } = await certified(alter(aGenesis()));
     const world = World.ready(genesis);
     const resultKey = await generateSealKey();
-    const uid = world.submit(shape(aTask().with({ resultKey: resultKey.publicKey })));
+    const uid = world.submit(shape(aTask().with({ resultKey: resultKey.publicKey }), world));
     world.runTo(uid, 'dispatched');
     const server = new MastersServer(world);
     const vaults = new Map(vaultNames.map((vault) => [vault, new VaultServer(vault, server)]));

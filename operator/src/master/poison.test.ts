@@ -26,6 +26,10 @@ test('a Task that fits no command, such as one by a user with a very long name, 
   const user = `system:serviceaccount:roastery:${'a'.repeat(253)}`;
   expect(seenTask({ metadata: { uid, namespace, name, annotations: { [SUBMITTED_BY]: user } }, spec })).toMatch(/user/);
   expect(seenTask({ metadata: { uid, namespace, name, annotations: { [SUBMITTED_BY]: 'roastery' } }, spec })).toMatchObject({ uid });
+  const where = Array.from({ length: 8 }, () => ({ attribute: 'a', in: Array.from({ length: 100 }, () => 'b'.repeat(64)) }));
+  const features = Array.from({ length: 10 }, () => ({ name: 'f', kind: 'count' as const, where, most: 1 }));
+  const compute = { domain: 'retail.purchase', where: [], features, output: {} };
+  expect(seenTask({ metadata: { uid, namespace, name }, spec: { ...spec, compute } })).toMatch(/bytes, and may have 524288/);
 });
 
 const readerOf = (told: ChainReading, state: () => State, clock: FakeClock, onReading: () => void): ChainReader => {

@@ -1,6 +1,16 @@
 /** Task objects as this master sees them itself: one informer a listed namespace, and a memory of what it has seen (rule N5). */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { Command, encodeCanonical, equalBytes, isTerminal, SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol';
+import {
+  Command,
+  encodeCanonical,
+  equalBytes,
+  isTerminal,
+  MAX_COMMAND_BYTES,
+  SUBMITTED_BY,
+  TaskSpec,
+  type Task,
+  type TaskStatus,
+} from '@scs/protocol';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import type { Logger } from '@scs/proto/program/logger.ts';
 import type { z } from 'zod';
@@ -30,7 +40,9 @@ export const seenTask = (object: TaskObject): SeenTask | string => {
   const seen: SeenTask = { uid, namespace, name, spec: spec.data, user: annotations?.[SUBMITTED_BY] ?? '' };
   // what no block can hold would keep all else out of it, too
   const command = Command.safeParse({ type: 'task.admit', ...seen });
-  return command.success ? seen : problems(command.error);
+  if (!command.success) return problems(command.error);
+  const { length } = encodeCanonical(command.data);
+  return length <= MAX_COMMAND_BYTES ? seen : `the task has ${length} bytes, and may have ${MAX_COMMAND_BYTES}`;
 };
 const problems = ({ issues }: z.ZodError): string =>
   issues

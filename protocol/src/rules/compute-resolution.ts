@@ -3,6 +3,7 @@
  * and with a program and an output, so that it takes the path of a query from there on.
  */
 import { parseEpsilon, rhoOfEpsilon } from '../amounts.ts';
+import { encodeCanonical } from '../encoding/canonical.ts';
 import { integerRoot } from '../mechanisms/gaussian.ts';
 import { epsilonShare } from '../mechanisms/output-noise.ts';
 import type { PlanFeature } from '../models/plan.ts';
@@ -114,7 +115,7 @@ const outputOf = ({ vector, audience, features }: Compute['output'], program: Pl
   return { kind: 'vector', ...shape, bound: vector?.bound ?? longest(program), microRho };
 };
 
-/** A plan stands in the task's record and in its envelope, and both in the ConfigMap of the result. */
+/** Terms and plan stand in the proof beside the result, which must fit into a ConfigMap. */
 const MOST_PLAN_BYTES = 128 * 1024;
 
 /** The plan that runs `compute` over these records; `rest` says what its noise costs. */
@@ -133,10 +134,10 @@ export const computePlan = (
     compute: compute.value,
     ...rest,
   });
-  const bytes = found.ok ? encodePlan(found.value.plan).length : 0;
+  const bytes = found.ok ? encodePlan(found.value.plan).length + encodeCanonical(terms).length : 0;
   return bytes <= MOST_PLAN_BYTES
     ? found
-    : invalid(`its plan would have ${bytes} bytes, above ${MOST_PLAN_BYTES}; use fewer features or buckets`);
+    : invalid(`terms and plan would have ${bytes} bytes, above ${MOST_PLAN_BYTES}; use fewer features or buckets`);
 };
 
 /** `asked` is valid (`specProblem`). A vector and the count beside it get half of epsilon each. */
