@@ -93,6 +93,16 @@ describe('simulated enclaves', () => {
     });
   });
 
+  test('A5: one that held vouches for no other report, collateral, genesis or policy', () => {
+    const [good, policy] = [attest(chip, identity, measurement), policyWith()];
+    expect([problem(good, simulated, policy), problem({ ...good }, simulated, policy)]).toEqual([undefined, undefined]);
+    expect(problem({ ...good, report: flipByte(good.report, 700) }, simulated, policy)).toMatch(/signature/);
+    expect(problem({ ...good, collateral: [...good.collateral, '00'] }, simulated, policy)).toMatch(/collateral/);
+    expect(problem({ ...good, kind: 'tdx' }, simulated, policy)).toMatch(/simulated enclaves only/);
+    expect(problem(good, genesisWith({ kind: 'simulated', root: key('0e') }), policy)).toMatch(/root of genesis/);
+    expect(problem(good, simulated, policyWith({ measurements: ['5d'.repeat(48)] }))).toMatch(/measurement/);
+  });
+
   test('A1: the keys, task, role, subject and group are bound', () => {
     const attestation = attest(chip, identity, measurement);
     const others: Partial<EnclaveIdentity>[] = [

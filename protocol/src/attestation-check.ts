@@ -7,6 +7,7 @@ import { fromHex } from './encoding/bytes.ts';
 import type { Genesis } from './genesis.ts';
 import { verifySignature, isPublicKey } from './keys.ts';
 import type { Policy } from './policy.ts';
+import { Recent } from './recent.ts';
 import { chipStatement, SIMULATED_ALGORITHM } from './simulated-enclave.ts';
 import { snpCertificateProblem } from './snp-certificates.ts';
 import { GUEST_POLICY, parseSnpReport, SNP_SIGNED_BYTES, tcbReaches, type SnpReport } from './snp-report.ts';
@@ -109,6 +110,12 @@ export const counterAttestationFault = (
 ): AttestationFault | undefined =>
   problemOf(attestation, { expected: counterReportData(identity) }, `master ${identity.master}`, genesis, policy);
 
+/**
+ * Attestations that held, by what they bind, each with all that the checks read. A master meets one
+ * up to six times: in two commands, each when it comes in, when a block is made and when it is judged.
+ */
+const held = new Recent<readonly unknown[]>(1024);
+
 const problemOf = (
   attestation: Attestation,
   about: Pick<Claim, 'expected' | 'owner'>,
@@ -116,6 +123,9 @@ const problemOf = (
   genesis: Genesis,
   policy: Policy,
 ): AttestationFault | undefined => {
+  const given = [genesis, policy, about.owner, attestation.kind, attestation.report, ...attestation.collateral];
+  const known = held.get(about.expected);
+  if (known?.length === given.length && known.every((value, i) => value === given[i])) return undefined;
   const fault = (problem: string): AttestationFault => ({ code: 'AttestationInvalid', subject, problem });
   const wrongKind = kindFitsGenesis(attestation, genesis);
   if (wrongKind) return fault(wrongKind);
@@ -128,5 +138,6 @@ const problemOf = (
     const problem = check(claim);
     if (problem) return fault(problem);
   }
+  held.keep(about.expected, given);
   return undefined;
 };

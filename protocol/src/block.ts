@@ -18,8 +18,9 @@ export const Block = z.strictObject({
 export type Block = z.infer<typeof Block>;
 export const MAX_BLOCK_BYTES = 8 * 1024 * 1024;
 
-/** Bytes and digests of blocks by the block, which nobody changes: each is asked for several times on its way to being decided. */
+/** Nobody changes a block or its bytes. Each is made of the other once, though it is asked for at every step to a decision. */
 const encoded = new WeakMap<Block, Uint8Array>();
+const decoded = new WeakMap<Uint8Array, Block>();
 const digests = new WeakMap<Block, Digest<'block'>>();
 
 export const encodeBlock = (block: Block): Uint8Array => {
@@ -31,7 +32,8 @@ export const encodeBlock = (block: Block): Uint8Array => {
 };
 export const decodeBlock = (bytes: Uint8Array): Block => {
   if (bytes.length > MAX_BLOCK_BYTES) throw new RangeError(`block of ${bytes.length} bytes exceeds ${MAX_BLOCK_BYTES}`);
-  const block = decodeCanonicalAs((value) => Block.parse(value), bytes);
+  const block = decoded.get(bytes) ?? decodeCanonicalAs((value) => Block.parse(value), bytes);
+  decoded.set(bytes, block);
   encoded.set(block, bytes);
   return block;
 };

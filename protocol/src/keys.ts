@@ -5,6 +5,7 @@
 import { createPrivateKey, createPublicKey, hash, type KeyObject, sign as signBytes, verify as verifyBytes } from 'node:crypto';
 import { concat, fromHex, hex } from './encoding/bytes.ts';
 import { sha3 } from './encoding/hash.ts';
+import { Recent } from './recent.ts';
 
 const SPKI_ED25519 = fromHex('302a300506032b6570032100');
 const PKCS8_ED25519 = fromHex('302e020100300506032b657004220420');
@@ -18,35 +19,20 @@ export const isAddress = (address: string): boolean => /^0x[0-9a-f]{64}$/.test(a
  * Signatures that held, the latest of them: a master applies a command when it comes in, when it makes a block of it and when it looks at
  * that block, and verifying is what most of that costs. What did not hold is not kept: anybody can send as much of it as he likes.
  */
-const verified = new Set<string>();
-const MOST_VERIFIED = 2048;
+const verified = new Recent<true>(8192);
 
 /** False for a malformed key or signature too: what comes from outside never throws here. */
 export const verifySignature = (publicKey: string, message: Uint8Array, signature: string): boolean => {
   if (!isPublicKey(publicKey) || !isSignature(signature)) return false;
-  const all = `${publicKey}${signature}${hash('sha3-256', message, 'hex')}`;
-  if (verified.has(all)) return true;
-  if (!verifyBytes(null, message, keyObjectOf(publicKey), fromHex(signature))) return false;
-  verified.add(all);
-  if (verified.size > MOST_VERIFIED) dropOldest(verified);
-  return true;
+  const all = hash('sha256', `${publicKey}${signature}${hash('sha256', message)}`, 'binary');
+  return verified.get(all) ?? (verifyBytes(null, message, keyObjectOf(publicKey), fromHex(signature)) && verified.keep(all, true));
 };
 
-const dropOldest = (entries: { keys(): Iterable<string>; delete(key: string): unknown }): void => {
-  for (const oldest of entries.keys()) return void entries.delete(oldest);
-};
-
-/** Parsed keys, the latest few thousand: parsing costs a third of a verification, and the same keys come again and again. */
-const parsed = new Map<string, KeyObject>();
-const MOST_PARSED = 4096;
-const keyObjectOf = (publicKey: string): KeyObject => {
-  const known = parsed.get(publicKey);
-  if (known) return known;
-  const key = createPublicKey({ key: Buffer.from(concat(SPKI_ED25519, fromHex(publicKey))), format: 'der', type: 'spki' });
-  parsed.set(publicKey, key);
-  if (parsed.size > MOST_PARSED) dropOldest(parsed);
-  return key;
-};
+/** Parsing costs a third of a verification, and the same keys come again and again. */
+const parsed = new Recent<KeyObject>(2048);
+const parse = (publicKey: string): KeyObject =>
+  createPublicKey({ key: Buffer.from(concat(SPKI_ED25519, fromHex(publicKey))), format: 'der', type: 'spki' });
+const keyObjectOf = (publicKey: string): KeyObject => parsed.get(publicKey) ?? parsed.keep(publicKey, parse(publicKey));
 
 /** Signs with a 32-byte seed in hex. Deterministic (RFC 8032). */
 export const sign = (seed: string, message: Uint8Array): string => signerOf(seed)(message);

@@ -1,7 +1,8 @@
 import http from 'node:http';
 import https from 'node:https';
+import { isDeepStrictEqual } from 'node:util';
 import type { KubeConfig } from '@kubernetes/client-node';
-import type { Clock } from '@scs/proto/program/clock.ts';
+import { type Clock, WOKEN } from '@scs/proto/program/clock.ts';
 import { ApiError, errorFromReply, networkError } from './errors.ts';
 
 export interface HttpRequest {
@@ -48,13 +49,12 @@ const credentials = (headers: https.RequestOptions['headers']): http.OutgoingHtt
 /** Keeps connections, and starts anew when a certificate was renewed on disk. Watches must not use up the requests' connections. */
 function agentPool(secure: boolean, maxSockets: number): (tls: Tls) => http.Agent {
   let agent: http.Agent | undefined;
-  let madeFor = '';
+  let madeFor: Tls | undefined;
   return (tls) => {
-    const fingerprint = JSON.stringify(tls);
-    if (agent === undefined || fingerprint !== madeFor) {
+    if (agent === undefined || !isDeepStrictEqual(tls, madeFor)) {
       const options = { keepAlive: true, keepAliveMsecs: 30_000, maxSockets, maxFreeSockets: 8 };
       agent = secure ? new https.Agent({ ...options, ...tls }) : new http.Agent(options);
-      madeFor = fingerprint;
+      madeFor = tls;
     }
     return agent;
   };
@@ -116,7 +116,7 @@ export function createTransport(kubeConfig: KubeConfig, options: TransportOption
       throw failure(thrown, request, timedOut);
     } finally {
       unlink();
-      done.abort();
+      done.abort(WOKEN);
       await expiry;
     }
   };

@@ -1,4 +1,4 @@
-import { setTimeout as timer } from 'node:timers/promises';
+import { addAbortListener } from 'node:events';
 
 /** Time as a port: programs wait and stamp through a `Clock`, so that no test sleeps. */
 export interface Clock {
@@ -16,12 +16,18 @@ export const monotonic = (clock: Clock): number => clock.monotonic?.() ?? clock.
 /** Longest delay that a timer takes; a longer one would fire at once. */
 const LONGEST_MS = 2 ** 31 - 1;
 
-export const sleep: Clock['sleep'] = async (ms, signal) => {
-  try {
-    await timer(Math.min(Math.max(ms, 0), LONGEST_MS), undefined, signal && { signal });
-  } catch (error) {
-    if (!signal?.aborted) throw error;
-  }
-};
+/** A reason for `abort` that only ends a sleep. Without a reason, each abort builds an exception with its stack. */
+export const WOKEN = 'woken';
+
+export const sleep: Clock['sleep'] = (ms, signal) =>
+  new Promise((resolve) => {
+    const wake = (): void => {
+      clearTimeout(timer);
+      listener?.[Symbol.dispose]();
+      resolve();
+    };
+    const timer = setTimeout(wake, Math.min(Math.max(ms, 0), LONGEST_MS));
+    const listener = signal && addAbortListener(signal, wake);
+  });
 
 export const realClock: Clock = { now: () => Date.now(), monotonic: () => performance.now(), sleep };

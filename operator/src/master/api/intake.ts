@@ -24,13 +24,13 @@ const isIncoming = (call: object): call is Incoming => 'stream' in call && 'inco
 /** Ends the call whose bytes are too many; the caller's others go on, and nobody else's are touched. */
 export const boundedIntake = (authorities: Authorities): ServerInterceptor => {
   const held = new Map<string, number>();
-  const callers = new WeakMap<object, string>();
+  const callers = new WeakMap<object, { readonly caller: string; readonly auth: ReturnType<ServerInterceptingCall['getAuthContext']> }>();
   return ({ requestStream, responseStream }, call) => {
     if (!isIncoming(call)) throw new TypeError('this version of grpc-js keeps the stream of a call elsewhere');
     const { stream, incomingEncoding } = call;
     const connection = stream.session ?? stream;
-    const caller = callers.get(connection) ?? callerIdentity(call, authorities) ?? '';
-    callers.set(connection, caller);
+    const { caller, auth } = callers.get(connection) ?? { caller: callerIdentity(call, authorities) ?? '', auth: call.getAuthContext() };
+    callers.set(connection, { caller, auth });
     let own = 0;
     let isRead = false;
     const hold = (bytes: number): number => {
@@ -51,12 +51,14 @@ export const boundedIntake = (authorities: Authorities): ServerInterceptor => {
       holdOrEnd(before + piece.length + PIECE_BYTES);
     });
     stream.once('close', () => hold(0));
-    return new ServerInterceptingCall(call, {
+    const bounded = new ServerInterceptingCall(call, {
       start: (next) => (incomingEncoding === 'identity' ? next() : call.sendStatus(UNPACKS_NOTHING)),
       sendMessage: (message, next) => {
         next(message);
         if (!responseStream) holdOrEnd(own + stream.writableLength); // whoever streams waits for the caller
       },
     });
+    bounded.getAuthContext = () => auth; // a connection has one certificate, which grpc-js would parse again for each call
+    return bounded;
   };
 };

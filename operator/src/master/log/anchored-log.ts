@@ -7,7 +7,7 @@ import { committeeOf, partAt, type Command, type Committee, type Genesis, type H
 import type { MerkleMap, Part, Vote } from '@scs/protocol';
 import { signAnchor } from '@scs/protocol/anchor.ts';
 import { backoffMs } from '@scs/proto/program/backoff.ts';
-import { type Clock, monotonic } from '@scs/proto/program/clock.ts';
+import { type Clock, monotonic, WOKEN } from '@scs/proto/program/clock.ts';
 import { errorFields, type Logger } from '@scs/proto/program/logger.ts';
 import { catchUp } from './catch-up.ts';
 import { type Condition, conditionAt, conditionOf, endOf } from './condition.ts';
@@ -174,7 +174,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     }
   }
   wake(): void {
-    this.#woken.abort();
+    this.#woken.abort(WOKEN);
   }
   #failed(thrown: unknown): void {
     if (thrown instanceof DiskError && thrown.code === 'VoteExists') this.#hindered = conditionOf(thrown.code, thrown.message);

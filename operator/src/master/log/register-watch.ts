@@ -4,7 +4,7 @@
  */
 import { committeeIn, type Committee } from '@scs/protocol';
 import { backoffMs } from '@scs/proto/program/backoff.ts';
-import { type Clock, monotonic } from '@scs/proto/program/clock.ts';
+import { type Clock, monotonic, WOKEN } from '@scs/proto/program/clock.ts';
 import { errorFields, type Logger } from '@scs/proto/program/logger.ts';
 import { ChainError } from '../settlement/chain.ts';
 import { type Condition, conditionOf } from './condition.ts';
@@ -73,7 +73,7 @@ export class RegisterWatch {
   /** Another master has seen a new block: the next look is now, and more follow soon, as this master's node may be a little behind. */
   ask(): void {
     this.#askedAt = monotonic(this.#o.clock);
-    this.#asked.abort();
+    this.#asked.abort(WOKEN);
   }
   /** A reading that began after this call, or none when the node does not answer. */
   async look(): Promise<void> {

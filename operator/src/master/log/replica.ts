@@ -4,6 +4,7 @@ import {
   certificateFault,
   decodeBlock,
   encodeCanonical,
+  equalBytes,
   generationAfter,
   generationAt,
   headOf,
@@ -65,7 +66,7 @@ export class Replica {
   readonly #o: ReplicaOptions;
   readonly #shelf: Shelf;
   readonly #handlers = new Set<(decided: Decided) => void>();
-  readonly #evaluations = new Map<string, Evaluated>();
+  #evaluations: readonly Evaluated[] = [];
   #state: State;
   #certificate: Certificate | undefined;
   #last: Block | undefined;
@@ -114,6 +115,8 @@ export class Replica {
 
   /** What the bytes do on the state here. Hostile bytes give a fault, never an exception. */
   evaluate(bytes: Uint8Array): Evaluation {
+    const known = this.#evaluations.find((one) => one.before === this.#state && equalBytes(one.bytes, bytes));
+    if (known) return { ok: true, evaluated: known };
     let block: Block;
     try {
       block = decodeBlock(bytes);
@@ -123,18 +126,13 @@ export class Replica {
         fault: { code: 'BlockMalformed', message: error instanceof Error ? error.message.slice(0, 300) : 'not a block' },
       };
     }
-    const digest = blockDigest(block);
-    const known = this.#evaluations.get(digest);
-    if (known && known.before === this.#state) return { ok: true, evaluated: known };
     const misfit = this.#misfit(block);
     if (misfit) return { ok: false, fault: { code: 'BlockMisfit', message: misfit } };
     const applied = this.#o.rules.applyBlock(this.#state, block);
     if (!applied.ok) return applied;
     const head = headOf(block, this.#o.genesis, hex(applied.state.root()));
     const evaluated = { block, bytes, head, before: this.#state, state: applied.state };
-    this.#evaluations.set(digest, evaluated);
-    const oldest = this.#evaluations.keys().next().value;
-    if (this.#evaluations.size > KEPT_EVALUATIONS && oldest !== undefined) this.#evaluations.delete(oldest);
+    this.#evaluations = [evaluated, ...this.#evaluations].slice(0, KEPT_EVALUATIONS);
     return { ok: true, evaluated };
   }
 
@@ -186,7 +184,7 @@ export class Replica {
     // of height 0 the disk holds no state
     this.#o.disk.append({ height: block.height, bytes, certificate }, this.#last ? changes : map.entries());
     this.#settle(block, certificate, state);
-    this.#evaluations.clear();
+    this.#evaluations = [];
     for (const handler of this.#handlers) handler({ block, certificate, state, touched });
     for (const key of touched) this.#shelf.offer(map, key);
   }
