@@ -8,6 +8,7 @@ import { compute } from './compute/benchmark.ts';
 import { devnet } from './devnet.ts';
 import { latency } from './latency.ts';
 import { machine } from './machine.ts';
+import { memory } from './memory/benchmark.ts';
 import { micro } from './micro.ts';
 import { privacy } from './privacy.ts';
 import { plain, writeFigures, type Report } from './report.ts';
@@ -18,6 +19,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
 
   latency      apply to completed on the embedded cluster, beside a bare Job (starts that cluster anew)
   throughput   tasks/s with fake pods, beside bare Jobs; memory and processor time
+  memory       what 10,000 finished tasks add to a master's memory, beside its disk
   micro        rules, Merkle state, certificates, noise, encoding, beside bare crypto and Map
   privacy      samplers beside OpenDP's; a million random steps of the budget ledger; 10,000 races of a revocation with a release;
                whole tasks on data sets that differ in one person
@@ -55,6 +57,7 @@ const main = async (): Promise<void> => {
   const benchmarks: Readonly<Record<string, () => Promise<Report>>> = {
     latency: () => latency(values.quick, values.attach),
     throughput: () => throughput(counts('--tasks', values.tasks ?? (values.quick ? '10' : '100,1000'), 5)),
+    memory: () => memory(values.quick),
     micro: () => micro(values.quick),
     privacy: () => privacy(values.quick),
     vault: () => vault(values.quick, counts('--records', values.records ?? (values.quick ? '100000' : '1000000,10000000'), 9)),

@@ -6,6 +6,7 @@ import { enterpriseIdentity } from '@scs/proto/tls.ts';
 import {
   API_VERSION,
   decodeCanonical,
+  decodeRecord,
   encodeCommand,
   leafFault,
   utf8,
@@ -116,6 +117,15 @@ describe('one query', () => {
     expect(events.items.filter((e) => e.regarding?.name === 'coffee').map((e) => e.reason)).toEqual(
       expect.arrayContaining(['Accepted', 'Dispatched', 'AwaitingSettlement', 'Completed']),
     );
+  });
+
+  test('T7, B2: no master has it in memory now, and an enterprise that asks later gets its certified record', async () => {
+    const key = `task/${(await untilState('coffee', 'completed')).metadata.uid}`;
+    await until('all have shelved it', () => group.masters.every((master) => master?.log.state().map.isShelved(key)) || undefined);
+    const masters = group.mastersFor('alder');
+    const leaf = await masters.getLeaf(key).finally(() => masters.close());
+    const record = decodeRecord('task', leaf!.value);
+    expect([record.state, ...record.parts.map(({ state }) => state)]).toEqual(['completed', 'released', 'released', 'released']);
   });
 
   test('N6: a forged status is repaired', async () => {

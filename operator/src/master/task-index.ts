@@ -30,6 +30,12 @@ export class TaskIndex {
   record(uid: string): TaskRecord | undefined {
     return this.#log.state().get('task', uid);
   }
+  /** undefined for a task that the log lacks. It reads nothing from the disk. */
+  hasEnded(uid: string): boolean | undefined {
+    if (this.#log.state().map.isShelved(`task/${uid}`)) return true;
+    const record = this.record(uid);
+    return record && isTerminal(record.state);
+  }
   unfinished(): Iterable<string> {
     return this.#unfinished;
   }

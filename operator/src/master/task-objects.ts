@@ -64,9 +64,11 @@ class EndedTask implements TaskObject {
     return JSON.parse(inflateRawSync(Buffer.from(this.#status, 'latin1')).toString()) as TaskStatus;
   }
 }
+/** A status may be forged, so the spec stays until the log has the task. */
+export const keptOf = (object: TaskObject, isAdmitted: boolean): TaskObject =>
+  isAdmitted && object.status?.state && isTerminal(object.status.state) ? new EndedTask(object) : object;
 
 export interface TaskObjectsOptions {
-  /** Whether the log has the task. A status alone does not tell: it may be forged. */
   readonly isAdmitted: (uid: string) => boolean;
   readonly cluster: Cluster;
   readonly namespaces: readonly string[];
@@ -89,8 +91,7 @@ export class TaskObjects {
       else if (uid !== undefined) this.#byUid.set(uid, change.object);
       onChange(change);
     };
-    const keep = (object: TaskObject): TaskObject =>
-      object.status?.state && isTerminal(object.status.state) && isAdmitted(object.metadata.uid ?? '') ? new EndedTask(object) : object;
+    const keep = (object: TaskObject): TaskObject => keptOf(object, isAdmitted(object.metadata.uid ?? ''));
     const shared = { cluster, kind: scpKind('Task'), clock, logger, keep, onChange: told, ...(observer && { observer }) };
     this.#informers = new Map(namespaces.map((namespace) => [namespace, startInformer<TaskObject>({ ...shared, namespace })]));
   }

@@ -1,6 +1,6 @@
 /** Sealed blobs of tasks (rules M3, M5, H5): bounded by what was decided of the task, held by at least two masters, dropped with it. */
 import { EventEmitter, once } from 'node:events';
-import { blobDigest, isTerminal, MAX_OUTPUT_VALUES, type TaskRecord } from '@scs/protocol';
+import { blobDigest, MAX_OUTPUT_VALUES, type TaskRecord } from '@scs/protocol';
 import { mailboxOf } from '@scs/protocol/sums/letters.ts';
 import { type Logger, errorFields } from '@scs/proto/program/logger.ts';
 import type { Disk, StoredBlob } from '../log/disk.ts';
@@ -182,9 +182,9 @@ export class Blobs {
   /** Drops what ended tasks left: slices at once, the result when its Task object is gone. */
   collect(objectExists: (uid: string) => boolean): void {
     for (const task of this.#disk.blobTasks()) {
-      const record = this.#tasks.record(task);
-      if (record && !isTerminal(record.state)) continue;
-      if (record && objectExists(task)) this.#disk.dropBlobs(task, 'slice/');
+      const ended = this.#tasks.hasEnded(task);
+      if (ended === false) continue;
+      if (ended && objectExists(task)) this.#disk.dropBlobs(task, 'slice/');
       else this.#disk.dropBlobs(task);
     }
   }

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import type { TaskState } from '@scs/protocol';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { keptOf, type TaskObject } from './task-objects.ts';
+
+const identity = { name: 'coffee', namespace: 'roastery', uid: 'ab', resourceVersion: '7', deletionTimestamp: '2026-01-01T00:00:00Z' };
+const anObject = (state: TaskState): TaskObject => ({
+  metadata: { ...identity, annotations: { note: 'long' } },
+  spec: aTask().spec(),
+  status: { state, message: 'ε is “too high”' },
+});
+
+test('T7, N6: of an ended Task, a master keeps who it is and its whole status', () => {
+  const { metadata, spec, status } = keptOf(anObject('rejected'), true);
+  expect({ metadata, spec, status }).toEqual({ metadata: identity, status: anObject('rejected').status });
+});
+
+test.each([
+  ['runs', anObject('dispatched'), true],
+  ['claims to have ended, and is not in the log', anObject('completed'), false],
+])('N5: a Task that %s is kept whole', (_, object, isAdmitted) => {
+  expect(keptOf(object, isAdmitted)).toBe(object);
+});

@@ -1,0 +1,54 @@
+/** As much of an API server as projections need. Its objects lie in a file, so that they don't count as the master's memory. */
+import { EventEmitter, on } from 'node:events';
+import { DatabaseSync } from 'node:sqlite';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { Cluster } from '@scs/operator/kube/client.ts';
+import type { KubeObject } from '@scs/operator/kube/objects.ts';
+import { asObject, listAll } from '@scs/operator/kube/wire.ts';
+
+export const diskCluster = (file: string): Cluster => {
+  const db = new DatabaseSync(file);
+  db.exec(
+    'PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; CREATE TABLE IF NOT EXISTS objects (kind, name, json, PRIMARY KEY (kind, name))',
+  );
+  const select = db.prepare('SELECT json FROM objects WHERE kind = ? AND name = ?');
+  const page = db.prepare('SELECT name, json FROM objects WHERE kind = ? AND name > ? ORDER BY name LIMIT ?');
+  const insert = db.prepare('INSERT OR REPLACE INTO objects VALUES (?, ?, ?)');
+  const changes = new EventEmitter();
+  let version = 0;
+
+  const parsed = <T extends KubeObject>(json: unknown): T => asObject<T>(JSON.parse(String(json)));
+  const read = async <T extends KubeObject>(kind: string, name: string): Promise<T | undefined> => {
+    await turn();
+    const row = select.get(kind, name);
+    return row && parsed<T>(row['json']);
+  };
+  const write = async <T extends KubeObject>(object: T): Promise<T> => {
+    const { kind = '', metadata } = object;
+    const old = await read(kind, metadata.name);
+    const merged = { ...old, ...object, metadata: { ...old?.metadata, ...metadata, resourceVersion: String(++version) } };
+    const json = JSON.stringify(merged);
+    insert.run(kind, metadata.name, json);
+    changes.emit(kind, json);
+    return merged;
+  };
+  return {
+    get: ({ kind, name }) => read(kind.kind, name),
+    list: (kind, options = {}) =>
+      listAll(kind, options, async (query) => {
+        await turn();
+        const rows = page.all(kind.kind, query['continue'] ?? '', Number(query['limit']));
+        const metadata = { resourceVersion: String(version), continue: rows.at(-1)?.['name'] };
+        return { items: rows.map((row) => parsed(row['json'])), metadata };
+      }),
+    apply: write,
+    applyStatus: write,
+    create: write,
+    replace: write,
+    replaceStatus: write,
+    delete: () => Promise.resolve('gone'),
+    async *rawWatch({ kind }, { signal }) {
+      for await (const [json] of on(changes, kind, { signal })) yield { type: 'MODIFIED', object: parsed(json) };
+    },
+  };
+};

@@ -1,0 +1,118 @@
+/**
+ * The parts of a master that keep something for each task, in a process of their own. It takes a
+ * folder and numbers of tasks, and prints a `Reading` at its start and at each of those numbers.
+ */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { API_VERSION, committeeOf, encodeBlock, SUBMITTED_BY, type Block } from '@scs/protocol';
+import { certified } from '@scs/protocol/testing/log.ts';
+import { realClock, sleep } from '@scs/proto/program/clock.ts';
+import { Blobs } from '@scs/operator/master/api/blobs.ts';
+import { TaskStreams } from '@scs/operator/master/api/task-streams.ts';
+import type { Log } from '@scs/operator/master/log/log.ts';
+import { ReplicaLog } from '@scs/operator/master/log/replica-log.ts';
+import { openDisk } from '@scs/operator/master/log/sqlite-disk.ts';
+import { Projector } from '@scs/operator/master/projection/projector.ts';
+import { TaskIndex } from '@scs/operator/master/task-index.ts';
+import { TaskObjects } from '@scs/operator/master/task-objects.ts';
+import { until } from '../../cluster/api.ts';
+import { diskCluster } from './disk-cluster.ts';
+import { BATCH, copyingRules, evidenceAt, original, uidsAt, world } from './settled-copies.ts';
+
+/** Bytes, but for the first two. */
+export interface Reading {
+  readonly tasks: number;
+  readonly processorMs: number;
+  readonly used: number;
+  readonly resident: number;
+  readonly disk: number;
+}
+
+class LoneLog extends ReplicaLog implements Log {
+  propose = () => Promise.resolve({ ok: false, code: 'Unavailable', message: 'this log takes no commands' } as const);
+  isPrimary = () => true;
+  primary = () => 0;
+  wake = () => {};
+  decideNext(): void {
+    const block: Block = { ...world.blocks[0]!, height: this.height() + 1n, parent: this.replica.parent(), commands: [] };
+    const evaluation = this.replica.evaluate(encodeBlock(block));
+    if (!evaluation.ok) throw new Error(evaluation.fault.message);
+    this.replica.decide(encodeBlock(block), certified(world, block, evaluation.evaluated.head.stateRoot));
+  }
+}
+
+const [folder = '', ...counts] = process.argv.slice(2);
+const began = process.cpuUsage();
+const { genesis, genesisDigest } = world;
+const { namespace, spec } = original;
+const file = join(folder, 'master.db');
+const disk = openDisk({ file, genesis: genesisDigest, master: 0 });
+const cluster = diskCluster(join(folder, 'cluster.db'));
+const shared = { cluster, clock: realClock, logger: console, committee: committeeOf(genesis) };
+const log = new LoneLog({ ...shared, disk, rules: copyingRules, genesis: genesisDigest, genesisTime: genesis.time });
+const index = new TaskIndex(log);
+const blobs = new Blobs(disk, index, [], console);
+void new TaskStreams(log, index, realClock);
+const objects: TaskObjects = new TaskObjects({
+  ...shared,
+  namespaces: [namespace],
+  isAdmitted: (uid) => log.state().map.has(`task/${uid}`),
+  onChange: (change) => projector.taskChanged(change),
+});
+const projector = new Projector({
+  ...shared,
+  log,
+  blobs,
+  genesis,
+  genesisDigest,
+  tasks: () => objects,
+  blockAt: (height) => Promise.resolve(evidenceAt(height)),
+  events: { record: () => {} },
+  notAdmitting: () => undefined,
+});
+projector.start();
+await objects.hasSynced();
+
+const finishBatch = async (): Promise<void> => {
+  const uids = uidsAt(log.height() + 1n);
+  for (const uid of uids) {
+    const metadata = {
+      name: uid,
+      namespace,
+      uid,
+      creationTimestamp: new Date().toISOString(),
+      annotations: { [SUBMITTED_BY]: 'roastery' },
+    };
+    await cluster.create({ apiVersion: API_VERSION, kind: 'Task', metadata, spec });
+  }
+  disk.transaction(false, () => {
+    for (const task of uids) disk.putBlob({ task, name: `result/${original.sealedResult}`, bytes: new Uint8Array(1024) });
+  });
+  log.decideNext();
+  const isShown = () => Promise.resolve(uids.every((uid) => objects.byUid(uid)?.status?.state === 'completed') || undefined);
+  await until('the status of a batch', isShown, { timeoutMs: 60_000, everyMs: 100 });
+};
+const report = async (): Promise<void> => {
+  const { user, system } = process.cpuUsage(began);
+  blobs.collect((uid) => objects.byUid(uid) !== undefined);
+  globalThis.gc?.();
+  await sleep(500); // buffers are freed after the collection
+  globalThis.gc?.();
+  const { heapUsed, external, rss } = process.memoryUsage();
+  const tasks = Number(log.height()) * BATCH;
+  const reading: Reading = {
+    tasks,
+    processorMs: (user + system) / 1000,
+    used: heapUsed + external,
+    resident: rss,
+    disk: statSync(file).size,
+  };
+  console.log(JSON.stringify(reading));
+};
+
+await report();
+for (const count of counts) {
+  while (Number(log.height()) * BATCH < Number(count)) await finishBatch();
+  await report();
+}
+process.exit();
