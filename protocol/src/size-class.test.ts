@@ -4,12 +4,25 @@ import type { TaskResult } from './evidence.ts';
 import { MAX_OUTPUT_VALUES } from './output-layout.ts';
 import { fileClass, unpadded } from './size-class.ts';
 import { encodeCanonical } from './encoding/canonical.ts';
+import { commitTo } from './sums/curve.ts';
+import { proveOpening } from './sums/opening.ts';
 import { decodeSliceOutput, decodeTaskResult, encodeSliceOutput, encodeSliceRelease, encodeTaskResult } from './slice-input.ts';
 import { digestOf } from './testing/keys.ts';
 
 const nonce = digestOf('nonce');
 const envelope = digestOf('envelope');
 const numbers = (length: number) => fc.array(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n }), { minLength: length, maxLength: length });
+
+test('S5, M3: the size of a result does not tell how many numbers its proof hides', () => {
+  const sum = { numbers: Array.from({ length: 100 }, () => 70n), blinding: 1n };
+  const sizes = [0, 1, 100].map((many) => {
+    const shown = sum.numbers.map((n, i) => (i < many ? n : null));
+    const cells = shown.map((count) => ({ label: 'cell', count: count ?? undefined }));
+    const opening = many === 0 ? null : proveOpening({ commitment: commitTo(sum), shown }, sum);
+    return encodeTaskResult({ envelope: 'ab'.repeat(32), cells, opening, vaults: 3, epsilon: 1n, cellsPerSubject: 1 }).length;
+  });
+  expect(new Set(sizes).size).toBe(1);
+});
 
 test('B4: a sealed output is as long whatever its numbers are', () =>
   fc.assert(

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol';
+import { saveResult } from '../saved-result.ts';
 import { notFound, testApiServer, type TestApiServer } from '../testing/api-server.ts';
 import { symphony, type Ran } from '../testing/cli.ts';
 import { settledTask, submitterFolder, type SettledTask } from '../testing/settled-task.ts';
@@ -58,6 +59,15 @@ test('saved, and read again when the Task is gone: the same answer, the same pro
   expect((await scs('result', task[0]!)).err).toContain('If it is in another namespace, say so with -n NAMESPACE. (NotFound)');
   expect(await scs('result', '-f', at('coffee.json'))).toEqual({ ...saved, err: '' });
   expect(await scs('verify', '-f', at('coffee.json'))).toEqual(verified);
+});
+test('M3: numbers that are not the sum of the released outputs are not shown', async () => {
+  const lie = await settledTask({
+    resultKey: settled.resultKey,
+    alter: (result) => ({ ...result, cells: result.cells.with(0, { label: 'under_45', count: 413n }) }),
+  });
+  await saveResult(at('lie.json'), lie);
+  const ran = await scs('result', '-f', at('lie.json'));
+  expect(ran).toMatchObject({ code: 1, out: '', err: expect.stringContaining('not the sum of what the Vaults released') });
 });
 test('a save replaces an earlier one of the same task, and nothing else', async () => {
   const before = readFileSync(at('coffee.json'), 'utf8');

@@ -10,6 +10,7 @@ import { formatOf, keysIfGiven, keysOf, keysOptions } from '../options.ts';
 import { proofOf, savedOption, SAVED_HELP, type Proof } from '../proof.ts';
 import { resultJson, resultLines } from '../result-table.ts';
 import { saveResult } from '../saved-result.ts';
+import { numbersProblem } from '../verify/sum.ts';
 import { readableRecord } from '../verify/task-record.ts';
 
 /** To standard error: standard output is the result's. */
@@ -62,6 +63,9 @@ ${KUBE_HELP}`,
     if (!envelopeDigest || blobDigest(bundle.sealed) !== handed?.digest)
       throw new CliError('ResultMismatch', 'The sealed result is not the one that the status names. See kubectl symphony verify.');
     const opened = await openResult(bundle.sealed, await readSeed(keys, 'result.key'), envelopeDigest);
+    const record = readableRecord(bundle.task.value);
+    const problem = record?.masked && numbersProblem(record, opened);
+    if (problem) throw new CliError('ResultMismatch', `The aggregator's proof fails: ${problem}. See kubectl symphony verify.`);
     if (format === 'json') return invocation.out(resultJson(opened));
     for (const line of [...resultLines(opened), ...suppressionNote(proof, opened)]) invocation.out(line);
     if (handed.provisional) invocation.out('Provisional: the challenge window is still open.');
