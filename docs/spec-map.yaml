@@ -685,10 +685,22 @@ M2:
 M3:
   says: >-
     The aggregator adds up masked outputs and sees none of them alone. Homomorphic commitments let
-    anyone check that the sum is right.
-  pending: >-
-    The aggregator sees each Vault's noised output, sealed to it, and the commitments are plain
-    hashes. `kubectl symphony verify` says so.
+    anyone check that the sum is right, and the result proves to the submitter each count and sum
+    that it shows. A slice that is silent or sends something else is left out unpaid, as long as no
+    sum with it can be opened. This holds for tasks dispatched from version 3 of the protocol on.
+  code:
+    - protocol/src/sums/masking.ts#maskOutput
+    - protocol/src/sums/adding.ts#addMasked
+    - protocol/src/sums/public-check.ts#masksProblem
+    - protocol/src/sums/opening.ts#openingFits
+    - protocol/src/rules/mask-set.ts#withNewSet
+    - protocol/src/rules/set-report.ts#reportOnSet
+  test:
+    - protocol/src/sums/adding.test.ts
+    - protocol/src/sums/opening.test.ts
+    - protocol/src/rules/mask-set.test.ts
+    - enclave-sidecar/src/masked-sum.test.ts
+    - cli/src/verify/verify-task.test.ts
 M4:
   says: >-
     A stage ends when all Vaults asked have answered, or at its deadline with at least the quorum.
@@ -953,7 +965,7 @@ K10:
   says: >-
     A task that ends without a result costs nothing if no output left a Vault. Otherwise the
     submitter pays for the Vaults whose output left and the privacy that they spent, and the task
-    settles like any other.
+    settles like any other. A Vault that was left out of the sum for its slice's fault is not paid.
   code:
     - protocol/src/rules/pricing.ts#failedPrice
     - protocol/src/rules/ending.ts#endTask

@@ -1,4 +1,7 @@
-/** What the aggregator takes from a slice (rules A5, B3, M2): only an output that opens the released commitment, with the released evidence. */
+/**
+ * What the aggregator takes from a slice of a task without masks (rules A5, B3, M2, X4): only an
+ * output that opens the released commitment, with the released evidence.
+ */
 import {
   attestationFault,
   decodeSlicePayload,
