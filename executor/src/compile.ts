@@ -3,15 +3,16 @@
  *
  *   entering   each record: whether it matches `where`, and which cells it then enters
  *   totals     what the records of each subject add up to in each cell, if something is measured
- *   people     each eligible subject once, with the set of all cells that it enters
- *   places     the plan's cells; a subject counts in the first k that it enters
+ *   people     each eligible subject once, with the set of the first k cells that it enters
+ *   places     the plan's cells
  *
  * Three things keep the statement safe and repeatable:
  *
  *   - Column names are those of the snapshot, and quoted. Every value is a parameter.
  *   - Only whole numbers are counted. Nothing depends on row order, clock, chance or locale (X3).
  *   - Memory and time must not tell how many records match (B4). So `where` filters no record out,
- *     and only decides what a record adds.
+ *     and only decides what a record adds. It does so by arithmetic with 0 and 1, because DuckDB's
+ *     CASE and bit_count take longer for some values than for others.
  */
 import { outputParts, type OutputPart, type Plan, type PlanMeasure } from '@scs/protocol';
 import { condition } from './conditions.ts';
@@ -48,8 +49,8 @@ interface Source {
   /** The parameter with the path of the file of eligible subjects. */
   readonly eligible: string;
   /**
-   * A query for each record: its subject, whether it matches `where`, its group, and what is
-   * measured.
+   * A query for each record: its subject, whether it matches `where` (1 or 0), its group, and what
+   * is measured.
    */
   readonly records: string;
 }
@@ -60,7 +61,8 @@ const sourceOf = (plan: Plan, columns: Columns, { snapshot, eligible, subjects =
   const grouped = plan.group.column === undefined ? '' : `, CAST(r.${quote(plan.group.column)} AS VARCHAR) AS grouped`;
   const measured = (plan.measures ?? []).map(({ column }, i) => `, r.${quote(column)} AS m${i}`).join('');
   const range = isWithin(subjects, columns.get('subject')!, parameters);
-  const records = `SELECT r.subject AS subject, ${condition(plan, parameters)} AS holds${grouped}${measured} FROM read_parquet(${path}) r WHERE ${range}`;
+  const holds = `CAST((${condition(plan, parameters)}) IS TRUE AS BIGINT)`;
+  const records = `SELECT r.subject AS subject, ${holds} AS holds${grouped}${measured} FROM read_parquet(${path}) r WHERE ${range}`;
   return { plan, parameters, eligible: listed, records };
 };
 
@@ -87,46 +89,59 @@ const enteringOf = ({ plan, parameters, records }: Source): string => {
  * Table `totals`: what the records of a subject add up to, for each set of cells that they enter.
  */
 const totalsOf = ({ plan: { measures = [] } }: Source): string => {
-  const sums = measures.map((_, i) => `, sum(CASE WHEN holds THEN m${i} END) AS m${i}`).join('');
-  return `totals AS MATERIALIZED (SELECT subject, cells, bool_or(holds) AS holds${sums} FROM entering GROUP BY subject, cells)`;
+  const sums = measures.map((_, i) => `, sum(m${i} * holds) AS m${i}`).join('');
+  return `totals AS MATERIALIZED (SELECT subject, cells, bit_or(holds) AS holds${sums} FROM entering GROUP BY subject, cells)`;
+};
+
+/** The first k of a subject's cells. Each of k steps takes the lowest bit off, and the rest is what doesn't count. */
+const firstCells = ({ plan, parameters }: Source): string => {
+  if (plan.cellsPerSubject >= plan.group.cells.length) return 's.cells';
+  if (plan.cellsPerSubject === 1) return 's.cells & (-s.cells)';
+  const steps = `CAST(range(${integer(plan.cellsPerSubject, parameters)}) AS ${setType(plan)}[])`;
+  return `s.cells - list_reduce(${steps}, lambda rest, step: rest & (rest - 1), s.cells)`;
 };
 
 /** Table `people`, made from the records, or from their totals where something is measured. */
-const peopleOf = (from: 'entering' | 'totals', { eligible }: Source): string => {
-  const seen = `SELECT subject, bit_or(CASE WHEN holds THEN cells ELSE 0 END) AS cells FROM ${from} GROUP BY subject`;
-  return `people AS (SELECT s.* FROM (${seen}) s SEMI JOIN read_parquet(${eligible}) e ON s.subject = e.subject)`;
+const peopleOf = (from: 'entering' | 'totals', source: Source): string => {
+  const seen = `SELECT subject, bit_or(cells & (-holds)) AS cells FROM ${from} GROUP BY subject`;
+  return `people AS (SELECT s.subject, ${firstCells(source)} AS cells
+  FROM (${seen}) s SEMI JOIN read_parquet(${source.eligible}) e ON s.subject = e.subject)`;
 };
 
 /**
- * Table `places`: a row for each cell of the plan. `bit` is the cell as a set, `before` the set of
- * the cells before it, and `entered` the set that the records in this cell enter.
+ * Table `places`: a row for each cell of the plan. `bit` is the cell as a set, and `entered` the
+ * set that the records in this cell enter.
  */
 const placesOf = ({ plan, parameters }: Source): string => {
   const cells = plan.group.cells.map((_, cell) => cell);
   const sets = (values: readonly string[]): string => `unnest(${parameters.add({ type: 'texts', values })}::${setType(plan)}[])`;
   const bits = cells.map((cell) => setOf([cell]));
-  const before = cells.map((cell) => setOf(cells.slice(0, cell)));
   const entered = plan.group.cells.map(({ values }, cell) => (values === undefined ? otherwiseOf(plan) : setOf([cell])));
   const numbers = `unnest(${parameters.add({ type: 'integers', values: cells })}::INTEGER[])`;
-  return `places AS (SELECT ${numbers} AS cell, ${sets(bits)} AS bit, ${sets(before)} AS before, ${sets(entered)} AS entered)`;
+  return `places AS (SELECT ${numbers} AS cell, ${sets(bits)} AS bit, ${sets(entered)} AS entered)`;
 };
 
-/** The bin of a total: the last one whose value the total reaches, or else the first. */
-const binOf = (total: string, grid: readonly number[], parameters: Parameters): string => {
-  const cases = grid.slice(1).map((value, i) => `WHEN ${total} < ${integer(value, parameters)} THEN ${i}`);
-  return `CASE ${cases.join(' ')} ELSE ${grid.length - 1} END`;
+/** A subject's total in a cell, clipped to the measure's bounds or to the ends of its grid. */
+const clippedAs = (measure: PlanMeasure, i: number, parameters: Parameters): string => {
+  const [low, high] = measure.kind === 'quantile' ? [measure.grid[0]!, measure.grid.at(-1)!] : [measure.low, measure.high];
+  return `CAST(greatest(${integer(low, parameters)}, least(${integer(high, parameters)}, coalesce(t.m${i}, 0))) AS BIGINT) AS total${i}`;
 };
 
 /**
- * What a measure adds to the answer: a quantile's bin, or else the sum of the subjects' clipped
- * totals.
+ * The bin of a clipped total: the last one whose value the total reaches. The search halves the
+ * grid as often for every total, so the grid is filled up with values that no total reaches.
  */
-const measuredAs = (measure: PlanMeasure, i: number, parameters: Parameters): string => {
-  const total = `coalesce(m${i}, 0)`;
-  if (measure.kind === 'quantile') return `${binOf(total, measure.grid, parameters)} AS m${i}`;
-  const clipped = `greatest(${integer(measure.low, parameters)}, least(${integer(measure.high, parameters)}, ${total}))`;
-  return `sum(CASE WHEN counts THEN ${clipped} ELSE 0 END) AS m${i}`;
+const binOf = (total: string, grid: readonly number[], parameters: Parameters): string => {
+  const steps = Array.from({ length: Math.ceil(Math.log2(grid.length)) }, (_, i) => 2 ** i).toReversed();
+  const values = Array.from({ length: 2 ** steps.length }, (_, i) => String(grid[i] ?? Math.max(...grid) + 1));
+  const value = `(${parameters.add({ type: 'texts', values })}::BIGINT[])[bin + step + 1]`;
+  return `list_reduce([${steps.join(', ')}], lambda bin, step: bin + step * CAST(${total} >= ${value} AS INTEGER), 0)`;
 };
+
+/** What a measure adds to the answer: a quantile's bin, or else the sum of the subjects' totals. */
+const measuredAs = (measure: PlanMeasure, i: number, parameters: Parameters): string =>
+  `${measure.kind === 'quantile' ? binOf(`total${i}`, measure.grid, parameters) : `sum(total${i} * counts)`} AS m${i}`;
+
 /** The place in the output of each number, and the number. */
 const numberOf = ({ measure, offset, width }: OutputPart, i: number): readonly [place: string, number: string] => {
   if (!measure) return ['cell', 'subjects'];
@@ -140,7 +155,7 @@ const numberOf = ({ measure, offset, width }: OutputPart, i: number): readonly [
 export const compile = (plan: Plan, columns: Columns, input: Input): Statement => {
   const source = sourceOf(plan, columns, input);
   const { parameters } = source;
-  const { measures = [], cellsPerSubject } = plan;
+  const { measures = [] } = plan;
   const [tables, joined] =
     measures.length > 0
       ? [
@@ -148,13 +163,12 @@ export const compile = (plan: Plan, columns: Columns, input: Input): Statement =
           'people s JOIN totals t ON s.subject = t.subject JOIN places p ON t.cells = p.entered',
         ]
       : [[peopleOf('entering', source)], 'people s, places p'];
-  const totals = measures.map((_, i) => `, t.m${i} AS m${i}`).join('');
-  const counts = `(s.cells & p.bit) <> 0 AND bit_count(s.cells & p.before) < ${integer(cellsPerSubject, parameters)}`;
+  const totals = measures.map((measure, i) => `, ${clippedAs(measure, i, parameters)}`).join('');
   const measured = measures.map((measure, i) => `, ${measuredAs(measure, i, parameters)}`).join('');
   const numbers = outputParts(plan).map(numberOf);
   const sql = `WITH ${[enteringOf(source), ...tables, placesOf(source)].join(',\n')},
-counted AS (SELECT p.cell AS cell, ${counts} AS counts${totals} FROM ${joined}),
-answer AS (SELECT cell, sum(CASE WHEN counts THEN 1 ELSE 0 END) AS subjects${measured} FROM counted GROUP BY ALL)
+counted AS (SELECT p.cell AS cell, CAST((s.cells & p.bit) <> 0 AS BIGINT) AS counts${totals} FROM ${joined}),
+answer AS (SELECT cell, sum(counts) AS subjects${measured} FROM counted GROUP BY ALL)
 SELECT place, CAST(sum(number) AS VARCHAR) AS number FROM (
   SELECT unnest([${numbers.map(([place]) => place).join(', ')}]) AS place, unnest([${numbers.map(([, number]) => number).join(', ')}]) AS number FROM answer
 ) GROUP BY place ORDER BY place`;
@@ -173,7 +187,7 @@ export const compileAudience = (plan: Plan, columns: Columns, input: Input): Sta
   const { parameters, eligible } = source;
   const word = integer(AUDIENCE_WORD, parameters);
   const numbered = `SELECT subject, row_number() OVER (ORDER BY subject) - 1 AS place FROM read_parquet(${eligible})`;
-  const bit = `CASE WHEN s.cells <> 0 THEN 1::BIGINT << (n.place % ${word}) ELSE 0 END`;
+  const bit = `CAST(coalesce(s.cells, 0) <> 0 AS BIGINT) * (1::BIGINT << (n.place % ${word}))`;
   const answer = `SELECT n.place // ${word} AS word, CAST(bit_or(${bit}) AS VARCHAR) AS bits
 FROM (${numbered}) n LEFT JOIN people s ON n.subject = s.subject GROUP BY word ORDER BY word`;
   return { sql: `WITH ${enteringOf(source)},\n${peopleOf('entering', source)}\n${answer}`, parameters: parameters.list };

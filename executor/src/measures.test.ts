@@ -107,6 +107,15 @@ test('B7: totals a subject, clipped before they are added; bins of the public gr
   );
 });
 
+test('S8: thousands of totals each find their bin, in grids of the fewest and the most values', async () => {
+  const rows = Array.from({ length: 3_000 }, (_, i) => row(`s${i % 2_501}`, `${i % 5}`, `${(i % 211) - 20}`));
+  const eligible = [...new Set(rows.map(({ subject }) => subject!))];
+  const measures = [2, 33, 64].map((length) => quantile(Array.from({ length }, (_, i) => 3 * i - 10)));
+  const widest = quantile([Number.MIN_SAFE_INTEGER, 0, Number.MAX_SAFE_INTEGER]);
+  const asked = plan({ group: byAge, cellsPerSubject: 2, measures: [...measures, widest] });
+  expect(await run(asked, rows, eligible)).toEqual(naive(asked, rows, eligible));
+});
+
 test('X3: equals the plain reading of the plan, in any order of rows and by any number of threads', async () => {
   const subject = fc.constantFrom('a', 'b', 'c', "o'neil");
   const number = fc.option(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n).map(String), { nil: undefined, freq: 5 });

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol';
+import { compile, compileAudience } from './compile.ts';
 import { runPlan, type Files, type Found } from './run-plan.ts';
 import { rangesFor } from './subject-ranges.ts';
 import { temporaryFolder, writeQuery } from './testing/parquet.ts';
@@ -89,6 +90,16 @@ describe('work', () => {
     for (const matching of [1, 250, subjects]) expect(await workOf({ ...of, where: ranked(matching) }, on)).toEqual(nobody);
   });
 });
+
+test.each([1, 2, CELLS])(
+  'B4: a statement for %i cells a subject has no step that is known to take longer for some values',
+  (cellsPerSubject) => {
+    const median = { kind: 'quantile' as const, column: 'cents', rank: { numerator: 1, denominator: 2 }, grid: [0, 5, 10] };
+    const asked = plan({ where: ranked(1), cellsPerSubject, measures: [measures[0]!, median] });
+    for (const compiled of [compile, compileAudience])
+      expect(compiled(asked, new Map([['subject', 'BIGINT']]), { snapshot: 's', eligible: 'e' }).sql).not.toMatch(/CASE|FILTER|bit_count/);
+  },
+);
 
 test('B4: how many ranges of subjects there are follows from size bands', () => {
   const sized = (subjects: number) => rangesFor(plan({ measures }), { subjects, records: 40 * subjects, memoryBytes: 256 * MIB });
