@@ -34,7 +34,7 @@ const taskKey = (task: string): string => `task ${task}`;
 const nonceKey = (nonce: string): string => `nonce ${nonce}`;
 
 /** How a task stands here. */
-export interface Standing {
+export interface TaskHere {
   readonly reservation: Reservation | undefined;
   readonly hasOutput: boolean;
 }
@@ -59,7 +59,7 @@ export class Book {
   readonly #odometers = new Map<string, bigint>();
   readonly #outputs = new Set<string>();
   /** How the tasks stood that the running transaction changes. */
-  readonly #before = new Map<string, Standing>();
+  readonly #before = new Map<string, TaskHere>();
   /** By usage: what each subject has reserved or spent, by number. */
   readonly #charges = new Map<string, BigInt64Array>();
   readonly #entitled = new Map<string, AtVersions<Uint32Array>>();
@@ -244,19 +244,19 @@ export class Book {
   }
 
   /** As last committed, for who reads beside the writer; undefined when it is to be looked up. */
-  committed(task: string): Standing | undefined {
-    const standing = this.#before.get(task) ?? this.#standing(task);
-    return standing.reservation || !this.#past.maybe(taskKey(task)) ? standing : undefined;
+  committed(task: string): TaskHere | undefined {
+    const here = this.#before.get(task) ?? this.#here(task);
+    return here.reservation || !this.#past.maybe(taskKey(task)) ? here : undefined;
   }
   /** The transaction is committed. */
   turnPage(): void {
     this.#before.clear();
   }
-  #standing(task: string): Standing {
+  #here(task: string): TaskHere {
     return { reservation: this.#reservations.get(task), hasOutput: this.#outputs.has(task) };
   }
   #noteBefore(task: string): void {
-    if (!this.#before.has(task)) this.#before.set(task, this.#standing(task));
+    if (!this.#before.has(task)) this.#before.set(task, this.#here(task));
   }
 
   #add(reservation: Reservation): void {
