@@ -15,6 +15,8 @@ interface Small {
   readonly tasks: number;
   readonly reservations: Readonly<Record<'vault' | 'together' | 'committed' | 'bare', Took>>;
   readonly queries: { readonly whole: readonly Took[]; readonly steps: Readonly<Record<string, Took>> };
+  /** Milliseconds of processor time. */
+  readonly spared: Readonly<Record<string, number>>;
   readonly fsyncMs: number;
 }
 const child = async <T>(script: string, size: number): Promise<T> =>
@@ -67,6 +69,14 @@ export const vault = async (quick: boolean, sizes: readonly number[]): Promise<R
           durable(`Vault, ${tasks} commits one after the other`, tasks, reservations.committed),
           durable('the two statements of a reservation in bare DuckDB', tasks, reservations.bare),
         ],
+      },
+      {
+        head: ['what the writer’s memory spares each reservation', 'processor time, at best', 'beside a whole one of 32 at a time'],
+        rows: Object.entries(small.spared).map(([what, ms]) => [
+          what,
+          `${digits(ms)} ms`,
+          times(ms, reservations.together.processorMs / (3 * tasks)),
+        ]),
       },
       {
         head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'processor time'],

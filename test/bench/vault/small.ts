@@ -17,6 +17,7 @@ import type { VaultStore } from '@scs/vault/store/vault-store.ts';
 import { silent } from '@scs/proto/testing/loggers.ts';
 import { Bare, DOMAIN, writeData } from './data.ts';
 import { minus, NOTHING, plus, took, type Took } from './measure.ts';
+import { withoutBook } from './without-book.ts';
 
 const tasks = Number(process.argv[2]);
 const root = await mkdtemp(join(tmpdir(), 'scs-vault-bench-'));
@@ -70,6 +71,12 @@ const reservations = async (): Promise<{
   });
   bare.close();
   return { vault, together, committed, bare: plain };
+};
+
+const spared = async (): Promise<Readonly<Record<string, number>>> => {
+  const store = await storeOf('spared-', 1000, 100);
+  await store.reserve({ task: 't', submitter: 'x', nonce: 't', domain: DOMAIN, usage: 'marketing', ask: 1n, limit: 1_000_000n });
+  return withoutBook(store, 't').finally(() => store.close());
 };
 
 /** Queries before those that count: a Vault runs for long. */
@@ -159,7 +166,15 @@ const fsyncMs = async (): Promise<number> => {
 };
 try {
   const fsync = await fsyncMs();
-  console.log(JSON.stringify({ tasks, reservations: await reservations(), queries: await queries(Math.min(tasks, 50)), fsyncMs: fsync }));
+  console.log(
+    JSON.stringify({
+      tasks,
+      reservations: await reservations(),
+      queries: await queries(Math.min(tasks, 50)),
+      spared: await spared(),
+      fsyncMs: fsync,
+    }),
+  );
 } finally {
   await rm(root, { recursive: true, force: true });
 }
