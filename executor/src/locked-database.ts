@@ -13,6 +13,7 @@ import {
   type DuckDBPreparedStatement,
   type DuckDBVector,
 } from '@duckdb/node-api';
+import { collectResults } from './collect.ts';
 import { groupFunction } from './hash-groups.ts';
 import type { Columns, Parameter, Statement } from './statement.ts';
 
@@ -73,10 +74,13 @@ export class StartedDatabase {
   }
 }
 
+const MOST_UNCOLLECTED_BYTES = 8 * 1024 * 1024;
+
 export class LockedDatabase implements Disposable {
   readonly #instance: DuckDBInstance;
   readonly #connection: DuckDBConnection;
   #interrupted = false;
+  #uncollectedBytes = 0;
   /** Of an instance that is locked. */
   constructor(instance: DuckDBInstance, connection: DuckDBConnection) {
     this.#instance = instance;
@@ -107,7 +111,12 @@ export class LockedDatabase implements Disposable {
    * between. The statement has ended before the first rows are taken.
    */
   async integers(statement: Statement, take: (columns: readonly Int32Array[]) => void, mostRows = Infinity): Promise<void> {
+    if (this.#uncollectedBytes > MOST_UNCOLLECTED_BYTES) {
+      this.#uncollectedBytes = 0;
+      await collectResults();
+    }
     const result = await this.#result(statement);
+    this.#uncollectedBytes += Int32Array.BYTES_PER_ELEMENT * result.columnCount * result.rowCount;
     for (let index = 0; index < result.chunkCount; index++) {
       const chunk = result.getChunk(index);
       const columns = Array.from({ length: chunk.columnCount }, (_, i) => integersOf(chunk.getColumnVector(i)));

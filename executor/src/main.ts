@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
 import { credentials } from '@grpc/grpc-js';
 import { pino } from 'pino';
 import { Enclave, grpcClient } from '@scs/proto';
@@ -37,6 +38,10 @@ const exitCode = (ending: Ending): number => {
   leaveWord(`${ending.fault.code}: ${ending.fault.message}`);
   return 3;
 };
+
+// A module is compiled whole and once, before it sees a record. Otherwise one subject's records could
+// decide whether a function is compiled, and how long that takes (B4).
+setFlagsFromString('--no-liftoff --no-wasm-lazy-compilation');
 
 // A sidecar that is started again, or the next task's, is found at once.
 const client = grpcClient(Enclave, `unix:${socket}`, credentials.createInsecure(), { 'grpc.max_reconnect_backoff_ms': 200 });

@@ -2,7 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { MISSING } from '@scs/protocol';
+import { encodeGenesis, MISSING } from '@scs/protocol';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { symphony } from '../testing/cli.ts';
 
@@ -61,6 +62,16 @@ test.each([
 
 test('a module that a slice would refuse is refused', async () => {
   expect(await tried(`${HEAD}a,1,1`, aModule('(local f32)'))).toMatchObject({ code: 1, err: expect.stringContaining('floating-point') });
+});
+
+test("a new project's task resolves in the demo's catalogue, where coffee is 0 and a step is a week", async () => {
+  const [folder, genesis] = [join(root, 'demo'), join(root, 'genesis.bin')];
+  await symphony(['program', 'new', folder, '--language', 'assemblyscript']);
+  writeFileSync(join(folder, 'program.wasm'), FIRST);
+  writeFileSync(genesis, encodeGenesis(aGenesis()));
+  const catalogue = join(import.meta.dirname, '../../../examples/demo/catalogue.yaml');
+  const { out, err } = await symphony(['resolve', '-f', join(folder, 'task.yaml'), '--genesis', genesis, '--catalogue', catalogue]);
+  expect(out, err).toMatch(/steps of 7\n.* 0: .*COFFEE/);
 });
 
 test('a new project overwrites nothing, and has a known language', async () => {

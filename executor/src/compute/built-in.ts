@@ -42,7 +42,7 @@ export const runBuiltIn = async (scene: Scene, program: BuiltIn, output: Output)
       output.take(part, row);
     });
   const days = features.filter(({ kind }) => kind === 'days').length;
-  const bytes = { subject: 40 * features.length, record: days === 0 ? 0 : 40 + 2 * days };
+  const bytes = { subject: 40 * features.length, record: days === 0 ? 0 : 40 + 8 * days };
   await inRanges(scene, (subjects) => database.integers(featuresStatement(plan, features, columns, { ...files, subjects }), take), bytes);
   return done(output.found());
 };

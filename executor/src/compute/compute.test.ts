@@ -88,6 +88,24 @@ describe('built-in programs', () => {
     const round = aComputePlan({ program: { kind: 'training', training }, output: vector(length, bound), round: { index: 1 } }, NO_WINE);
     expect((await found(round, { ...shop, parameters })).cells).toEqual(sums.total());
   });
+  test('S2: a feature matches whom a query with its conditions counts', async () => {
+    const listing = fc.record({
+      op: fc.constantFrom('in', 'notIn'),
+      column: fc.constantFrom('shelf', 'cents'),
+      values: fc.subarray(['tea', 'wine', '900', '-5']),
+    });
+    const range = fc.record({ op: fc.constant('range'), column: fc.constant('cents'), below: fc.nat(999) });
+    const wheres = fc.sample(fc.array(fc.array(fc.oneof(listing, listing, range), { minLength: 1, maxLength: 2 }), { maxLength: 2 }), {
+      numRuns: 16,
+      seed: 3,
+    });
+    const program: PlanProgram = { kind: 'features', features: wheres.map((where) => aFeature('count', 1, { where })) };
+    const all = aComputePlan({ program, output: vector(wheres.length, 99) });
+    const { compute: _, ...query } = all;
+    const counts = [];
+    for (const where of [[], ...wheres]) counts.push(...(await found({ ...query, where }, shop)).cells);
+    expect((await found(all, shop)).cells).toEqual(counts);
+  });
   test('a column of another type is named', async () => {
     const program: PlanProgram = { kind: 'features', features: [aFeature('days', 9, { column: 'cents' })] };
     await expect(found(plan(program, keeping(1)), shop)).rejects.toThrow('ColumnTypeUnfit: Column cents is BIGINT');
@@ -130,6 +148,12 @@ describe('a module', () => {
     expect(rows).toEqual(
       [[0, 4, 100, 0, 4, 200, 0], zeros(14), [1, -3, 0, 0, 0, 0, 0], [MISSING, MISSING, MISSING, 0, 25, 1000, 0]].flat(),
     );
+  });
+  test('S2: sees the band of a number, also beside hundreds of buckets', async () => {
+    const bands: PlanInput = { kind: 'group', groups: [0, 250].map((below) => [{ op: 'range', column: 'cents', below }]) };
+    const buckets: PlanInput = { kind: 'group', groups: [...zeros(99).flatMap((_, i) => on(`${i}`)), ...NO_WINE] };
+    const { rows } = await found(plan(aProgram(ECHO, [bands, ...zeros(8).map(() => buckets)]), keeping(2)), echoing);
+    expect(rows).toEqual([MISSING, 99, ...zeros(4), 0, 99, MISSING, 99]);
   });
   test('B7: is clipped, and where it fails the subject counts with zeros', async () => {
     const module = aModule(`(i32.store (i32.const 0) (i32.const 3000)) (i32.store (i32.const 4) (i32.const -4000))

@@ -25,11 +25,11 @@ export interface ProgramShape extends ProgramLimits {
 }
 
 /** Nanoseconds that are allowed for a subject whose program traps, and for setting a page back. */
-const SUBJECT_NS = 20_000;
-const PAGE_NS = 8_000;
+const SUBJECT_NS = 24_000;
+const PAGE_NS = 16_000;
 /** In a larger memory a program can make every load miss the processor's caches. */
 const fuelNs = (pages: number): number => 2 + (pages >> 3);
-/** For compiling, and for what else the machine does meanwhile. */
+/** For what else the machine does meanwhile. */
 const LEAST_MS = 250;
 
 /** How long a module is made to take over that many subjects, whatever it does with them. */
