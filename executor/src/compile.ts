@@ -93,7 +93,7 @@ const totalsOf = ({ plan: { measures = [] } }: Source): string => {
   return `totals AS MATERIALIZED (SELECT subject, cells, bit_or(holds) AS holds${sums} FROM entering GROUP BY subject, cells)`;
 };
 
-/** The first k of a subject's cells. Each of k steps takes the lowest bit off, and the rest is what doesn't count. */
+/** The first k of a subject's cells. Taking the lowest bit off k times leaves the others. */
 const firstCells = ({ plan, parameters }: Source): string => {
   if (plan.cellsPerSubject >= plan.group.cells.length) return 's.cells';
   if (plan.cellsPerSubject === 1) return 's.cells & (-s.cells)';

@@ -76,7 +76,9 @@ const reservations = async (): Promise<{
 const spared = async (): Promise<Readonly<Record<string, number>>> => {
   const store = await storeOf('spared-', 1000, 100);
   await store.reserve({ task: 't', submitter: 'x', nonce: 't', domain: DOMAIN, usage: 'marketing', ask: 1n, limit: 1_000_000n });
-  return withoutBook(store, 't').finally(() => store.close());
+  const statements = await withoutBook(store, 't');
+  await store.close();
+  return statements;
 };
 
 /** Queries before those that count: a Vault runs for long. */
