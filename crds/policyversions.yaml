@@ -103,6 +103,11 @@ spec:
                       maxLength: 21
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
                       description: SYM for one whole epsilon.
+                    perComputeUnit:
+                      description: SYM for a billion of declared fuel; a tenth of perVault if absent.
+                      type: string
+                      maxLength: 21
+                      pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
                     shares:
                       type: object
                       properties:

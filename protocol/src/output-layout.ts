@@ -5,8 +5,8 @@
 import type { PlanVector } from './plan-compute.ts';
 import type { Plan, PlanMeasure } from './plan.ts';
 
-/** Numbers in one output, at most. */
-export const MAX_OUTPUT_VALUES = 8192;
+/** Numbers in one output, at most: room for the pairs of 100 items in a round of training. */
+export const MAX_OUTPUT_VALUES = 5632;
 
 type Shape = Pick<Plan, 'group' | 'measures' | 'compute'>;
 

@@ -14,6 +14,8 @@ import { writeQuery } from '@scs/executor/testing/parquet.ts';
 import { grpcClient, open, unpackSealed, Worker } from '@scs/proto';
 import { authoritiesOf, clientCredentials, enterpriseIdentity } from '@scs/proto/tls.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { computing, offerCompute, type Computing } from '@scs/protocol/testing/compute.ts';
+import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 
 const repository = resolve(import.meta.dirname, '..', '..');
@@ -125,6 +127,59 @@ test('B7, T1: a mean, a median and an audience, from the executor to the Vault',
   const { plan } = group.world.task(group.uid);
   expect(vault.stored!.output.cells).toEqual(noiseOutput(fromHex(vault.noiseSeed), exact, plan!));
   expect(vault.audience).toBe('ff'.repeat(25));
+});
+
+/** Alder's slice of a compute task, in its two processes, up to its release. */
+const computed = async (asked: Computing): Promise<TestGroup> => {
+  const group = await TestGroup.start((task, world) => {
+    offerCompute(world, 0);
+    return computing(asked, task);
+  }, withSidecar);
+  onTestFinished(() => group[Symbol.asyncDispose]());
+  group.vaults.get(alder)!.files = await realFiles();
+  const scratch = temporary('/dev/shm');
+  const environment = {
+    ...group.place(temporary(tmpdir()), 'alder', alder),
+    SCS_SCRATCH: scratch,
+    SCS_SOCKET: join(scratch, 'enclave.sock'),
+  };
+  const both = [start(sidecar, { ...environment, SCS_ROLE: 'slice', SCS_SUBJECT: alder }), start(executor, environment)];
+  const released = () => group.world.vaultsIn(group.uid, 'released').includes(alder);
+  await Promise.race([group.until(released), ...both.map(({ exit }) => exit)]);
+  expect(released(), both.map((one) => one.output()).join('')).toBe(true);
+  return group;
+};
+
+test("T1, B7, X3: a submitter's module comes by its digest; what it returns is clipped, noised, added up and sealed", async () => {
+  // Far beyond the bound, at the place of the subject's age group; it traps where that is unknown.
+  const code = aModule(`(if (i32.eq (i32.load (i32.const 4096)) (i32.const 2)) (then unreachable))
+    (i32.store (i32.shl (i32.load (i32.const 4096)) (i32.const 2)) (i32.load (i32.const 1024)))`);
+  const group = await computed({
+    where: [{ attribute: 'purchase_day', from: '2017-01-01', until: '2018-01-01' }],
+    program: { code, inputs: ['age_group'], parameters: [1000] },
+    output: { vector: { length: 3, bound: 5 } },
+  });
+  const exact = [200n, 450n, 350n, 0n];
+  for (const other of [birch, cedar]) await group.slice(other, { cells: () => exact });
+  const aggregator = await group.aggregator();
+  await aggregator.ended;
+  const { sealedResult, envelope, plan } = group.world.task(group.uid);
+  const blob = group.server.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
+  const result = decodeTaskResult(await open(group.resultKey.privateKey, 'task-result', unpackSealed(blob), envelopeAad(envelope!)));
+  const noised = vaultNames.map((vault) => noiseOutput(fromHex(group.vaults.get(vault)!.noiseSeed), exact, plan!));
+  expect([result.cells[0]!.count, ...result.vector!.values!]).toEqual(
+    exact.map((_, i) => noised.reduce((sum, cells) => sum + cells[i]!, 0n)),
+  );
+});
+
+test('T1: features go from the executor to the Vault, and only their count goes further', async () => {
+  const group = await computed({
+    features: [{ name: 'visits', kind: 'count', most: 9 }],
+    output: { features: { name: 'habits', expiresSeconds: 60 } },
+  });
+  const { features, stored } = group.vaults.get(alder)!;
+  expect(Buffer.from(features!, 'base64').toString('hex')).toBe('03000000'.repeat(150) + '04000000'.repeat(50));
+  expect(stored!.output.cells).toHaveLength(1);
 });
 
 test('A2: a warm pod serves one task after another, each in processes of its own; nothing of the first is left', async () => {

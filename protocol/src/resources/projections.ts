@@ -36,6 +36,7 @@ export const PolicyVersionSpec = z.object({
       perVault: Decimal.describe('SYM a Vault.'),
       perSizeBand: z.array(Decimal).min(1).max(32).describe('SYM by public size band of the Vault; the index is the band.'),
       perEpsilon: Decimal.describe('SYM for one whole epsilon.'),
+      perComputeUnit: Decimal.optional().describe('SYM for a billion of declared fuel; a tenth of perVault if absent.'),
       shares: z
         .object({
           operators: basisPoints.describe('Vault operators.'),

@@ -31,6 +31,7 @@ export const areOfAll = ({ bitmap, values, names }: FeaturesToKeep, subjects: nu
 export const noteFeatures = (sql: Sql, { task, name, expires }: FeatureSet, names: readonly string[] = []): Promise<void> =>
   sql.append('feature_sets', [[task, name, names.join(','), expires]]);
 
+const ROWS_TOGETHER = 16_384;
 /** Each of `charged` gets a row, so that keeping takes as long whoever took part (B4). */
 export const keepFeatures = async (
   sql: Sql,
@@ -39,11 +40,13 @@ export const keepFeatures = async (
   { names, bitmap, values }: FeaturesToKeep,
 ): Promise<void> => {
   await noteFeatures(sql, set, names);
-  const row = (i: number): Buffer => values.subarray(4 * names.length * i, 4 * names.length * (i + 1));
-  await sql.append(
-    'feature_values',
-    Array.from(charged, (id, i) => [set.task, BigInt(id), isSelected(bitmap, i), Buffer.from(row(i)).swap32()] as const),
-  );
+  const [bigEndian, width] = [Buffer.from(values).swap32(), 4 * names.length];
+  const row = (i: number) => [set.task, BigInt(charged[i]!), isSelected(bitmap, i), bigEndian.subarray(width * i, width * (i + 1))];
+  for (let first = 0; first < charged.length; first += ROWS_TOGETHER)
+    await sql.append(
+      'feature_values',
+      Array.from(charged.subarray(first, first + ROWS_TOGETHER), (_, i) => row(first + i)),
+    );
 };
 
 /** Of a task that pays and whose output never left; `forgetFeatures` takes the numbers. */

@@ -45,7 +45,7 @@ export const actorName = ({ name, address }: Pick<Actor, 'name' | 'address'>): s
 const policyVersion = ({ genesis, state }: Sources, name: string): Wanted | undefined => {
   const { policy } = genesis;
   if (name !== `v${policy.version}`) return undefined;
-  const { query, shares } = policy.fees;
+  const { query, compute, shares } = policy.fees;
   const { answerMs, executionMs, verificationMs, challengeMs, maxTaskMs } = policy.windows;
   return {
     spec: {
@@ -56,6 +56,7 @@ const policyVersion = ({ genesis, state }: Sources, name: string): Wanted | unde
         perVault: formatSym(query.perVault),
         perSizeBand: query.perSizeBand.map(formatSym),
         perEpsilon: formatSym(query.perEpsilon),
+        ...(compute && { perComputeUnit: formatSym(compute.perUnit) }),
         shares,
       },
       privacy: {
