@@ -37,7 +37,7 @@ import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
 import { offerCompute } from '@scs/protocol/testing/compute.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
-import { aggregateCommand, anOffer, outputOf, registerCommand } from '@scs/protocol/testing/statements.ts';
+import { aggregateCommand, anOffer, outputOf, registerCommand, reportCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask, type AdmitCommand, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { packSealed, seal } from '@scs/proto/sealing.ts';
@@ -129,7 +129,11 @@ const statusOf = (record: TaskRecord): NonNullable<Task['status']> => ({
     quoted: formatSym(record.quote!),
     charged: formatSym(record.charge!),
   },
-  vaults: record.parts.map(({ vault, state }) => ({ vault, state })),
+  vaults: record.parts.map(({ vault, state, refusal }) => ({
+    vault,
+    state,
+    ...(refusal && { reason: refusal.code, message: refusal.message }),
+  })),
   result: { configMap: `${record.name}-result`, digest: record.sealedResult!, provisional: false },
   settlement: { batch: Number(record.batch), transaction: record.transaction!.hash, version: String(record.transaction!.version) },
   history: record.history.map((h) => ({ state: h.state, height: Number(h.height), time: new Date(h.time).toISOString() })),
@@ -149,6 +153,8 @@ export interface SettleOptions {
   readonly attributes?: OwnAttribute[];
   /** What a dishonest aggregator makes of the result, before it proves and seals it. */
   readonly alter?: (result: TaskResult) => TaskResult;
+  /** Vaults that the aggregator leaves out after their release. */
+  readonly dropped?: string[];
   /** Lands the batch on a chain; else it is only said to have landed. */
   readonly land?: (batch: CertifiedLeaf) => Promise<{ readonly transaction: string; readonly version: bigint }>;
 }
@@ -199,6 +205,7 @@ export const settledTask = async (options: SettleOptions = {}): Promise<SettledT
   const plain = aTask().named(name).with({ resultKey: resultKey.publicKey });
   const built = own ? plain.asking({ groupBy: ownName(vaultNames[0]!, own.name) }).quorum(1) : plain;
   const uid = work(world, admit ?? built);
+  if (options.dropped) world.block(reportCommand(world, world.task(uid), { kind: 'drop', code: 'OutputMisfit', vaults: options.dropped }));
   const other = work(world, aTask().named(`${name}-other`));
   const result = proven(world.task(uid), alter(resultOf(world.task(uid))));
   const blob = await sealed(result, resultKey.publicKey);

@@ -32,7 +32,7 @@ export const fee = ({ record, genesis, envelope }: Subject): Check =>
       const { charge, quote, plan, parts, maxFee, policyVersion } = record();
       if (charge === undefined || quote === undefined || plan === undefined) return 'no charge is fixed';
       const policy = policyOf(genesis, policyVersion);
-      const delivered = parts.filter((p) => p.release);
+      const delivered = parts.filter((p) => p.state === 'released');
       return first(
         differs('the charge', charge === priceOf(policy, delivered, plan)),
         differs('the quote', quote === envelope().quote),

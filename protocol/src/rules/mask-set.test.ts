@@ -9,6 +9,7 @@ import { aggregateCommand, enclaveKey, reportCommand, sliceReadyCommand, sumProo
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { maskingMs } from './mask-set.ts';
+import { accusationIn } from './offences.ts';
 import { failedPrice, priceOf } from './pricing.ts';
 
 const [alder, birch, cedar] = vaultNames as [string, string, string];
@@ -84,6 +85,14 @@ test('M3, K10: a misfit in a closed set ends the task, and only the other Vaults
     rejection: { code: 'EvidenceInvalid', problem: expect.stringContaining(birch) as string },
   });
   expect(task().charge).toBe(failedPrice(policy, task().parts.toSpliced(1, 1), task().plan!));
+});
+
+test('G3: a slice that is dropped later does not make an offence of honest evidence', () => {
+  const { world, report, restart, evidence } = summing(3);
+  const overtaken = evidence();
+  restart(birch);
+  world.block(report(dropping('OutputMisfit', birch)));
+  expect(world.faultOf(accusationIn(overtaken)!)).toBe('EvidenceInvalid');
 });
 
 test('M3: masks that do not cancel are itemized in the next set, once', () => {

@@ -14,7 +14,6 @@ import { digest } from '../encoding/hash.ts';
 import { statementFits } from '../evidence.ts';
 import { encodeSlash, penaltyOf } from '../staking.ts';
 import type { TaskRecord } from '../state.ts';
-import { survivingParts } from '../task-stages.ts';
 import { fault, type Fault, type RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { decideLeaf } from './economy.ts';
@@ -52,7 +51,10 @@ const contradictingAggregate = (
   const { aggregatorEnclave: enclave, survivors } = task;
   if (!enclave || !survivors || evidence.signKey !== enclave.signKey) return unproven('its enclave was not decided to aggregate');
   if (evidence.envelope !== task.envelope) return unproven('it is for another envelope');
-  const released = survivingParts(task).map(({ vault, release }) => ({ vault, outputCommitment: release.outputCommitment }));
+  // A survivor whose fault ended the task counts too: the enclave may have signed before that.
+  const released = task.parts.flatMap(({ vault, release }) =>
+    release && survivors.includes(vault) ? [{ vault, outputCommitment: release.outputCommitment }] : [],
+  );
   if (equalBytes(encodeCanonical(evidence.inputs), encodeCanonical(released))) return unproven('its inputs are the released outputs');
   if (!statementFits(enclave.signKey, 'aggregate.evidence', genesisDigest, evidence, signature))
     return unproven('its enclave did not sign it');
