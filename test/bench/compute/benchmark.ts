@@ -19,7 +19,7 @@ import type { Report } from '../report.ts';
 const WASMTIME = 'wasmtime==51.0.0';
 const RECORDS = 10;
 const COLUMNS = ['day', 'product', 'cents'];
-const SLICE = { memoryBytes: 1024 ** 3, threads: 1, timeoutMs: 600_000 };
+const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
 const DECLARED = { fuel: 1_000, pages: 1, mostRecords: RECORDS };
 
 /** The rule, three times: spent over 100.00 after day 275, and bought product 7 at least three times. */
@@ -129,7 +129,7 @@ export const compute = async (quick: boolean): Promise<Report> => {
   return {
     name: 'compute',
     work: [
-      `${subjects.toLocaleString('en')} generated subjects with ${RECORDS} records each, in the order of subjects; one thread, 1 GiB, one run. ` +
+      `${subjects.toLocaleString('en')} generated subjects with ${RECORDS} records each, in the order of subjects; one thread, 512 MiB, one run. ` +
         `All five ways select ${sql.selected.toLocaleString('en')} subjects. Both engines count fuel, and set 64 KiB back for each subject.`,
       `A slice then waits: at ${DECLARED.fuel.toLocaleString('en')} fuel it holds this module to ${seconds(programMs(DECLARED, subjects))}, which the tables leave out.`,
     ],
