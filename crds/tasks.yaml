@@ -53,6 +53,11 @@ spec:
           jsonPath: .status.epoch
           description: Epoch of admission.
           priority: 1
+        - name: Round
+          type: string
+          jsonPath: .status.training.round
+          description: Round of a training, and how many it may have.
+          priority: 1
         - name: Fee
           type: string
           jsonPath: .status.fee.charged
@@ -99,7 +104,7 @@ spec:
                     - query
                     - compute
                     - train
-                  description: What kind of work it is. Query and compute are served; the others are refused.
+                  description: What kind of work it is. Parse is not served.
                 submitter:
                   type: string
                   maxLength: 66
@@ -706,6 +711,288 @@ spec:
                   required:
                     - domain
                     - output
+                train:
+                  description: What is trained; for class train.
+                  type: object
+                  properties:
+                    domain:
+                      type: string
+                      minLength: 1
+                      maxLength: 100
+                      description: Concrete domain, for example retail.purchase.
+                    where:
+                      default: []
+                      description: Records that are read; all must hold.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          attribute:
+                            type: string
+                            minLength: 1
+                            maxLength: 100
+                            description: Name of a query attribute of the semantic catalogue.
+                          in:
+                            description: Buckets that match; for bucketed attributes.
+                            minItems: 1
+                            maxItems: 100
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 64
+                          from:
+                            description: First day that matches; for dates.
+                            type: string
+                            maxLength: 10
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                          until:
+                            description: First day that no longer matches; for dates.
+                            type: string
+                            maxLength: 10
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                        required:
+                          - attribute
+                        x-kubernetes-validations:
+                          - rule: "has(self.__in__) ? !has(self.from) && !has(self.until) : has(self.from) && has(self.until)"
+                            message: a predicate names either groups (in) or a range of days (from and until)
+                          - rule: "!has(self.from) || !has(self.until) || self.from < self.until"
+                            message: from must be before until
+                          - rule: "!has(self.from) || (self.from.matches('-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$') &&
+                              !self.from.matches('-(02-3.|0[469]-31|11-31)$'))"
+                            message: from is a day that no calendar has
+                          - rule: "!has(self.until) || (self.until.matches('-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$') &&
+                              !self.until.matches('-(02-3.|0[469]-31|11-31)$'))"
+                            message: until is a day that no calendar has
+                    model:
+                      type: object
+                      properties:
+                        kind:
+                          type: string
+                          enum:
+                            - logistic
+                            - items
+                            - trees
+                          description: Logistic regression, item-to-item recommendation, or gradient-boosted trees.
+                        features:
+                          description: What the model knows of a subject; for logistic and trees.
+                          minItems: 1
+                          maxItems: 32
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                                description: Its name in the model.
+                              kind:
+                                type: string
+                                enum:
+                                  - count
+                                  - days
+                                  - sum
+                                  - recency
+                                description: Number of matching records, number of days that have one, total of an attribute, or days since the last
+                                  one.
+                              attribute:
+                                description: A measurable query attribute; for kind sum.
+                                type: string
+                                minLength: 1
+                                maxLength: 100
+                              where:
+                                description: Records that match. Kinds days and recency need a range of days here.
+                                minItems: 1
+                                maxItems: 8
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    attribute:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 100
+                                      description: Name of a query attribute of the semantic catalogue.
+                                    in:
+                                      description: Buckets that match; for bucketed attributes.
+                                      minItems: 1
+                                      maxItems: 100
+                                      type: array
+                                      items:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 64
+                                    from:
+                                      description: First day that matches; for dates.
+                                      type: string
+                                      maxLength: 10
+                                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                    until:
+                                      description: First day that no longer matches; for dates.
+                                      type: string
+                                      maxLength: 10
+                                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                  required:
+                                    - attribute
+                              most:
+                                type: integer
+                                minimum: 1
+                                maximum: 1000000000
+                                description: "Public bound: a larger value counts as this much."
+                                format: int64
+                              scale:
+                                description: How a model sees the value; log if absent.
+                                type: string
+                                enum:
+                                  - log
+                                  - linear
+                            required:
+                              - name
+                              - kind
+                              - most
+                        label:
+                          description: What the model predicts; for logistic and trees.
+                          type: object
+                          properties:
+                            where:
+                              minItems: 1
+                              maxItems: 8
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  attribute:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 100
+                                    description: Name of a query attribute of the semantic catalogue.
+                                  in:
+                                    description: Buckets that match; for bucketed attributes.
+                                    minItems: 1
+                                    maxItems: 100
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 64
+                                  from:
+                                    description: First day that matches; for dates.
+                                    type: string
+                                    maxLength: 10
+                                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                  until:
+                                    description: First day that no longer matches; for dates.
+                                    type: string
+                                    maxLength: 10
+                                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                required:
+                                  - attribute
+                              description: The label is yes for a subject with a record that matches.
+                            known:
+                              description: A subject without a record that matches has no label; all have one if absent.
+                              minItems: 1
+                              maxItems: 8
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  attribute:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 100
+                                    description: Name of a query attribute of the semantic catalogue.
+                                  in:
+                                    description: Buckets that match; for bucketed attributes.
+                                    minItems: 1
+                                    maxItems: 100
+                                    type: array
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 64
+                                  from:
+                                    description: First day that matches; for dates.
+                                    type: string
+                                    maxLength: 10
+                                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                  until:
+                                    description: First day that no longer matches; for dates.
+                                    type: string
+                                    maxLength: 10
+                                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                                required:
+                                  - attribute
+                          required:
+                            - where
+                        items:
+                          description: A query attribute whose buckets are the items; for kind items.
+                          type: string
+                          minLength: 1
+                          maxLength: 100
+                        rounds:
+                          description: Most rounds; the last of several measures the quality. If absent, 3 for logistic, 2 for items and 6 for
+                            trees.
+                          type: integer
+                          minimum: 1
+                          maximum: 16
+                          format: int64
+                        targetAuc:
+                          description: Training stops when the measured AUC reaches this, such as "0.85".
+                          type: string
+                          maxLength: 5
+                          pattern: ^0[.][5-9][0-9]{0,2}$
+                      required:
+                        - kind
+                      description: The model that is trained.
+                    program:
+                      description: The submitter's own program, which gives what a subject adds to a round's sums in place of the built-in
+                        one.
+                      type: object
+                      properties:
+                        digest:
+                          type: string
+                          maxLength: 64
+                          pattern: ^[0-9a-f]{64}$
+                          description: SHA-256 of the WebAssembly module. kubectl symphony submit fills it in where the manifest has `file`.
+                        inputs:
+                          minItems: 1
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 100
+                            description: Name of a query attribute of the semantic catalogue.
+                          description: "What the program sees of each record: query attributes, or kept/FEATURE."
+                        fuel:
+                          default: 50000
+                          description: Instructions for one subject at most. Price and time follow from it.
+                          type: integer
+                          minimum: 100
+                          maximum: 10000000
+                          format: int64
+                        pages:
+                          default: 1
+                          description: Memory, in pages of 64 KiB.
+                          type: integer
+                          minimum: 1
+                          maximum: 256
+                          format: int64
+                        mostRecords:
+                          default: 1000
+                          description: Records of one subject that the program sees at most.
+                          type: integer
+                          minimum: 1
+                          maximum: 100000
+                          format: int64
+                      required:
+                        - digest
+                        - inputs
+                  required:
+                    - domain
+                    - model
                 privacy:
                   type: object
                   properties:
@@ -770,6 +1057,29 @@ spec:
                   type: string
                   maxLength: 349528
                   pattern: ^([A-Za-z0-9+/]+={0,2})$
+                round:
+                  description: Which round of a training this Task is. The masters create such Tasks (I1).
+                  type: object
+                  properties:
+                    of:
+                      type: string
+                      maxLength: 64
+                      pattern: ^[0-9a-f-]{1,64}$
+                      description: Uid of the parent.
+                    number:
+                      type: integer
+                      minimum: 1
+                      maximum: 16
+                      description: The first round is 1.
+                      format: int64
+                    from:
+                      description: Digest of the sealed model that the round before left.
+                      type: string
+                      maxLength: 64
+                      pattern: ^[0-9a-f]{64}$
+                  required:
+                    - of
+                    - number
                 authorization:
                   description: The actor's signature over the rest of the spec (kubectl symphony submit or sign).
                   type: object
@@ -815,6 +1125,8 @@ spec:
                   message: a task of class query needs spec.query
                 - rule: self.class == 'query' || !has(self.query)
                   message: spec.query is for tasks of class query
+                - rule: self.class == 'train' || !has(self.train) && !has(self.round)
+                  message: spec.train and spec.round are for tasks of class train
                 - rule: self.class == 'compute' || !has(self.compute)
                   message: spec.compute is for tasks of class compute
                 - rule: self.usage == 'marketing' || !has(self.query) || !has(self.query.audience)
@@ -837,7 +1149,7 @@ spec:
                     - rejected
                     - timed_out
                 reason:
-                  description: Why it was rejected or timed out, as a stable PascalCase code (T6).
+                  description: Why it was rejected or timed out, or why a training stopped, as a stable PascalCase code (T6).
                   type: string
                   maxLength: 64
                 message:
@@ -949,6 +1261,50 @@ spec:
                   required:
                     - minimumResultCardinality
                     - overlapBound
+                training:
+                  description: The rounds; for class train.
+                  type: object
+                  properties:
+                    round:
+                      type: string
+                      maxLength: 5
+                      description: Of a round, its number and the most there may be, as in 2/3. Of a parent, those of its latest round.
+                    rounds:
+                      description: The rounds of a parent that have begun.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          task:
+                            type: string
+                            maxLength: 63
+                            description: Name of the round's Task.
+                          outcome:
+                            type: string
+                            enum:
+                              - running
+                              - verified
+                              - failed
+                            description: What has come of it.
+                          charged:
+                            description: What it cost, in SYM.
+                            type: string
+                            maxLength: 21
+                            pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
+                        required:
+                          - task
+                          - outcome
+                    stoppedBy:
+                      description: The rule that ended the training (I2).
+                      type: string
+                      enum:
+                        - Rounds
+                        - Metric
+                        - Budget
+                        - Deadline
+                  required:
+                    - round
                 aggregator:
                   description: Enterprise that runs the aggregator.
                   type: string

@@ -165,7 +165,7 @@ T1:
     - protocol/src/rules/compute.test.ts
     - test/integration/compute-in-vault.test.ts
   missing: >-
-    `parse` and `train` are refused with `ClassNotSupported`.
+    `parse` is refused with `ClassNotSupported`.
 T2:
   says: >-
     A task moves forward through `accepted`, `resolving`, `dispatched`, `verifying`,
@@ -731,20 +731,33 @@ I1:
   says: >-
     A training task has rounds, and each round has one slice for each Vault. Each of them is an
     object with its own life, evidence and settlement.
-  pending: >-
-    Class `train` is not served.
+  code:
+    - protocol/src/rules/training.ts#nextRound
+    - operator/src/master/projection/round-starter.ts#RoundStarter
+  test:
+    - protocol/src/rules/training.test.ts
+    - test/integration/training.test.ts
 I2:
   says: >-
     A round starts only from the verified aggregate of the round before it. A failed round ends the
-    training task, and completed rounds stay settled.
-  pending: >-
-    Class `train` is not served.
+    training task, and completed rounds stay settled. A training completes early, with the model so
+    far, when its target is reached or its budget or time is used up.
+  code:
+    - protocol/src/rules/training.ts#roundVerified
+    - protocol/src/rules/training.ts#roundFailed
+    - enclave-sidecar/src/round.ts#outcomeOf
+  test:
+    - protocol/src/rules/training.test.ts
+    - enclave-sidecar/src/sealed-model.test.ts
+    - test/integration/training.test.ts
 I3:
   says: >-
     A training task may last several epochs. Each round settles in the epoch in which it is
     verified.
-  pending: >-
-    Class `train` is not served.
+  code:
+    - protocol/src/rules/training.ts#beginRound
+  test:
+    - protocol/src/rules/training.test.ts
 
 H1:
   says: >-
@@ -842,6 +855,7 @@ K1:
   says: >-
     A query costs a base fee, a fee for each Vault and its public size band, and a fee for epsilon.
     A program adds a fee for its declared fuel, for as many subjects as the size bands allow.
+    A training pays the base fee and epsilon once, and its Vaults and an aggregator in each round.
     No price depends on how many records or people matched.
   code:
     - protocol/src/rules/pricing.ts#priceOf
@@ -849,7 +863,7 @@ K1:
     - protocol/src/rules/pricing.test.ts
     - protocol/src/economics.test.ts
   missing: >-
-    `parse` and `train` have no prices.
+    `parse` has no price.
 K2:
   says: >-
     A submitter pays SYM into an escrow on the chain, and the masters' log locks a task's `maxFee`

@@ -1,11 +1,12 @@
 /** A task with its result and proof, as the masters leave them in the cluster, or from a file that `result --save` wrote. */
 import type { Task } from '@scs/protocol';
 import { sleep } from '@scs/proto/program/clock.ts';
+import { roundName } from '@scs/protocol/rounds.ts';
 import { decodeBundle, readFiles, type Bundle, type Files } from './bundle.ts';
 import type { Invocation } from './command.ts';
-import { UsageError } from './errors.ts';
+import { CliError, UsageError } from './errors.ts';
 import { taskName, type KubeAccess } from './kube.ts';
-import { readSavedResult } from './saved-result.ts';
+import { readSavedResult, type SavedResult } from './saved-result.ts';
 import { readableRecord } from './verify/task-record.ts';
 
 export interface Proof {
@@ -13,6 +14,8 @@ export interface Proof {
   /** The ConfigMap's content, as it is. */
   readonly files: Files;
   readonly bundle: Bundle;
+  /** The proof of a training is that of its last verified round, with the parent and the rounds before. */
+  readonly training?: { readonly parent: Task; readonly earlier: readonly Proof[] };
 }
 
 export const savedOption = { file: { type: 'string', short: 'f' } } as const;
@@ -27,11 +30,14 @@ export const proofOf = (invocation: Invocation): ((kube: () => KubeAccess) => Pr
     return (kube) => readProof(kube(), name, invocation.signal);
   }
   if (word !== undefined) throw new UsageError('Give task/NAME or --file, not both.');
-  return async () => {
-    const { task, files } = await readSavedResult(file);
-    return { task, files, bundle: decodeBundle(files) };
-  };
+  return async () => decoded(await readSavedResult(file));
 };
+const decoded = ({ task, files, training }: SavedResult): Proof => ({
+  task,
+  files,
+  bundle: decodeBundle(files),
+  ...(training && { training: { parent: training.parent, earlier: training.earlier.map(decoded) } }),
+});
 
 const TRIES = 20;
 const TRY_MS = 500;
@@ -39,11 +45,26 @@ const TRY_MS = 500;
 const readProof = async (kube: KubeAccess, name: string, signal: AbortSignal): Promise<Proof> => {
   for (let tries = 1; ; tries += 1) {
     const task = await kube.task(name);
+    if (task.status?.result && task.status.training?.rounds) return readTraining(kube, task, signal);
     const files = await readFiles(kube, task);
     const bundle = decodeBundle(files);
     if (!isBehind(task, bundle) || tries === TRIES) return { task, files, bundle };
     await sleep(TRY_MS, signal);
   }
+};
+/** A parent may show a round as verified a moment before the round itself does. */
+const readRound = async (kube: KubeAccess, name: string, signal: AbortSignal): Promise<Proof> => {
+  for (let tries = 1; tries < TRIES && !(await kube.task(name)).status?.result; tries += 1) await sleep(TRY_MS, signal);
+  return readProof(kube, name, signal);
+};
+const readTraining = async (kube: KubeAccess, parent: Task, signal: AbortSignal): Promise<Proof> => {
+  const { name } = parent.metadata;
+  const verified = parent.status?.training?.rounds?.filter(({ outcome }) => outcome === 'verified') ?? [];
+  const earlier = await Promise.all(verified.map((_, i) => readRound(kube, roundName(name, i + 1), signal)));
+  const last = earlier.pop();
+  if (!last || last.task.spec.round?.of !== parent.metadata.uid)
+    throw new CliError('NoResult', `The round that holds the result of Task ${name} is gone.`);
+  return { ...last, training: { parent, earlier } };
 };
 const isBehind = ({ status }: Task, { task, batch, settlement }: Bundle): boolean => {
   const record = readableRecord(task.value);

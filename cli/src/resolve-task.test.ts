@@ -81,7 +81,7 @@ test('B2: how often budgets come back', () => {
 
 describe('says what the masters would say', () => {
   test.each<[string, TaskBuilder]>([
-    ['ClassNotSupported', aTask().with({ class: 'train' })],
+    ['ClassNotSupported', aTask().with({ class: 'parse' })],
     ['SpecInvalid', aTask().epsilon('0')],
     ['EpsilonAboveMaximum', aTask().epsilon('1.5').maxFee('20')],
     ['UnknownDomain', aTask().asking({ domain: 'retail.purchases' })],

@@ -21,14 +21,21 @@ const SavedList = z.looseObject({
 export interface SavedResult {
   readonly task: Task;
   readonly files: Files;
+  /** Where `task` is the last round of a training. In the file, the earlier rounds follow it, and then the parent. */
+  readonly training?: { readonly parent: Task; readonly earlier: readonly SavedResult[] };
 }
 
 /** Throws CliError when the file is not what `saveResult` writes. */
 export const readSavedResult = async (path: string): Promise<SavedResult> => {
   const { items } = checkedYaml(SavedList, await readText(path, 'a saved result'), path, CODE);
-  const [task, map] = ['Task', 'ConfigMap'].map((kind) => items.find((item) => item.kind === kind));
+  const [task, ...tasks] = items.filter(({ kind }) => kind === 'Task');
+  const [map, ...maps] = items.filter(({ kind }) => kind === 'ConfigMap');
   if (!task || !map) throw new CliError(CODE, `${path} is no saved result: it lacks the ${task ? "result's ConfigMap" : 'Task'}.`);
-  return { task: taskFrom(task, path), files: filesOf(map) };
+  const saved = { task: taskFrom(task, path), files: filesOf(map) };
+  const parent = saved.task.spec.round && tasks[maps.length];
+  if (!parent) return saved;
+  const earlier = maps.map((files, i) => ({ task: taskFrom(tasks[i], path), files: filesOf(files) }));
+  return { ...saved, training: { parent: taskFrom(parent, path), earlier } };
 };
 
 /** Whether a save there loses nothing: no file, or an earlier save of the same task. */
@@ -42,19 +49,22 @@ const isFree = async (path: string, uid: string | undefined): Promise<boolean> =
   }
 };
 
-/** Throws CliError when the file can't be written, or holds anything but an earlier save of the same task. */
-export const saveResult = async (path: string, { task, files }: SavedResult): Promise<void> => {
+const taskItem = (task: Task): Task => {
   const { managedFields: _, ...metadata } = task.metadata as Task['metadata'] & { readonly managedFields?: unknown };
-  if (!(await isFree(path, metadata.uid)))
-    throw new CliError('FileExists', `${path} exists and is no earlier save of this task. Nothing was overwritten: choose another file.`);
+  return { ...task, metadata };
+};
+const itemsOf = ({ task, files }: SavedResult): object[] => {
   const binaryData = Object.fromEntries(Object.entries(files).map(([name, bytes]) => [name, Buffer.from(bytes).toString('base64')]));
-  const map = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: task.status?.result?.configMap, namespace: metadata.namespace },
-    binaryData,
-  };
-  const list = { apiVersion: 'v1', kind: 'List', items: [{ ...task, metadata }, map] };
+  const metadata = { name: task.status?.result?.configMap, namespace: task.metadata.namespace };
+  return [taskItem(task), { apiVersion: 'v1', kind: 'ConfigMap', metadata, binaryData }];
+};
+
+/** Throws CliError when the file can't be written, or holds anything but an earlier save of the same task. */
+export const saveResult = async (path: string, { task, files, training }: SavedResult): Promise<void> => {
+  if (!(await isFree(path, task.metadata.uid)))
+    throw new CliError('FileExists', `${path} exists and is no earlier save of this task. Nothing was overwritten: choose another file.`);
+  const others = training ? [...training.earlier.flatMap(itemsOf), taskItem(training.parent)] : [];
+  const list = { apiVersion: 'v1', kind: 'List', items: [...itemsOf({ task, files }), ...others] };
   try {
     // An earlier save is whole until the new one is.
     await writeFile(`${path}.part`, `${JSON.stringify(list, null, 2)}\n`);

@@ -23,6 +23,7 @@ export interface TaskSummary {
   readonly finalDeadline?: string;
   readonly fee?: NonNullable<TaskStatus['fee']>;
   readonly vaults: NonNullable<TaskStatus['vaults']>;
+  readonly training?: NonNullable<TaskStatus['training']>;
   readonly aggregator?: string;
   readonly result?: NonNullable<TaskStatus['result']>;
   readonly settlement?: NonNullable<TaskStatus['settlement']>;
@@ -79,6 +80,7 @@ export const taskSummary = (task: Task, events?: readonly TaskEvent[]): TaskSumm
     ...(!ENDED.includes(state) && { waitingFor: waitingFor(status), ...deadlines(task, status) }),
     ...(fee && { fee }),
     vaults: status.vaults ?? [],
+    ...(status.training && { training: status.training }),
     ...(aggregator && { aggregator }),
     ...(result && { result }),
     ...(settlement && { settlement }),
@@ -118,6 +120,13 @@ const resultLines = (task: string, { configMap, provisional }: NonNullable<TaskS
     `kubectl symphony result task/${name} -n ${namespace} --keys FOLDER --save FILE opens it and keeps it: it goes with the Task`,
   ];
 };
+const roundLines = ({ training }: TaskSummary): string[] => [
+  ...optional('round', training?.round.replace('/', ' of ')),
+  ...titled(
+    'rounds',
+    training?.rounds?.map(({ task, outcome, charged }) => `${task}  ${outcome}${charged ? `, charged ${charged} SYM` : ''}`) ?? [],
+  ),
+];
 const MOST_EVENTS = 10;
 const eventLines = (events: readonly TaskEvent[]): string[] =>
   events
@@ -157,6 +166,7 @@ export const summaryLines = (summary: TaskSummary): string[] => {
     ...vaults.map((v) =>
       line('Vault', `${v.vault.padEnd(width)}  ${v.state}${v.reason ? ` (${v.reason}${v.message ? `: ${v.message}` : ''})` : ''}`),
     ),
+    ...roundLines(summary),
     ...optional('aggregator', aggregator),
     ...(result ? titled('result', resultLines(task, result)) : []),
     ...optional('deleted at', goes && `${goes}, its result too (spec.ttlSecondsAfterFinished)`),

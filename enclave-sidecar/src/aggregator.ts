@@ -25,8 +25,9 @@ import { packSealed, seal } from '@scs/proto';
 import { errorCode } from '@scs/proto/program/logger.ts';
 import { backOff } from './back-off.ts';
 import { collectPart } from './collect.ts';
-import { combine, summed } from './combine.ts';
+import { summed } from './combine.ts';
 import { sumOfSet, type Summed } from './masked-sum.ts';
+import { outcomeOf, type Outcome } from './round.ts';
 import { becomeReady, during, hasEnded, isDispatched, submitUntilDecided, type Ending, type Session } from './session.ts';
 
 const currentAggregator = (record: TaskRecord): string | undefined => record.aggregators?.[record.aggregator ?? 0];
@@ -48,11 +49,11 @@ const conclude = async (
   attestation: Attestation,
   record: DispatchedTask,
   { sum, payloads, proof }: Summed,
+  { result, model, next }: Outcome,
 ): Promise<{ readonly blob: Uint8Array; readonly command: Command }> => {
   const { envelope, plan } = record;
-  const result = combine(envelope, plan, sum.numbers, payloads.length);
   const proven = proof ? withOpening(result, plan, proof.commitment, sum) : result;
-  const blob = packSealed(await seal(record.spec.resultKey, 'task-result', encodeTaskResult(proven), envelopeAad(envelope)));
+  const blob = packSealed(await seal(record.spec.resultKey, 'task-result', encodeTaskResult(proven, model), envelopeAad(envelope)));
   const evidence: AggregateEvidence = {
     envelope,
     attestation,
@@ -62,6 +63,7 @@ const conclude = async (
     inputs: survivingParts(record).map(({ vault, release }) => ({ vault, outputCommitment: release.outputCommitment })),
     sealedResult: blobDigest(blob),
     ...(proof && { sum: proof }),
+    ...(next && { next }),
   };
   const signature = keys.sign('aggregate.evidence', genesisDigest, evidence);
   const slices = payloads.map((payload) => payload.evidence);
@@ -89,8 +91,9 @@ const endingNow = (session: Session): Ending => {
 const aggregateSet = async (session: Session, attestation: Attestation, record: DispatchedTask): Promise<void> => {
   session.enter('collecting');
   const found = await (record.maskSet ? sumOfSet(session, record, record.maskSet) : sumWithoutMasks(session, record));
-  if (!found) return;
-  const { blob, command } = await conclude(session, attestation, record, found);
+  const outcome = found && (await outcomeOf(session, record, found.sum.numbers, found.payloads));
+  if (!found || !outcome) return;
+  const { blob, command } = await conclude(session, attestation, record, found, outcome);
   session.enter('submitting');
   await storeResult(session, blob, session.signal);
   await submitUntilDecided(session, command, hasEnded);

@@ -1,7 +1,6 @@
 /** Fetches the module that a plan names by its digest (rule N5). */
 import { decodeRecord, moduleBytes, moduleDigest, type Plan } from '@scs/protocol';
-import { errorCode } from '@scs/proto/program/logger.ts';
-import { backOff } from './back-off.ts';
+import { readLeaf } from './read-leaf.ts';
 import type { Session } from './session.ts';
 
 /**
@@ -11,17 +10,9 @@ import type { Session } from './session.ts';
 export const fetchModule = async (session: Session, { compute }: Plan, wanted: AbortSignal): Promise<Uint8Array> => {
   const program = compute?.program;
   if (program?.kind !== 'module') return new Uint8Array();
-  for (let failures = 0; !wanted.aborted; failures++) {
-    let code = 'ModuleMissing';
-    try {
-      const leaf = await session.masters.getLeaf(`module/${program.digest}`, { signal: wanted });
-      const bytes = leaf && moduleBytes(decodeRecord('module', leaf.value).code);
-      if (bytes && moduleDigest(bytes) === program.digest) return bytes;
-    } catch (error) {
-      code = errorCode(error);
-    }
-    if (!wanted.aborted) session.log.warn({ code }, "the program's module could not be fetched; trying again");
-    await backOff(failures, session, wanted);
-  }
-  return new Uint8Array();
+  const signed = (value: string): Uint8Array | undefined => {
+    const bytes = moduleBytes(decodeRecord('module', value).code);
+    return moduleDigest(bytes) === program.digest ? bytes : undefined;
+  };
+  return (await readLeaf(session, `module/${program.digest}`, signed, wanted)) ?? new Uint8Array();
 };

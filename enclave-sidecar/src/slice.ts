@@ -45,6 +45,7 @@ import { deliver } from './deliver.ts';
 import { EnclaveFault } from './fault.ts';
 import { fetchModule } from './module.ts';
 import { openSlice, type ExpectedSlice, type OpenedSlice, type VaultPort } from './open-slice.ts';
+import { parametersOf } from './round.ts';
 import { writeSliceFiles } from './scratch.ts';
 import { becomeReady, hasEnded, isDispatched, type Ending, type Session } from './session.ts';
 import type { WarmSnapshot } from './warm-snapshot.ts';
@@ -184,6 +185,7 @@ const count = async (
   const { sizeBand } = partOf(session.view.latest!, expected.vault)!;
   const program = expected.plan.compute && {
     module: await fetchModule(session, expected.plan, wanted),
+    parameters: await parametersOf(session, opened.input, wanted),
     bandSubjects: bandSubjects(session.genesis.policy, sizeBand),
   };
   const result = await session.desk.offer(
@@ -307,7 +309,8 @@ const produce = async (
     if (round > 0) await backOff(Math.min(round, PATIENCE), session, ended);
     const opened = await openWithRetry(session, vault, expected, ended);
     if (!opened) return endingNow(session);
-    if (opened.kind === 'stored') return { output: opened.input.output, evidence: opened.input.evidence };
+    const key = opened.input.modelKey !== undefined && { modelKey: opened.input.modelKey };
+    if (opened.kind === 'stored') return { output: opened.input.output, evidence: opened.input.evidence, ...key };
     const { input } = opened;
     if (computed && sameInput(computed.input, input)) computed = { ...computed, input };
     else {
@@ -319,7 +322,7 @@ const produce = async (
       const output: SliceOutput = { ...noised(input, counted.cells), ...(record.masked && { additive: true }) };
       const audience = kept(input, counted);
       const evidence = signEvidence(session, expected, input, output, audience, counted.program, attestation);
-      computed = { input, payload: { output, evidence }, audience };
+      computed = { input, payload: { output, evidence, ...key }, audience };
     }
     const verdict = await askRelease(session, vault, expected, computed, ended);
     const refused = verdict instanceof EnclaveFault ? verdict : undefined;

@@ -12,6 +12,7 @@ export interface WorkItem {
   readonly memoryLimitBytes: bigint;
   readonly timeoutMs: number;
   readonly module?: Uint8Array;
+  readonly parameters?: number[];
   readonly bandSubjects?: number;
 }
 /** As the executor gets it. */

@@ -20,6 +20,7 @@ const files = [
   'operator/src/agent/vault-reconciler.ts',
   'operator/src/master/admission-probe.ts',
   'operator/src/master/projection/conditions.ts',
+  'operator/src/master/projection/training.ts',
   'operator/src/master/settlement/chain-away.ts',
   'operator/src/master/settlement/gas-watch.ts',
   'vault/src/same-vault.ts',

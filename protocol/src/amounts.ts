@@ -30,4 +30,4 @@ export const parseEpsilon = (text: string): MicroEpsilon => parseDecimal(text, E
 export const formatEpsilon = (epsilon: bigint): string => formatDecimal(epsilon, EPSILON_DECIMALS);
 
 /** B7: pure epsilon enters the ledger as epsilon^2 / 2, rounded up. */
-export const rhoOfEpsilon = (epsilon: MicroEpsilon): MicroRho => ((epsilon * epsilon + 1_999_999n) / 2_000_000n) as MicroRho;
+export const rhoOfEpsilon = (epsilon: bigint): MicroRho => ((epsilon * epsilon + 1_999_999n) / 2_000_000n) as MicroRho;

@@ -4,6 +4,7 @@ import { concat, fromHex, utf8 } from './encoding/bytes.ts';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest, type Digest } from './encoding/hash.ts';
 import { TaskTerms, type TaskSpec } from './resources/task.ts';
+import { signedName } from './rounds.ts';
 
 const AuthorizationBcs = bcs.struct('TaskAuthorization', {
   genesis: bcs.vector(bcs.u8()),
@@ -36,7 +37,7 @@ export const authorizationMessage = (task: SignedTask): Uint8Array =>
       genesis: [...fromHex(task.genesis)],
       chainId: task.chainId,
       namespace: task.namespace,
-      name: task.name,
+      name: signedName(task.name, task.spec),
       terms: [...encodeCanonical(termsOf(task.spec))],
       nonce: [...fromHex(task.nonce)],
       expiryMs: task.expiryMs,

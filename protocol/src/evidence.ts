@@ -5,9 +5,11 @@ import { encodeCanonical } from './encoding/canonical.ts';
 import { taggedHash, digest, type Digest } from './encoding/hash.ts';
 import { fromHex, concat, utf8, hex } from './encoding/bytes.ts';
 import { sign, verifySignature } from './keys.ts';
+import { ModelState } from './models/state.ts';
 import { MAX_OUTPUT_VALUES } from './output-layout.ts';
 import { PlanVector } from './plan-compute.ts';
 import { MOST_CELLS, PlanMeasure } from './plan.ts';
+import { SealedModel } from './rounds.ts';
 import { commitTo, type Blinded } from './sums/curve.ts';
 import { SumOpening } from './sums/opening.ts';
 import { drawScalar } from './sums/scalars.ts';
@@ -64,6 +66,8 @@ export const AggregateEvidence = z.strictObject({
     .max(1000),
   /** SHA3 digest (`blobDigest`) of the sealed result. */
   sealedResult: digestHex,
+  /** Of a round of training, if another is to follow (I2). */
+  next: SealedModel.exactOptional(),
   /** Of a masked task (M3). */
   sum: SumProof.exactOptional(),
 });
@@ -106,6 +110,8 @@ export const TaskResult = z.strictObject({
   cellsPerSubject: z.int().min(1),
   /** Of a plan with a vector: its noised sums, which are suppressed with the count. */
   vector: PlanVector.extend({ values: z.array(z.bigint()).min(1).max(MAX_OUTPUT_VALUES).exactOptional() }).exactOptional(),
+  /** Of a round of training: the model after it, which is suppressed with the count, too. */
+  model: ModelState.exactOptional(),
   /** As in the plan. */
   measures: z.array(PlanMeasure).min(1).max(4).exactOptional(),
 });

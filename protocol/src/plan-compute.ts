@@ -75,6 +75,8 @@ export const PlanCompute = z.strictObject({
   output: PlanOutput,
   /** Features that an earlier task left in the Vault. The snapshot has each as `keptColumn`. */
   kept: z.strictObject({ submitter: z.string().max(66), name, names: z.array(name).min(1).max(64) }).exactOptional(),
+  /** The training whose sums a module computes. */
+  training: PlanTraining.exactOptional(),
   /** Of a round of training, whose output is the vector alone, without a count. */
   round: z.strictObject({ index: z.int().min(0), parameters: digestHex.exactOptional() }).exactOptional(),
 });
@@ -97,3 +99,6 @@ export const rowLength = ({ output }: Pick<PlanCompute, 'output'>): number => {
 export const MOST_KEPT_VALUES = 2 ** 21;
 export const featuresToKeep = ({ compute }: { readonly compute?: PlanCompute }): Extract<PlanOutput, { kind: 'features' }> | undefined =>
   compute?.output.kind === 'features' ? compute.output : undefined;
+
+export const trainingOf = (compute: PlanCompute | undefined): PlanTraining | undefined =>
+  compute?.program.kind === 'training' ? compute.program.training : compute?.training;

@@ -47,6 +47,7 @@ export type Rejection =
   | { readonly code: 'EnterpriseNotActive'; readonly vault: string }
   | { readonly code: 'AttestationInvalid'; readonly subject: string; readonly problem: string }
   | { readonly code: 'EvidenceInvalid'; readonly problem: string }
+  | { readonly code: 'RoundFailed'; readonly round: number; readonly cause: Rejection; readonly kept?: string }
   | { readonly code: 'Cancelled' }
   | { readonly code: 'DeadlineExceeded'; readonly waitingFor: string };
 export type RejectionCode = Rejection['code'];
@@ -100,6 +101,8 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   EnterpriseNotActive: (r) => `The enterprise of Vault ${r.vault} is not active.`,
   AttestationInvalid: (r) => `The attestation of ${r.subject} does not hold: ${r.problem}.`,
   EvidenceInvalid: (r) => `The evidence does not hold: ${r.problem}.`,
+  RoundFailed: (r) =>
+    `Round ${r.round} failed. ${explain(r.cause)}${r.kept ? ` The rounds before it stay charged; kubectl symphony result task/${r.kept} opens their model.` : ''}`,
   Cancelled: () =>
     'The submitter deleted the task before enough Vaults had released output for a result; only what was released before is charged.',
   DeadlineExceeded: (r) => `The deadline passed while waiting for ${r.waitingFor}.`,

@@ -17,6 +17,7 @@ import { digest, sha3, taggedHash, type Digest } from './encoding/hash.ts';
 import { commit, SignedSliceEvidence, SliceOutput, TaskResult } from './evidence.ts';
 import { MOST_KEPT_VALUES } from './plan-compute.ts';
 import { encodePlan, Plan } from './plan.ts';
+import { widestModel } from './rounds.ts';
 import { padded, unpadded, WIDEST } from './size-class.ts';
 
 const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
@@ -27,6 +28,9 @@ export const SLICE_CHUNK_BYTES = 1024 * 1024;
 /** Snapshot and eligible subjects together; the slice's scratch is memory. */
 export const MAX_SLICE_BYTES = 1024 * 1024 * 1024;
 const MAX_HEADER_BYTES = 16 * 1024 * 1024;
+
+/** In a round of training: what the model between rounds is sealed with for this Vault (I2). Secret. */
+const modelKey = digestHex.exactOptional();
 
 export const SliceInput = z.discriminatedUnion('kind', [
   z.strictObject({
@@ -56,6 +60,7 @@ export const SliceInput = z.discriminatedUnion('kind', [
     eligibleBytes: z.int().min(1).max(MAX_SLICE_BYTES),
     /** X25519 key of the Vault process that `Release` seals to. */
     vaultSealKey: digestHex,
+    modelKey,
   }),
   /** B3 stored an output before: it is sent again, never computed again (B6). */
   z.strictObject({
@@ -64,6 +69,7 @@ export const SliceInput = z.discriminatedUnion('kind', [
     vault: vaultName,
     output: SliceOutput,
     evidence: SignedSliceEvidence,
+    modelKey,
   }),
 ]);
 export type SliceInput = z.infer<typeof SliceInput>;
@@ -93,7 +99,7 @@ export const SliceRelease = SliceOutput.extend({ audience: KeptAudience.exactOpt
 export type SliceRelease = z.infer<typeof SliceRelease>;
 
 /** What a slice seals to the aggregator. */
-export const SlicePayload = z.strictObject({ output: SliceOutput, evidence: SignedSliceEvidence });
+export const SlicePayload = z.strictObject({ output: SliceOutput, evidence: SignedSliceEvidence, modelKey });
 export type SlicePayload = z.infer<typeof SlicePayload>;
 
 const decodeAs =
@@ -138,7 +144,9 @@ export const decodeSliceRelease: (bytes: Uint8Array) => SliceRelease = decodePad
 export const encodeSlicePayload = (payload: SlicePayload): Uint8Array =>
   padded(payload, { ...payload, output: widestOutput(payload.output) });
 export const decodeSlicePayload: (bytes: Uint8Array) => SlicePayload = decodePadded(SlicePayload);
-export const encodeTaskResult = (result: TaskResult): Uint8Array => padded(result, widestResult(result));
+/** A `model` that is suppressed takes its room all the same. */
+export const encodeTaskResult = (result: TaskResult, model = result.model): Uint8Array =>
+  padded(result, { ...widestResult(result), ...(model && { model: widestModel(model) }) });
 export const decodeTaskResult: (bytes: Uint8Array) => TaskResult = decodePadded(TaskResult);
 
 /** AAD of slice-input, slice-release and task-result. `envelope`: hex digest. */

@@ -17,6 +17,7 @@ import type { OwnAttributesRecord } from './own-attributes.ts';
 import type { Plan } from './plan.ts';
 import type { TaskSpec, TaskState } from './resources/task.ts';
 import type { Rejection } from './rejection.ts';
+import type { SealedModel, Training } from './rounds.ts';
 
 export interface MetaRecord {
   readonly protocolVersion: number;
@@ -105,6 +106,8 @@ export interface TaskRecord {
   readonly quote?: bigint;
   readonly charge?: bigint;
   readonly plan?: Plan;
+  /** The parent of a training has this in place of a plan, parts, an envelope and a batch (I1). */
+  readonly training?: Training;
   /** Epoch whose actor shares the reservation counts against (B4). */
   readonly reservedEpoch?: number;
   /** Replenishments of its usage when it was resolved (B2); none if absent. A Vault that has had fewer follows. */
@@ -261,6 +264,8 @@ export interface Records {
   /** Query attributes of a Vault's own (S3). */
   own: OwnAttributesRecord;
   task: TaskRecord;
+  /** By the parent's uid: the model that its next round starts from (I2). */
+  model: SealedModel;
   escrow: EscrowRecord;
   odometer: OdometerRecord;
   replenishment: ReplenishmentRecord;

@@ -21,7 +21,12 @@ interface Stages extends Record<TaskState, TaskRecord> {
 }
 export type TaskIn<S extends TaskState> = Stages[S];
 
-export const isIn = <S extends TaskState>(task: TaskRecord, state: S): task is TaskIn<S> & { readonly state: S } => task.state === state;
+/** The parent of a training passes through the states without their fields: its rounds have them. */
+export type ParentTask = With<TaskRecord, 'training'>;
+export const isParent = (task: TaskRecord): task is ParentTask => task.training !== undefined;
+
+export const isIn = <S extends TaskState>(task: TaskRecord, state: S): task is TaskIn<S> & { readonly state: S } =>
+  task.state === state && !isParent(task);
 /** These two stay true whatever becomes of the task. */
 export const wasResolved = (task: TaskRecord): task is ResolvedTask => task.plan !== undefined;
 export const wasDispatched = (task: TaskRecord): task is DispatchedTask => task.envelope !== undefined;

@@ -11,7 +11,7 @@ import { sleep } from '@scs/proto/program/clock.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, isFinished, partOf } from './duty.ts';
-import { limitOf, replenishedHere, taskRefusal } from './judge.ts';
+import { limitOf, nonceOf, replenishedHere, taskRefusal } from './judge.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { readingName } from './store/reading.ts';
 import { refusal } from './refusal.ts';
@@ -103,7 +103,7 @@ export class Follower {
     const reserved = await this.#reserve({
       task: record.uid,
       submitter: record.spec.submitter,
-      nonce: record.spec.authorization?.nonce ?? record.uid,
+      nonce: nonceOf(record),
       domain: readingName(plan, kept),
       usage: plan.usage,
       ask: plan.microRho,

@@ -13,7 +13,6 @@ import {
   ownNameOf,
   ownOfManifest,
   resolveTerms,
-  termsOf,
   verifySignature,
   type Genesis,
   type Plan,
@@ -24,6 +23,7 @@ import { subjectLimit, wholeMicroRho } from '@scs/protocol/rules/odometer.ts';
 import { ownReplenishments } from '@scs/protocol/rules/replenishment.ts';
 import { useRefusal } from '@scs/protocol/rules/consent.ts';
 import { isServed } from '@scs/protocol/rules/task-spec.ts';
+import { Round } from '@scs/protocol/resources/train.ts';
 import type { Catalogues } from './catalogues.ts';
 import { refusal, type Refusal } from './refusal.ts';
 
@@ -64,6 +64,14 @@ const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | u
     : refusal('ProgramNotAllowed', `this Vault does not allow the program ${digest}; its operator may, in spec.programs`);
 };
 
+/** N5, I1: a signature serves one task, or each round of one training once. */
+export const nonceOf = ({ spec, uid }: TaskRecord): string =>
+  `${spec.authorization?.nonce ?? uid}${spec.round ? `/${spec.round.number}` : ''}`;
+const roundRefusal = ({ spec }: TaskRecord): Refusal | undefined =>
+  (spec.train ? Round.safeParse(spec.round).success : spec.round === undefined)
+    ? undefined
+    : refusal('PlanMismatch', 'a training is asked round by round, and no other task has rounds');
+
 /** S6: the plan follows from the terms, the catalogue and the policy; the Vault resolves it by itself. */
 const planRefusal = (record: TaskRecord, plan: Plan, { genesis, catalogues, manifest, store }: Judge): Refusal | undefined => {
   if (record.policyVersion !== genesis.policy.version)
@@ -79,7 +87,7 @@ const planRefusal = (record: TaskRecord, plan: Plan, { genesis, catalogues, mani
       `semantic version ${version} is not known here: submit the task again once this Vault has heard of it`,
     );
   const attributes = ownOfManifest(manifest.attributes);
-  const own = resolveTerms(termsOf(record.spec), catalogue, genesis.policy, record.epoch, (vault) =>
+  const own = resolveTerms(record.spec, catalogue, genesis.policy, record.epoch, (vault) =>
     vault === store.vault ? attributes : undefined,
   );
   // S3, C5: an attribute of this Vault's own is served while the manifest has it.
@@ -107,6 +115,7 @@ export const taskRefusal = (record: TaskRecord, judge: Judge): Refusal | undefin
   return (
     unfit.find((refused) => refused !== undefined) ??
     authorizationRefusal(record, judge) ??
+    roundRefusal(record) ??
     programRefusal(plan, judge.manifest) ??
     planRefusal(record, plan, judge)
   );

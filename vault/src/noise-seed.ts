@@ -1,5 +1,5 @@
 /** B6: noise keyed by the Vault's noise key, envelope, slice, round and snapshot commitment: a replay gives the same bytes. */
-import { concat, fromHex, hex, taggedHash, utf8 } from '@scs/protocol';
+import { concat, fromHex, hex, taggedHash, utf8, type TaskSpec } from '@scs/protocol';
 
 export interface NoiseOf {
   /** Hex digests. */
@@ -15,3 +15,7 @@ export const noiseSeed = (noiseKey: string, { envelope, snapshotCommitment, vaul
     taggedHash('SCS::noise-seed', concat(fromHex(noiseKey), fromHex(envelope), fromHex(snapshotCommitment), roundBytes, utf8(vault))),
   );
 };
+
+/** I2: the key under which a training's model is sealed for this Vault. It is the same in each round under one signature. */
+export const modelKeyOf = (noiseKey: string, { round, authorization }: TaskSpec): { readonly modelKey: string } | undefined =>
+  round && authorization && { modelKey: hex(taggedHash('SCS::model-key', fromHex(noiseKey), fromHex(authorization.signature))) };

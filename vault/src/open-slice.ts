@@ -25,7 +25,7 @@ import { sealContext } from '@scs/proto';
 import { certifiedEnvelope, certifiedTask } from './certified.ts';
 import { enclaveRefusal } from './enclave-check.ts';
 import { taskRefusal } from './judge.ts';
-import { noiseSeed } from './noise-seed.ts';
+import { modelKeyOf, noiseSeed } from './noise-seed.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { olderCopyRefusal } from './same-vault.ts';
@@ -81,7 +81,7 @@ export const openSlice = async (task: string, sealKey: string, context: ReleaseC
   const mismatch = await envelopeRefusal(record, known, context);
   if (mismatch) return no(mismatch);
   const stored = await store.output(task);
-  if (stored) return openStored(stored, known, sealKey, context);
+  if (stored) return openStored(record, stored, known, sealKey, context);
   // C5: the manifest may have been narrowed since the answer; what B3 released before stays released.
   const refused = taskRefusal(record, context) ?? (await olderCopyRefusal(context));
   if (refused) return no(refused);
@@ -93,6 +93,7 @@ export const openSlice = async (task: string, sealKey: string, context: ReleaseC
 
 /** B6: sent again, once its release is decided; never computed again. */
 const openStored = async (
+  { spec }: TaskRecord,
   stored: StoredOutput,
   reservation: Reservation,
   sealKey: string,
@@ -106,6 +107,7 @@ const openStored = async (
     vault: context.store.vault,
     output: decodeSliceOutput(stored.output),
     evidence: SignedSliceEvidence.parse(decodeCanonical(stored.evidence)),
+    ...modelKeyOf(context.store.keys.noiseKey, spec),
   };
   return { ok: true, parts: sealed(sealKey, header, noFiles()) };
 };
@@ -142,6 +144,7 @@ const sealSnapshot = async function* (
       consent: { commitment: commitments.consent, nonce: reservation.consentNonce, receipt: hex(reservation.receipt) },
       eligibleBytes: (await stat(eligible)).size,
       vaultSealKey: store.keys.sealKey,
+      ...modelKeyOf(store.keys.noiseKey, record.spec),
     };
     const files = async function* (): AsyncGenerator<Uint8Array, void> {
       if (!header.snapshot.held) yield* store.readSnapshot(snapshot);

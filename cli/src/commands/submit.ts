@@ -98,16 +98,25 @@ ${SIGN_HELP}`,
 const POLL_MS = 500;
 const ENDED = new Set(['completed', 'rejected', 'timed_out']);
 
+/** What has happened so far, each under a key of its own. The rounds of a training follow its dispatch. */
+const stepsOf = ({ history = [], training }: Task['status'] = {}): (readonly [key: string, step: string])[] => {
+  const rounds = (training?.rounds ?? []).filter(({ outcome }) => outcome !== 'running');
+  return history.flatMap(({ state, reason }, i) => [
+    [String(i), reason ? `${state} (${reason})` : state] as const,
+    ...(state === 'dispatched' ? rounds.map(({ task, outcome }) => [task, `  ${task} ${outcome}`] as const) : []),
+  ]);
+};
+
 /** Prints each transition once, with the time since submission. Throws CliError when the task ends otherwise than completed. */
 const follow = async (invocation: Invocation, read: () => Promise<Task>): Promise<void> => {
   const start = invocation.now().getTime();
-  let shown = 0;
+  const shown = new Set<string>();
   while (!invocation.signal.aborted) {
     const { status } = await read();
-    for (const entry of status?.history?.slice(shown) ?? []) {
+    for (const [key, step] of stepsOf(status).filter(([known]) => !shown.has(known))) {
       const elapsed = ((invocation.now().getTime() - start) / 1000).toFixed(1).padStart(6);
-      invocation.out(`${elapsed} s  ${entry.state}${entry.reason ? ` (${entry.reason})` : ''}`);
-      shown += 1;
+      invocation.out(`${elapsed} s  ${step}`);
+      shown.add(key);
     }
     if (status?.state && ENDED.has(status.state)) {
       if (status.state !== 'completed')

@@ -9,9 +9,10 @@ import { connect, KUBE_HELP, kubeOptions } from '../kube.ts';
 import { openWithFolder } from '../open-result.ts';
 import { formatOf, keysIfGiven, keysOptions } from '../options.ts';
 import { chainUrlOf } from '../money/money.ts';
-import { proofOf, savedOption, SAVED_HELP } from '../proof.ts';
+import { proofOf, savedOption, SAVED_HELP, type Proof } from '../proof.ts';
 import { failed, held, type Check } from '../verify/check.ts';
-import type { ChainFacts, Opening } from '../verify/subject.ts';
+import { verifyTraining } from '../verify/rounds.ts';
+import type { ChainFacts, Opening, VerifyInput } from '../verify/subject.ts';
 import { verifyTask } from '../verify/verify-task.ts';
 
 export const verify: Command = {
@@ -43,18 +44,22 @@ ${KUBE_HELP}`,
     const format = formatOf(invocation, ['text', 'json']);
     const kube = () => connect(invocation);
     const found = await findGenesis(invocation, kube);
-    const { task, bundle } = await find(kube);
-    const [opening, chain] = await Promise.all([opened(invocation, bundle, task), chainFacts(invocation, bundle, task, found.genesis)]);
-    const checks = verifyTask({ task, genesis: found.genesis, bundle, opening, chain });
+    const checks = await checksOf(invocation, await find(kube), found.genesis);
     if (format === 'json') invocation.out(JSON.stringify({ genesis: found.source, pinned: found.pinned, checks }, null, 2));
     else for (const line of report(checks, found)) invocation.out(line);
     const problems = failed(checks);
     if (problems.length > 0)
-      throw new CliError(
-        'VerificationFailed',
-        `${problems.length} of ${checks.length} checks failed: ${problems.map((c) => c.name).join(', ')}.`,
-      );
+      throw new CliError('VerificationFailed', `${problems.length} of ${checks.length} checks failed: ${namesOf(problems)}.`);
   },
+};
+
+const checksOf = async (invocation: Invocation, proof: Proof, genesis: Genesis): Promise<readonly Check[]> => {
+  const inputOf = async ({ task, bundle }: Proof): Promise<VerifyInput> => {
+    const [opening, chain] = await Promise.all([opened(invocation, bundle, task), chainFacts(invocation, bundle, task, genesis)]);
+    return { task, genesis, bundle, opening, chain };
+  };
+  if (!proof.training) return verifyTask(await inputOf(proof));
+  return verifyTraining(proof.training.parent, await Promise.all([...proof.training.earlier, proof].map(inputOf)));
 };
 
 const opened = async (invocation: Invocation, bundle: Bundle, task: Task): Promise<Opening> => {
@@ -86,6 +91,9 @@ const batchNumber = (valueHex: string): bigint | undefined => {
   }
 };
 
+const namesOf = (checks: readonly Check[]): string => [...new Set(checks.map((c) => c.name))].join(', ');
+const headingOf = ({ round }: Check, before: Check | undefined): string[] =>
+  round === before?.round ? [] : [round === undefined ? 'the training' : `round ${round}`];
 const markOf = ({ problem, skipped }: Check): string => (problem !== undefined ? 'FAIL' : skipped !== undefined ? '-   ' : 'ok  ');
 
 /** One line a check, and what the proof does not cover. Pure. */
@@ -95,12 +103,15 @@ export const report = (checks: readonly Check[], { source, pinned }: Pick<FoundG
   const resting = held(checks).filter((c) => c.basis === 'attestation');
   return [
     `genesis from ${source}${pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE'}`,
-    ...checks.map((c) => `${markOf(c)} ${c.name.padEnd(width)}  ${c.basis.padEnd(13)}  ${c.problem ?? c.skipped ?? c.proves}`),
+    ...checks.flatMap((c, i) => [
+      ...headingOf(c, checks[i - 1]),
+      `${markOf(c)} ${c.name.padEnd(width)}  ${c.basis.padEnd(13)}  ${c.problem ?? c.skipped ?? c.proves}`,
+    ]),
     ...(resting.length === 0
       ? []
       : [
-          `Without trusting any enclave hold: ${free.map((c) => c.name).join(', ')}.`,
-          `On attestation alone rest: ${resting.map((c) => c.name).join(', ')}. Certificates are two masters' word: they hold though one of the three lies.`,
+          `Without trusting any enclave hold: ${namesOf(free)}.`,
+          `On attestation alone rest: ${namesOf(resting)}. Certificates are two masters' word: they hold though one of the three lies.`,
         ]),
   ];
 };

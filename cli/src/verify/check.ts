@@ -3,6 +3,8 @@ export type Basis = 'signature' | 'certificate' | 'recomputation' | 'attestation
 export interface Check {
   /** Stable name, kebab-case: scripts may look for it. Lines of a Vault carry its name after a space. */
   readonly name: string;
+  /** The round of a training that it is about, from 1. */
+  readonly round?: number;
   readonly basis: Basis;
   /** What holds if this line does. */
   readonly proves: string;

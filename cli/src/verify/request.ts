@@ -14,7 +14,6 @@ import {
   mayMove,
   parseSym,
   semanticVersion,
-  termsOf,
   verifySignature,
   type Catalogue,
   type CertifiedLeaf,
@@ -165,7 +164,7 @@ export const plan = (subject: Subject): Check =>
     const unproven = vault !== undefined && own ? leafProblem(subject, own, `own/${vault}`) : undefined;
     if (unproven !== undefined) return `the attributes of Vault ${vault}: ${unproven}`;
     const attributes = own && decodeRecord('own', own.value);
-    const resolved = resolveTerms(termsOf(task.spec), catalogue, policyOf(genesis, Number(policyVersion)), record().epoch, (of) =>
+    const resolved = resolveTerms(task.spec, catalogue, policyOf(genesis, Number(policyVersion)), record().epoch, (of) =>
       of === vault ? attributes : undefined,
     );
     if (!resolved.ok) return 'the manifest does not resolve';

@@ -14,6 +14,7 @@ import {
   type VaultPart,
 } from '@scs/protocol';
 import { MaskSet } from '@scs/protocol/sums/statements.ts';
+import { Training } from '@scs/protocol/rounds.ts';
 
 /** One schema for each field of `T`: a field that the rules gain is missed here by the compiler, not by a user. */
 type Fields<T> = { readonly [K in keyof T]-?: z.ZodType<T[K]> };
@@ -89,6 +90,7 @@ const record = {
   quote: amount.exactOptional(),
   charge: amount.exactOptional(),
   plan: Plan.exactOptional(),
+  training: Training.exactOptional(),
   reservedEpoch: z.int().min(0).exactOptional(),
   replenished: z.int().min(1).exactOptional(),
   vaultPart: amount.exactOptional(),

@@ -1,6 +1,7 @@
 import type { KubeConfig } from '@kubernetes/client-node';
 import { backoffMs } from '@scs/proto/program/backoff.ts';
 import { type Clock, realClock } from '@scs/proto/program/clock.ts';
+import { z } from 'zod';
 import { ApiError, isApiError } from './errors.ts';
 import { type ObjectRef, type ResourceKind, collectionPath, kindOf, objectPath, refOf } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
@@ -53,6 +54,8 @@ export interface Cluster {
   /** The same for the status subresource: the only way to take out what another manager put there. */
   replaceStatus<T extends KubeObject>(object: T, options?: WriteOptions): Promise<T>;
   delete(ref: ObjectRef, options?: DeleteOptions): Promise<'deleted' | 'gone'>;
+  /** The user name under which the API server knows us. */
+  user(): Promise<string>;
   /** One watch connection. Ends when the server ends it; an ERROR event is thrown as an `ApiError` (`Gone` for 410). */
   rawWatch<T extends KubeObject>(kind: ResourceKind, options: WatchOptions): AsyncIterable<WatchEvent<T>>;
 }
@@ -66,6 +69,7 @@ export interface ClusterOptions {
   readonly random?: () => number;
 }
 
+const SelfReview = z.object({ status: z.object({ userInfo: z.object({ username: z.string() }) }) });
 const retry = { baseMs: 200, capMs: 5_000 };
 /** A server that wants us to stay away longer than this gets its wish from the caller's queue, not from a blocked call. */
 const longestWaitInCallMs = 10_000;
@@ -147,6 +151,11 @@ function clusterOver(transport: Transport, { fieldManager, clock, random }: Cont
     create: async <T extends KubeObject>(object: T, write?: WriteOptions) => {
       const path = collectionPath(write?.kind ?? kindOf(object), object.metadata.namespace);
       return asObject<T>(await send({ method: 'POST', path, query: writeQuery(write), body: JSON.stringify(object) }, write, false));
+    },
+    user: async () => {
+      const body = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' });
+      const review = await send({ method: 'POST', path: '/apis/authentication.k8s.io/v1/selfsubjectreviews', body });
+      return SelfReview.parse(review).status.userInfo.username;
     },
     replace: (object, write) => replaceAt(object, write),
     replaceStatus: (object, write) => replaceAt(object, write, 'status'),

@@ -103,6 +103,7 @@ export class Proposer implements Candidates {
   #waitsForEscrow(state: State, waiting: Waiting, nowMs: number): boolean {
     if (waiting.command.type !== 'task.admit') return false;
     const { spec } = waiting.command;
+    if (spec.round) return false; // its parent holds the lock
     const escrow = state.get('escrow', spec.submitter);
     const fresh = isFresh(state, nowMs, this.#o.maxEscrowAgeMs);
     if (fresh && nowMs - waiting.since > PATIENCE_MS) return false;

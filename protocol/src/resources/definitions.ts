@@ -112,6 +112,7 @@ export const Task: Definition = {
     state,
     reason(),
     { name: 'Epoch', jsonPath: '.status.epoch', type: 'integer', priority: 1, description: 'Epoch of admission.' },
+    { name: 'Round', jsonPath: '.status.training.round', priority: 1, description: 'Round of a training, and how many it may have.' },
     { name: 'Fee', jsonPath: '.status.fee.charged', description: 'SYM charged.' },
     {
       name: 'Settlement',
@@ -132,6 +133,10 @@ export const Task: Definition = {
       ),
       { rule: "self.class != 'query' || has(self.query)", message: 'a task of class query needs spec.query' },
       { rule: "self.class == 'query' || !has(self.query)", message: 'spec.query is for tasks of class query' },
+      {
+        rule: "self.class == 'train' || !has(self.train) && !has(self.round)",
+        message: 'spec.train and spec.round are for tasks of class train',
+      },
       { rule: "self.class == 'compute' || !has(self.compute)", message: 'spec.compute is for tasks of class compute' },
       {
         rule: "self.usage == 'marketing' || !has(self.query) || !has(self.query.audience)",
@@ -143,6 +148,7 @@ export const Task: Definition = {
       { rule: "!self.epsilon.matches('[.][0-9]{7}')", message: 'epsilon has six decimals at most' },
     ],
     'spec.compute.where[]': predicateRules,
+    'spec.train.where[]': predicateRules,
     'spec.query.where[]': predicateRules,
     'spec.query.anyOf[][]': predicateRules,
     'spec.query.measures[]': [

@@ -4,6 +4,7 @@ import { taskClasses, usages } from '../policy.ts';
 import { Address, Condition, Decimal, DigestHex, GROUP, Hex, Proof, PublicKey, Timestamp, type Resource } from './common.ts';
 import { Compute, ModuleCode } from './compute.ts';
 import { attribute, Predicate } from './predicate.ts';
+import { Round, Train, TrainingStatus } from './train.ts';
 
 export { Predicate };
 
@@ -54,11 +55,12 @@ export const Query = z.object({
 });
 /** What the actor signs, with defaults filled in. */
 export const TaskTerms = z.object({
-  class: z.enum(taskClasses).describe('What kind of work it is. Query and compute are served; the others are refused.'),
+  class: z.enum(taskClasses).describe('What kind of work it is. Parse is not served.'),
   submitter: Address.describe('Account address of the actor who pays.'),
   usage: z.enum(usages).describe('The usage category that data subjects must have consented to.'),
   query: Query.optional().describe('What is asked; for class query.'),
   compute: Compute.optional().describe('What is computed; for class compute.'),
+  train: Train.optional().describe('What is trained; for class train.'),
   privacy: z
     .object({
       epsilon: Decimal.describe('Differential-privacy epsilon of the result, per Vault.'),
@@ -91,6 +93,7 @@ export const TaskSpec = TaskTerms.extend({
     .optional()
     .describe('How long the object stays after its end; for ever if absent (T7).'),
   module: ModuleCode.optional().describe("The program's WebAssembly code in base64. The actor signs its digest."),
+  round: Round.optional().describe('Which round of a training this Task is. The masters create such Tasks (I1).'),
   authorization: Authorization.optional().describe("The actor's signature over the rest of the spec (kubectl symphony submit or sign)."),
 });
 
@@ -107,7 +110,11 @@ export const taskStates = [
 ] as const;
 export const TaskStatus = z.object({
   state: z.enum(taskStates).optional().describe('Where the task stands (T2, T3).'),
-  reason: z.string().max(64).optional().describe('Why it was rejected or timed out, as a stable PascalCase code (T6).'),
+  reason: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('Why it was rejected or timed out, or why a training stopped, as a stable PascalCase code (T6).'),
   message: z.string().max(2048).optional().describe('What is wrong, and what to change.'),
   observedGeneration: z.int().min(0).optional().describe('Generation of the spec that this status is about.'),
   envelopeDigest: DigestHex.optional().describe('Digest of the certified envelope (E2).'),
@@ -143,6 +150,7 @@ export const TaskStatus = z.object({
     })
     .optional()
     .describe('Cells whose noisy count is below the product of both are suppressed (S5, B1).'),
+  training: TrainingStatus.optional().describe('The rounds; for class train.'),
   aggregator: z.string().max(128).optional().describe('Enterprise that runs the aggregator.'),
   result: z
     .object({

@@ -43,7 +43,7 @@ const stale = (): World => {
 describe('T6, N5, K2: each reason to refuse a task at admission', () => {
   test.each`
     code                      | task                                                           | on
-    ${'ClassNotSupported'}    | ${aTask().with({ class: 'train' })}                            | ${undefined}
+    ${'ClassNotSupported'}    | ${aTask().with({ class: 'parse' })}                            | ${undefined}
     ${'SpecInvalid'}          | ${aTask().with({ query: undefined })}                          | ${undefined}
     ${'SpecInvalid'}          | ${aTask().asking({ where: [{ attribute: 'product_group' }] })} | ${undefined}
     ${'SpecInvalid'}          | ${aTask().epsilon('0')}                                        | ${undefined}

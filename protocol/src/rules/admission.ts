@@ -11,16 +11,20 @@ import type { Actor } from '../genesis.ts';
 import { verifySignature } from '../keys.ts';
 import type { Policy } from '../policy.ts';
 import type { Rejection } from '../rejection.ts';
+import { MOST_PARENT_NAME } from '../rounds.ts';
 import type { EscrowRecord, MetaRecord, TaskRecord } from '../state.ts';
+import type { ParentTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { addDue, slotTime } from './due-index.ts';
+import { endTask } from './ending.ts';
 import { changeLock, freeOf } from './escrow.ts';
 import { deadlineOf, moved, saveTask } from './lifecycle.ts';
 import { instantMs } from './log-time.ts';
 import { keepModule, withoutModule } from './modules.ts';
 import { enqueue } from './queue.ts';
 import { isServed, specProblem } from './task-spec.ts';
+import { beginRound, nextRound, parentOf } from './training.ts';
 
 type Admit = Extract<Command, { type: 'task.admit' }>;
 /** An authorization may not reach further ahead: its nonce is remembered until it expires (N5). Milliseconds. */
@@ -45,7 +49,14 @@ const specValid: AdmissionPolicy = ({ task: { spec }, policy }) => {
   const problem = specProblem(spec, policy);
   return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
 };
-const actorMaySubmit: AdmissionPolicy = ({ task, actor }) => {
+const roundsHaveNames: AdmissionPolicy = ({ task: { spec, name } }) =>
+  spec.train && name.length > MOST_PARENT_NAME
+    ? {
+        code: 'SpecInvalid',
+        problem: `the name of a training has ${MOST_PARENT_NAME} characters at most, as its rounds are named after it`,
+      }
+    : undefined;
+const actorMaySubmit = ({ task, actor }: Pick<AdmissionInput, 'task' | 'actor'>): Rejection | undefined => {
   const { submitter } = task.spec;
   if (!actor) return { code: 'ActorUnknown', submitter };
   if (actor.role === 'producer') return { code: 'RoleNotAllowed', submitter, role: actor.role };
@@ -96,6 +107,7 @@ const escrowCoversMaxFee: AdmissionPolicy = ({ task, escrow }) => {
 const policies: readonly AdmissionPolicy[] = [
   classSupported,
   specValid,
+  roundsHaveNames,
   actorMaySubmit,
   presenterAllowed,
   signatureFits,
@@ -148,6 +160,8 @@ const rememberNonce = (draft: Draft, task: Admit): void => {
 export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | undefined => {
   const known = draft.get('task', task.uid);
   if (known) return admittedBefore(known, task);
+  const parent = parentOf(draft, task);
+  if (parent && isNextRound(parent, task)) return admitRound(draft, parent, task, ctx);
   const meta = draft.must('meta');
   const policy = policyOf(ctx.genesis, meta.policyVersion);
   const { submitter } = task.spec;
@@ -172,6 +186,16 @@ const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
   changeLock(draft, task.spec.submitter, record.maxFee);
   saveTask(draft, { ...record, locked: record.maxFee });
   enqueue(draft, NEXT, ['resolve', task.uid]);
+};
+
+const isNextRound = (parent: ParentTask, { namespace, name, spec }: Admit): boolean =>
+  equalBytes(encodeCanonical(nextRound(parent) ?? null), encodeCanonical({ namespace, name, spec }));
+/** I1: signature, presenter and escrow were judged with the parent. The actor must still be active. */
+const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleContext): undefined => {
+  beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx.genesis, parent.policyVersion), ctx));
+  const rejection = actorMaySubmit({ task, actor: draft.get('actor', task.spec.submitter) });
+  if (rejection) endTask(draft, draft.must('task', task.uid), 'rejected', rejection, ctx);
+  else enqueue(draft, NEXT, ['resolve', task.uid]);
 };
 
 const admittedBefore = (known: TaskRecord, task: Admit): Fault => {

@@ -21,6 +21,7 @@ import { isClosed, otherSetFault, withNewSet } from './mask-set.ts';
 import { priceOf } from './pricing.ts';
 import { isAttestedBy } from './enclave-record.ts';
 import { enqueue } from './queue.ts';
+import { roundVerified } from './training.ts';
 
 type Aggregate = Extract<Command, { type: 'aggregate.evidence' }>;
 /** Tasks whose evidence was verified; the next tick hands them on. */
@@ -128,6 +129,7 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
   const charge = priceOf(policy, task.parts.filter(isReleased), task.plan);
   saveTask(draft, moved({ ...task, evidence: digest, sealedResult: aggregate.evidence.sealedResult, charge }, 'verifying', ctx));
   enqueue(draft, VERIFIED, [uid]);
+  if (task.spec.round) roundVerified(draft, draft.must('task', uid), aggregate.evidence.next, ctx);
   return undefined;
 };
 

@@ -4,15 +4,24 @@
  */
 import { fault, type Fault, type RuleContext } from './context.ts';
 import type { TaskRecord } from '../state.ts';
-import { isIn, isReleased } from '../task-stages.ts';
+import { isIn, isParent, isReleased, type ParentTask } from '../task-stages.ts';
 import type { Draft } from './draft.ts';
 import { endTask } from './ending.ts';
 import { isTerminal, saveTask } from './lifecycle.ts';
 import { fixSurvivors } from './release.ts';
+import { endUnlessRunning, runningRound } from './training.ts';
 
 const mustEnd = (task: TaskRecord): boolean => {
   if (task.state === 'accepted' || task.state === 'resolving') return true;
   return task.state === 'dispatched' && !task.survivors && task.parts.filter(isReleased).length < task.spec.coordination.quorum;
+};
+
+/** The round that runs is cancelled as any task is, and no other begins. */
+const cancelParent = (draft: Draft, parent: ParentTask, ctx: RuleContext): void => {
+  saveTask(draft, parent);
+  const round = runningRound(parent);
+  if (round === undefined) endUnlessRunning(draft, parent, ctx);
+  else cancelTask(draft, round, ctx);
 };
 
 export const cancelTask = (draft: Draft, uid: string, ctx: RuleContext): Fault | undefined => {
@@ -20,7 +29,8 @@ export const cancelTask = (draft: Draft, uid: string, ctx: RuleContext): Fault |
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   if (isTerminal(task.state) || task.cancelRequested) return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
   const cancelled: TaskRecord = { ...task, cancelRequested: true };
-  if (mustEnd(task)) endTask(draft, cancelled, 'rejected', { code: 'Cancelled' }, ctx);
+  if (isParent(cancelled)) cancelParent(draft, cancelled, ctx);
+  else if (mustEnd(task)) endTask(draft, cancelled, 'rejected', { code: 'Cancelled' }, ctx);
   else if (isIn(cancelled, 'dispatched') && !task.survivors) saveTask(draft, fixSurvivors(draft, cancelled, ctx));
   else saveTask(draft, cancelled);
   return undefined;

@@ -12,6 +12,7 @@ import { paidOf } from './credits.ts';
 import { bondedBy, economyFault, moveLine, readEconomy } from './economy.ts';
 import { changeLock } from './escrow.ts';
 import { moved, saveTask } from './lifecycle.ts';
+import { roundSettled } from './training.ts';
 
 type Observed = Extract<Command, { type: 'chain.observed' }>;
 type Settled = Observed['settled'][number];
@@ -81,6 +82,7 @@ const settleTask = (draft: Draft, task: TaskRecord, { transaction: hash, version
   changeLock(draft, submitter, -task.locked);
   const landed: TaskRecord = { ...task, locked: 0n, transaction: { hash, version } };
   saveTask(draft, landed.state === 'awaiting_settlement' ? moved(landed, 'completed', ctx) : landed);
+  roundSettled(draft, landed, ctx);
 };
 const finalize = (draft: Draft, settled: Settled, ctx: RuleContext): void => {
   const name = String(settled.batch);

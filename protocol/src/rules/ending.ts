@@ -13,6 +13,7 @@ import { moved, saveTask } from './lifecycle.ts';
 import { settleOdometers, useOf } from './odometer.ts';
 import { failedPrice } from './pricing.ts';
 import { readyToSettle } from './ready.ts';
+import { roundFailed } from './training.ts';
 import { isSince } from './versions.ts';
 
 /** Whether the odometer still holds a reservation for this part. */
@@ -46,4 +47,5 @@ export const endTask = (draft: Draft, task: TaskRecord, to: 'rejected' | 'timed_
   const ended: TaskRecord = { ...moved({ ...task, parts }, to, ctx, rejection.code), rejection, charge, locked: charge };
   if (charge === 0n) saveTask(draft, ended);
   else readyToSettle(draft, { ...ended, verifiedEpoch: draft.must('meta').epoch }, ctx);
+  roundFailed(draft, ended, rejection, ctx);
 };

@@ -14,7 +14,7 @@ export const moduleDigest = (bytes: Uint8Array): string => sha256Hex(bytes);
 /** `code` is base64 of whole groups, as admission has checked. */
 export const moduleBytes = (code: string): Uint8Array => Uint8Array.from(atob(code), (character) => character.charCodeAt(0));
 
-export const programOf = (spec: TaskSpec): Program | undefined => spec.compute?.program;
+export const programOf = (spec: TaskSpec): Program | undefined => (spec.compute ?? spec.train)?.program;
 /** The spec as the task's record holds it. */
 export const withoutModule = ({ module: _code, ...spec }: TaskSpec): TaskSpec => spec;
 

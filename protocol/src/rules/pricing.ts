@@ -3,9 +3,11 @@
  * units where it runs a program. Base units of SYM, integers, rounded up.
  * Nothing here depends on how many records were eligible, matched or left out.
  */
+import { rhoOfEpsilon } from '../amounts.ts';
 import type { Plan } from '../plan.ts';
 import type { Policy } from '../policy.ts';
 import { bandSubjects, fuelOf } from './compute-load.ts';
+import { roundPlans } from './round-plans.ts';
 
 const MICRO = 1_000_000n;
 const ceilDiv = (a: bigint, b: bigint): bigint => (a + b - 1n) / b;
@@ -33,10 +35,21 @@ const unitsPrice = (policy: Policy, vaults: readonly Priced[], { compute }: Aske
   return ceilDiv(perUnit * BigInt(subjects) * BigInt(fuelOf(compute.program)), FUEL_A_UNIT);
 };
 
+/** A training pays the base fee with its first round, and in each round for the aggregator as for a Vault. */
+const resultPrice = (fees: Fees, { compute }: Asked): bigint =>
+  compute?.round ? (compute.round.index === 0 ? fees.base : 0n) + fees.perVault : fees.base;
+/** A round pays for its part of the training's privacy cost. */
+const privacyPrice = (fees: Fees, { epsilon, compute }: Asked): bigint => {
+  const whole = epsilonPrice(fees, epsilon);
+  return compute?.round && compute.output.kind === 'vector' ? ceilDiv(whole * compute.output.microRho, rhoOfEpsilon(epsilon)) : whole;
+};
+
 /** The quote over these Vaults: the upper quote when all asked are given, the charge when those that delivered are. */
 export const priceOf = (policy: Policy, vaults: readonly Priced[], plan: Asked): bigint => {
   const fees = policy.fees.query;
-  return fees.base + vaultsPrice(fees, vaults) + unitsPrice(policy, vaults, plan) + epsilonPrice(fees, plan.epsilon);
+  const rounds = roundPlans(plan, policy);
+  if (rounds.length > 0) return rounds.reduce((sum, round) => sum + priceOf(policy, vaults, round), 0n);
+  return resultPrice(fees, plan) + vaultsPrice(fees, vaults) + unitsPrice(policy, vaults, plan) + privacyPrice(fees, plan);
 };
 
 /**
@@ -44,4 +57,4 @@ export const priceOf = (policy: Policy, vaults: readonly Priced[], plan: Asked):
  * privacy they spent. The base fee is for a result, so it is not owed. Never above the quote, whose Vaults include these.
  */
 export const failedPrice = (policy: Policy, released: readonly Priced[], plan: Asked): bigint =>
-  released.length === 0 ? 0n : priceOf(policy, released, plan) - policy.fees.query.base;
+  released.length === 0 ? 0n : priceOf(policy, released, plan) - resultPrice(policy.fees.query, plan);

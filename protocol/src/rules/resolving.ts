@@ -1,5 +1,4 @@
 /** task.resolve (rules S6, B2, K1): the plan, the Vaults asked with their budget reserved, and the upper quote; or the reason why not. */
-import { termsOf } from '../authorization.ts';
 import type { Plan } from '../plan.ts';
 import { THIRD_PROTOCOL } from '../protocol-version.ts';
 import type { Rejection } from '../rejection.ts';
@@ -14,7 +13,9 @@ import { reserveOdometers, useOf } from './odometer.ts';
 import { priceOf } from './pricing.ts';
 import { replenishments } from './replenishment.ts';
 import { resolveTerms } from './resolve-terms.ts';
+import { roundPlans } from './round-plans.ts';
 import { catalogueOf } from './semantics.ts';
+import { beginTraining } from './training.ts';
 import { selectVaults, type Selection } from './vault-selection.ts';
 import { isSince } from './versions.ts';
 
@@ -46,7 +47,7 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   if (task.state !== 'accepted') return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
   const policy = policyOf(ctx.genesis, task.policyVersion);
   // S6, S7: the catalogue that it was admitted under, whatever came since.
-  const resolution = resolveTerms(termsOf(task.spec), catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
+  const resolution = resolveTerms(task.spec, catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
     draft.get('own', vault),
   );
   if (!resolution.ok) return end(draft, task, resolution.rejection, ctx);
@@ -57,8 +58,10 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   const tooMuch =
     loadRejection(plan, bands, task.spec.deadlineSeconds, policy) ?? feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
   if (tooMuch) return end(draft, task, tooMuch, ctx);
-  const asked = ask(draft, task, plan, selection);
-  saveTask(draft, moved({ ...asked, ...(warnings.length > 0 ? { warnings } : {}) }, 'resolving', ctx));
+  const warned = { ...task, ...(warnings.length > 0 && { warnings }) };
+  const quotes = roundPlans(plan, policy).map((round) => priceOf(policy, selection.vaults, round));
+  if (quotes.length > 0) beginTraining(draft, warned, { quotes, vaults: selection.vaults.map(({ vault }) => vault) }, ctx);
+  else saveTask(draft, moved(ask(draft, warned, plan, selection), 'resolving', ctx));
   return undefined;
 };
 

@@ -8,7 +8,7 @@ import { instantMs } from './log-time.ts';
 import { codeProblem } from './modules.ts';
 
 /** The classes that are served; each has a section of its name in the spec. */
-const sections = ['query', 'compute'] as const;
+const sections = ['query', 'compute', 'train'] as const;
 export const isServed = (taskClass: TaskClass, protocolVersion: number): boolean =>
   taskClass === 'query' || (protocolVersion >= THIRD_PROTOCOL && sections.some((section) => section === taskClass));
 
@@ -45,6 +45,14 @@ const computeWhole: Check = ({ compute, usage }) => {
   const predicates = [compute, ...features].flatMap(({ where = [] }) => where);
   return computeProblem(compute, usage) ?? predicates.map(predicateProblem).find((problem) => problem !== undefined);
 };
+const trainWhole: Check = ({ train, usage, round }) => {
+  if (round) return 'spec.round is for the Tasks that masters create; leave it out';
+  if (!train) return undefined;
+  if (usage !== 'training') return `a model is trained for usage training, not ${usage}`;
+  const { features = [], label } = train.model;
+  const predicates = [train.where, label?.where, label?.known, ...features.map(({ where }) => where)].flatMap((where = []) => where);
+  return predicates.map(predicateProblem).find((problem) => problem !== undefined);
+};
 const predicatesWhole: Check = ({ query }) =>
   [...(query?.where ?? []), ...(query?.anyOf ?? []).flat()].map(predicateProblem).find((problem) => problem !== undefined);
 const measuresWhole: Check = ({ query }) => query?.measures?.map(measureProblem).find((problem) => problem !== undefined);
@@ -65,6 +73,7 @@ const audienceForMarketing: Check = ({ query, usage }) =>
 const checks: readonly Check[] = [
   hasItsSection,
   computeWhole,
+  trainWhole,
   codeProblem,
   predicatesWhole,
   measuresWhole,

@@ -10,6 +10,7 @@ import { isActiveEnterprise } from './active.ts';
 import { offeringIndex } from './domain-index.ts';
 import type { Readable } from './draft.ts';
 import { leastRoom, type Room } from './odometer.ts';
+import { parentOf } from './training.ts';
 import { partOfVault } from './vault-part.ts';
 
 export type Selection =
@@ -75,7 +76,13 @@ export const selectVaults = (state: Readable, task: TaskRecord, plan: Plan, poli
   // S3: of whose own the query asks, alone.
   if (plan.vault !== undefined && quorum > 1) return no({ code: 'QuorumUnreachable', quorum, possible: 1, why: oneVault(plan.vault) });
   const inDomain = vaultsOf(state, plan.domain).filter(({ vault }) => plan.vault === undefined || vault === plan.vault);
-  const offering = inDomain.filter((vault) => offers(vault, wanted));
+  // I2: only those that delivered in the round before can open its model.
+  const before = parentOf(state, task)?.training.vaults;
+  const offering = inDomain.filter((vault) => offers(vault, wanted) && (before?.includes(vault.vault) ?? true));
+  if (before && offering.length < quorum) {
+    const left = before.filter((name) => !offering.some(({ vault }) => vault === name));
+    return no({ code: 'QuorumUnreachable', quorum, possible: offering.length, why: `${left.join(', ')} left the training` });
+  }
   if (offering.length === 0) return no(notOffered(inDomain, wanted));
   if (offering.length < quorum)
     return no({

@@ -8,7 +8,7 @@
  */
 import type { TaskState } from '../resources/task.ts';
 import type { TaskRecord } from '../state.ts';
-import { aggregatorOf, isReleased, type DispatchedTask, type ResolvedTask, type TaskIn } from '../task-stages.ts';
+import { aggregatorOf, isParent, isReleased, type DispatchedTask, type ResolvedTask, type TaskIn } from '../task-stages.ts';
 import { nextAggregator, VERIFIED } from './aggregation.ts';
 import { noteAway } from './away.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
@@ -27,6 +27,7 @@ import { dequeue, firstItems, queueLength } from './queue.ts';
 import { readyToSettle } from './ready.ts';
 import { fixSurvivors } from './release.ts';
 import { adoptCatalogue } from './semantics.ts';
+import { endUnlessRunning } from './training.ts';
 import { adoptVersion } from './versions.ts';
 
 /** Work of one tick; what is left stays due. Chunks of the due index hold at most 64 entries. */
@@ -92,7 +93,8 @@ const passDeadline = <S extends TaskState>(draft: Draft, task: TaskIn<S>, state:
 const taskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
   const task = draft.must('task', uid);
   if (task.deadline > ctx.time || task.readyAt !== undefined) return;
-  passDeadline(draft, task, task.state, ctx);
+  if (isParent(task)) endUnlessRunning(draft, task, ctx);
+  else passDeadline(draft, task, task.state, ctx);
 };
 const entryDue = (draft: Draft, entry: string, ctx: RuleContext): void => {
   const [kind, name] = [entry.slice(0, entry.indexOf('/')), entry.slice(entry.indexOf('/') + 1)];

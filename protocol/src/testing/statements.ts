@@ -223,6 +223,7 @@ export const aggregateCommand = (
     enterprise,
     inputs: survivors.map(({ vault, release }) => ({ vault, outputCommitment: release!.outputCommitment })),
     sealedResult: blobDigest(sealedResult),
+    ...(task.spec.round && { next: { model: btoa(task.uid), keys: survivors.map(({ vault }) => ({ vault, key: 'A'.repeat(80) })) } }),
     ...(task.maskSet && { sum: sumProof(group, task, task.maskSet) }),
   };
   const seed = seedOf(task, enterprise, signKey);

@@ -33,6 +33,7 @@ export const diskCluster = (file: string): Cluster => {
     return merged;
   };
   return {
+    user: () => Promise.resolve('master'),
     get: ({ kind, name }) => read(kind.kind, name),
     list: (kind, options = {}) =>
       listAll(kind, options, async (query) => {

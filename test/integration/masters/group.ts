@@ -227,11 +227,14 @@ export class Group {
     const index = this.masters.findIndex((m) => m?.log.isPrimary());
     return index < 0 ? undefined : index;
   }
+  tlsOf(enterprise: string): TlsIdentity {
+    return this.#tls.get(enterpriseIdentity(actorKey(enterprise).address))!;
+  }
   /** The masters as a process of that enterprise sees them. */
   mastersFor(enterprise: string) {
     return createMasters({
       addresses: this.#publicPorts.map((port) => `127.0.0.1:${port}`),
-      tls: this.#tls.get(enterpriseIdentity(actorKey(enterprise).address))!,
+      tls: this.tlsOf(enterprise),
       genesis: this.genesis,
       genesisDigest: this.genesisDigest,
       rotateMs: 5_000,
@@ -239,7 +242,7 @@ export class Group {
   }
 
   /** One master's two services, with this enterprise's certificate; or with one that nobody registered. */
-  clientsOf(enterprise: string, index: number, tls = this.#tls.get(enterpriseIdentity(actorKey(enterprise).address))!) {
+  clientsOf(enterprise: string, index: number, tls = this.tlsOf(enterprise)) {
     const credentials = clientCredentials(tls, authoritiesOf(this.genesis), masterIdentity(index));
     return {
       public: grpcClient(Masters, `127.0.0.1:${this.#publicPorts[index]}`, credentials),

@@ -1,7 +1,9 @@
 /** A task's conditions, from its certified record alone: every master writes the same, and so may repair another's (rules N6, T6). */
 import { explain, isTerminal, type Condition, type HistoryEntry, type TaskRecord, type TaskState } from '@scs/protocol';
+import { isParent } from '@scs/protocol/task-stages.ts';
 import { cutUtf8 } from '../../kube/text.ts';
 import { rfc3339 } from '../../kube/conditions.ts';
+import { reachedByParent, waitingForRounds } from './training.ts';
 
 export interface Reason {
   readonly reason: string;
@@ -32,7 +34,9 @@ const waitingForEvidence = ({ parts, survivors, aggregatorEnclave, aggregators, 
   const running = parts.filter((p) => p.state === 'ready').map((p) => p.vault);
   return { reason: 'WaitingForReleases', message: `Slices run; waiting for the output of ${list(running)}.` };
 };
-const waitingForSettlement = ({ readyAt, deadline, batch }: TaskRecord): Reason => {
+const waitingForSettlement = (record: TaskRecord): Reason => {
+  if (isParent(record)) return waitingForRounds(record);
+  const { readyAt, deadline, batch } = record;
   if (readyAt === undefined) return { reason: 'ChallengeWindowOpen', message: `The result can be challenged until ${rfc3339(deadline)}.` };
   if (batch === undefined) return { reason: 'WaitingForBatch', message: 'Waiting for its settlement batch to be cut.' };
   return { reason: 'WaitingForChain', message: `Batch ${batch} is certified; waiting for its transaction.` };
@@ -46,7 +50,7 @@ export const waitsFor = (record: TaskRecord): Reason => {
     case 'resolving':
       return waitingToDispatch(record);
     case 'dispatched':
-      return waitingForEvidence(record);
+      return isParent(record) ? waitingForRounds(record) : waitingForEvidence(record);
     case 'verifying':
       return { reason: 'Verifying', message: 'The masters have verified the evidence; the result is handed over next.' };
     case 'awaiting_settlement':
@@ -94,7 +98,14 @@ const stageCondition = (record: TaskRecord, { type, state, done }: Stage, next: 
   const end = endOf(record);
   const refused = state === 'accepted' && refusedAtOnce(record);
   const base = { type, observedGeneration: 1 };
-  if (entry && !refused) return { ...base, status: 'True', reason: type, message: done(record), lastTransitionTime: rfc3339(entry.time) };
+  if (entry && !refused)
+    return {
+      ...base,
+      status: 'True',
+      reason: type,
+      message: reachedByParent(record, state) ?? done(record),
+      lastTransitionTime: rfc3339(entry.time),
+    };
   if (end) return { ...base, status: 'False', ...end, lastTransitionTime: rfc3339(last.time) };
   const pending = next ? waitsFor(record) : { reason: 'Pending', message: 'The steps before it come first.' };
   return { ...base, status: 'False', ...pending, lastTransitionTime: rfc3339(record.history[0]!.time) };

@@ -11,6 +11,7 @@ import { seenTask, type TaskObject, type TaskObjects } from '../task-objects.ts'
 import { withBudgetReturn } from './budget-return.ts';
 import { unadmittedCondition, type Reason } from './conditions.ts';
 import { evidenceFound, evidenceHeight, evidenceIn, isOurs, resultFiles, resultMap, sameFiles, type ResultMap } from './result-files.ts';
+import { RoundStarter } from './round-starter.ts';
 import { sameStatus, sameJson } from './same.ts';
 import { resultName, taskStatus } from './task-status.ts';
 import { writeStatus } from './write-object.ts';
@@ -46,11 +47,13 @@ interface Looked {
 
 export class TaskReconciler {
   readonly #o: TaskReconcilerOptions;
+  readonly #rounds: RoundStarter;
   readonly #looked = new Map<string, Looked>();
   /** Entries of a task's history for which an event was recorded here: the object seen may be older than what was written. */
   readonly #told = new Map<string, number>();
   constructor(options: TaskReconcilerOptions) {
     this.#o = options;
+    this.#rounds = new RoundStarter(options);
   }
 
   /** Throws ApiError on what another try may mend. */
@@ -67,7 +70,7 @@ export class TaskReconciler {
     const status = taskStatus(withBudgetReturn(record, log.state(), this.#o.policy), log.leaf(`task/${uid}`));
     // The result comes first: a reader who sees it in the status finds it.
     const resultMs = await this.#result(object, record).finally(() => this.#status(object, status));
-    const waits = [resultMs, await this.#expire(object, record)].filter((ms) => ms !== undefined);
+    const waits = [resultMs, await this.#rounds.start(object, record), await this.#expire(object, record)].filter((ms) => ms !== undefined);
     return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) } : undefined;
   }
 

@@ -1,8 +1,10 @@
 /** `status` of a Task as a function of its certified record (rule N6). */
 import { digest, formatSym, isTerminal, utf8, type CertifiedLeaf, type Plan, type TaskRecord, type TaskStatus } from '@scs/protocol';
+import { isParent } from '@scs/protocol/task-stages.ts';
 import { cutUtf8 } from '../../kube/text.ts';
 import { endOf, refusedAtOnce, taskConditions } from './conditions.ts';
 import { shortProofOf } from './proof.ts';
+import { chargeOfRounds, finalRound, stopOf, trainingStatus } from './training.ts';
 
 const SUFFIX = '-result';
 const MOST = 253;
@@ -39,8 +41,19 @@ const suppressionOf = ({ minimumResultCardinality, overlapBound }: Plan): TaskSt
   overlapBound,
 });
 
+/** A parent shows the result of its last verified round, which is final once all rounds are settled. */
+const resultOf = (record: TaskRecord): TaskStatus['result'] => {
+  const of = isParent(record) ? finalRound(record) : record;
+  const provisional = isParent(record) ? record.state !== 'completed' : record.readyAt === undefined;
+  return of?.sealedResult === undefined ? undefined : { configMap: resultName(of.name), digest: of.sealedResult, provisional };
+};
+/** A parent that has ended its rounds shows what they cost together. */
+const withRounds = (record: TaskRecord): TaskRecord =>
+  record.training && record.charge !== undefined ? { ...record, charge: chargeOfRounds(record.training) } : record;
+
 export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined): TaskStatus => {
-  const end = endOf(record);
+  const end = endOf(record) ?? (record.training && stopOf(record.training));
+  const [result, training] = [resultOf(record), trainingStatus(record)];
   const settlement = settlementOf(record);
   const aggregator = record.aggregators?.[record.aggregator ?? 0];
   const proof = leaf && shortProofOf(leaf);
@@ -52,7 +65,7 @@ export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined):
     epoch: record.epoch,
     policyVersion: record.policyVersion,
     semanticVersion: record.semanticVersion,
-    fee: feeOf(record),
+    fee: feeOf(withRounds(record)),
     vaults: record.parts.map(({ vault, state, refusal }) => ({
       vault,
       state,
@@ -60,9 +73,8 @@ export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined):
     })),
     ...(record.plan && { suppression: suppressionOf(record.plan) }),
     ...(aggregator && { aggregator }),
-    ...(record.sealedResult && {
-      result: { configMap: resultName(record.name), digest: record.sealedResult, provisional: record.readyAt === undefined },
-    }),
+    ...(training && { training }),
+    ...(result && { result }),
     ...(settlement && { settlement }),
     ...(!isTerminal(record.state) && { deadline: iso(record.deadline), finalDeadline: iso(record.finalDeadline) }),
     history: record.history.map(({ state, height, time, reason }) => ({

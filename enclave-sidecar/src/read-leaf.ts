@@ -1,0 +1,26 @@
+/** Reads what a task names by digest out of the masters' state. */
+import { errorCode } from '@scs/proto/program/logger.ts';
+import { backOff } from './back-off.ts';
+import type { Session } from './session.ts';
+
+/** Asks until a master has a leaf of which `take` makes something; undefined when `wanted` aborts. */
+export const readLeaf = async <T>(
+  session: Session,
+  key: string,
+  take: (valueHex: string) => T | undefined,
+  wanted: AbortSignal,
+): Promise<T | undefined> => {
+  for (let failures = 0; !wanted.aborted; failures++) {
+    let code = 'LeafMissing';
+    try {
+      const leaf = await session.masters.getLeaf(key, { signal: wanted });
+      const taken = leaf && take(leaf.value);
+      if (taken !== undefined) return taken;
+    } catch (error) {
+      code = errorCode(error);
+    }
+    if (!wanted.aborted) session.log.warn({ code, key }, 'a leaf could not be read from the masters; trying again');
+    await backOff(failures, session, wanted);
+  }
+  return undefined;
+};

@@ -1,0 +1,64 @@
+/** What a round of training adds to the work of a slice and of an aggregator (rules I2, S5). */
+import { decodeRecord, vectorOf, type SlicePayload, type SnapshotInput, type TaskResult } from '@scs/protocol';
+import type { ModelState } from '@scs/protocol/models/state.ts';
+import { step } from '@scs/protocol/models/training.ts';
+import { trainingOf } from '@scs/protocol/plan-compute.ts';
+import { sealedModelDigest, type SealedModel } from '@scs/protocol/rounds.ts';
+import type { DispatchedTask } from '@scs/protocol/task-stages.ts';
+import { combine, isSuppressed } from './combine.ts';
+import { readLeaf } from './read-leaf.ts';
+import { openModel, sealModel, type ModelKeys } from './sealed-model.ts';
+import type { Session } from './session.ts';
+
+/**
+ * The model that the task starts from; undefined if it has none, and when `wanted` aborts. Throws
+ * EnclaveFault ModelUnfit.
+ */
+const modelBefore = async (session: Session, keys: ModelKeys, wanted: AbortSignal): Promise<ModelState | undefined> => {
+  const round = session.view.latest?.spec.round;
+  if (round?.from === undefined) return undefined;
+  // A master that lags still has the model of an earlier round.
+  const current = (value: string): SealedModel | undefined => {
+    const sealed = decodeRecord('model', value);
+    return sealedModelDigest(sealed) === round.from ? sealed : undefined;
+  };
+  const sealed = await readLeaf(session, `model/${round.of}`, current, wanted);
+  return sealed && openModel(sealed, round, keys);
+};
+
+/** What the executor needs of the model. */
+export const parametersOf = async (session: Session, { vault, modelKey }: SnapshotInput, wanted: AbortSignal): Promise<number[]> =>
+  (await modelBefore(session, new Map(modelKey ? [[vault, modelKey]] : []), wanted))?.parameters ?? [];
+
+export interface Outcome {
+  readonly result: TaskResult;
+  /** Of a round, whether the result shows it or not. */
+  readonly model?: ModelState;
+  readonly next?: SealedModel;
+}
+/**
+ * The result of any task's sums. For a round it takes the step, which sees noised sums alone and so
+ * costs no budget. undefined when the session's signal aborts.
+ */
+export const outcomeOf = async (
+  session: Session,
+  { envelope, plan, spec: { round } }: DispatchedTask,
+  sums: readonly bigint[],
+  payloads: readonly Omit<SlicePayload, 'output'>[],
+): Promise<Outcome | undefined> => {
+  const [training, vector, vaults] = [trainingOf(plan.compute), vectorOf(plan), payloads.length];
+  if (!round || !training || !vector) return { result: combine(envelope, plan, sums, vaults) };
+  const keys = new Map(payloads.flatMap(({ evidence, modelKey }) => (modelKey ? [[evidence.evidence.vault, modelKey]] : [])));
+  const before = await modelBefore(session, keys, session.signal);
+  if (session.signal.aborted) return undefined;
+  const model = step(training, before, { sums, vaults, microRho: vector.microRho });
+  const count = BigInt(model.subjects.all);
+  const result = combine(envelope, plan, [count, ...sums], vaults);
+  if (isSuppressed(count, plan)) return { result, model };
+  const goesOn = !model.stop && round.number < training.rounds;
+  return {
+    result: { ...result, model },
+    model,
+    ...(goesOn && { next: sealModel(model, { of: round.of, number: round.number + 1 }, keys) }),
+  };
+};

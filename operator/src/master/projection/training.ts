@@ -1,0 +1,77 @@
+/** What is shown of a training, and the Task of its next round (rules I1, I2). Pure. */
+import { API_VERSION, formatSym, GROUP, SUBMITTED_BY, type TaskRecord, type TaskState } from '@scs/protocol';
+import { trainingOf } from '@scs/protocol/plan-compute.ts';
+import type { StopRule, TrainingStatus } from '@scs/protocol/resources/train.ts';
+import { roundName, type Training } from '@scs/protocol/rounds.ts';
+import { nextRound, type RoundTask } from '@scs/protocol/rules/training.ts';
+import type { ParentTask } from '@scs/protocol/task-stages.ts';
+import type { TaskObject } from '../task-objects.ts';
+
+/** The Task that the parent waits for, presented by `user`. Kubernetes deletes it with the parent. */
+export const roundObject = (parent: TaskRecord, { namespace, name, spec }: RoundTask, user: string): TaskObject => {
+  const type = { apiVersion: API_VERSION, kind: 'Task' };
+  const ownerReferences = [{ ...type, name: parent.name, uid: parent.uid, controller: true }];
+  const labels = { [`${GROUP}/parent`]: parent.name };
+  return { ...type, metadata: { namespace, name, labels, annotations: { [SUBMITTED_BY]: user }, ownerReferences }, spec };
+};
+
+const verifiedRounds = ({ rounds }: Training): number => rounds.filter(({ sealedResult }) => sealedResult !== undefined).length;
+/** The round whose result is that of the training, once a stop rule has fired. */
+export const finalRound = ({ name, training }: ParentTask): { readonly name: string; readonly sealedResult: string } | undefined => {
+  const number = verifiedRounds(training);
+  const sealedResult = training.stoppedBy && training.rounds[number - 1]?.sealedResult;
+  return sealedResult === undefined ? undefined : { name: roundName(name, number), sealedResult };
+};
+export const chargeOfRounds = ({ rounds }: Training): bigint => rounds.reduce((sum, { charge = 0n }) => sum + charge, 0n);
+
+export const trainingStatus = ({ name, spec, plan, training }: TaskRecord): TrainingStatus | undefined => {
+  if (spec.round) return { round: [spec.round.number, trainingOf(plan?.compute)?.rounds].filter(Boolean).join('/') };
+  if (!training) return undefined;
+  const { rounds, quotes, stoppedBy } = training;
+  return {
+    round: `${rounds.length}/${quotes.length}`,
+    rounds: rounds.map(({ charge, sealedResult }, i) => {
+      const task = roundName(name, i + 1);
+      if (charge === undefined) return { task, outcome: 'running' };
+      return { task, outcome: sealedResult === undefined ? 'failed' : 'verified', charged: formatSym(charge) };
+    }),
+    ...(stoppedBy && { stoppedBy }),
+  };
+};
+
+const stops: Readonly<Record<StopRule, string>> = {
+  Rounds: 'Every round is verified',
+  Metric: 'The aggregator found that no further round is of use, and the result says why',
+  Budget: 'The privacy budget or the fee did not cover another round',
+  Deadline: 'The deadline passed before the last round was verified',
+};
+/** Why no more rounds follow; undefined until a stop rule has fired. */
+export const stopOf = (training: Training) =>
+  training.stoppedBy && {
+    reason: `StoppedBy${training.stoppedBy}`,
+    message: `${stops[training.stoppedBy]}. The model is that of round ${verifiedRounds(training)} of ${training.quotes.length}.`,
+  };
+
+/** What a parent that has not ended waits for. */
+export const waitingForRounds = (parent: ParentTask) => {
+  const { rounds, quotes, unsettled, stoppedBy } = parent.training;
+  if (stoppedBy) return { reason: 'WaitingForRounds', message: `Waiting for the settlement of ${unsettled} of its rounds.` };
+  const next = nextRound(parent);
+  return next
+    ? { reason: 'StartingRound', message: `The masters create and admit Task ${next.name}.` }
+    : {
+        reason: 'RoundRunning',
+        message: `Round ${rounds.length} of ${quotes.length} runs as Task ${roundName(parent.name, rounds.length)}.`,
+      };
+};
+/** What it means that a parent has reached a state, where that differs from other tasks. */
+export const reachedByParent = ({ training }: TaskRecord, state: TaskState): string | undefined => {
+  if (!training) return undefined;
+  const said: { readonly [S in TaskState]?: string | undefined } = {
+    resolving: `The training has a plan of ${training.quotes.length} rounds at most.`,
+    dispatched: 'The price of all rounds is locked; they run one after the other.',
+    awaiting_settlement: stopOf(training)?.message,
+    completed: 'Every round is settled.',
+  };
+  return said[state];
+};

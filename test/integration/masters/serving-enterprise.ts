@@ -1,0 +1,104 @@
+/** An enterprise with a real Vault, real sidecars and the real executor, all in this process. It starts enclaves as its agent would. */
+import { mkdtemp } from 'node:fs/promises';
+import { join } from 'node:path';
+import { credentials } from '@grpc/grpc-js';
+import { decodeRecord, type VaultOffer } from '@scs/protocol';
+import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
+import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
+import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
+import { Enclave, grpcClient, VaultNode } from '@scs/proto';
+import { realClock, sleep } from '@scs/proto/program/clock.ts';
+import { silent as log } from '@scs/proto/testing/loggers.ts';
+import { authoritiesOf, clientCredentials, enterpriseIdentity } from '@scs/proto/tls.ts';
+import { runAggregator } from '@scs/enclave-sidecar/aggregator.ts';
+import { simulatedTee } from '@scs/enclave-sidecar/attest.ts';
+import { generateKeys } from '@scs/enclave-sidecar/keys.ts';
+import { serveExecutor } from '@scs/enclave-sidecar/local-server.ts';
+import type { Session } from '@scs/enclave-sidecar/session.ts';
+import { runSlice, type SliceSession } from '@scs/enclave-sidecar/slice.ts';
+import { followTask } from '@scs/enclave-sidecar/task-view.ts';
+import { WarmSnapshot } from '@scs/enclave-sidecar/warm-snapshot.ts';
+import { WorkDesk } from '@scs/enclave-sidecar/work-desk.ts';
+import { PlanRunner } from '@scs/executor';
+import { workUntilReleased } from '@scs/executor/work.ts';
+import { Follower } from '@scs/vault/follow.ts';
+import { startServer } from '@scs/vault/server.ts';
+import type { VaultStore } from '@scs/vault/store/vault-store.ts';
+import { manifestOf } from '@scs/vault/testing/a-group.ts';
+import type { Group } from './group.ts';
+
+const runPod = async (session: Session, folder: string, connectVault: SliceSession['connectVault']): Promise<void> => {
+  const scratch = await mkdtemp(join(folder, 'slice-'));
+  const [desk, socket, over] = [new WorkDesk(1), join(scratch, 'sock'), new AbortController()];
+  const local = await serveExecutor(desk, socket);
+  const enclave = grpcClient(Enclave, `unix:${socket}`, credentials.createInsecure());
+  const executor = workUntilReleased({
+    enclave,
+    plans: new PlanRunner(1),
+    sleep: (ms) => sleep(ms, over.signal),
+    stopped: () => over.signal.aborted,
+    log,
+    program: digestOf('executor'),
+  });
+  try {
+    await runSlice({ ...session, desk, connectVault, scratch, warm: new WarmSnapshot(scratch), executorMemoryBytes: 200_000_000n });
+  } finally {
+    over.abort();
+    await local.close();
+    await executor;
+    enclave.close();
+  }
+};
+
+/** Registers the Vault and serves. Gives the function that stops it all; `failed` hears of an enclave's fault. */
+export const serveEnterprise = async (
+  group: Group,
+  store: VaultStore,
+  domains: VaultOffer['domains'],
+  failed: (fault: unknown) => void,
+): Promise<() => Promise<void>> => {
+  const { genesis, genesisDigest } = group;
+  const { vault } = store;
+  const name = vault.split('/')[0]!;
+  const [{ address }, masters, tls, authorities] = [actorKey(name), group.mastersFor(name), group.tlsOf(name), authoritiesOf(genesis)];
+  const stop = new AbortController();
+  const { publicKey, noiseKeyCommitment } = store.keys;
+  await masters.submit(registerCommand(group, anOffer(vault, { publicKey, noiseKeyCommitment, domains })));
+  const context = { store, masters, genesis, genesisDigest, log, manifest: manifestOf({ enterprise: address, domains }) };
+  const health = () => ({ ready: true, reason: 'Serving', message: '' });
+  const server = await startServer({ ...context, listen: '127.0.0.1:0', tls, authorities, health });
+  const connectVault = () =>
+    grpcClient(VaultNode, `127.0.0.1:${server.port}`, clientCredentials(tls, authorities, enterpriseIdentity(address)));
+
+  const runEnclave = async (role: Session['role'], task: string): Promise<void> => {
+    const over = new AbortController();
+    const shared = { masters, task, clock: realClock, log, signal: AbortSignal.any([stop.signal, over.signal]) };
+    const { view, ended } = followTask(shared);
+    const tee = simulatedTee(genesis, chipOf(name), MEASUREMENT);
+    const session = { ...shared, role, genesis, genesisDigest, view, tee, keys: await generateKeys(), enter: () => undefined };
+    const work =
+      role === 'slice'
+        ? runPod({ ...session, subject: vault }, store.folders.scratch, connectVault)
+        : runAggregator({ ...session, subject: address });
+    await work.catch((fault: unknown) => stop.signal.aborted || failed(fault));
+    over.abort();
+    await ended;
+  };
+  const enclaves = new Map<string, Promise<void>>();
+  const start = (role: Session['role'], task: string) => enclaves.has(role + task) || enclaves.set(role + task, runEnclave(role, task));
+  const agent = async (): Promise<void> => {
+    for await (const leaf of masters.watchTasks({ signal: stop.signal })) {
+      const { uid, state, parts, aggregators, aggregator = 0 } = decodeRecord('task', leaf.value);
+      if (state !== 'dispatched') continue;
+      if (parts.some((part) => part.vault === vault)) start('slice', uid);
+      if (aggregators?.[aggregator] === address) start('aggregator', uid);
+    }
+  };
+  const running = [new Follower(context).run(stop.signal), agent()];
+  return async () => {
+    stop.abort();
+    await Promise.all([...running, ...enclaves.values()]);
+    await server.close();
+    masters.close();
+  };
+};

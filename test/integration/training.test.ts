@@ -1,0 +1,142 @@
+/** A training from manifest to opened model: the plugin, an API server, three masters, three Vaults, their enclaves (rules I1, I2). */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { API_VERSION, encodeGenesis, type Task } from '@scs/protocol';
+import { enterprises } from '@scs/protocol/testing/genesis.ts';
+import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
+import { aTrainTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
+import { generateSealKey } from '@scs/proto';
+import { decodeBundle } from '@scs/cli/bundle.ts';
+import { writeKeyFolder } from '@scs/cli/keys/key-folder.ts';
+import { openWithFolder } from '@scs/cli/open-result.ts';
+import { readSavedResult } from '@scs/cli/saved-result.ts';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { failed } from '@scs/cli/verify/check.ts';
+import { verifyTraining } from '@scs/cli/verify/rounds.ts';
+import type { VerifyInput } from '@scs/cli/verify/subject.ts';
+import { scpKind } from '@scs/operator/kube/kinds.ts';
+import type { TaskObject } from '@scs/operator/master/task-objects.ts';
+import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
+import { Group, until } from './masters/group.ts';
+import { serveEnterprise } from './masters/serving-enterprise.ts';
+
+const HOUSEHOLDS = Array.from({ length: 300 }, (_, i) => i);
+/** Most who buy coffee often buy tea, too. Bread says nothing. */
+const basket = (i: number): string[] => [
+  ...Array.from({ length: i % 6 }, () => 'COFFEE'),
+  ...Array.from({ length: 1 + (i % 5) }, () => 'BREAD'),
+  ...(i % 6 >= 3 === (i % 11 !== 0) ? ['TEAS'] : []),
+];
+
+let group: Group;
+let folder: string;
+let kubeconfig: string;
+const stops: (() => unknown)[] = [];
+const fault = Promise.withResolvers<never>();
+const at = (name: string): string => join(folder, name);
+const plugin = async (...args: string[]): Promise<string> => {
+  const environment = { SCS_KEYS: at('keys'), SCS_GENESIS: at('genesis.bin') };
+  const { code, out, err } = await symphony([...args, '-n', 'roastery', '--kubeconfig', kubeconfig], { environment, now: new Date() });
+  if (code !== 0) throw new Error(`${out}\n${err}`);
+  return out;
+};
+const tasks = async (): Promise<TaskObject[]> => (await group.admin.list<TaskObject>(scpKind('Task'), { namespace: 'roastery' })).items;
+const submit = async (name: string, task = aTrainTask()): Promise<void> => {
+  const { resultKey: _, ...spec } = task.spec();
+  await writeFile(at('task.yaml'), JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec }));
+  await until('the task is created', () => plugin('submit', '-f', at('task.yaml')), 30_000);
+};
+const untilStopped = async (name: string): Promise<void> => {
+  const stopped = async () => (await tasks()).find(({ metadata, status }) => metadata.name === name && status?.reason !== undefined);
+  const { status } = await Promise.race([until('the training has stopped', stopped), fault.promise]);
+  expect(status?.reason, status?.message).toMatch(/^StoppedBy/);
+};
+const saved = async (name: string): Promise<{ parent: Task; rounds: VerifyInput[] }> => {
+  await plugin('result', `task/${name}`, '--save', at(`${name}.json`));
+  const last = await readSavedResult(at(`${name}.json`));
+  const rounds = [...last.training!.earlier, last].map(async ({ task, files }) => {
+    const bundle = decodeBundle(files);
+    return { task, bundle, genesis: group.genesis, chain: 'not asked', opening: await openWithFolder(bundle.sealed, at('keys'), task) };
+  });
+  return { parent: last.training!.parent, rounds: await Promise.all(rounds) };
+};
+const resultOf = (round: VerifyInput | undefined) => (round?.opening.kind === 'opened' ? round.opening.result : undefined);
+
+beforeAll(async () => {
+  const made = await aFolder();
+  folder = made.folder;
+  group = await Group.start('training');
+  stops.push(made.remove, () => group.stop());
+  await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
+  kubeconfig = group.plane.user('roastery', ['system:masters']);
+  const [{ seed, publicKey, address }, result] = [actorKey('roastery'), await generateSealKey()];
+  await writeKeyFolder(at('keys'), {
+    public: { kind: 'submitter', name: 'roastery', publicKey, address, resultKey: result.publicKey },
+    secrets: { 'actor.key': seed, 'result.key': result.privateKey },
+  });
+  await writeFile(at('genesis.bin'), encodeGenesis(group.genesis));
+  const purchases = HOUSEHOLDS.flatMap((i) => basket(i).map((commodity) => ({ ...bought(`h${i}`), commodity })));
+  const consents = HOUSEHOLDS.map((i) => ({ ...granted(`h${i}`), usage: 'training' as const }));
+  for (const name of enterprises) {
+    const store = await openStore(at(name), { vault: `${name}/shoppers` });
+    await fill(store, purchases, consents);
+    stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject));
+  }
+  await submit('tea', aTrainTask().epsilon('0.9'));
+  await submit('few', aTrainTask().epsilon('0.3').minimum(5_000));
+  // I2: no enclave outlives its round, and a master that starts anew has the model from its log.
+  await Promise.race([until('a second round', async () => (await tasks()).some(({ spec }) => spec?.round?.number === 2)), fault.promise]);
+  const proposer = group.holder() ?? 0;
+  await group.stopMaster(proposer);
+  await group.startMaster(proposer);
+  await Promise.all(['tea', 'few'].map(untilStopped));
+});
+afterAll(async () => {
+  for (const stop of stops.toReversed()) await stop();
+});
+
+test('I1: each round is a Task beneath its parent, and status lists them', async () => {
+  const listed = (await tasks()).map(({ metadata, status }) => [
+    metadata.name,
+    metadata.ownerReferences?.[0]?.name,
+    status?.training?.round,
+  ]);
+  expect(listed).toEqual([
+    ['few', undefined, '1/3'],
+    ['few-round-01', 'few', '1/3'],
+    ['tea', undefined, '3/3'],
+    ['tea-round-01', 'tea', '1/3'],
+    ['tea-round-02', 'tea', '2/3'],
+    ['tea-round-03', 'tea', '3/3'],
+  ]);
+  expect(await plugin('status', 'task/tea')).toMatch(/rounds +tea-round-01 +verified, .*\n +tea-round-02 .*\n +tea-round-03 /);
+});
+
+test('I2: the last round measures the model that the rounds before it learned', async () => {
+  const model = resultOf((await saved('tea')).rounds.at(-1))?.model;
+  expect(model).toMatchObject({ rounds: 3, quality: { metric: 'auc', after: 2 } });
+  expect(model?.quality?.value).toBeGreaterThan(750);
+});
+
+test('S5: of fewer subjects than the minimum there is no model, no sum, and no second round', async () => {
+  const { parent, rounds } = await saved('few');
+  expect(rounds.map(resultOf).map((result) => [result?.cells, result?.model, result?.vector?.values])).toEqual([
+    [[{ label: 'all' }], undefined, undefined],
+  ]);
+  expect(failed(verifyTraining(parent, rounds))).toEqual([]);
+});
+
+test('I2: verify holds over the chain of rounds, from the cluster and from a file, and finds what breaks it', async () => {
+  const { parent, rounds } = await saved('tea');
+  for (const source of [['task/tea'], ['-f', at('tea.json')]])
+    expect(await plugin('verify', ...source)).toMatch(/ok +rounds .*\nok +model /);
+  const [first, second, third] = rounds as [VerifyInput, VerifyInput, VerifyInput];
+  const broken = (given: VerifyInput[], task = parent) => failed(verifyTraining(task, given)).map(({ name }) => name);
+  expect(broken([first, third])).toEqual(['rounds', 'model']);
+  expect(broken([first, second])).toEqual(['rounds']);
+  expect(broken(rounds, { ...parent, spec: { ...parent.spec, resultKey: digestOf('another') } })).toEqual(['rounds']);
+  const result = resultOf(third)!;
+  const model = { ...result.model!, parameters: result.model!.parameters.map((parameter) => parameter + 1) };
+  expect(broken([first, second, { ...third, opening: { kind: 'opened', result: { ...result, model } } }])).toEqual(['model']);
+});
