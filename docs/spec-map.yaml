@@ -555,12 +555,14 @@ B6:
     - enclave-sidecar/src/enclave.test.ts
 B7:
   says: >-
-    Counts and bounded sums get discrete Laplace noise, and the bins of a quantile get discrete
-    Gaussian noise, after each subject's contribution has been clipped. The ledger adds up integer
-    micro-rho, the unit of zero-concentrated differential privacy (zCDP).
+    Counts and bounded sums get discrete Laplace noise, and vectors and the bins of a quantile get
+    discrete Gaussian noise, after each subject's contribution has been clipped. The ledger adds up
+    integer micro-rho, the unit of zero-concentrated differential privacy (zCDP).
   code:
     - protocol/src/noise.ts#discreteLaplace
     - protocol/src/mechanisms/gaussian.ts#discreteGaussian
+    - protocol/src/mechanisms/quick-gaussian.ts#quickGaussian
+    - protocol/src/programs/clipped-sum.ts#ClippedSum
     - protocol/src/mechanisms/histogram-quantile.ts#quantileOfHistogram
     - executor/src/compile.ts#compile
     - protocol/src/mechanisms/output-noise.ts#noiseOutput
@@ -1112,7 +1114,10 @@ X3:
     always gives the same bytes.
   code:
     - executor/src/compile.ts#compile
+    - protocol/src/programs/meter.ts#meter
   test:
+    - protocol/src/programs/sandbox.test.ts
+    - executor/src/compute/compute.test.ts
     - executor/src/run-plan.test.ts
 X4:
   says: >-
