@@ -3,11 +3,14 @@ import { join } from 'node:path';
 import type { Actor } from '@scs/protocol';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { aTrainTask, aWorldForTraining } from '@scs/protocol/testing/rounds.ts';
+import { nextRound } from '@scs/protocol/rules/training.ts';
 import type { Cluster } from '@scs/operator/kube/client.ts';
 import { isApiError } from '@scs/operator/kube/errors.ts';
 import { ConfigMap, scpKind } from '@scs/operator/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/kube/objects.ts';
 import { MASTER_MANAGER } from '@scs/operator/master/projection/result-files.ts';
+import { roundObject } from '@scs/operator/master/projection/training.ts';
 import { writeStatus } from '@scs/operator/master/projection/write-object.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../cluster/api.ts';
@@ -221,7 +224,19 @@ describe('a master', () => {
     else await expect(master().delete(task(name))).rejects.toMatchObject(forbidden);
   });
 
-  test('creates no Task but on trial', async () => {
+  test('I1: creates a round under its own name, and only beneath the parent that the round names', async () => {
+    const world = aWorldForTraining();
+    const parent = { ...world.task(world.submit(aTrainTask().named('tea'))), namespace: SUBMITTERS };
+    const round = roundObject(parent, nextRound(parent)!, await master().user());
+    const owner = round.metadata.ownerReferences![0]!;
+    const owners = [{ uid: 'ab' }, { name: 'te' }, { kind: 'Slice' }].map((change) => ({ ownerReferences: [{ ...owner, ...change }] }));
+    for (const change of [...owners, { ownerReferences: [] }, { name: 'coffee' }, { finalizers: ['example.org/stay'] }])
+      await expect(master().create({ ...round, metadata: { ...round.metadata, ...change } })).rejects.toMatchObject(forbidden);
+    expect((await master().create(round)).metadata.annotations).toEqual({ [STAMP]: user });
+    await expect(master().delete(task('tea-round-01'))).rejects.toMatchObject(forbidden);
+  });
+
+  test('creates no other Task but on trial', async () => {
     await master().create(aTask('by-a-master', undefined, user), { dryRun: true });
     await expect(master().create(aTask('by-a-master', undefined, user))).rejects.toMatchObject(forbidden);
   });

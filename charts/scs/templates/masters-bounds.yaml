@@ -1,6 +1,6 @@
 {{- if .Values.admission.enabled }}
-# N1: what RBAC can't say of the masters' rights in submitters' namespaces, so that one lying master can't end somebody's Tasks, make Tasks, or touch
-# ConfigMaps of other programs. What is left to it: docs/threat-model.md.
+# N1: what RBAC can't say of the masters' rights in submitters' namespaces, so that one lying master can't end somebody's Tasks, make Tasks other than
+# rounds, or touch ConfigMaps of other programs. What is left to it: docs/threat-model.md.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -14,9 +14,18 @@ spec:
   matchConditions:
     - name: a-master
       expression: {{ printf "request.userInfo.username in %s" (include "scs.masterUsers" .) | quote }}
+  variables:
+    # Its one owner is the parent that it names. With an owner that does not exist, the garbage collector would cancel it.
+    - name: isRound
+      expression: >-
+        has(object.spec.round) && !has(object.spec.ttlSecondsAfterFinished) && !has(object.metadata.finalizers) &&
+        has(object.metadata.ownerReferences) && object.metadata.ownerReferences.all(owner,
+        owner.apiVersion == object.apiVersion && owner.kind == 'Task' && owner.uid == object.spec.round.of &&
+        object.metadata.name.startsWith(owner.name) &&
+        object.metadata.name.substring(size(owner.name)).matches('^-round-[0-9]{2}(-[0-9a-f]{6})?$'))
   validations:
-    - expression: "request.operation != 'CREATE' || request.?dryRun.orValue(false)"
-      message: masters create Tasks on trial only (dry run), to see whether the API server checks who submits
+    - expression: "request.operation != 'CREATE' || request.?dryRun.orValue(false) || variables.isRound"
+      message: masters create only the rounds of a training, and Tasks on trial (dry run) to see whether the API server checks who submits
       reason: Forbidden
     - expression: "request.operation != 'DELETE' || (has(oldObject.spec.ttlSecondsAfterFinished) && oldObject.?status.state.orValue('') in ['completed', 'rejected', 'timed_out'])"
       message: masters delete only Tasks that have ended and have spec.ttlSecondsAfterFinished

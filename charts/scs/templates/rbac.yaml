@@ -22,7 +22,7 @@ metadata:
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks]
-    # delete: ttlSecondsAfterFinished (T7); create: dry-run probe of the admission policy.
+    # delete: ttlSecondsAfterFinished (T7); create: rounds of a training (I1), and the dry-run probe of the admission policy.
     verbs: [get, list, watch, create, delete]
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks/status]
