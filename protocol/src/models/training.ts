@@ -27,7 +27,7 @@ const partsOf = (training: PlanTraining, round: number): readonly Part[] => {
   const { part, measure } = learners[training.kind];
   if (onlyMeasures(training, round)) return [measure.part(training, ONE)];
   const learning = part(training, round);
-  if (round === 0) return [learning, counting(training, learning.bound >> 2)];
+  if (round === 0) return [learning, counting(training, learning.bound >> 1)];
   return training.targetAuc === undefined ? [learning] : [learning, measure.part(training, learning.bound)];
 };
 

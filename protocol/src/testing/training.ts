@@ -1,6 +1,7 @@
 /** Training without a cluster: the sums, the noise and the step of each round, as slices and aggregator take them. */
 import { createHash } from 'node:crypto';
-import { gaussianVariance, noiseVector } from '../mechanisms/gaussian.ts';
+import { gaussianVariance } from '../mechanisms/gaussian.ts';
+import { quickGaussian } from '../mechanisms/quick-gaussian.ts';
 import type { PlanFeature, PlanTraining, Row } from '../models/plan.ts';
 import { scorer } from '../models/score.ts';
 import type { ModelState } from '../models/state.ts';
@@ -17,7 +18,8 @@ export const trainOn = (training: PlanTraining, vaults: readonly (readonly Row[]
       const sums = roundSums(training, round, parameters);
       for (const row of rows) sums.add(row);
       const key = createHash('sha256').update(`${seed}/${round}/${vault}`).digest();
-      return microRho === undefined ? sums.total() : noiseVector(key, 0, sums.total(), variance);
+      const exact = sums.total();
+      return microRho === undefined ? exact : quickGaussian(key, 0, exact.length, variance).map((noise, i) => exact[i]! + noise);
     });
     const sums = outputs.reduce((all, output) => all.map((sum, i) => sum + output[i]!));
     state = step(training, state, { sums, vaults: vaults.length, microRho: share });
