@@ -6,6 +6,8 @@ export type Options = NonNullable<ParseArgsConfig['options']>;
 /** What a command knows of the process around it; tests give their own. */
 export interface Surroundings {
   readonly out: (line: string) => void;
+  /** Throws UsageError where standard output is a terminal. */
+  readonly outBytes: (bytes: Uint8Array) => void;
   readonly err: (line: string) => void;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly now: () => Date;

@@ -2,6 +2,7 @@
 /** kubectl-symphony: the plugin. `kubectl symphony help` lists the commands. */
 import { Console } from 'node:console';
 import { buffer } from 'node:stream/consumers';
+import { UsageError } from './errors.ts';
 import { run } from './run.ts';
 import { decodeText } from './text-file.ts';
 
@@ -20,6 +21,10 @@ process.once('SIGINT', () => abort.abort());
 process.once('SIGTERM', () => abort.abort());
 const exitCode = await run(process.argv.slice(2), {
   out: (line) => void process.stdout.write(`${line}\n`),
+  outBytes: (bytes) => {
+    if (process.stdout.isTTY) throw new UsageError('This output is binary. Send it into a file: add > FILE.');
+    process.stdout.write(bytes);
+  },
   err: (line) => void process.stderr.write(`${line}\n`),
   environment: process.env,
   now: () => new Date(),

@@ -12,8 +12,10 @@ import {
   type PlanProgram,
   type TaskSpec,
 } from '@scs/protocol';
-import type { PlanFeature } from '@scs/protocol/models/plan.ts';
+import type { PlanFeature, PlanTraining } from '@scs/protocol/models/plan.ts';
+import { trainingOf } from '@scs/protocol/plan-compute.ts';
 import { CliError } from './errors.ts';
+import { KIND_NAMES } from './model/card-lines.ts';
 import { vectorHalfWidth } from './result-vector.ts';
 
 /** Throws CliError for a module that the slices would refuse. */
@@ -77,12 +79,23 @@ const outputText = (output: PlanOutput, vaults: number): string => {
   return atLeast === undefined ? who : `${who} whose number is at least ${atLeast}`;
 };
 
-/** Nothing of a training, whose rounds differ. */
-export const computeLines = ({ program, output, kept, round }: PlanCompute, vaults: number, words: Words): Line[] =>
-  round || program.kind === 'training'
-    ? []
-    : [
-        ...(kept ? [['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`] as const] : []),
-        ...programLines(program, words),
-        ['output', outputText(output, vaults)],
-      ];
+const trainingLines = ({ kind, features, label, known, rounds }: PlanTraining, words: Words): Line[] => {
+  const model: Line = ['model', `${KIND_NAMES[kind]}, in ${rounds === 1 ? 'one round' : `at most ${rounds} rounds`}`];
+  if (!label) return [model, ['items', features.map(({ name }) => name).join(', ')]];
+  const record = ({ where }: PlanFeature): string => `a record where ${where.map(words).join(' and ')}`;
+  return [
+    model,
+    ...programLines({ kind: 'features', features }, words),
+    ['label', `yes with ${record(label)}${known ? `; missing without ${record(known)}` : ''}`],
+  ];
+};
+
+export const computeLines = (compute: PlanCompute, vaults: number, words: Words): Line[] => {
+  const { program, output, kept } = compute;
+  const training = trainingOf(compute);
+  return [
+    ...(kept ? [['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`] as const] : []),
+    ...programLines(program, words),
+    ...(training ? trainingLines(training, words) : [['output', outputText(output, vaults)] as const]),
+  ];
+};

@@ -29,6 +29,7 @@ import { oneVault } from '@scs/protocol/rules/vault-selection.ts';
 import { isServed, specProblem } from '@scs/protocol/rules/task-spec.ts';
 import { CliError } from './errors.ts';
 import { suppressionOf, type Suppression } from './minimum.ts';
+import { forecastOf, forecastText, forecastWarnings, type Forecast } from './model/forecast.ts';
 import { checkModule, computeLines } from './resolve-compute.ts';
 import { measureName } from './result-measures.ts';
 
@@ -44,6 +45,8 @@ export interface ResolvedTask {
   readonly semanticVersion: string;
   readonly policyVersion: number;
   readonly warnings: readonly string[];
+  /** Of a training. */
+  readonly forecast?: Forecast;
   readonly suppression: Suppression;
   /** The upper quote: of the Vaults named, or from the fewest and smallest to the most and largest that could be asked. */
   readonly quotes: readonly Quote[];
@@ -88,12 +91,14 @@ export const resolveTask = (
   const maxFee = parseSym(spec.maxFee);
   const least = quotes[0]!.amount;
   if (least > maxFee) refuse({ code: 'FeeAboveMaximum', quote: least, maximum: maxFee });
+  const forecast = forecastOf(plan, policy, sizeBands ?? largestBands(policy, plan, quorum));
   return {
     plan,
     digest: planDigest(plan),
     semanticVersion: semanticVersion(catalogue),
     policyVersion: policy.version,
-    warnings,
+    warnings: [...warnings, ...(forecast ? forecastWarnings(forecast, plan.epsilon) : [])],
+    ...(forecast && { forecast }),
     suppression: suppressionOf(spec, plan),
     quotes,
     maxFee,
@@ -108,6 +113,10 @@ const limitOf = ({ privacy }: Policy, usage: Plan['usage']): ResolvedTask['limit
   if (deltaExponent === undefined) return { microRho };
   return { microRho, epsilon: epsilonOfRho(microRho, { numerator: 1n, denominator: 10n ** BigInt(deltaExponent) }), deltaExponent };
 };
+
+/** The most and largest Vaults that could be asked. */
+const largestBands = ({ fees }: Policy, { vault, overlapBound }: Plan, quorum: number): number[] =>
+  Array.from({ length: vault === undefined ? Math.max(quorum, overlapBound) : 1 }, () => fees.query.perSizeBand.length - 1);
 
 const quotesOf = (
   { coordination: { quorum } }: TaskSpec,
@@ -131,10 +140,10 @@ const quotesOf = (
     return [{ over: `${sizeBands.length} Vaults of size bands ${sizeBands.join(', ')}`, amount: price(sizeBands) }];
   }
   if (plan.vault !== undefined) return [{ over: `Vault ${plan.vault}, at the largest size band`, amount: price([bands - 1]) }];
-  const most = Math.max(quorum, plan.overlapBound);
+  const most = largestBands(policy, plan, quorum);
   return [
     { over: `${quorum} Vaults of the smallest size band`, amount: price(Array.from({ length: quorum }, () => 0)) },
-    { over: `${most} Vaults of the largest size band`, amount: price(Array.from({ length: most }, () => bands - 1)) },
+    { over: `${most.length} Vaults of the largest size band`, amount: price(most) },
   ];
 };
 
@@ -208,6 +217,7 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
       'suppressed',
       `cells whose noisy count is below ${plan.minimumResultCardinality * plan.overlapBound} (${plan.minimumResultCardinality} times overlap bound ${plan.overlapBound})`,
     ),
+    ...(resolved.forecast ? [line('quality', forecastText(resolved.forecast, quotes.at(-1)!.over))] : []),
     ...quotes.map(({ over, amount }) => line('price at most', `${formatSym(amount)} SYM for ${over}`)),
     line('maxFee', `${formatSym(maxFee)} SYM${quotes.some((q) => q.amount > maxFee) ? ': may be too low' : ''}`),
     ...(suppression.why === undefined ? [] : [line('note', suppression.why)]),

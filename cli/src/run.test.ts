@@ -93,6 +93,7 @@ const around = (out: string[]) => ({
   environment: { EMPTY: '', FULL: 'yes' },
   now: () => NOW,
   signal: new AbortController().signal,
+  outBytes: () => undefined,
   input: () => Promise.resolve(''),
 });
 test('an empty environment variable is no variable', async () => {

@@ -1,10 +1,11 @@
 /** `result`: opens the sealed result with the submitter's key, and keeps it in a file. */
 import { blobDigest, type TaskResult } from '@scs/protocol';
 import type { Command, Invocation } from '../command.ts';
-import { CliError } from '../errors.ts';
+import { CliError, UsageError } from '../errors.ts';
 import { readSeed } from '../keys/key-folder.ts';
 import { connect, KUBE_HELP, kubeOptions } from '../kube.ts';
 import { suppressionOf } from '../minimum.ts';
+import { showModel } from '../model/show.ts';
 import { openResult } from '../open-result.ts';
 import { formatOf, keysIfGiven, keysOf, keysOptions } from '../options.ts';
 import { proofOf, savedOption, SAVED_HELP, type Proof } from '../proof.ts';
@@ -40,19 +41,25 @@ its result with the whole proof, sealed as in the cluster. Without --keys it is 
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --save FILE           keep the result and its proof in this file
 ${SAVED_HELP}
-  -o, --output FORMAT   text or json
+  -o, --output FORMAT   text or json; for a training also onnx, or model: the file that a task scores with
+  --shift-days N        -o model: the features' days lie so many days later
+  --item NAME           -o model, of kind items: the item to score for
 ${KUBE_HELP}`,
   options: {
     ...kubeOptions,
     ...keysOptions,
     ...savedOption,
+    'shift-days': { type: 'string' },
+    item: { type: 'string' },
     save: { type: 'string' },
     output: { type: 'string', short: 'o', default: 'text' },
   },
   arguments: 1,
   run: async (invocation) => {
     const find = proofOf(invocation);
-    const format = formatOf(invocation, ['text', 'json']);
+    const format = formatOf(invocation, ['text', 'json', 'model', 'onnx']);
+    if (format !== 'model' && (invocation.text('shift-days') ?? invocation.text('item')) !== undefined)
+      throw new UsageError('--shift-days and --item go with -o model.');
     const path = invocation.text('save');
     const keys = path === undefined ? keysOf(invocation) : keysIfGiven(invocation);
     const proof = await find(() => connect(invocation));
@@ -66,8 +73,9 @@ ${KUBE_HELP}`,
     const record = readableRecord(bundle.task.value);
     const problem = record?.masked && numbersProblem(record, opened);
     if (problem) throw new CliError('ResultMismatch', `The aggregator's proof fails: ${problem}. See kubectl symphony verify.`);
-    if (format === 'json') return invocation.out(resultJson(opened));
-    for (const line of [...resultLines(opened), ...suppressionNote(proof, opened)]) invocation.out(line);
-    if (handed.provisional) invocation.out('Provisional: the challenge window is still open.');
+    if (task.spec.train || format === 'model' || format === 'onnx') showModel(invocation, format, proof, opened);
+    else if (format === 'json') invocation.out(resultJson(opened));
+    else for (const line of [...resultLines(opened), ...suppressionNote(proof, opened)]) invocation.out(line);
+    if (format === 'text' && handed.provisional) invocation.out('Provisional: the challenge window is still open.');
   },
 };

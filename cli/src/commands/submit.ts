@@ -86,11 +86,12 @@ ${SIGN_HELP}`,
     const { task, genesis } = await signed(invocation, kube);
     const resolved = resolve(task.spec, genesis);
     // The masters may know a later catalogue: a task that is meant is theirs to judge.
-    const { suppression } = dryRun ? await resolved : ((await unlessRefused(resolved)) ?? {});
+    const { suppression, warnings = [] } = dryRun ? await resolved : ((await unlessRefused(resolved)) ?? {});
     const { metadata, spec } = await kube.createTask(task, dryRun);
     const done = dryRun ? 'would be submitted' : 'submitted';
     invocation.out(`task/${metadata.name} ${done} to ${metadata.namespace}, at most ${spec.maxFee} SYM`);
     if (suppression?.why !== undefined) invocation.out(suppression.why);
+    for (const warning of warnings) invocation.out(warning);
     if (invocation.flag('wait') && !dryRun) await follow(invocation, () => kube.task(metadata.name, metadata.namespace));
   },
 };

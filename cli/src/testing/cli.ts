@@ -26,6 +26,7 @@ export const symphony = async (
       out.push(line);
       onOut?.(line);
     },
+    outBytes: (bytes) => void out.push(Buffer.from(bytes).toString('latin1')),
     err: (line) => void err.push(line),
     environment,
     now: () => now,

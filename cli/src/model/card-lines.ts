@@ -1,0 +1,98 @@
+/** A model card in the terminal. Pure. */
+import { recommended } from '@scs/protocol/models/items.ts';
+import type { Card } from './card.ts';
+
+export const KIND_NAMES = {
+  logistic: 'logistic regression',
+  items: 'item-to-item recommendation',
+  trees: 'gradient-boosted trees',
+} as const;
+
+type Rows = readonly (readonly string[])[];
+const table = (rows: Rows): string[] => {
+  const widthOf = (i: number): number => Math.max(...rows.map((row) => row[i]!.length));
+  return rows.map((row) => row.map((cell, i) => (i === row.length - 1 ? cell : cell.padEnd(widthOf(i)))).join('  '));
+};
+const signed = (value: number): string => `${value < 0 ? '' : '+'}${value.toFixed(2)}`;
+/** A bound on privacy loss is rounded up. */
+const roundedUp = (epsilon: string): number => Math.ceil(Number(epsilon) * 100) / 100;
+
+const qualityRows = ({ quality, features }: Card): Rows => {
+  if (!quality) return [['quality', 'not measured: the last of several rounds does that']];
+  const { metric, value, noise, baseline, afterRound } = quality;
+  const [name, simply] = metric === 'auc' ? ['AUC', 'guessing'] : [`recall at ${recommended(features.length)}`, 'popularity'];
+  return [
+    [
+      'quality',
+      `${name} ${value.toFixed(3)}, with noise of +-${(1.96 * noise).toFixed(3)} in 95 of 100 cases; ${simply} gives ${baseline}`,
+    ],
+    ['', `of the model after round ${afterRound}, on the subjects that trained it`],
+  ];
+};
+
+const factRows = (card: Card): Rows => {
+  const { subjects, privacy, rounds } = card;
+  const early = rounds.done < rounds.planned && rounds.stoppedBy !== undefined;
+  return [
+    ['model', `${KIND_NAMES[card.model.kind]}, from task ${card.task}`],
+    ['data', `${card.domains.join(', ')}, for ${card.usage}`],
+    ['subjects', `about ${subjects.all}${subjects.yes === undefined ? '' : `, ${subjects.yes} with the label yes`}`],
+    ['privacy', `epsilon ${privacy.epsilon} a Vault; the rounds spent ${privacy.microRho} micro-rho`],
+    [
+      '',
+      `at delta ${privacy.delta} that is epsilon ${roundedUp(privacy.epsilonAtDelta)}, or ${roundedUp(privacy.epsilonAtOverlap)} for a person in ${privacy.overlapBound} Vaults`,
+    ],
+    ['rounds', `${rounds.done} of ${rounds.planned}${early ? `, stopped by the rule ${rounds.stoppedBy}` : ''}`],
+    ...qualityRows(card),
+    ...card.warnings.map(({ code, message }) => ['warning', `${message} (${code})`]),
+  ];
+};
+
+const modelRows = ({ model, features }: Card): Rows => {
+  const each = (say: (i: number) => string) => features.map(({ name }, i) => [name, say(i)]);
+  if (model.kind === 'logistic')
+    return [
+      ['feature', 'log-odds from 0 to its bound'],
+      ...each((i) => signed(model.weights[i]!)),
+      ['(intercept)', signed(model.intercept)],
+    ];
+  if (model.kind === 'trees') {
+    const splits = model.trees.flatMap((tree) => tree.splits);
+    return [
+      ['feature', `splits in ${model.trees.length} trees`],
+      ...each((i) => `${splits.filter(({ feature }) => feature === i).length}`),
+    ];
+  }
+  const strongest = (from: number): string[] =>
+    features
+      .map(({ name }, to) => ({ name, weight: model.towards[to]![from]! }))
+      .filter(({ weight }) => weight > 0)
+      .toSorted((a, b) => b.weight - a.weight)
+      .map(({ name, weight }) => `${name} ${signed(weight)}`);
+  return [['item', 'speaks most for'], ...each((i) => strongest(i).slice(0, 3).join(', ') || 'nothing')];
+};
+
+const reachRows = ({ quality }: Card): Rows =>
+  quality?.reach
+    ? [
+        ['chance at least', 'subjects', 'with the label yes'],
+        ...quality.reach.map(({ chance, subjects, yes }) => [chance, subjects, yes].map(String)),
+      ]
+    : [];
+
+const short = (digest: string | undefined): string => digest?.slice(0, 12) ?? 'none yet';
+const proofRows = ({ proof }: Card): Rows => [
+  ['round', 'Vaults', 'envelope', 'result', 'transaction'],
+  ...proof.map(({ task, vaults, envelope, sealedResult, transaction }) => [
+    task,
+    `${vaults.length}`,
+    ...[envelope, sealedResult, transaction].map(short),
+  ]),
+];
+
+export const cardLines = (card: Card): string[] => [
+  ...[factRows, modelRows, reachRows, proofRows]
+    .map((rowsOf) => table(rowsOf(card)))
+    .flatMap((lines) => (lines.length > 0 ? [...lines, ''] : [])),
+  `All counts are noisy. kubectl symphony verify task/${card.task} checks the proof.`,
+];

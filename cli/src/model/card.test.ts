@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest';
+import type { PlanTraining } from '@scs/protocol/models/plan.ts';
+import type { Feature } from '@scs/protocol/models/spec.ts';
+import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
+import { cardLines } from './card-lines.ts';
+import { cardOf, type Trained } from './card.ts';
+import { forScoring } from './for-scoring.ts';
+
+const where = [{ attribute: 'day', from: '2017-01-01', until: '2017-07-01' }];
+const trained = (kind: PlanTraining['kind'], rows = labelledRows(1000)): Trained => {
+  const training = aTraining(kind);
+  const features = training.features.map(({ name, most }): Feature => ({ name, kind: 'count', most, where }));
+  return {
+    task: 'buyers',
+    spec: kind === 'items' ? { kind, items: 'product' } : { kind, features },
+    plan: { domain: 'retail.purchase', usage: 'training', epsilon: 1_000_000n, overlapBound: 3 },
+    training,
+    state: trainOn(training, [rows], 500_000n),
+    stoppedBy: 'Metric',
+    proof: [{ task: 'buyers-round-03', vaults: ['a/b'], envelope: 'e'.repeat(64), sealedResult: 'f'.repeat(64), transaction: undefined }],
+  };
+};
+const text = (of: Trained): string => cardLines(cardOf(of)).join('\n');
+
+test('X3: the card of a logistic regression, the same on every machine', () => {
+  expect(text(trained('logistic'))).toMatchInlineSnapshot(`
+    "model     logistic regression, from task buyers
+    data      retail.purchase, for training
+    subjects  about 1001, 339 with the label yes
+    privacy   epsilon 1 a Vault; the rounds spent 500000 micro-rho
+              at delta 0.000001 that is epsilon 5.23, or 9.85 for a person in 3 Vaults
+    rounds    3 of 3
+    quality   AUC 0.847, with noise of +-0.016 in 95 of 100 cases; guessing gives 0.5
+              of the model after round 2, on the subjects that trained it
+
+    feature      log-odds from 0 to its bound
+    a            +4.64
+    b            -3.14
+    c            -0.82
+    d            -0.57
+    (intercept)  -0.57
+
+    chance at least  subjects  with the label yes
+    0.944            0         0
+    0.829            60        50
+    0.641            185       146
+    0.458            320       215
+    0.339            441       264
+    0.285            505       283
+    0.195            609       313
+    0.128            713       320
+    0.0648           824       328
+
+    round            Vaults  envelope      result        transaction
+    buyers-round-03  1       eeeeeeeeeeee  ffffffffffff  none yet
+
+    All counts are noisy. kubectl symphony verify task/buyers checks the proof."
+  `);
+});
+
+test('trees show what they split on, and items what they recommend', () => {
+  expect(text(trained('trees'))).toMatch(/^feature +splits in 32 trees\na +\d\d$/m);
+  expect(text(trained('items', itemRows(1000)))).toMatch(/recall at 2 0\.[^]*^item_1 +item_[59] \S+ item_[59] /m);
+});
+
+test('a training that stopped early says why, and counts only the budget that it spent', () => {
+  const rows = labelledRows(300).map((row) => row.with(4, 0));
+  expect(text(trained('logistic', rows))).toMatch(/spent 275000 micro-rho[^]*1 of 3, stopped[^]*not measured[^]*\(LabelConstant\)/);
+});
+
+test.each([
+  [(row: number[]) => row.with(0, 7), 'Feature a varies no more than the noise does.'],
+  [(row: number[]) => row.with(1, 100 * row[4]!), 'Feature b all but equals the label.'],
+])('a warning names its feature, through the noise (%#)', (change, said) => {
+  expect(text(trained('logistic', labelledRows(1000).map(change)))).toContain(said);
+});
+
+test('a model for scoring has its days shifted, or its one item', () => {
+  const [logistic, items] = [trained('logistic'), trained('items', itemRows(300))];
+  expect(forScoring(logistic, undefined, '184').features[0]!.where).toEqual([
+    { attribute: 'day', from: '2017-07-04', until: '2018-01-01' },
+  ]);
+  const { features, parameters } = forScoring(items, 'item_2');
+  expect([features[3]!.where, parameters.length, parameters[2]]).toEqual([[{ attribute: 'product', in: ['item_3'] }], 12, 0]);
+  expect(() => forScoring(items, undefined)).toThrow('Give --item with one of item_0, item_1');
+  expect(() => forScoring(logistic, 'a')).toThrow('--item is for a model of kind items');
+  expect(() => forScoring(logistic, undefined, '1.5')).toThrow('--shift-days takes a whole number');
+});

@@ -1,0 +1,94 @@
+/** The model card: what a model was trained on, what it cost in privacy, how good it is, and where its proof lies. Pure. */
+import { domainsRead, formatEpsilon, rhoOfEpsilon, type Plan } from '@scs/protocol';
+import { epsilonOfRho } from '@scs/protocol/mechanisms/accounting.ts';
+import { ONE, range, total } from '@scs/protocol/models/fixed-point.ts';
+import type { PlanTraining } from '@scs/protocol/models/plan.ts';
+import { itemFeature } from '@scs/protocol/models/resolve.ts';
+import type { Feature, ModelSpec } from '@scs/protocol/models/spec.ts';
+import type { Finding, ModelState, Quality } from '@scs/protocol/models/state.ts';
+import { roundRho } from '@scs/protocol/models/training.ts';
+import { weightsOf } from './weights.ts';
+
+export interface Trained {
+  readonly task: string;
+  readonly spec: ModelSpec;
+  readonly plan: Pick<Plan, 'domain' | 'crossed' | 'usage' | 'epsilon' | 'overlapBound'>;
+  readonly training: PlanTraining;
+  readonly state: ModelState;
+  readonly stoppedBy: string | undefined;
+  /** One for each round that is at hand. */
+  readonly proof: readonly {
+    readonly task: string;
+    readonly vaults: readonly string[];
+    readonly envelope: string | undefined;
+    readonly sealedResult: string | undefined;
+    readonly transaction: string | undefined;
+  }[];
+}
+
+export const featuresOf = ({ spec, training }: Trained): Feature[] =>
+  spec.features ?? training.features.map(({ name }) => itemFeature(spec.items!, name));
+
+const sentences: Record<Finding['code'], (feature: string | undefined, subjects: ModelState['subjects']) => string> = {
+  LabelsMissing: (_, { all, yes = 0, no = 0 }) =>
+    `Only about ${yes + no} of ${all} subjects have a label. The model knows nothing of the others; widen label.known.`,
+  LabelConstant: (_, { yes, no }) =>
+    `About ${yes} labels are yes and ${no} are no, and noise alone explains the rarer. Training has stopped; change the label, or raise epsilon.`,
+  FeatureConstant: (feature) =>
+    `Feature ${feature} varies no more than the noise does. Remove it, or bring its "most" near its usual values.`,
+  LabelLeaks: (feature) =>
+    `${feature === undefined ? 'Some feature' : `Feature ${feature}`} all but equals the label. Check that its days end before the label's begin.`,
+};
+
+/** For each edge from the highest: the subjects to whom the model gives at least that chance. */
+const reachOf = ({ edges, no, yes }: NonNullable<Quality['bands']>) =>
+  edges
+    .map((edge, i) => {
+      const above = (counts: readonly number[]) => counts.slice(i + 1).reduce((a, b) => a + b, 0);
+      const [without, having] = [Math.max(above(no), 0), Math.max(above(yes), 0)];
+      return { chance: Number((1 / (1 + Math.exp(-edge / ONE))).toPrecision(3)), subjects: without + having, yes: having };
+    })
+    .toReversed();
+const qualityOf = ({ metric, value, noise, baseline, after, bands }: Quality) => ({
+  metric,
+  value: value / 1000,
+  noise: noise / 1000,
+  baseline: baseline / 1000,
+  afterRound: after,
+  reach: bands && reachOf(bands),
+});
+
+const DELTA = { numerator: 1n, denominator: 1_000_000n };
+const privacyOf = ({ plan: { epsilon, overlapBound }, training, state }: Trained) => {
+  const microRho = total(range(state.rounds).map((round) => roundRho(training, round, rhoOfEpsilon(epsilon))));
+  return {
+    epsilon: formatEpsilon(epsilon),
+    microRho: Number(microRho),
+    delta: 1 / Number(DELTA.denominator),
+    epsilonAtDelta: formatEpsilon(epsilonOfRho(microRho, DELTA)),
+    overlapBound,
+    epsilonAtOverlap: formatEpsilon(epsilonOfRho(microRho * BigInt(overlapBound), DELTA)),
+  };
+};
+
+export const cardOf = (trained: Trained) => {
+  const { task, spec, plan, training, state, stoppedBy, proof } = trained;
+  return {
+    task,
+    domains: domainsRead(plan),
+    usage: plan.usage,
+    subjects: state.subjects,
+    privacy: privacyOf(trained),
+    rounds: { done: state.rounds, planned: training.rounds, stoppedBy },
+    quality: state.quality && qualityOf(state.quality),
+    warnings: state.findings.map(({ code, feature }) => ({
+      code,
+      message: sentences[code](feature === undefined ? undefined : training.features[feature]?.name, state.subjects),
+    })),
+    features: featuresOf(trained),
+    label: spec.label,
+    model: weightsOf({ ...training, parameters: state.parameters }),
+    proof,
+  };
+};
+export type Card = ReturnType<typeof cardOf>;

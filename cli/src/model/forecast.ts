@@ -1,0 +1,40 @@
+/** What quality a training can hope for, from public figures alone. docs/training.md has the rule of thumb. */
+import { formatEpsilon, type Plan, type Policy } from '@scs/protocol';
+import { trainingOf } from '@scs/protocol/plan-compute.ts';
+import { bandSubjects } from '@scs/protocol/rules/compute-load.ts';
+
+export interface Forecast {
+  /** Consenting subjects, in all Vaults together, from which the model comes close to one without noise. */
+  readonly subjectsNeeded: number;
+  /** What the size bands allow. */
+  readonly subjectsAtMost: number;
+  readonly atBest: 'good' | 'weak' | 'noise';
+}
+
+/** Subjects times epsilon, for a dozen features in three Vaults. */
+const NEEDED = { logistic: 1000, items: 1000, trees: 2000 } as const;
+
+/** Undefined for a plan that trains nothing. */
+export const forecastOf = ({ compute, epsilon }: Plan, policy: Policy, sizeBands: readonly number[]): Forecast | undefined => {
+  const training = trainingOf(compute);
+  if (!training) return undefined;
+  const { kind, features } = training;
+  const dozens = Math.max(features.length, 6) / 12;
+  const product = NEEDED[kind] * (kind === 'items' ? Math.sqrt(dozens) : dozens) * Math.sqrt(sizeBands.length / 3);
+  const subjectsNeeded = Math.ceil(Number(((product * 1e6) / Number(epsilon)).toPrecision(2)));
+  const subjectsAtMost = sizeBands.reduce((sum, band) => sum + bandSubjects(policy, band), 0);
+  if (subjectsAtMost >= subjectsNeeded) return { subjectsNeeded, subjectsAtMost, atBest: 'good' };
+  return { subjectsNeeded, subjectsAtMost, atBest: 10 * subjectsAtMost >= subjectsNeeded ? 'weak' : 'noise' };
+};
+
+const count = (n: number): string => n.toLocaleString('en-US');
+/** `over` says which Vaults were assumed. */
+export const forecastText = ({ subjectsNeeded, subjectsAtMost }: Forecast, over: string): string =>
+  `close to that without noise if ${count(subjectsNeeded)} subjects take part; there are at most ${count(subjectsAtMost)} in ${over}`;
+
+export const forecastWarnings = ({ atBest, subjectsNeeded, subjectsAtMost }: Forecast, microEpsilon: bigint): string[] =>
+  atBest === 'good'
+    ? []
+    : [
+        `The model will be ${atBest === 'weak' ? 'weakened by' : 'mostly'} noise: at epsilon ${formatEpsilon(microEpsilon)} it needs about ${count(subjectsNeeded)} subjects, and the size bands allow ${count(subjectsAtMost)}. Raise epsilon, or use fewer features.`,
+      ];

@@ -1,0 +1,47 @@
+/** What `result` prints of a training. */
+import type { TaskResult } from '@scs/protocol';
+import { trainingOf } from '@scs/protocol/plan-compute.ts';
+import type { Invocation } from '../command.ts';
+import { CliError } from '../errors.ts';
+import type { Proof } from '../proof.ts';
+import { readableRecord } from '../verify/task-record.ts';
+import { cardLines } from './card-lines.ts';
+import { cardOf, type Trained } from './card.ts';
+import { forScoring } from './for-scoring.ts';
+import { onnxOf } from './onnx.ts';
+
+const trainedOf = (proof: Proof, { model: state }: TaskResult): Trained => {
+  const { metadata, spec, status } = proof.training?.parent ?? proof.task;
+  if (!spec.train) throw new CliError('NoModel', `Task ${metadata.name} is of class ${spec.class} and has no model. Use -o text or json.`);
+  const plan = readableRecord(proof.bundle.task.value)?.plan;
+  const training = trainingOf(plan?.compute);
+  if (!plan || !training) throw new CliError('ResultMismatch', 'The certified record is not of a training. See kubectl symphony verify.');
+  const least = plan.minimumResultCardinality * plan.overlapBound;
+  if (!state) throw new CliError('NoModel', `The model is suppressed: the noisy count of subjects is below ${least}. Widen train.where.`);
+  return {
+    task: metadata.name,
+    spec: spec.train.model,
+    plan,
+    training,
+    state,
+    stoppedBy: status?.training?.stoppedBy,
+    proof: [...(proof.training?.earlier ?? []), proof].map(({ task }) => ({
+      task: task.metadata.name,
+      vaults: task.status?.vaults?.filter((part) => part.state === 'released').map(({ vault }) => vault) ?? [],
+      envelope: task.status?.envelopeDigest,
+      sealedResult: task.status?.result?.digest,
+      transaction: task.status?.settlement?.transaction,
+    })),
+  };
+};
+
+/** Throws CliError when the result holds no model. */
+export const showModel = (invocation: Invocation, format: 'text' | 'json' | 'model' | 'onnx', proof: Proof, opened: TaskResult): void => {
+  const trained = trainedOf(proof, opened);
+  const card = cardOf(trained);
+  if (format === 'text') return invocation.out(cardLines(card).join('\n'));
+  if (format === 'json') return invocation.out(JSON.stringify(card, null, 2));
+  if (format === 'onnx') invocation.outBytes(onnxOf({ ...trained.training, parameters: trained.state.parameters }, card));
+  else invocation.out(JSON.stringify(forScoring(trained, invocation.text('item'), invocation.text('shift-days'))));
+  for (const { code, message } of card.warnings) invocation.err(`${message} (${code})`);
+};
