@@ -13,6 +13,7 @@ import { micro } from './micro.ts';
 import { privacy } from './privacy.ts';
 import { plain, writeFigures, type Report } from './report.ts';
 import { sums } from './sums/benchmark.ts';
+import { training } from './training/benchmark.ts';
 import { vault } from './vault/benchmark.ts';
 import { throughput } from './throughput/benchmark.ts';
 
@@ -27,6 +28,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   vault        reservations, queries, import, 1 M to 10 M records, beside bare DuckDB
   compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
   sums         ten outputs committed, masked, added and proven, beside Flower's SecAgg+
+  training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   chain        batches by tasks and escrows, trees of claims, claims a second
@@ -65,6 +67,7 @@ const main = async (): Promise<void> => {
     vault: () => vault(values.quick, counts('--records', values.records ?? (values.quick ? '100000' : '1000000,10000000'), 9)),
     compute: () => compute(values.quick),
     sums: () => sums(values.quick),
+    training: () => training(values.quick),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
     chain: () => chain(values.quick),

@@ -1,19 +1,19 @@
-/** Peers that are Python packages. */
+/** Python packages of the peers that a benchmark stands beside. Tests never install them. */
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { step } from '../cluster/progress.ts';
 import { run } from '../cluster/run.ts';
 import { dataFolder } from '../demo/folders.ts';
 
-/** The PYTHONPATH that has `name==version`, which pip fetches once. */
-export const installed = async (pinned: string): Promise<string> => {
-  const folder = join(dataFolder(), pinned.replace('==', '-'));
+/** Installs them once, and gives the folder for PYTHONPATH. */
+export const installed = async (...packages: readonly string[]): Promise<string> => {
+  const folder = join(dataFolder(), packages.join('-').replaceAll('==', '-'));
   if (existsSync(folder)) return folder;
   const partial = `${folder}.partial`;
   await rm(partial, { recursive: true, force: true });
-  await run('python3', ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--target', partial, pinned], {
-    timeoutMs: 300_000,
-  });
+  const pip = ['-m', 'pip', 'install', '--quiet', '--no-compile', '--disable-pip-version-check', '--target', partial];
+  await step(`pip install ${packages.join(' ')}`, () => run('python3', [...pip, ...packages], { timeoutMs: 1_800_000 }));
   await rename(partial, folder);
   return folder;
 };
