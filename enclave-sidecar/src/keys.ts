@@ -34,6 +34,7 @@ export const generateKeys = async (): Promise<EnclaveKeys> => {
   const seed = randomBytes(32);
   const seal = await generateSealKey();
   let sealPrivate: string | undefined = seal.privateKey;
+  let agreeing: KeyObject | undefined = createPrivateKey({ format: 'jwk', key: { ...jwkOf(seal.publicKey), d: base64url(sealPrivate) } });
   const needed = <T>(value: T | undefined): T => {
     if (value === undefined || sealPrivate === undefined) throw new Error('the enclave keys are wiped');
     return value;
@@ -43,11 +44,11 @@ export const generateKeys = async (): Promise<EnclaveKeys> => {
     sealKey: seal.publicKey,
     sign: (kind, genesis, statement) => signStatement(hex(needed(seed)), kind, genesis, statement),
     sealPrivateKey: () => needed(sealPrivate),
-    secretWith: (sealKey) =>
-      agree(createPrivateKey({ format: 'jwk', key: { ...jwkOf(seal.publicKey), d: base64url(needed(sealPrivate)) } }), sealKey),
+    secretWith: (sealKey) => agree(needed(agreeing), sealKey),
     wipe: () => {
       seed.fill(0);
       sealPrivate = undefined;
+      agreeing = undefined;
     },
   };
 };

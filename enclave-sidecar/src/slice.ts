@@ -355,7 +355,7 @@ const isReleasedAs =
   (record: TaskRecord): boolean => {
     const part = partOf(record, vault);
     return (
-      part?.release?.outputCommitment === outputCommitment(payload.output) &&
+      part?.release?.outputCommitment === payload.evidence.evidence.outputCommitment &&
       part.release.evidence === sliceEvidenceDigest(payload.evidence)
     );
   };

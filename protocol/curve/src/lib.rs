@@ -49,29 +49,41 @@ fn digit(number: &[u8], from: usize, width: usize) -> i32 {
     low + carry - (bit(number, from + width - 1) << (width - 1))
 }
 
+/// The first point in a bucket costs no addition.
+fn put(bucket: &mut Option<RistrettoPoint>, point: &RistrettoPoint) {
+    match bucket {
+        Some(sum) => *sum += point,
+        None => *bucket = Some(*point),
+    }
+}
+
 /// Pippenger's bucket method. Each number takes whole 64-bit words and has `bits` with its sign.
 fn multiples(numbers: &[u8], bits: usize, generators: &[RistrettoPoint]) -> Option<RistrettoPoint> {
     let numbers = numbers.chunks_exact(8 * bits.div_ceil(64));
     let generators = generators.get(..numbers.len())?;
-    let additions = |width: &usize| bits.div_ceil(*width) * (numbers.len() + (1 << width));
+    let additions = |width: &usize| bits.div_ceil(*width) * (numbers.len() + (1 << (width - 1)));
     let width = (2..=14).min_by_key(additions)?;
     let mut sum = RistrettoPoint::identity();
     for from in (0..bits).step_by(width).rev() {
         for _ in 0..width {
             sum = sum + sum;
         }
-        let mut buckets = vec![RistrettoPoint::identity(); 1 << (width - 1)];
+        let mut buckets = vec![None; 1 << (width - 1)];
         for (number, generator) in numbers.clone().zip(generators) {
             match digit(number, from, width) {
                 0 => {}
-                d if d > 0 => buckets[d as usize - 1] += generator,
-                d => buckets[-d as usize - 1] -= generator,
+                d if d > 0 => put(&mut buckets[d as usize - 1], generator),
+                d => put(&mut buckets[-d as usize - 1], &-generator),
             }
         }
-        let mut above = RistrettoPoint::identity();
+        let mut above = None;
         for bucket in buckets.iter().rev() {
-            above += bucket;
-            sum += above;
+            if let Some(bucket) = bucket {
+                put(&mut above, bucket);
+            }
+            if let Some(above) = &above {
+                sum += above;
+            }
         }
     }
     Some(sum)
