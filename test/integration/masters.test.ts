@@ -217,6 +217,12 @@ test('T6: a refusal says why, and what to change', async () => {
   expect(condition(task, 'Accepted')).toMatchObject({ status: 'False', reason: 'EscrowInsufficient' });
 });
 
+test('T7: an ended Task is deleted after its time, and its record stays', async () => {
+  const { metadata } = await submit(aTask().named('brief').maxFee('500').with({ ttlSecondsAfterFinished: 2 }));
+  await until('it is deleted', async () => ((await read('brief')) ? undefined : true));
+  expect(group.masters[0]?.log.state().get('task', metadata.uid!)?.state).toBe('rejected');
+});
+
 test('M4, B1: a Vault whose object is deleted is asked no more, and the task under way goes on without it', async () => {
   const vault = { kind: scpKind('Vault'), namespace: 'alder', name: 'shoppers' };
   await group.admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'alder' } });

@@ -16,6 +16,7 @@ import type { TaskObject, TaskObjects } from '../task-objects.ts';
 import { clusterKinds, objectsOfKey, wantedNames, wantedObject, type ClusterKind, type Sources } from './cluster-objects.ts';
 import type { Reason } from './conditions.ts';
 import { Patience } from './patience.ts';
+import { expiryOf, Patrol, TURN_MS } from './patrol.ts';
 import { provedEntry, sameJson, sameStatus } from './same.ts';
 import { TaskReconciler } from './task-reconciler.ts';
 import { writeSpec, writeStatus, type ProjectedObject } from './write-object.ts';
@@ -39,14 +40,12 @@ export interface ProjectorOptions {
   /** How long a master that doesn't propose waits before it looks, milliseconds. */
   readonly followMs?: number;
 }
-type Key = `task/${string}` | `object/${string}/${string}`;
+type Key = 'patrol' | `task/${string}` | `object/${string}/${string}`;
 
 /** Numbers that many tasks move are written at most this often, milliseconds. */
 const COALESCE_MS = 500;
 /** The steps of a task between its start, its result and its end are written together, this often. */
 const STEPS_MS = 1_000;
-/** A new list tells of all finished tasks at once. The looks at them are spread over this time. */
-const OLD_MS = 600_000;
 const FOLLOW_MS = 4_000;
 
 export class Projector {
@@ -58,6 +57,7 @@ export class Projector {
   readonly #unsubscribe: () => void;
   readonly #followMs: number;
   readonly #patience: Patience;
+  readonly #patrol = new Patrol<Key>();
 
   constructor(options: ProjectorOptions) {
     this.#o = options;
@@ -115,11 +115,12 @@ export class Projector {
     if (object.metadata.uid === undefined) return;
     const key = `task/${object.metadata.uid}` as const;
     const isAsBefore = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
-    if (isAsBefore && this.#o.log.state().map.isShelved(key)) return void this.#queue.addAfter(key, this.#random() * OLD_MS);
+    if (isAsBefore && this.#patrol.has(key)) return;
     if (this.#shows(object, key)) this.#patience.shown(key);
     this.#addTask(object.metadata.uid);
   }
   #addTask(uid: string): void {
+    this.#patrol.delete(`task/${uid}`);
     const record = this.#o.log.state().get('task', uid);
     const shown = this.#o.tasks().byUid(uid)?.status;
     const awaited = !record || !shown?.state || isTerminal(record.state) || (record.sealedResult !== undefined && !shown.result);
@@ -132,7 +133,7 @@ export class Projector {
   }
   /** This master proposes from now on: what the one before left undone is looked at. */
   lookAtAll(): void {
-    for (const uid of this.#o.tasks().uids()) this.#queue.add(`task/${uid}`);
+    for (const uid of this.#o.tasks().uids()) if (!this.#patrol.has(`task/${uid}`)) this.#queue.add(`task/${uid}`);
     for (const [kind, name] of wantedNames(this.#sources())) this.#queue.add(`object/${kind}/${name}`);
   }
   lastProgressAt(): number {
@@ -167,15 +168,31 @@ export class Projector {
   }
 
   async #reconcile(key: Key): Promise<Requeue | void> {
+    if (key === 'patrol') return this.#patrolTurn();
     if (!this.#o.log.isPrimary() && this.#patience.leaves(key)) return { requeueAfterMs: this.#delay(0) };
     const again = await this.#look(key);
     this.#patience.shown(key);
     return again;
   }
   #look(key: Key): Promise<Requeue | void> {
-    if (key.startsWith('task/')) return this.#taskReconciler.reconcile(key.slice('task/'.length));
+    if (key.startsWith('task/')) return this.#task(key.slice('task/'.length));
     const [, kind, ...name] = key.split('/');
     return this.#object(kind as ClusterKind, name.join('/'));
+  }
+
+  async #task(uid: string): Promise<Requeue | void> {
+    const { log, tasks, clock } = this.#o;
+    const key = `task/${uid}` as const;
+    this.#patrol.delete(key);
+    const again = await this.#taskReconciler.reconcile(uid);
+    const finished = log.state().map.isShelved(key) && tasks().byUid(uid) && log.state().get('task', uid);
+    if (!finished || expiryOf(finished) <= clock.now()) return again;
+    this.#patrol.set(key, { lookAt: clock.now() + (again?.requeueAfterMs ?? Infinity), expiresAt: expiryOf(finished) });
+    this.#queue.addAfter('patrol', TURN_MS);
+  }
+  #patrolTurn(): Requeue {
+    for (const key of this.#patrol.takeDue(this.#o.clock.now())) this.#queue.add(key);
+    return { requeueAfterMs: TURN_MS };
   }
 
   async #object(kind: ClusterKind, name: string): Promise<void> {
