@@ -40,7 +40,7 @@ const sumWithoutMasks = async (session: Session, record: DispatchedTask): Promis
   const payloads = await Promise.all(survivingParts(record).map((part) => collectPart(part, collecting, session.signal)));
   if (!payloads.every((payload) => payload !== undefined)) return undefined;
   const numbers = summed(payloads.map(({ output }) => output));
-  return { sum: { numbers, blinding: 0n }, payloads: payloads.map(({ output: _, ...rest }) => rest) };
+  return { sum: { numbers, blinding: 0n }, payloads };
 };
 
 /** The sealed result of a sum, and the signed evidence for it. */
