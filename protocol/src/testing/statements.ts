@@ -125,10 +125,15 @@ export const outputOf = ({ uid, parts, plan, masked }: TaskRecord, vault: string
     .map((sum) => (vault === parts[0]!.vault ? sum - BigInt(parts.length - 1) : 1n));
   return { cells, nonce: digestOf(`output ${uid} ${vault}`), ...(masked && { additive: true }) };
 };
-const evidenceAt = (group: Group, task: TaskRecord, vault: string, start: number): SignedSliceEvidence => {
+export const evidenceAt = (
+  group: Group,
+  task: TaskRecord,
+  vault: string,
+  start: number,
+  output = outputOf(task, vault),
+): SignedSliceEvidence => {
   const { signKey, sealKey, attestation } = sliceReadyCommand(group, task, vault, start).statement;
   const part = task.parts.find((p) => p.vault === vault)!;
-  const output = outputOf(task, vault);
   const evidence = {
     envelope: task.envelope!,
     vault,

@@ -21,7 +21,7 @@ import {
   State,
   type CertifiedLeaf,
 } from '@scs/protocol';
-import { aggregateCommand } from '@scs/protocol/testing/statements.ts';
+import { aggregateCommand, evidenceAt, outputOf } from '@scs/protocol/testing/statements.ts';
 import { rulesOf } from '../rules.ts';
 import { Archive } from './archive/archive.ts';
 import { folderStore } from './archive/archive-store.ts';
@@ -84,7 +84,10 @@ beforeAll(async () => {
   group = mastersOn(volumes);
   for (const master of [0, 1, 2]) group.start(master);
   held = tasks.map(({ uid }) => group.log(0)!.leaf(`task/${uid}`));
-  const result = aggregateCommand({ genesisDigest: digest }, open, open.aggregators![open.aggregator ?? 0]!);
+  const ours = { genesisDigest: digest };
+  // The stored receipts commit to these numbers.
+  const slices = open.parts.map(({ vault }) => evidenceAt(ours, open, vault, 0, { ...outputOf(open, vault), cells: [1n, 2n, 3n] }));
+  const result = aggregateCommand(ours, open, open.aggregators![open.aggregator ?? 0]!, undefined, slices);
   void group
     .log(2)!
     .propose(result)
