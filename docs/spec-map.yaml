@@ -1115,7 +1115,9 @@ X3:
   code:
     - executor/src/compile.ts#compile
     - protocol/src/programs/meter.ts#meter
+    - protocol/src/models/training.ts#step
   test:
+    - protocol/src/models/training.test.ts
     - protocol/src/programs/sandbox.test.ts
     - executor/src/compute/compute.test.ts
     - executor/src/run-plan.test.ts
