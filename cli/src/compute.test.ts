@@ -2,9 +2,10 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { encodeGenesis, encodeTaskResult, moduleDigest, type TaskResult } from '@scs/protocol';
+import { API_VERSION, encodeGenesis, encodeTaskResult, moduleDigest, type TaskResult } from '@scs/protocol';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
+import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { resultJson, resultLines } from './result-table.ts';
 import { symphony } from './testing/cli.ts';
 
@@ -41,6 +42,17 @@ test.each([
 ])('a module with %s is refused before anything is sent', async (_what, bytes, sentence) => {
   put('program.wasm', bytes);
   expect((await resolve('own-program')).err).toMatch(sentence);
+});
+
+test('a module that would fail only in a later round of a training is refused before the first', async () => {
+  const { train, ...spec } = aTrainTask().spec();
+  const program = { file: 'program.wasm', inputs: ['product_group'], fuel: 1000 };
+  const manifest = { apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'own' }, spec: { ...spec, train: { ...train, program } } };
+  put('train.yaml', JSON.stringify(manifest));
+  put('program.wasm', code);
+  expect(await resolve('train')).toMatchObject({ code: 0 });
+  put('program.wasm', aModule('(loop (br_if 0 (i32.load (i32.const 1024))))'));
+  expect((await resolve('train')).err).toMatch(/endless loop.*ProgramRefused/);
 });
 
 test('N5: a digest beside the file pins the build', async () => {

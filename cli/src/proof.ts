@@ -1,7 +1,6 @@
 /** A task with its result and proof, as the masters leave them in the cluster, or from a file that `result --save` wrote. */
 import type { Task } from '@scs/protocol';
 import { sleep } from '@scs/proto/program/clock.ts';
-import { roundName } from '@scs/protocol/rounds.ts';
 import { decodeBundle, readFiles, type Bundle, type Files } from './bundle.ts';
 import type { Invocation } from './command.ts';
 import { CliError, UsageError } from './errors.ts';
@@ -60,7 +59,7 @@ const readRound = async (kube: KubeAccess, name: string, signal: AbortSignal): P
 const readTraining = async (kube: KubeAccess, parent: Task, signal: AbortSignal): Promise<Proof> => {
   const { name } = parent.metadata;
   const verified = parent.status?.training?.rounds?.filter(({ outcome }) => outcome === 'verified') ?? [];
-  const earlier = await Promise.all(verified.map((_, i) => readRound(kube, roundName(name, i + 1), signal)));
+  const earlier = await Promise.all(verified.map(({ task }) => readRound(kube, task, signal)));
   const last = earlier.pop();
   if (!last || last.task.spec.round?.of !== parent.metadata.uid)
     throw new CliError('NoResult', `The round that holds the result of Task ${name} is gone.`);

@@ -14,17 +14,35 @@ import {
 } from '@scs/protocol';
 import type { PlanFeature, PlanTraining } from '@scs/protocol/models/plan.ts';
 import { trainingOf } from '@scs/protocol/plan-compute.ts';
+import type { ModelState } from '@scs/protocol/models/state.ts';
+import { roundOf, step } from '@scs/protocol/models/training.ts';
 import { CliError } from './errors.ts';
 import { KIND_NAMES } from './model/card-lines.ts';
 import { vectorHalfWidth } from './result-vector.ts';
+
+/** What a module gets and gives in each round. Sums of zero make a model with as many parameters as any other. */
+const runsOf = (training: PlanTraining): { outputs: number; parameters: number[] }[] => {
+  const { targetAuc: _, ...unstopped } = training;
+  let model: ModelState | undefined;
+  return Array.from({ length: training.rounds }, (__, round) => {
+    const parameters = [round, ...(model?.parameters ?? [])];
+    const sums = Array.from({ length: roundOf(unstopped, round).length }, () => 0n);
+    const { stop: _stop, ...next } = step(unstopped, model, { sums, vaults: 1, microRho: 1n });
+    model = next;
+    return { outputs: roundOf(training, round).length, parameters };
+  });
+};
 
 /** Throws CliError for a module that the slices would refuse. */
 export const checkModule = ({ module: code }: TaskSpec, compute: PlanCompute): void => {
   const { program } = compute;
   if (program.kind !== 'module' || code === undefined) return;
-  const shape = { ...program, columns: program.inputs.length, outputs: rowLength(compute), parameters: program.parameters.length };
-  const problem = moduleProblem(moduleBytes(code), shape, program.parameters);
-  if (problem !== undefined) throw new CliError('ProgramRefused', problem);
+  const runs = compute.training ? runsOf(compute.training) : [{ outputs: rowLength(compute), parameters: program.parameters }];
+  for (const { outputs, parameters } of runs) {
+    const shape = { ...program, columns: program.inputs.length, outputs, parameters: parameters.length };
+    const problem = moduleProblem(moduleBytes(code), shape, parameters);
+    if (problem !== undefined) throw new CliError('ProgramRefused', problem);
+  }
 };
 
 type Line = readonly [name: string, value: string];

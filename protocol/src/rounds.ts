@@ -23,7 +23,14 @@ export const Training = z.strictObject({
   vaults: z.array(vaultName).max(1000),
   /** A round runs until it has a charge. It has a sealed result if it was verified. */
   rounds: z
-    .array(z.strictObject({ uid: Round.shape.of, charge: z.bigint().exactOptional(), sealedResult: digestHex.exactOptional() }))
+    .array(
+      z.strictObject({
+        uid: Round.shape.of,
+        name: z.string().max(63),
+        charge: z.bigint().exactOptional(),
+        sealedResult: digestHex.exactOptional(),
+      }),
+    )
     .max(MOST_ROUNDS),
   /** Rounds whose batch the chain has still to take. */
   unsettled: z.int().min(0),
@@ -55,11 +62,13 @@ export const widestModel = ({ parameters, memory }: ModelState): object => [
 
 /** With two digits, a list by name has the rounds in order beneath their parent. */
 export const roundName = (parent: string, number: number): string => `${parent}-round-${String(number).padStart(2, '0')}`;
-const SUFFIX_LENGTH = roundName('', 1).length;
-export const MOST_PARENT_NAME = 63 - SUFFIX_LENGTH;
+/** Where another Task has a round's name, a mark of six hex digits follows it. */
+export const withoutMark = (name: string): string => name.replace(/-[0-9a-f]{6}$/, '');
+export const MOST_PARENT_NAME = 63 - '-round-01-123abc'.length;
 
 /** The name under which the actor signed the task: for a round, that of its parent. */
-export const signedName = (name: string, { round }: Pick<TaskSpec, 'round'>): string => (round ? name.slice(0, -SUFFIX_LENGTH) : name);
+export const signedName = (name: string, { round }: Pick<TaskSpec, 'round'>): string =>
+  round ? withoutMark(name).slice(0, -roundName('', round.number).length) : name;
 
 /** A round has no time to live of its own: it goes with its parent. */
 export const roundSpec = ({ ttlSecondsAfterFinished: _ttl, module: _module, ...spec }: TaskSpec, round: Round): TaskSpec => ({

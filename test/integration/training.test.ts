@@ -2,9 +2,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { API_VERSION, encodeGenesis, type Task } from '@scs/protocol';
+import { API_VERSION, encodeGenesis, moduleDigest, type Task } from '@scs/protocol';
 import { enterprises } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
+import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
 import { generateSealKey } from '@scs/proto';
 import { decodeBundle } from '@scs/cli/bundle.ts';
@@ -29,6 +30,15 @@ const basket = (i: number): string[] => [
   ...(i % 6 >= 3 === (i % 11 !== 0) ? ['TEAS'] : []),
 ];
 
+/** Counts each subject for both labels, and gives 3,000 times the round as its first number. */
+const code = aModule(`(i32.store (i32.const 36) (i32.const 700)) (i32.store (i32.const 40) (i32.const 700))
+  (i32.store (i32.const 0) (i32.mul (i32.load (i32.const 1024)) (i32.const 3000)))`);
+const withOwnProgram = () => {
+  const task = aTrainTask({ rounds: 2 }).epsilon('0.3');
+  const program = { digest: moduleDigest(code), inputs: ['product_group'], fuel: 1000, mostRecords: 16 };
+  return task.with({ train: { ...task.spec().train, program }, module: Buffer.from(code).toString('base64') });
+};
+
 let group: Group;
 let folder: string;
 let kubeconfig: string;
@@ -36,16 +46,20 @@ const stops: (() => unknown)[] = [];
 const fault = Promise.withResolvers<never>();
 const at = (name: string): string => join(folder, name);
 const plugin = async (...args: string[]): Promise<string> => {
-  const environment = { SCS_KEYS: at('keys'), SCS_GENESIS: at('genesis.bin') };
-  const { code, out, err } = await symphony([...args, '-n', 'roastery', '--kubeconfig', kubeconfig], { environment, now: new Date() });
-  if (code !== 0) throw new Error(`${out}\n${err}`);
+  const environment = { SCS_GENESIS: at('genesis.bin') };
+  const {
+    code: exit,
+    out,
+    err,
+  } = await symphony([...args, '-n', 'roastery', '--kubeconfig', kubeconfig], { environment, now: new Date() });
+  if (exit !== 0) throw new Error(`${out}\n${err}`);
   return out;
 };
 const tasks = async (): Promise<TaskObject[]> => (await group.admin.list<TaskObject>(scpKind('Task'), { namespace: 'roastery' })).items;
 const submit = async (name: string, task = aTrainTask()): Promise<void> => {
   const { resultKey: _, ...spec } = task.spec();
   await writeFile(at('task.yaml'), JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec }));
-  await until('the task is created', () => plugin('submit', '-f', at('task.yaml')), 30_000);
+  await until('the task is created', () => plugin('submit', '-f', at('task.yaml'), '--keys', at('keys')), 30_000);
 };
 const untilStopped = async (name: string): Promise<void> => {
   const stopped = async () => (await tasks()).find(({ metadata, status }) => metadata.name === name && status?.reason !== undefined);
@@ -84,27 +98,31 @@ beforeAll(async () => {
     stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject));
   }
   await submit('tea', aTrainTask().epsilon('0.9'));
+  await submit('own', withOwnProgram());
+  await submit('few-round-01', aTrainTask().maxFee('1'));
   await submit('few', aTrainTask().epsilon('0.3').minimum(5_000));
   // I2: no enclave outlives its round, and a master that starts anew has the model from its log.
   await Promise.race([until('a second round', async () => (await tasks()).some(({ spec }) => spec?.round?.number === 2)), fault.promise]);
   const proposer = group.holder() ?? 0;
   await group.stopMaster(proposer);
   await group.startMaster(proposer);
-  await Promise.all(['tea', 'few'].map(untilStopped));
+  await Promise.all(['tea', 'few', 'own'].map(untilStopped));
 });
 afterAll(async () => {
   for (const stop of stops.toReversed()) await stop();
 });
 
-test('I1: each round is a Task beneath its parent, and status lists them', async () => {
-  const listed = (await tasks()).map(({ metadata, status }) => [
-    metadata.name,
-    metadata.ownerReferences?.[0]?.name,
-    status?.training?.round,
-  ]);
+test('I1: each round is a Task beneath its parent, also where its name is taken, and status lists them', async () => {
+  // Where the name is taken, two masters may each create the round, and one of the two is refused.
+  const admitted = (await tasks()).filter(({ spec, status }) => !spec?.round || status?.reason !== 'SpecInvalid');
+  const listed = admitted.map(({ metadata, status }) => [metadata.name, metadata.ownerReferences?.[0]?.name, status?.training?.round]);
   expect(listed).toEqual([
     ['few', undefined, '1/3'],
-    ['few-round-01', 'few', '1/3'],
+    ['few-round-01', undefined, undefined],
+    [expect.stringMatching(/^few-round-01-[0-9a-f]{6}$/), 'few', '1/3'],
+    ['own', undefined, '2/2'],
+    ['own-round-01', 'own', '1/2'],
+    ['own-round-02', 'own', '2/2'],
     ['tea', undefined, '3/3'],
     ['tea-round-01', 'tea', '1/3'],
     ['tea-round-02', 'tea', '2/3'],
@@ -119,7 +137,15 @@ test('I2: the last round measures the model that the rounds before it learned', 
   expect(model?.quality?.value).toBeGreaterThan(750);
 });
 
+test("T1: the submitter's own program computes the sums of each round", async () => {
+  const { parent, rounds } = await saved('own');
+  const firsts = rounds.map((round) => Number(resultOf(round)?.vector?.values?.[0]) / (3000 * 3 * HOUSEHOLDS.length));
+  expect(firsts).toEqual([expect.closeTo(0, 0), expect.closeTo(1, 0)]);
+  expect(failed(verifyTraining(parent, rounds))).toEqual([]);
+});
+
 test('S5: of fewer subjects than the minimum there is no model, no sum, and no second round', async () => {
+  await expect(plugin('result', 'task/few', '--keys', at('keys'))).rejects.toThrow('NoModel');
   const { parent, rounds } = await saved('few');
   expect(rounds.map(resultOf).map((result) => [result?.cells, result?.model, result?.vector?.values])).toEqual([
     [[{ label: 'all' }], undefined, undefined],
@@ -130,7 +156,7 @@ test('S5: of fewer subjects than the minimum there is no model, no sum, and no s
 test('I2: verify holds over the chain of rounds, from the cluster and from a file, and finds what breaks it', async () => {
   const { parent, rounds } = await saved('tea');
   for (const source of [['task/tea'], ['-f', at('tea.json')]])
-    expect(await plugin('verify', ...source)).toMatch(/ok +rounds .*\nok +model /);
+    expect(await plugin('verify', ...source, '--keys', at('keys'))).toMatch(/ok +rounds .*\nok +model /);
   const [first, second, third] = rounds as [VerifyInput, VerifyInput, VerifyInput];
   const broken = (given: VerifyInput[], task = parent) => failed(verifyTraining(task, given)).map(({ name }) => name);
   expect(broken([first, third])).toEqual(['rounds', 'model']);

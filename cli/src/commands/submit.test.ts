@@ -3,9 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { encodeGenesis } from '@scs/protocol';
+import { API_VERSION, encodeGenesis } from '@scs/protocol';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
+import { aModule } from '@scs/protocol/testing/modules.ts';
+import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { testApiServer, type Answer } from '../testing/api-server.ts';
 import { symphony, type Ran } from '../testing/cli.ts';
 import { submitterFolder } from '../testing/settled-task.ts';
@@ -41,6 +43,14 @@ test.each([
   const resolved = await scs(wrong, ['resolve']);
   expect([resolved.code, resolved.out]).toEqual([1, '']);
   expect(await scs(wrong, ['submit', '--dry-run'])).toEqual(resolved);
+});
+test('a module that the slices would refuse is not submitted', async () => {
+  const program = { file: join(folder, 'endless.wasm'), inputs: ['product_group'] };
+  writeFileSync(program.file, aModule('(loop (br 0))'));
+  const { train, ...spec } = aTrainTask().spec();
+  const task = { apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'own' }, spec: { ...spec, train: { ...train, program } } };
+  const { code, out, err } = await scs(JSON.stringify(task), ['submit']);
+  expect([code, out, err]).toEqual([1, '', expect.stringContaining('ProgramRefused')]);
 });
 test('S5, B1: both say why more cells are suppressed than the task asks for', async () => {
   const why =

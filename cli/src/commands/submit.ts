@@ -58,11 +58,12 @@ ${SIGN_HELP}`,
   run: async (invocation) => invocation.out(printYaml((await signed(invocation, connect(invocation))).task)),
 };
 
+/** Masters don't look into a module: one that the slices refuse would use up privacy budget for nothing. */
 const unlessRefused = async <T>(resolved: Promise<T>): Promise<T | undefined> => {
   try {
     return await resolved;
   } catch (cause) {
-    if (cause instanceof CliError) return undefined;
+    if (cause instanceof CliError && cause.code !== 'ProgramRefused') return undefined;
     throw cause;
   }
 };

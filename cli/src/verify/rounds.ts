@@ -2,7 +2,7 @@
 import { parseSym, termsOf, type Task, type TaskResult } from '@scs/protocol';
 import { step } from '@scs/protocol/models/training.ts';
 import { trainingOf } from '@scs/protocol/plan-compute.ts';
-import { roundName, sealedModelDigest } from '@scs/protocol/rounds.ts';
+import { sealedModelDigest, signedName } from '@scs/protocol/rounds.ts';
 import { check, skip, type Check } from './check.ts';
 import { differs, first, same, subjectOf, type Subject, type VerifyInput } from './subject.ts';
 import { verifyTask } from './verify-task.ts';
@@ -10,8 +10,7 @@ import { verifyTask } from './verify-task.ts';
 const linkProblem = (parent: Task, round: Subject, number: number, before: Subject | undefined): string | undefined => {
   const { name, spec } = round.record();
   const left = before?.bundle.evidence.aggregate.evidence.next;
-  const isOurs =
-    spec.round?.of === parent.metadata.uid && spec.round?.number === number && name === roundName(parent.metadata.name, number);
+  const isOurs = spec.round?.of === parent.metadata.uid && spec.round?.number === number && signedName(name, spec) === parent.metadata.name;
   const isSigned = same(termsOf(spec), termsOf(parent.spec)) && spec.authorization?.signature === parent.spec.authorization?.signature;
   return first(
     isOurs ? undefined : `${name} is not round ${number} of this task`,

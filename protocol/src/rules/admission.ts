@@ -11,7 +11,7 @@ import type { Actor } from '../genesis.ts';
 import { verifySignature } from '../keys.ts';
 import type { Policy } from '../policy.ts';
 import type { Rejection } from '../rejection.ts';
-import { MOST_PARENT_NAME } from '../rounds.ts';
+import { MOST_PARENT_NAME, withoutMark } from '../rounds.ts';
 import type { EscrowRecord, MetaRecord, TaskRecord } from '../state.ts';
 import type { ParentTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
@@ -189,7 +189,7 @@ const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
 };
 
 const isNextRound = (parent: ParentTask, { namespace, name, spec }: Admit): boolean =>
-  equalBytes(encodeCanonical(nextRound(parent) ?? null), encodeCanonical({ namespace, name, spec }));
+  equalBytes(encodeCanonical(nextRound(parent) ?? null), encodeCanonical({ namespace, name: withoutMark(name), spec }));
 /** I1: signature, presenter and escrow were judged with the parent. The actor must still be active. */
 const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleContext): undefined => {
   beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx.genesis, parent.policyVersion), ctx));

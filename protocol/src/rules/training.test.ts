@@ -102,7 +102,7 @@ describe('before the first round', () => {
     ['SpecInvalid', aTrainTask().epsilon('0.000001')],
     ['SpecInvalid', aTrainTask().with({ train: undefined })],
     ['SpecInvalid', aTrainTask().usage('marketing')],
-    ['SpecInvalid', aTrainTask().named('n'.repeat(55))],
+    ['SpecInvalid', aTrainTask().named('n'.repeat(48))],
     ['SpecInvalid', aTask().with({ train: aTrainTask().spec().train })],
     ['UnknownAttribute', aTrainTask({ label: { where: [{ attribute: 'products', in: ['tea'] }] } })],
   ])('T6: %s costs nothing (%#)', (code, task) => {
@@ -142,7 +142,7 @@ describe('N5: what is not the round that the parent waits for is refused, and th
     const { world, uid, rounds } = begun();
     const round = roundCommand(world, uid);
     world.submit(round);
-    expect(world.task(world.submit({ ...round, uid: 'ab' })).rejection?.code).toBe('SpecInvalid');
+    expect(world.task(world.submit({ ...round, uid: 'ab', name: `${round.name}-123abc` })).rejection?.code).toBe('SpecInvalid');
     expect(rounds()).toHaveLength(1);
   });
 });

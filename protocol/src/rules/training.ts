@@ -57,7 +57,10 @@ export const beginRound = (draft: Draft, parent: ParentTask, round: TaskRecord):
   const maxFee = training.quotes[training.rounds.length]!;
   const deadline = Math.min(round.deadline, finalDeadline);
   saveTask(draft, { ...round, policyVersion, semanticVersion, epoch, deadline, finalDeadline, maxFee, locked: maxFee });
-  saveTask(draft, { ...withTraining(parent, { rounds: [...training.rounds, { uid: round.uid }] }), locked: parent.locked - maxFee });
+  saveTask(draft, {
+    ...withTraining(parent, { rounds: [...training.rounds, { uid: round.uid, name: round.name }] }),
+    locked: parent.locked - maxFee,
+  });
 };
 
 /** No round follows: what was locked for them is free, and the sealed model leaves the state. */
@@ -96,9 +99,9 @@ export const endUnlessRunning = (draft: Draft, parent: ParentTask, ctx: RuleCont
 const afterRound = (state: Readable, round: TaskRecord): ParentTask | undefined => {
   const parent = parentOf(state, round);
   if (!parent || runningRound(parent) !== round.uid) return undefined;
-  const { uid, charge = 0n, sealedResult } = round;
+  const { uid, name, charge = 0n, sealedResult } = round;
   return withTraining(parent, {
-    rounds: parent.training.rounds.with(-1, { uid, charge, ...(sealedResult !== undefined && { sealedResult }) }),
+    rounds: parent.training.rounds.with(-1, { uid, name, charge, ...(sealedResult !== undefined && { sealedResult }) }),
     unsettled: parent.training.unsettled + (charge > 0n || sealedResult !== undefined ? 1 : 0),
   });
 };
@@ -127,9 +130,9 @@ export const roundFailed = (draft: Draft, round: TaskRecord, rejection: Rejectio
   if (parent.cancelRequested) return fail(draft, parent, { code: 'Cancelled' }, ctx);
   if (hasModel(parent) && ctx.time >= parent.finalDeadline) return stop(draft, parent, 'Deadline', ctx);
   if (hasModel(parent) && lackedBudget(round, rejection)) return stop(draft, parent, 'Budget', ctx);
-  const number = parent.training.rounds.length;
-  const kept = number > 1 && { kept: roundName(parent.name, number - 1) };
-  return fail(draft, parent, { code: 'RoundFailed', round: number, cause: rejection, ...kept }, ctx);
+  const { rounds } = parent.training;
+  const before = rounds.at(-2);
+  return fail(draft, parent, { code: 'RoundFailed', round: rounds.length, cause: rejection, ...(before && { kept: before.name }) }, ctx);
 };
 
 /** The chain has taken the round's batch. */

@@ -64,7 +64,14 @@ export const serveEnterprise = async (
   const stop = new AbortController();
   const { publicKey, noiseKeyCommitment } = store.keys;
   await masters.submit(registerCommand(group, anOffer(vault, { publicKey, noiseKeyCommitment, domains })));
-  const context = { store, masters, genesis, genesisDigest, log, manifest: manifestOf({ enterprise: address, domains }) };
+  const context = {
+    store,
+    masters,
+    genesis,
+    genesisDigest,
+    log,
+    manifest: manifestOf({ enterprise: address, domains, programs: { allow: 'all' } }),
+  };
   const health = () => ({ ready: true, reason: 'Serving', message: '' });
   const server = await startServer({ ...context, listen: '127.0.0.1:0', tls, authorities, health });
   const connectVault = () =>

@@ -1,46 +1,63 @@
-/** Creates the Task of the round that a parent waits for (rule I1). Any master may: the name makes it one Task. */
+/**
+ * Creates the Task of the round that a parent waits for (rule I1). Any master may, and the name makes
+ * it one Task. Whoever takes that name first holds up nothing, be it a lying master (N1): the round
+ * then gets a name that nobody can guess.
+ */
+import { randomBytes } from 'node:crypto';
 import { API_VERSION, type TaskRecord } from '@scs/protocol';
-import { nextRound } from '@scs/protocol/rules/training.ts';
+import { nextRound, type RoundTask } from '@scs/protocol/rules/training.ts';
 import type { Cluster } from '../../kube/client.ts';
 import { isApiError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import { scpKind } from '../../kube/kinds.ts';
+import type { Log } from '../log/log.ts';
 import type { TaskObject } from '../task-objects.ts';
+import { sameJson } from './same.ts';
 import { roundObject } from './training.ts';
 
+interface Ports {
+  readonly cluster: Pick<Cluster, 'create' | 'get' | 'user'>;
+  readonly log: Pick<Log, 'state'>;
+  readonly events: Pick<EventRecorder, 'record'>;
+}
 const AGAIN_MS = 2_000;
 
 export class RoundStarter {
-  readonly #cluster: Cluster;
-  readonly #events: Pick<EventRecorder, 'record'>;
+  readonly #o: Ports;
+  /** The name that this master tries, for as long as the parent's record stays as it is. */
+  readonly #marked = new WeakMap<TaskRecord, string>();
   #user: string | undefined;
-  constructor({ cluster, events }: { readonly cluster: Cluster; readonly events: Pick<EventRecorder, 'record'> }) {
-    this.#cluster = cluster;
-    this.#events = events;
+  constructor(ports: Ports) {
+    this.#o = ports;
   }
 
   /** Milliseconds until the next look; undefined when the task waits for no round. Throws ApiError. */
   async start(object: TaskObject, parent: TaskRecord): Promise<number | undefined> {
-    const round = nextRound(parent);
-    if (!round) return undefined;
-    const { namespace, name } = round;
+    const { cluster, events } = this.#o;
+    const next = nextRound(parent);
+    if (!next) return undefined;
+    const round = { ...next, name: this.#marked.get(parent) ?? next.name };
     try {
       // The API server takes a Task only with the name of who presents it (N5).
-      this.#user ??= await this.#cluster.user();
-      await this.#cluster.create(roundObject(parent, round, this.#user));
+      this.#user ??= await cluster.user();
+      await cluster.create(roundObject(parent, round, this.#user));
     } catch (thrown) {
-      if (isApiError(thrown, 'Forbidden', 'Invalid')) this.#tell(object, `The API server refuses Task ${name}: ${thrown.message}`);
-      else if (isApiError(thrown, 'AlreadyExists')) {
-        const found = await this.#cluster.get<TaskObject>({ kind: scpKind('Task'), namespace, name });
-        if (found && found.spec?.round?.of !== parent.uid)
-          this.#tell(object, `Another Task has the name ${name}. Delete it, and the round begins.`);
+      if (isApiError(thrown, 'AlreadyExists')) {
+        if (await this.#isTaken(round)) this.#marked.set(parent, `${next.name}-${randomBytes(3).toString('hex')}`);
+      } else if (isApiError(thrown, 'Forbidden', 'Invalid')) {
+        const regarding = { ...object, apiVersion: API_VERSION, kind: 'Task' };
+        const note = `The API server refuses Task ${round.name}: ${thrown.message}`;
+        events.record({ regarding, type: 'Warning', reason: 'RoundNotCreated', action: 'StartRound', note });
       } else throw thrown;
     }
     return AGAIN_MS;
   }
 
-  #tell(object: TaskObject, note: string): void {
-    const regarding = { ...object, apiVersion: API_VERSION, kind: 'Task' };
-    this.#events.record({ regarding, type: 'Warning', reason: 'RoundNotCreated', action: 'StartRound', note });
+  /** Whether the Task of that name will never be the round: it is another, or it came before its time. */
+  async #isTaken({ namespace, name, spec }: RoundTask): Promise<boolean> {
+    const found = await this.#o.cluster.get<TaskObject>({ kind: scpKind('Task'), namespace, name });
+    return (
+      found !== undefined && (!sameJson(found.spec, spec) || this.#o.log.state().get('task', found.metadata.uid)?.state === 'rejected')
+    );
   }
 }

@@ -2,7 +2,7 @@
 import { API_VERSION, formatSym, GROUP, SUBMITTED_BY, type TaskRecord, type TaskState } from '@scs/protocol';
 import { trainingOf } from '@scs/protocol/plan-compute.ts';
 import type { StopRule, TrainingStatus } from '@scs/protocol/resources/train.ts';
-import { roundName, type Training } from '@scs/protocol/rounds.ts';
+import type { Training } from '@scs/protocol/rounds.ts';
 import { nextRound, type RoundTask } from '@scs/protocol/rules/training.ts';
 import type { ParentTask } from '@scs/protocol/task-stages.ts';
 import type { TaskObject } from '../task-objects.ts';
@@ -17,21 +17,16 @@ export const roundObject = (parent: TaskRecord, { namespace, name, spec }: Round
 
 const verifiedRounds = ({ rounds }: Training): number => rounds.filter(({ sealedResult }) => sealedResult !== undefined).length;
 /** The round whose result is that of the training, once a stop rule has fired. */
-export const finalRound = ({ name, training }: ParentTask): { readonly name: string; readonly sealedResult: string } | undefined => {
-  const number = verifiedRounds(training);
-  const sealedResult = training.stoppedBy && training.rounds[number - 1]?.sealedResult;
-  return sealedResult === undefined ? undefined : { name: roundName(name, number), sealedResult };
-};
+export const finalRound = ({ training }: ParentTask) => training.stoppedBy && training.rounds[verifiedRounds(training) - 1];
 export const chargeOfRounds = ({ rounds }: Training): bigint => rounds.reduce((sum, { charge = 0n }) => sum + charge, 0n);
 
-export const trainingStatus = ({ name, spec, plan, training }: TaskRecord): TrainingStatus | undefined => {
+export const trainingStatus = ({ spec, plan, training }: TaskRecord): TrainingStatus | undefined => {
   if (spec.round) return { round: [spec.round.number, trainingOf(plan?.compute)?.rounds].filter(Boolean).join('/') };
   if (!training) return undefined;
   const { rounds, quotes, stoppedBy } = training;
   return {
     round: `${rounds.length}/${quotes.length}`,
-    rounds: rounds.map(({ charge, sealedResult }, i) => {
-      const task = roundName(name, i + 1);
+    rounds: rounds.map(({ name: task, charge, sealedResult }) => {
       if (charge === undefined) return { task, outcome: 'running' };
       return { task, outcome: sealedResult === undefined ? 'failed' : 'verified', charged: formatSym(charge) };
     }),
@@ -61,7 +56,7 @@ export const waitingForRounds = (parent: ParentTask) => {
     ? { reason: 'StartingRound', message: `The masters create and admit Task ${next.name}.` }
     : {
         reason: 'RoundRunning',
-        message: `Round ${rounds.length} of ${quotes.length} runs as Task ${roundName(parent.name, rounds.length)}.`,
+        message: `Round ${rounds.length} of ${quotes.length} runs as Task ${rounds.at(-1)?.name}.`,
       };
 };
 /** What it means that a parent has reached a state, where that differs from other tasks. */
