@@ -69,7 +69,12 @@ export class TaskReconciler {
     if (!record) return this.#unadmitted(object);
     const status = taskStatus(withBudgetReturn(record, log.state(), this.#o.policy), log.leaf(`task/${uid}`));
     // The result comes first: a reader who sees it in the status finds it.
-    const resultMs = await this.#result(object, record).finally(() => this.#status(object, status));
+    let resultMs: number | undefined;
+    try {
+      resultMs = await this.#result(object, record);
+    } finally {
+      await this.#status(object, status);
+    }
     const waits = [resultMs, await this.#rounds.start(object, record), await this.#expire(object, record)].filter((ms) => ms !== undefined);
     return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) } : undefined;
   }
