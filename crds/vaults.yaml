@@ -440,7 +440,8 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 512
-                        description: "File under the import volume, or object under the prefix; a / at the end: all files of that format there."
+                        description: "File under the import volume, or object under the prefix; a / at the end: all files of that format there
+                          and below."
                       s3:
                         description: Bucket that the file is in, instead of the import volume.
                         type: object
@@ -495,6 +496,55 @@ spec:
                             minLength: 1
                             maxLength: 200
                             description: Column that names a record among those of its subject; one whose name came before is left out.
+                          keyWith:
+                            description: Columns that name a record together with `key`, such as the number of a receipt's line.
+                            maxItems: 8
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 200
+                              description: Name of a column.
+                          cumulative:
+                            description: "Files repeat what earlier files had: records that are held already, with equal values, are left out."
+                            type: boolean
+                          missing:
+                            description: "What stands for a missing value, beside an empty cell. Without it: NULL, NaN and the like."
+                            maxItems: 20
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 40
+                              description: A marker.
+                          timeZone:
+                            description: Where instants (Parquet timestamps in UTC, Unix times) have their day, such as Europe/Berlin.
+                            type: string
+                            maxLength: 64
+                            pattern: ^[A-Za-z][A-Za-z0-9/_+-]*$
+                          csv:
+                            description: What a CSV file does not tell of itself.
+                            type: object
+                            properties:
+                              delimiter:
+                                description: Between cells. Comma, semicolon, tab and | are recognised without it.
+                                type: string
+                                maxLength: 1
+                                pattern: ^[^"\r\n]$
+                              encoding:
+                                description: Of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.
+                                type: string
+                                minLength: 1
+                                maxLength: 40
+                              columns:
+                                description: Names of the columns, for files without a header.
+                                minItems: 1
+                                maxItems: 500
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 200
+                                  description: Name of a column.
                           attributes:
                             default: []
                             description: Attributes whose column has another name, format or other values.
@@ -514,10 +564,23 @@ spec:
                                   maxLength: 200
                                   description: Column that it is read from.
                                 dateFormat:
-                                  description: "Of dates written as text, in the terms of strptime: %d.%m.%Y. Without it: YYYY-MM-DD."
+                                  description: "Of dates written as text, in the terms of strptime: %d.%m.%Y. Of numbers: excel, unix-days, unix-seconds,
+                                    unix-millis. Without it: YYYY-MM-DD."
                                   type: string
                                   maxLength: 40
-                                  pattern: "^[A-Za-z0-9%/.: -]+$"
+                                  pattern: ^[^\r\n]+$
+                                scale:
+                                  description: "Of amounts: decimal places that become part of the whole number. With 2, $12.50 is 1250."
+                                  type: integer
+                                  minimum: 0
+                                  maximum: 6
+                                  format: int64
+                                decimal:
+                                  description: "Of amounts: the decimal mark. The other one may group thousands."
+                                  type: string
+                                  enum:
+                                    - point
+                                    - comma
                                 values:
                                   default: []
                                   description: What values stand for; with any given, others do not map.

@@ -436,6 +436,7 @@ C4:
   test:
     - protocol/src/rules/consent.test.ts
     - vault/src/import/come-back.test.ts
+    - vault/src/import/former-spellings.test.ts
     - vault/src/store/vault-store.test.ts
     - vault/src/store/documents.test.ts
     - vault/src/rights/server.test.ts

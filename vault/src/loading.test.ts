@@ -93,7 +93,7 @@ test('while no master tells the catalogue in force, files wait', async () => {
 test('a wrong cell is named by file, column and row until it is mended', async () => {
   await aFile('2017-03-32');
   expect(await load(() => aFile())).toEqual([
-    'SourceFailed: ValueInvalid: a.csv: column purchase.day, row 1: expected a date, YYYY-MM-DD. It is tried again.',
+    'SourceFailed: ValueInvalid: a.csv: column purchase.day, row 1: expected a date, YYYY-MM-DD; for another form, give the attribute a dateFormat. It is tried again.',
     undefined,
   ]);
 });

@@ -140,6 +140,11 @@ test('serves its enterprise only, takes records and consents, tells a subject, a
     code: 0,
     out: expect.stringContaining('before') as unknown,
   });
+  const check = ['import', '--check', '--domain', 'retail.purchase', '--mapping', JSON.stringify({ subject: 'who', producer: PRODUCER })];
+  expect(await finished(run(check, Buffer.from('who;purchase.day\nbob;2017-03-01\n')))).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('1 of 1 rows map. Nothing was stored.') as unknown,
+  });
   const csv = Buffer.from('subject,usage,state,time\nann,marketing,granted,2024-01-01 00:00:00\n');
   const consents = ['import', '--consents', '--format', 'csv'];
   expect(await finished(run(consents, csv))).toMatchObject({ code: 1, error: expect.stringContaining('--time-zone') as unknown });

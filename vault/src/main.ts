@@ -2,7 +2,7 @@
  * The Vault process (Data Sovereignty Service).
  *
  *   serve                                          the default
- *   import --domain <d> [--format csv]  < file     records
+ *   import --domain <d> [--check] [--mapping <JSON>] [--format csv] [--encoding <e>] [file in the pod]  < file     records
  *   import --consents [--format csv] [--time-zone America/New_York]    < file     consents; the zone is that of times without an offset
  *   backup    backups    rotate-key    imports
  *   consent --subject <s> --usage <u> --state granted|revoked      erase --subject <s>      subject --subject <s>
@@ -14,6 +14,7 @@
  * `--subject -` takes the subject's name from the first line of the input: arguments of `kubectl exec` stand in the API server's audit log.
  * All but serve talk to the serving process beside them, over its local socket; see docs for the environment.
  */
+import { open } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { parseArgs } from 'node:util';
 import { leaveWord } from '@scs/proto/program/last-words.ts';
@@ -35,7 +36,10 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const options = {
   domain: { type: 'string' },
   consents: { type: 'boolean', default: false },
-  format: { type: 'string', default: 'parquet' },
+  format: { type: 'string' },
+  check: { type: 'boolean', default: false },
+  mapping: { type: 'string' },
+  encoding: { type: 'string' },
   'time-zone': { type: 'string' },
   subject: { type: 'string' },
   usage: { type: 'string' },
@@ -48,6 +52,12 @@ const options = {
   document: { type: 'string' },
   remove: { type: 'boolean', default: false },
 } as const;
+
+const fileInPod = async (path: string): Promise<Readable> => {
+  const file = await open(path).catch(() => undefined);
+  if (!file) throw new ConfigError(`the Vault's pod can't read ${path}; give a file of your machine on standard input: < ${path}`);
+  return file.createReadStream();
+};
 
 const runServe = async (): Promise<number> => {
   const stop = new AbortController();
@@ -72,15 +82,19 @@ const run = async (args: readonly string[]): Promise<number> => {
     case 'serve':
       return runServe();
     case 'import': {
-      const { format } = values;
-      if (format !== 'parquet' && format !== 'csv') throw new ConfigError('--format is parquet or csv');
+      const { format, check, mapping, encoding } = values;
+      if (format !== undefined && format !== 'parquet' && format !== 'csv') throw new ConfigError('--format is parquet or csv');
       if (!values.consents && values.domain === undefined) throw new ConfigError('say what it is: --domain <domain> or --consents');
       const kind = values.consents ? 'consents' : 'records';
       const { domain, 'time-zone': timeZone } = values;
       if (timeZone !== undefined && kind === 'records')
         throw new ConfigError('--time-zone is for --consents: records have dates, which are read as written');
-      const more = { ...(domain !== undefined && { domain }), ...(timeZone !== undefined && { timeZone }) };
-      return finish(await importFrom({ data, kind, format, input, say, ...more }));
+      if (kind === 'consents' && (check || mapping !== undefined))
+        throw new ConfigError('--check and --mapping are for records: consents have the columns subject, usage, state and time');
+      const file = positionals[1] === '-' ? undefined : positionals[1];
+      if (file !== undefined) input = await fileInPod(file);
+      const query = { format, domain, timeZone, encoding, name: values.name ?? file };
+      return finish(await importFrom({ data, kind: check ? 'check' : kind, query, mapping, input, say }));
     }
     case 'backup':
     case 'backups':

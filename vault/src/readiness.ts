@@ -1,7 +1,7 @@
 /** How a Vault that is open stands: what its health, its condition and `kubectl describe vault` say (rules B2, B8). */
 import { errorCode } from '@scs/proto/program/logger.ts';
 import { CloudError } from './cloud/cloud-error.ts';
-import { ImportError } from './import/import-error.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
 import { JournalError } from './journal/copy.ts';
 import type { Health } from './server.ts';
 import type { VaultStore } from './store/vault-store.ts';

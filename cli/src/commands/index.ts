@@ -4,6 +4,7 @@ import { agentAppoint } from './agent.ts';
 import { approve, decide } from './approve.ts';
 import { deposit, fund, withdraw } from './escrow.ts';
 import { genesisBuild, genesisShow } from './genesis.ts';
+import { importCheck } from './import.ts';
 import { keygen } from './keygen.ts';
 import { masters } from './masters.ts';
 import { programNew, programTest } from './program.ts';
@@ -27,6 +28,7 @@ export const commands: readonly Command[] = [
   keygenSecrets,
   genesisBuild,
   genesisShow,
+  importCheck,
   account,
   deposit,
   fund,

@@ -79,11 +79,42 @@ export const Backup = z.object({
     .describe('Backup that a Vault with an empty volume begins with: "latest" or its id.'),
 });
 
+const CsvOptions = z.object({
+  delimiter: z
+    .string()
+    .regex(/^[^"\r\n]$/)
+    .max(1)
+    .optional()
+    .describe('Between cells. Comma, semicolon, tab and | are recognised without it.'),
+  encoding: z.string().min(1).max(40).optional().describe('Of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.'),
+  columns: z.array(column('Name of a column.')).min(1).max(500).optional().describe('Names of the columns, for files without a header.'),
+});
 export const Mapping = z.object({
   subject: column("Column of the subject's name.").default('subject'),
   producer: Address.optional().describe('Producer of all records; without it, `producerColumn` says.'),
   producerColumn: column("Column of the producer's address.").default('producer'),
   key: column('Column that names a record among those of its subject; one whose name came before is left out.').optional(),
+  keyWith: z
+    .array(column('Name of a column.'))
+    .max(8)
+    .optional()
+    .describe("Columns that name a record together with `key`, such as the number of a receipt's line."),
+  cumulative: z
+    .boolean()
+    .optional()
+    .describe('Files repeat what earlier files had: records that are held already, with equal values, are left out.'),
+  missing: z
+    .array(z.string().max(40).describe('A marker.'))
+    .max(20)
+    .optional()
+    .describe('What stands for a missing value, beside an empty cell. Without it: NULL, NaN and the like.'),
+  timeZone: z
+    .string()
+    .regex(/^[A-Za-z][A-Za-z0-9/_+-]*$/)
+    .max(64)
+    .optional()
+    .describe('Where instants (Parquet timestamps in UTC, Unix times) have their day, such as Europe/Berlin.'),
+  csv: CsvOptions.optional().describe('What a CSV file does not tell of itself.'),
   attributes: z
     .array(
       z.object({
@@ -91,10 +122,19 @@ export const Mapping = z.object({
         column: column('Column that it is read from.'),
         dateFormat: z
           .string()
-          .regex(/^[A-Za-z0-9%/.: -]+$/)
+          .regex(/^[^\r\n]+$/)
           .max(40)
           .optional()
-          .describe('Of dates written as text, in the terms of strptime: %d.%m.%Y. Without it: YYYY-MM-DD.'),
+          .describe(
+            'Of dates written as text, in the terms of strptime: %d.%m.%Y. Of numbers: excel, unix-days, unix-seconds, unix-millis. Without it: YYYY-MM-DD.',
+          ),
+        scale: z
+          .int()
+          .min(0)
+          .max(6)
+          .optional()
+          .describe('Of amounts: decimal places that become part of the whole number. With 2, $12.50 is 1250.'),
+        decimal: z.enum(['point', 'comma']).optional().describe('Of amounts: the decimal mark. The other one may group thousands.'),
         values: z
           .array(
             z.object({
@@ -128,7 +168,7 @@ export const Source = z.object({
     .string()
     .min(1)
     .max(512)
-    .describe('File under the import volume, or object under the prefix; a / at the end: all files of that format there.'),
+    .describe('File under the import volume, or object under the prefix; a / at the end: all files of that format there and below.'),
   s3: S3Place.optional().describe('Bucket that the file is in, instead of the import volume.'),
   mapping: Mapping.optional().describe('How columns become canonical attributes; without it they are named after them.'),
 });

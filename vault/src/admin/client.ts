@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Transform, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { MAX_FILE_BYTES } from '../import/staging.ts';
+import { MAX_FILE_BYTES } from '@scs/proto/files/text.ts';
 import { MAX_DOCUMENT_BYTES } from '../store/documents.ts';
 import { bytesOf } from './documents.ts';
 import type { Outcome } from './outcome.ts';
@@ -16,11 +16,11 @@ import { socketPath } from './socket.ts';
 export interface ImportArguments {
   /** The Vault's data folder. */
   readonly data: string;
-  readonly kind: 'records' | 'consents';
-  readonly domain?: string;
-  readonly format: 'parquet' | 'csv';
-  /** Of consents' times without an offset. */
-  readonly timeZone?: string;
+  readonly kind: 'records' | 'consents' | 'check';
+  /** Of the request: see `socket.ts`. */
+  readonly query: Readonly<Record<string, string | undefined>>;
+  /** As JSON. */
+  readonly mapping?: string | undefined;
   readonly input: Readable;
   readonly say: (line: string) => void;
 }
@@ -60,20 +60,16 @@ const bounded = (limit: number): Transform => {
   });
 };
 
-/** Stores the input beside the Vault, has it imported, and removes it. */
-export const importFrom = async ({ data, kind, domain, format, timeZone, input, say }: ImportArguments): Promise<Outcome> => {
+/** Stores the input beside the Vault, has it imported or checked, and removes it. */
+export const importFrom = async ({ data, kind, query, mapping, input, say }: ImportArguments): Promise<Outcome> => {
   const file = randomUUID();
   const path = join(data, 'incoming', file);
   try {
     say('receiving the file');
     await pipeline(input, bounded(MAX_FILE_BYTES), createWriteStream(path, { mode: 0o600 }));
-    const query = new URLSearchParams({
-      file,
-      format,
-      ...(domain !== undefined && { domain }),
-      ...(timeZone !== undefined && { timeZone }),
-    });
-    return await ask(data, `/${kind}?${query.toString()}`, undefined, say);
+    const given = new URLSearchParams({ file });
+    for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, value);
+    return await ask(data, `/${kind}?${given.toString()}`, mapping, say);
   } finally {
     await rm(path, { force: true });
   }

@@ -40,6 +40,7 @@ const REASONS: Readonly<Record<Extract<Added, { ok: false }>['code'], string>> =
   SubjectUnknown: 'nothing is held of this subject: their records or consent come first',
   RecordUnknown: 'this subject has no record of that name; records have names where the source has mapping.key',
   TooManyDocuments: 'no more documents fit, of this subject or of all; remove one first',
+  DocumentEmpty: 'the input is empty; give the document on standard input, and run kubectl exec with -i',
   DocumentTooLarge: `a document has at most ${MAX_DOCUMENT_BYTES} bytes`,
 };
 const missing: Outcome = { ok: false, code: 'DocumentUnknown', message: 'this subject has no such document' };

@@ -3,6 +3,7 @@
  * import files and act for subjects; nobody else. A reply streams lines of progress; its last line is JSON.
  *
  *   POST /records?domain=<d>&format=<parquet|csv>&file=<name>   file: name in the folder `incoming`, removed afterwards
+ *   POST /check?...   the same, and nothing is stored. Both take [&name=<n>&encoding=<e>], and a mapping as their body
  *   POST /consents?format=...&file=<name>[&timeZone=<zone>]
  *   POST /backup      POST /backups      POST /rotate-key      POST /imports
  *   POST /consent  {subject, usage, state}      POST /erase {subject}      POST /subject {subject}
@@ -23,8 +24,7 @@ import { MAX_MESSAGE } from '../activation/activate.ts';
 import { ActivationError, type ActivationDoor } from '../activation/door.ts';
 import { WebhookError } from '../activation/webhook.ts';
 import { BackupError } from '../backup/place.ts';
-import { ImportError } from '../import/import-error.ts';
-import { importConsents, importRecords } from '../import/import.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
 import { importReports } from '../import/report.ts';
 import { KeyError } from '../keys/key-source.ts';
 import { documentsBy } from '../store/documents.ts';
@@ -33,8 +33,8 @@ import type { Upkeep } from '../upkeep.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { answerDocuments, bytesOf } from './documents.ts';
+import { importFile } from './imports.ts';
 import type { Outcome } from './outcome.ts';
-import { tellingProgress } from './progress.ts';
 
 export const socketPath = (data: string): string => join(data, 'admin.sock');
 
@@ -43,12 +43,6 @@ const Consent = z.strictObject({ subject, usage: z.enum(usages), state: z.enum(c
 const Subject = z.strictObject({ subject });
 const Key = z.strictObject({ subject, publicKey: z.string().regex(/^[0-9a-f]{64}$/), remove: z.boolean() });
 const Activate = z.strictObject({ task: z.string().min(1).max(64), message: z.string().min(1).max(MAX_MESSAGE) });
-const FileQuery = z.strictObject({
-  file: z.string().regex(/^[0-9a-f-]{36}$/),
-  format: z.enum(['parquet', 'csv']),
-  domain: z.string().min(1).max(100).optional(),
-  timeZone: z.string().min(1).max(64).optional(),
-});
 const MAX_BODY = 4096;
 
 type Say = (line: string) => void;
@@ -56,25 +50,6 @@ const no = (code: string, message: string): Outcome => ({ ok: false, code, messa
 
 const bodyOf = async (request: http.IncomingMessage): Promise<unknown> => {
   return JSON.parse((await bytesOf(request, MAX_BODY)).toString('utf8')) as unknown;
-};
-
-const importFile = async (store: VaultStore, kind: 'records' | 'consents', query: URLSearchParams, say: Say): Promise<Outcome> => {
-  const { file, format, domain, timeZone } = FileQuery.parse(Object.fromEntries(query));
-  const path = join(store.folders.incoming, file);
-  try {
-    if (kind === 'records' && domain === undefined) return no('DomainMissing', 'say which: --domain');
-    const imported = await tellingProgress(
-      () => store.database.turn,
-      say,
-      () =>
-        kind === 'records'
-          ? importRecords(store, domain!, { path, format }, say)
-          : importConsents(store, { path, format }, Date.now(), say, timeZone),
-    );
-    return { ok: true, fresh: imported.fresh, rows: imported.rows.toString() };
-  } finally {
-    await rm(path, { force: true });
-  }
 };
 
 const changeKey = async (store: VaultStore, { subject: of, publicKey, remove }: z.infer<typeof Key>): Promise<Outcome> => {
@@ -95,9 +70,11 @@ const answer = async ({ store, upkeep, activation }: Behind, request: http.Incom
   const unknown = no('SubjectUnknown', 'nothing is held of this subject');
   switch (`${request.method} ${url.pathname}`) {
     case 'POST /records':
-      return importFile(store, 'records', url.searchParams, say);
+      return importFile(store, 'records', request, url, say);
+    case 'POST /check':
+      return importFile(store, 'check', request, url, say);
     case 'POST /consents':
-      return importFile(store, 'consents', url.searchParams, say);
+      return importFile(store, 'consents', request, url, say);
     case 'POST /backup':
       say('copying the Vault');
       say(await upkeep.backup());

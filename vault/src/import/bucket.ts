@@ -6,12 +6,12 @@ import { createHash } from 'node:crypto';
 import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Source } from '@scs/protocol';
+import { ImportError } from '@scs/proto/files/import-error.ts';
+import { MAX_FILE_BYTES } from '@scs/proto/files/text.ts';
 import { PART_BYTES, type S3Bucket } from '../cloud/s3.ts';
 import { FETCHED } from '../store/files.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { ImportError } from './import-error.ts';
 import { importRecords, type Progress } from './import.ts';
-import { MAX_FILE_BYTES } from './staging.ts';
 
 interface ObjectOf {
   readonly bucket: S3Bucket;

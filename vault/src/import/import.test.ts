@@ -47,8 +47,8 @@ test('records come in once, whatever the file is called; progress says what happ
 
 test.each`
   wrong                      | select                                                                             | code               | says
-  ${'a missing column'}      | ${GOOD.replace(', \'25-34\' AS "household.age"', '')}                              | ${'ColumnMissing'} | ${'household.age is missing'}
-  ${'an unknown column'}     | ${`${GOOD}, 1 AS income`}                                                          | ${'ColumnUnknown'} | ${'income is not known'}
+  ${'a missing column'}      | ${GOOD.replace("'ann' AS subject, ", '')}                                          | ${'ColumnMissing'} | ${'subject is missing; the file has purchase.day'}
+  ${'an unknown column'}     | ${`${GOOD}, 1 AS "household.income"`}                                              | ${'ColumnUnknown'} | ${'income is not known'}
   ${'a value of no date'}    | ${`${GOOD} UNION ALL ${GOOD}`.replaceAll("DATE '2017-03-01'", "'first of March'")} | ${'ValueInvalid'}  | ${'purchase.day, row 1: expected a date'}
   ${'no subject in row 2'}   | ${`${GOOD} UNION ALL ${GOOD.replace("'ann'", 'NULL')}`}                            | ${'ValueInvalid'}  | ${'subject, row 2'}
   ${'an empty subject'}      | ${GOOD.replace("'ann'", "''")}                                                     | ${'ValueInvalid'}  | ${'subject, row 1'}

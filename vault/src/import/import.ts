@@ -2,8 +2,11 @@
  * Imports (rules C4, K4's producers): one file, one transaction, once. A crash leaves a file wholly in or wholly out. The same file again
  * brings what belongs to subjects who were erased and have come back, and nothing else.
  */
-import { createHash } from 'node:crypto';
-import { usages, type Mapping } from '@scs/protocol';
+import type { Mapping } from '@scs/protocol';
+import { refuseLosses } from '@scs/proto/files/check.ts';
+import { fieldsOf } from '@scs/proto/files/fields.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
+import { sharedKey } from '@scs/proto/files/notes.ts';
 import { addConsents, addedConsents } from '../store/consents.ts';
 import { named, type Sql } from '../store/database.ts';
 import {
@@ -17,8 +20,8 @@ import {
 } from '../store/erasures.ts';
 import { appendEntries } from '../store/journal.ts';
 import { leaveOutOverruled } from '../store/own-word.ts';
-import { BROUGHT_BY, columnsOf, keysTable, recordsTable } from '../store/schema.ts';
-import { dropStaged, stagedRows, unstage } from '../store/staged.ts';
+import { BROUGHT_BY, recordsTable } from '../store/schema.ts';
+import { stagedRows, unstage } from '../store/staged.ts';
 import {
   enrol,
   NO_ACCOUNTS,
@@ -30,21 +33,15 @@ import {
   type NewAccounts,
 } from '../store/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import {
-  attributeColumn,
-  localAttributeColumn,
-  choiceColumn,
-  consentTimeColumn,
-  constantColumn,
-  keyColumn,
-  producerColumn,
-  subjectColumn,
-} from './columns.ts';
-import { ImportError } from './import-error.ts';
+import { consentColumns } from './consent-columns.ts';
+import { contentOf, digestAs, inPartitions, wasImported } from './content.ts';
+import { attributesOf, dropHeld, dropKnownKeys, keepKeys, seemsCumulative } from './duplicates.ts';
+import { keepFormerSpellings, revokeAllSpellings } from './former-spellings.ts';
 import { noteLocal } from './local-attributes.ts';
 import { localOffsets } from './local-time.ts';
 import { nextImport, recordReport } from './report.ts';
-import { contentOf, reading, stage, type ImportFile, type StagingRules, type UnmatchedCount } from './staging.ts';
+import { stage, type Staged, type StagingRules, type UnmatchedCount } from './staging.ts';
+import { damaged, reading, withTable, type ImportFile, type Table } from './table.ts';
 
 export type Progress = (line: string) => void;
 export interface Imported {
@@ -55,8 +52,10 @@ export interface Imported {
   /** Left out: their name came before. */
   readonly duplicates: bigint;
   readonly unmatched: readonly UnmatchedCount[];
+  /** What was changed or passed over, in sentences. */
+  readonly notes: readonly string[];
 }
-const NOTHING: Imported = { fresh: false, rows: 0n, duplicates: 0n, unmatched: [] };
+const NOTHING: Imported = { fresh: false, rows: 0n, duplicates: 0n, unmatched: [], notes: [] };
 interface What {
   readonly kind: 'records' | 'consents';
   readonly domain: string;
@@ -73,6 +72,7 @@ interface Loaded {
   readonly duplicates: bigint;
   /** C4: of subjects who were erased since they said it, or before they consented again, or who said otherwise themselves. */
   readonly leftOut: readonly UnmatchedCount[];
+  readonly notes: readonly string[];
 }
 const leftOutBy = (reason: UnmatchedCount['reason'], column: string, out: LeftOut | undefined): UnmatchedCount[] =>
   out ? [{ column, reason, rows: String(out.rows), firstRow: String(out.firstRow) }] : [];
@@ -90,21 +90,24 @@ const importOnce = async (
   store: VaultStore,
   { kind, domain, file, name, rules, readAs }: What,
   progress: Progress,
-  load: (sql: Sql, seen: SeenFile, subjects: number) => Promise<Loaded>,
+  load: (sql: Sql, seen: SeenFile, staged: Staged, again: boolean) => Promise<Loaded>,
 ): Promise<Imported> => {
   progress('reading the file');
   const { digest: content, ensureSame } = await contentOf(file.path);
-  const digest = readAs === undefined ? content : createHash('sha256').update(`${content} ${readAs}`).digest('hex');
-  const seen = { domain, digest };
-  const done = await store.write(`import ${kind}`, async (sql): Promise<Imported> => {
-    const known = await sql.rows('SELECT 1 FROM imports WHERE kind = $kind AND domain = $domain AND digest = $digest', { kind, ...seen });
-    const again = known.length > 0;
-    if (again && !(kind === 'records' && (await hasReturned(sql, seen)))) return NOTHING;
+  const seen = await store.database.read((sql) => inPartitions(sql, { domain, digest: digestAs(content, readAs) }, name, rules.expected));
+  const isDone = async (sql: Sql): Promise<boolean> =>
+    (await wasImported(sql, kind, seen)) && !(kind === 'records' && (await hasReturned(sql, seen)));
+  const take = async (sql: Sql, table: Table): Promise<Imported> => {
+    if (await isDone(sql)) return NOTHING;
+    const again = await wasImported(sql, kind, seen);
     progress('checking columns and values');
-    const staged = await stage(sql, file, rules);
+    const staged = await stage(sql, table, rules);
+    // A file that was taken once is not refused when somebody of it comes back.
+    if (!again) refuseLosses(staged.losses, Number(staged.rows), rules.unmatched);
+    await reading(file, () => keepFormerSpellings(sql, staged, store.keys.subjectKey));
     if (again) await reading(file, () => keepReturned(sql, seen));
     progress(`storing ${await stagedRows(sql, staged.rows)} rows`);
-    const { journaled, duplicates, leftOut } = await reading(file, () => load(sql, seen, staged.subjects));
+    const { journaled, duplicates, leftOut, notes: more } = await reading(file, () => load(sql, seen, staged, again));
     await ensureSame();
     const { sequence } = await appendEntries(sql, kind, withMore(journaled, seen));
     const rows = await stagedRows(sql, staged.rows);
@@ -112,12 +115,18 @@ const importOnce = async (
     if (!again) await noteLocal(sql, domain, staged.local);
     if (again) await noteReturned(sql, seen, sequence);
     else await sql.run('INSERT INTO imports VALUES ($kind, $domain, $digest, $sequence::BIGINT)', { kind, ...seen, sequence });
-    const unmatched = [...(again ? [] : staged.unmatched), ...leftOut];
-    const read = staged.unmatched.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
+    const unmatched = [...(again ? [] : staged.losses.map(({ expected: _said, ...count }) => count)), ...leftOut];
+    const notes = [...staged.notes, ...more];
+    const read = staged.losses.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
     const counts = { rows: String(read), stored: String(rows), duplicates: String(duplicates) };
-    await recordReport(sql, Date.now(), { kind, domain, file: name, ...counts, unmatched });
-    return { fresh: true, rows, duplicates, unmatched };
-  });
+    await recordReport(sql, Date.now(), { kind, domain, file: name, ...counts, unmatched, notes });
+    return { fresh: true, rows, duplicates, unmatched, notes };
+  };
+  // The table is made before the writer's turn, so that tasks don't wait for it.
+  const done = (await store.database.read(isDone))
+    ? NOTHING
+    : await withTable(store, { file, name, rules }, progress, (table) => store.write(`import ${kind}`, (sql) => take(sql, table)));
+  for (const note of done.notes) progress(`note: ${note}`);
   if (!done.fresh) progress('done: this file was imported before, nothing changed');
   for (const { column, reason, rows, firstRow } of done.unmatched)
     progress(`left out: ${rows} rows, first row ${firstRow}: column ${column}: ${reason}`);
@@ -133,50 +142,13 @@ export const rulesOf = (store: VaultStore, domain: string, mapping: Mapping | un
       'DomainNotOffered',
       `this Vault offers ${store.domains.join(', ')}, not ${domain}; add it to the Vault's spec.domains`,
     );
-  const columns = columnsOf(store.catalogue, domain);
-  const mapped = mapping?.attributes ?? [];
-  for (const [i, { attribute, dateFormat }] of mapped.entries()) {
-    const unfit = !columns.some(({ name }) => name === attribute) || mapped.findIndex((m) => m.attribute === attribute) !== i;
-    if (unfit) throw new ImportError('MappingInvalid', `the mapping's attribute ${attribute} is not of ${domain}, or there twice`);
-    if (/%[zZ]./.test(dateFormat ?? ''))
-      throw new ImportError('MappingInvalid', `dateFormat ${dateFormat} of attribute ${attribute}: %z can only stand at its end`);
-  }
-  const attributes = columns.map((column) =>
-    attributeColumn(
-      column,
-      mapped.find(({ attribute }) => attribute === column.name),
-    ),
-  );
-  const producer = mapping?.producer === undefined ? producerColumn(mapping?.producerColumn) : constantColumn('producer', mapping.producer);
-  const key = mapping?.key === undefined ? [] : [keyColumn(mapping.key)];
   return {
-    expected: [...attributes, ...store.localColumns(domain).map(localAttributeColumn), subjectColumn(mapping?.subject), producer, ...key],
-    others: mapping ? 'ignore' : 'refuse',
+    expected: fieldsOf(domain, store.columnsOf(domain), mapping),
+    producer: mapping?.producer,
+    others: mapping ? (mapping.others ?? 'ignore') : 'note',
     unmatched: mapping?.unmatched ?? 'refuse',
-    local: mapping?.others === 'report',
+    csv: mapping?.csv,
   };
-};
-
-/**
- * Drops from `staged` the records whose name their subject has had before, in this file or another, and keeps the others' names. A name is its
- * subject's own (S8, B7): if another's record could push one out, one person would change who else is counted, and noise covers one person.
- */
-const dropDuplicates = async (sql: Sql, domain: string, subjectKey: string): Promise<bigint> => {
-  const hash = `sha256($subjectKey || sha256($subjectKey || $domain || '/' || key))`;
-  const before = `SELECT s.subject AS subject, k.key AS key FROM ${keysTable(domain)} k JOIN subjects s ON s.id = k.subject`;
-  await sql.run(
-    `CREATE OR REPLACE TEMP TABLE kept AS SELECT subject, min(number) AS number, key
-       FROM (SELECT number, subject, ${hash} AS key FROM staged) ANTI JOIN (${before}) k USING (subject, key) GROUP BY subject, key`,
-    { subjectKey, domain },
-  );
-  const [all] = await sql.rows('SELECT (SELECT count(*) FROM staged) - (SELECT count(*) FROM kept) AS duplicates');
-  const duplicates = all!['duplicates'] as bigint;
-  if (duplicates > 0n) await dropStaged(sql, 'number NOT IN (SELECT number FROM kept)');
-  return duplicates;
-};
-const keepNames = async (sql: Sql, domain: string): Promise<void> => {
-  await sql.run(`INSERT INTO ${keysTable(domain)} SELECT s.id, k.key FROM kept k JOIN subjects s USING (subject)`);
-  await sql.run('DROP TABLE kept');
 };
 
 /** At least one part. */
@@ -185,36 +157,53 @@ const newAccounts = async function* (sql: Sql, range: AccountRange): AsyncGenera
   for await (const accounts of piecesOf(sql, range)) yield { accounts };
 };
 
+export interface RecordOptions {
+  readonly mapping?: Mapping | undefined;
+  /** What people call the file, with its folders. */
+  readonly name?: string | undefined;
+}
+const REPEATS =
+  'the file repeats records that were held, and they now count twice; if exports overlap, set mapping.key or mapping.cumulative';
+
 /** Records of a domain: columns are its canonical attributes, `subject` and `producer`, or what the mapping says. Throws ImportError. */
 export const importRecords = (
   store: VaultStore,
   domain: string,
   file: ImportFile,
   progress: Progress,
-  { mapping, name = '' }: { readonly mapping?: Mapping | undefined; readonly name?: string } = {},
+  { mapping, name = '' }: RecordOptions = {},
 ): Promise<Imported> => {
   const rules = rulesOf(store, domain, mapping);
-  const names = store.columnsOf(domain).map((column) => named(column.name));
-  return importOnce(store, { kind: 'records', domain, file, name, rules }, progress, async (sql, seen, subjects) => {
+  return importOnce(store, { kind: 'records', domain, file, name, rules }, progress, async (sql, seen, staged, again) => {
+    const [{ subjects }, names] = [staged, attributesOf(staged)];
     const { subjectKey } = store.keys;
     const leftOut = leftOutBy('Erased', mapping?.subject ?? 'subject', await leaveOutErased(sql, seen, subjectKey));
-    const keyed = mapping?.key !== undefined;
-    const duplicates = keyed ? await dropDuplicates(sql, domain, subjectKey) : 0n;
+    const { key, cumulative } = mapping ?? {};
+    const held = cumulative ? await dropHeld(sql, staged, domain) : 0n;
+    const { duplicates = 0n, shared } = key === undefined ? {} : await dropKnownKeys(sql, staged, domain, subjectKey);
+    const notes = key === undefined || shared === undefined ? [] : [sharedKey(key, shared)];
+    if (notes[0] !== undefined && rules.unmatched === 'refuse' && !again) throw new ImportError('KeyNotUnique', notes[0]);
+    if (key === undefined && cumulative === undefined && (await seemsCumulative(sql, staged, domain))) notes.push(REPEATS);
     const accounts = await enrol(sql, 'staged', subjectKey, subjects);
     await sql.run(
       `INSERT INTO producers SELECT (SELECT coalesce(max(id), 0) FROM producers) + row_number() OVER (ORDER BY address), address
          FROM (SELECT DISTINCT producer AS address FROM staged) s ANTI JOIN producers USING (address)`,
     );
     const brought = String(await nextImport(sql));
-    for (const which of partsOf(subjects))
-      await sql.run(
+    let stored = 0n;
+    for (const which of partsOf(subjects)) {
+      const [inserted] = await sql.rows(
         `INSERT INTO ${recordsTable(domain)} (${['subject', 'producer', named(BROUGHT_BY), ...names].join(', ')})
            SELECT ${['s.id', 'p.id', brought, ...names.map((n) => `r.${n}`)].join(', ')} FROM (FROM staged ${which}) r
            JOIN (FROM subjects ${which}) s ON s.subject = r.subject JOIN producers p ON p.address = r.producer`,
       );
-    if (keyed) await keepNames(sql, domain);
+      stored += inserted!['Count'] as bigint;
+    }
+    // A join passes over rows where the statistics of a Parquet file are wrong.
+    if (stored !== (await stagedRows(sql, staged.rows))) throw damaged(file.format);
+    if (key !== undefined) await keepKeys(sql, staged, domain, subjectKey);
     await raiseVersion(sql, recordsVersion(domain));
-    return { journaled: newAccounts(sql, accounts), duplicates, leftOut };
+    return { journaled: newAccounts(sql, accounts), duplicates: duplicates + held, leftOut, notes };
   });
 };
 
@@ -230,14 +219,12 @@ export const importConsents = async (
   timeZone?: string,
 ): Promise<Imported> => {
   const offsets = timeZone === undefined ? undefined : localOffsets(timeZone, now);
-  const time = consentTimeColumn('time', "state = 'revoked'", { now, offsets });
-  const expected = [subjectColumn(), choiceColumn('usage', usages), choiceColumn('state', ['granted', 'revoked']), time];
-  const rules: StagingRules = { expected, others: 'refuse', unmatched: 'refuse' };
+  const rules: StagingRules = { expected: consentColumns(now, offsets), others: 'note', unmatched: 'refuse' };
   return importOnce(
     store,
     { kind: 'consents', domain: '', file, name: '', rules, readAs: timeZone },
     progress,
-    async (sql, _, subjects) => {
+    async (sql, _, { subjects }) => {
       const { subjectKey } = store.keys;
       const leftOut = [
         ...leftOutBy('Erased', 'time', await leaveOutOldConsents(sql, subjectKey)),
@@ -246,8 +233,9 @@ export const importConsents = async (
       await sql.run(
         "CREATE OR REPLACE TEMP TABLE entries AS SELECT subject, usage, state = 'granted' AS granted, epoch_ms(time) AS time FROM staged",
       );
+      await revokeAllSpellings(sql);
       const accounts = await addConsents(sql, 'entries', subjectKey, subjects);
-      return { journaled: addedConsents(sql, 'entries', accounts), duplicates: 0n, leftOut };
+      return { journaled: addedConsents(sql, 'entries', accounts), duplicates: 0n, leftOut, notes: [] };
     },
   );
 };

@@ -5,8 +5,9 @@
  */
 import type { LocalAttribute } from '@scs/protocol';
 import { LocalAttribute as Schema } from '@scs/protocol';
-import { named, type Sql } from '../store/database.ts';
+import type { Sql } from '../store/database.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import type { TableColumn } from './table.ts';
 
 export interface LocalCount {
   readonly name: string;
@@ -23,28 +24,23 @@ const TYPES: readonly (readonly [RegExp, LocalAttribute['type']])[] = [
 const MOST = 64;
 
 /** Columns that may be reported, by name. Names that are none of ours to print, and types that nothing derives from, are left out. */
-const candidates = (types: ReadonlyMap<string, string>, read: ReadonlySet<string>) =>
-  [...types]
-    .flatMap(([name, fileType]) => {
+const candidates = (columns: readonly TableColumn[]) =>
+  columns
+    .flatMap(({ name, type: fileType, sql }) => {
       const type = TYPES.find(([pattern]) => pattern.test(fileType))?.[1];
-      const fits = type !== undefined && !read.has(name) && Schema.shape.name.safeParse(name).success;
-      return fits ? [{ name, type }] : [];
+      const fits = type !== undefined && Schema.shape.name.safeParse(name).success;
+      return fits ? [{ name, type, sql }] : [];
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .slice(0, MOST);
 
-/** One look at the file. `read`: columns that become something. */
-export const countLocal = async (
-  sql: Sql,
-  source: string,
-  types: ReadonlyMap<string, string>,
-  read: ReadonlySet<string>,
-): Promise<readonly LocalCount[]> => {
-  const columns = candidates(types, read);
+/** One look at the file, for the columns that become nothing. */
+export const countLocal = async (sql: Sql, source: string, others: readonly TableColumn[]): Promise<readonly LocalCount[]> => {
+  const columns = candidates(others);
   if (columns.length === 0) return [];
-  const counts = columns.map(({ name }, i) => `count(${named(name)}) AS c${i}`).join(', ');
+  const counts = columns.map((column, i) => `count(${column.sql}) AS c${i}`).join(', ');
   const [row] = await sql.rows(`SELECT count(*) AS records, ${counts} FROM ${source}`);
-  return columns.map((column, i) => ({ ...column, present: row![`c${i}`] as bigint, records: row!['records'] as bigint }));
+  return columns.map(({ name, type }, i) => ({ name, type, present: row![`c${i}`] as bigint, records: row!['records'] as bigint }));
 };
 
 export const noteLocal = async (sql: Sql, domain: string, counts: readonly LocalCount[]): Promise<void> => {

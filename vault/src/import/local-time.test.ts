@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { consentsNow } from '../testing/consents-now.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, openStore, parquetOf } from '../testing/a-store.ts';
-import { attributeColumn } from './columns.ts';
 import { importConsents } from './import.ts';
 import { localOffsets } from './local-time.ts';
 
@@ -97,19 +96,4 @@ test('a file that came in with one time zone comes in with another', async () =>
   expect(await say(rows, 'UTC')).toMatchObject({ fresh: false });
   expect(await say(rows, 'America/New_York')).toMatchObject({ fresh: true });
   expect(await consents('hal')).toBe(false);
-});
-
-test('a day of records is that of the time as written, whatever its offset from UTC', async () => {
-  const day = attributeColumn(
-    { name: 'purchase.day', type: 'date' },
-    { attribute: 'purchase.day', column: 'when', dateFormat: '%Y-%m-%dT%H:%M:%S%z', values: [] },
-  );
-  const daysOf = (fileType: string, cells: readonly string[]) =>
-    store.database.read((sql) =>
-      sql.rows(`SELECT DISTINCT (${day.value(fileType)})::VARCHAR AS day FROM (VALUES ${cells.join(', ')}) t("when")`),
-    );
-  const texts = ['21:30:00-05:00', '01:30:00+0800', '21:30:00Z', '12:00:00+00'].map((time) => `('2024-03-01T${time}')`);
-  expect(await daysOf('VARCHAR', texts)).toEqual([{ day: '2024-03-01' }]);
-  expect(await daysOf('TIMESTAMP', ["(TIMESTAMP '2024-03-01 23:59:59')"])).toEqual([{ day: '2024-03-01' }]);
-  expect(['TIMESTAMP', 'TIMESTAMP_NS', 'TIMESTAMP WITH TIME ZONE'].map((type) => day.reads(type))).toEqual([true, true, false]);
 });

@@ -3,7 +3,7 @@
  * back, is read so that nobody's data are used against their word: a grant at the earlier instant, a revocation at the later one. A time that clocks
  * skipped, or a date without a time, is read in the same way.
  */
-import { ImportError } from './import-error.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
 
 const DAY = 86_400_000;
 const STEP = 7 * DAY;

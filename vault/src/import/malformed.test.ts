@@ -6,9 +6,9 @@ import { dice } from '@scs/protocol/testing/budget-walk.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { bought, DOMAIN, fill, parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
-import { ImportError } from './import-error.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
 import { importRecords } from './import.ts';
-import type { Format } from './staging.ts';
+import type { Format } from './table.ts';
 
 let store: VaultStore;
 beforeEach(async () => {

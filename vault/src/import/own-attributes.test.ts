@@ -40,7 +40,7 @@ test('kept from the import on; a file without the column is fine; the subject se
 test('strict like any other column', async () => {
   await expect(load(`, 'x' AS "POINTS"`)).rejects.toMatchObject({
     code: 'ValueInvalid',
-    message: 'column POINTS, row 1: expected a whole number',
+    message: 'column POINTS, row 1: expected a whole number; for amounts such as 12.50, give the attribute scale: 2',
   });
 });
 test('reported as before, by name, type and band, where the mapping says so; never by value', async () => {

@@ -20,6 +20,8 @@ export interface ImportReport {
   /** Left out: their name (`mapping.key`) came before. */
   readonly duplicates: string;
   readonly unmatched: readonly UnmatchedCount[];
+  /** What was changed or passed over, in sentences. */
+  readonly notes: readonly string[];
   /** K4: of the records that are still held, by who has most of them. */
   readonly producers: readonly ProducerQuality[];
 }
@@ -41,8 +43,19 @@ export const nextImport = async (sql: Sql): Promise<bigint> => {
 export const recordReport = async (sql: Sql, now: number, report: Omit<ImportReport, 'time' | 'producers'>): Promise<void> => {
   const { kind, domain, file, rows, stored, duplicates, unmatched } = report;
   await sql.run(
-    `INSERT INTO import_reports VALUES ($time::BIGINT, $kind, $domain, $file, $rows::BIGINT, $stored::BIGINT, $duplicates::BIGINT, $unmatched, $id::BIGINT)`,
-    { id: await nextImport(sql), time: now, kind, domain, file, rows, stored, duplicates, unmatched: JSON.stringify(unmatched) },
+    `INSERT INTO import_reports VALUES ($time::BIGINT, $kind, $domain, $file, $rows::BIGINT, $stored::BIGINT, $duplicates::BIGINT, $unmatched, $id::BIGINT, $notes)`,
+    {
+      id: await nextImport(sql),
+      time: now,
+      kind,
+      domain,
+      file,
+      rows,
+      stored,
+      duplicates,
+      unmatched: JSON.stringify(unmatched),
+      notes: JSON.stringify(report.notes),
+    },
   );
 };
 
@@ -60,6 +73,7 @@ export const importReports = (store: VaultStore): Promise<readonly ImportReport[
       stored: String(row['stored']),
       duplicates: String(row['duplicates']),
       unmatched: Unmatched.parse(JSON.parse(String(row['unmatched']))),
+      notes: typeof row['notes'] === 'string' ? z.array(z.string()).parse(JSON.parse(row['notes'])) : [],
       producers: quality.get(row['id'] as bigint | null) ?? [],
     }));
   });

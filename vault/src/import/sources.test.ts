@@ -129,7 +129,7 @@ test('of many files the whole ones stay; the bad one is named with column and ro
   const source: Source = { domain: DOMAIN, format: 'csv', path: 'days/', mapping: mapping({ unmatched: 'refuse' }) };
   await expect(load([source])).rejects.toMatchObject({
     code: 'ValueInvalid',
-    message: 'days/2.csv: column units, row 2: expected a whole number',
+    message: 'days/2.csv: column units, row 2: expected a whole number; for amounts such as 12.50, give the attribute scale: 2',
   });
   expect(await records()).toHaveLength(1);
   await writeFile(join(folder, 'import', 'days', '2.csv'), row('r2'));
@@ -155,7 +155,6 @@ const parquet = (units: string, day = `DATE '2017-03-01'`, commodity = `'coffee'
 const GOOD = parquet('1::DOUBLE');
 test.each`
   wrong                         | select                                                                    | code              | says
-  ${'NaN'}                      | ${parquet("'NaN'::DOUBLE")}                                               | ${'ValueInvalid'} | ${'purchase.units, row 2'}
   ${'infinity'}                 | ${parquet("'inf'::DOUBLE")}                                               | ${'ValueInvalid'} | ${'purchase.units, row 2'}
   ${'a fraction'}               | ${parquet('1.5::DOUBLE')}                                                 | ${'ValueInvalid'} | ${'purchase.units, row 2'}
   ${'a number too large'}       | ${parquet('1e300::DOUBLE')}                                               | ${'ValueInvalid'} | ${'purchase.units, row 2'}
@@ -174,11 +173,10 @@ test.each`
 });
 
 test.each`
-  type                 | select                                                 | column
-  ${'a list'}          | ${parquet('[1]')}                                      | ${'purchase.units'}
-  ${'bytes as text'}   | ${parquet('1', "DATE '2017-03-01'", "'coffee'::BLOB")} | ${'purchase.commodity'}
-  ${'a float as text'} | ${parquet('1', "DATE '2017-03-01'", '1.5::DOUBLE')}    | ${'purchase.commodity'}
-  ${'a number as day'} | ${parquet('1', '17000')}                               | ${'purchase.day'}
+  type                   | select                                                    | column
+  ${'a list'}            | ${parquet('[1]')}                                         | ${'purchase.units'}
+  ${'a day as text'}     | ${parquet('1', "DATE '2017-03-01'", "DATE '2017-03-01'")} | ${'purchase.commodity'}
+  ${'an instant as day'} | ${parquet('1', "TIMESTAMPTZ '2017-03-01 00:00:00Z'")}     | ${'purchase.day'}
 `('Parquet: $type is no column $column', async ({ select, column }: Record<string, string>) => {
   const path = await parquetOf(store, select!);
   await expect(importRecords(store, DOMAIN, { path, format: 'parquet' }, quiet)).rejects.toMatchObject({
@@ -212,7 +210,7 @@ test('CSV: a malformed row is named by its number', async () => {
   const good = Array.from({ length: 40 }, (_, i) => `r${i},ann,01.03.2017,1,2,,x\n`).join('');
   await writeFile(join(folder, 'import', 'c.csv'), `${HEADER}${good}r40,ann,01.03.2017,1,2,,x,y,z\n`);
   await expect(load([{ domain: DOMAIN, format: 'csv', path: 'c.csv', mapping: mapping() }])).rejects.toMatchObject({
-    message: "c.csv: the file can't be read as csv, row 41",
+    message: `c.csv: the file can't be read as csv, row 41: it has 9 cells and the header has 7, delimited by ","; a value that has the delimiter in it needs quotes`,
   });
 });
 
@@ -229,7 +227,10 @@ test('from a bucket: objects come in once, a fetch that was cut short goes on, a
   expect(await readdir(store.folders.incoming)).toEqual([]);
   lines.length = 0;
   await load([source], (line) => lines.push(line));
-  expect(lines).toEqual(['a', 'b'].map((name) => `2017/${name}.csv: done: this object was imported before, nothing changed`));
+  expect(lines).toEqual([
+    '2017/: note: not read, for their endings: readme.txt',
+    ...['a', 'b'].map((name) => `2017/${name}.csv: done: this object was imported before, nothing changed`),
+  ]);
   await expect(load([{ ...source, path: '2018/none.csv' }])).rejects.toMatchObject({
     code: 'FileMissing',
     message: '2018/none.csv is not in its bucket',

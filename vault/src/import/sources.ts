@@ -1,16 +1,17 @@
 /**
  * Files that the manifest names, on the import volume or in buckets, loaded at start. Each is one import: what was loaded before is
- * skipped, so that a load which died goes on with the file that it was at. A path that ends with / names all files of its format there.
+ * skipped, so that a load which died goes on with the file that it was at. A path that ends with / names all files of its format there and below.
  */
-import { readdir, realpath } from 'node:fs/promises';
+import { readdir, realpath, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import type { S3Place, Source } from '@scs/protocol';
+import { ImportError } from '@scs/proto/files/import-error.ts';
 import { CloudError } from '../cloud/cloud-error.ts';
 import type { S3Bucket } from '../cloud/s3.ts';
 import { removeFetched } from '../store/files.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { importFromBucket } from './bucket.ts';
-import { ImportError } from './import-error.ts';
+import { dataFiles } from './folder.ts';
 import { importRecords, rulesOf, type Progress } from './import.ts';
 
 export interface SourcePlaces {
@@ -25,63 +26,84 @@ const within = async (folder: string, path: string): Promise<string> => {
   const [root, file] = await Promise.all([realpath(folder), realpath(join(folder, path))]).catch(() => {
     throw missing;
   });
-  if (!file.startsWith(root + sep)) throw missing;
+  if (file !== root && !file.startsWith(root + sep)) throw missing;
   return file;
 };
-const filesOf = async (folder: string, { path, format }: Source): Promise<readonly string[]> => {
-  if (!path.endsWith('/')) return [path];
-  const names = await readdir(await within(folder, path));
-  return names
-    .filter((name) => name.endsWith(`.${format}`))
-    .toSorted()
-    .map((name) => path + name);
-};
-const objectsOf = async (bucket: S3Bucket, { path, format }: Source): Promise<readonly string[]> => {
-  if (!path.endsWith('/')) return [path];
-  const names: string[] = [];
-  for await (const { name } of bucket.list(path)) if (name.endsWith(`.${format}`)) names.push(name);
-  return names;
-};
-
-/** Errors name the file. */
-const named = async (file: string, work: () => Promise<unknown>): Promise<void> => {
-  try {
-    await work();
-  } catch (error) {
-    if (error instanceof ImportError) throw new ImportError(error.code, `${file}: ${error.message}`);
-    if (error instanceof CloudError && error.code === 'CloudMissing') throw new ImportError('FileMissing', `${file} is not in its bucket`);
-    throw error;
+/** Links to folders are not followed, and hidden folders are named but not entered. */
+const namesBelow = async (folder: string, prefix = ''): Promise<readonly string[]> => {
+  const found: (readonly string[])[] = [];
+  for (const entry of await readdir(join(folder, prefix), { withFileTypes: true })) {
+    const name = prefix + entry.name;
+    if (!entry.isDirectory()) found.push([name]);
+    else found.push(/^(\.|lost\+found$)/.test(entry.name) ? [`${name}/`] : await namesBelow(folder, `${name}/`));
   }
+  return found.flat();
 };
 
-const importSource = async (store: VaultStore, source: Source, { folder, bucket }: SourcePlaces, progress: Progress): Promise<void> => {
-  const { domain, format, mapping, s3 } = source;
-  // A mapping that doesn't fit is found before anything is fetched.
-  await named(source.path, () => Promise.resolve(rulesOf(store, domain, mapping)));
+/** The files of one source. */
+interface Files {
+  /** Relative to the source's path; undefined where that is one file. */
+  readonly list: () => Promise<readonly string[] | undefined>;
+  readonly load: (name: string, progress: Progress) => Promise<unknown>;
+}
+const filesOf = (store: VaultStore, source: Source, places: SourcePlaces): Files => {
+  const { domain, format, mapping, path, s3 } = source;
   if (s3) {
-    const from = bucket(s3);
-    const place = `${s3.endpoint ?? ''}/${s3.bucket}/${s3.prefix}`;
-    for (const name of await objectsOf(from, source))
-      await named(name, () => importFromBucket(store, source, { bucket: from, place, name }, (line) => progress(`${name}: ${line}`)));
-    return;
+    const [bucket, place] = [places.bucket(s3), `${s3.endpoint ?? ''}/${s3.bucket}/${s3.prefix}`];
+    return {
+      list: async () => {
+        if (!path.endsWith('/')) return undefined;
+        const names: string[] = [];
+        for await (const { name } of bucket.list(path)) names.push(name.slice(path.length));
+        return names;
+      },
+      load: (name, progress) => importFromBucket(store, source, { bucket, place, name }, progress),
+    };
   }
+  const { folder } = places;
   if (folder === undefined) throw new ImportError('FileMissing', 'spec.sources needs spec.importVolumeClaim');
-  for (const file of await filesOf(folder, source))
-    await named(file, async () =>
-      importRecords(store, domain, { path: await within(folder, file), format }, (line) => progress(`${file}: ${line}`), {
-        mapping,
-        name: file,
-      }),
-    );
+  return {
+    list: async () => {
+      // What Spark calls `sales.parquet` is a folder.
+      const real = await within(folder, path);
+      return (await stat(real)).isDirectory() ? namesBelow(real) : undefined;
+    },
+    load: async (name, progress) => importRecords(store, domain, { path: await within(folder, name), format }, progress, { mapping, name }),
+  };
 };
 
-/** Throws ImportError that names the file, and CloudError. */
+/** Throws ImportError that names the file, and CloudError. A folder or file that brings nothing holds up no other, and is told of at the end. */
 export const importSources = async (
   store: VaultStore,
   sources: readonly Source[],
   places: SourcePlaces,
   progress: Progress,
 ): Promise<void> => {
-  for (const source of sources) await importSource(store, source, places, progress);
+  let fruitless: ImportError | undefined;
+  const about = async <T>(file: string, work: (say: Progress) => Promise<T>): Promise<T | undefined> => {
+    try {
+      return await work((line) => progress(`${file}: ${line}`));
+    } catch (error) {
+      if (error instanceof CloudError && error.code === 'CloudMissing' && !file.endsWith('/'))
+        throw new ImportError('FileMissing', `${file} is not in its bucket`);
+      if (!(error instanceof ImportError)) throw error;
+      const named = new ImportError(error.code, `${file}: ${error.message}`);
+      if (named.code !== 'NothingMapped') throw named;
+      fruitless ??= named;
+      return undefined;
+    }
+  };
+  for (const source of sources) {
+    const { domain, format, mapping, path } = source;
+    const { list, load } = filesOf(store, source, places);
+    const names = await about(path, async (say) => {
+      // A mapping that doesn't fit is found before anything is fetched.
+      rulesOf(store, domain, mapping);
+      const below = await list();
+      return below ? dataFiles(below, format, say).map((name) => path.replace(/\/?$/, '/') + name) : [path];
+    });
+    for (const name of names ?? []) await about(name, (say) => load(name, say));
+  }
   await removeFetched(store.folders.incoming);
+  if (fruitless) throw fruitless;
 };

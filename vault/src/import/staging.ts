@@ -1,182 +1,163 @@
 /**
- * A file becomes staged rows, cell by cell checked, before a single row of the Vault changes. Files come from the enterprise itself, yet
- * are bounded and read strictly. Parquet is read as often as it is needed, for it is cheaper to read than its rows are to keep in mind;
- * a CSV is parsed once and kept.
+ * A file becomes staged rows, cell by cell checked, before a single row of the Vault changes.
+ * Parquet is read as often as it is needed, for it is cheaper to read than its rows are to keep in
+ * mind; a CSV is parsed once and kept. Cells are first taken as they are, and only a file with an
+ * untidy or wrong one is read again and tidied.
  */
-import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
-import { pipeline } from 'node:stream/promises';
-import { named, quoted, StoreError, type Sql } from '../store/database.ts';
-import type { Check, Expected, Unmatched } from './columns.ts';
-import { csvHeader } from './csv-header.ts';
-import { ImportError } from './import-error.ts';
+import type { Mapping } from '@scs/protocol';
+import type { Loss } from '@scs/proto/files/check.ts';
+import { expectation, isFloat, listed, matchColumns } from '@scs/proto/files/fields.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
+import { absentNotes, cellNote, type CellNote } from '@scs/proto/files/notes.ts';
+import { FLOATED } from '@scs/proto/files/spelling.ts';
+import { named, quoted, type Sql } from '../store/database.ts';
+import { isUntidy, tidySql } from '../store/spellings.ts';
+import { asText, cellOf, matches, readField, type Expected } from './columns.ts';
 import { countLocal, type LocalCount } from './local-attributes.ts';
+import { damaged, reading, type Table, type TableColumn } from './table.ts';
 
-export type Format = 'parquet' | 'csv';
-export interface ImportFile {
-  readonly path: string;
-  readonly format: Format;
-}
 export interface StagingRules {
   readonly expected: readonly Expected[];
-  /** Whether the file may have columns that are not read. */
-  readonly others: 'refuse' | 'ignore';
+  /** Of all rows, where no column has it. */
+  readonly producer?: string | undefined;
+  /** What columns that are not read do: nothing, be counted (S3), or be named in a note. */
+  readonly others: 'ignore' | 'report' | 'note';
   readonly unmatched: 'refuse' | 'skip';
-  /** Whether columns that are not read are counted (S3). */
-  readonly local?: boolean;
+  readonly csv?: Mapping['csv'];
 }
-/** What did not map, counted by column and reason. */
-export interface UnmatchedCount {
-  readonly column: string;
-  readonly reason: Unmatched;
-  readonly rows: string;
-  /** From 1. */
-  readonly firstRow: string;
-}
+export type UnmatchedCount = Omit<Loss, 'expected'>;
 export interface Staged {
   readonly rows: bigint;
   /** How many, about. */
   readonly subjects: number;
-  readonly unmatched: readonly UnmatchedCount[];
+  /** The fields that the file has: columns of `staged`, beside `number` (from 1). */
+  readonly fields: readonly Expected[];
+  /** Whether cells were tidied. Then subject and key are there as `written` too. */
+  readonly tidied: boolean;
+  readonly losses: readonly Loss[];
+  readonly unread: readonly string[];
+  readonly notes: readonly string[];
   readonly local: readonly LocalCount[];
 }
+export const written = (field: string): string => named(`written/${field}`);
 
-export const MAX_FILE_BYTES = 16 * 1024 ** 3;
-const HASH_CHUNK = 1024 ** 2;
-const MAX_LINE_BYTES = 1024 ** 2;
-
-export interface Content {
-  /** Hex SHA-256: the same file twice is one import. */
-  readonly digest: string;
-  /** Throws ImportError FileChanged unless the file has been as it was since before it was hashed. */
-  readonly ensureSame: () => Promise<void>;
+/** A field, with SQL and type of its cell as the file has it. */
+interface Input {
+  readonly field: Expected;
+  readonly raw: string;
+  readonly type: string;
 }
-/** Throws ImportError on a missing or oversized file. */
-export const contentOf = async (path: string): Promise<Content> => {
-  const look = () => stat(path, { bigint: true }).catch(() => undefined);
-  const found = await look();
-  if (!found?.isFile()) throw new ImportError('FileMissing', 'there is no such file');
-  if (found.size > MAX_FILE_BYTES) throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
-  const hash = createHash('sha256');
-  await pipeline(createReadStream(path, { highWaterMark: HASH_CHUNK }), hash);
-  return {
-    digest: hash.digest('hex'),
-    ensureSame: async () => {
-      const now = await look();
-      // A change of the inode can't be dated back, as that of the content can.
-      const same = now && now.dev === found.dev && now.ino === found.ino && now.size === found.size && now.ctimeNs === found.ctimeNs;
-      if (!same) throw new ImportError('FileChanged', 'the file was changed while it was read; import it again');
-    },
-  };
+const inputOf = (field: Expected, { sql, type }: TableColumn): Input => {
+  if (type === 'BLOB') return { field, raw: `decode(${sql})`, type: 'VARCHAR' };
+  if (type === '"NULL"') return { field, raw: 'NULL::VARCHAR', type: 'VARCHAR' };
+  // Not by comparing: the statistics that pandas writes leave NaN out, and DuckDB believes them.
+  return { field, raw: isFloat(type) ? `(CASE WHEN NOT isnan(${sql}) THEN ${sql} END)` : sql, type };
+};
+const among = (text: string, texts: readonly string[] = []): string => {
+  if (texts.length === 0) return 'false';
+  const longest = Math.max(...texts.map((one) => Buffer.byteLength(one)));
+  return `(CASE WHEN strlen(${text}) <= ${longest} THEN list_contains([${texts.map(quoted).join(', ')}], ${text}) ELSE false END)`;
+};
+const isFloated = (text: string): string => `(CASE WHEN suffix(${text}, '.0') THEN ${matches(text, FLOATED)} ELSE false END)`;
+/** Markers such as -999 or 1900-01-01, which read well as values. */
+const hasValidMarkers = ({ field }: Input): boolean => field.markers.some((marker) => /\d/.test(marker));
+const tidyCell = (input: Input): string => {
+  const { field, raw, type } = input;
+  if (type !== 'VARCHAR' && !hasValidMarkers(input)) return raw;
+  const cell = type === 'VARCHAR' ? tidySql(raw) : raw;
+  return `CASE WHEN NOT ${among(asText(cell, type), field.markers)} THEN ${cell} END`;
+};
+/** SQL that is true where free text needs a second look. Other untidy cells fail their checks. */
+const needsLook = ({ field, type }: Input): readonly string[] => {
+  if (type !== 'VARCHAR' || field.read || !['string', 'name', 'part'].includes(field.kind)) return [];
+  const cell = cellOf(field.name);
+  return [isUntidy(cell), among(cell, [...field.markers, ...(field.doubtful ?? [])]), ...(field.kind === 'name' ? [isFloated(cell)] : [])];
 };
 
-/** SQL of the file's rows. Nothing of a CSV is guessed: its columns are those of its header, as text. */
-const sourceOf = async ({ path, format }: ImportFile): Promise<string> => {
-  if (format === 'parquet') return `read_parquet(${quoted(path)}, file_row_number = true)`;
-  const names = await csvHeader(path);
-  const twice = names.find((name, i) => names.indexOf(name) !== i);
-  if (twice !== undefined) throw new ImportError('ColumnTwice', `column ${twice} is there twice`);
-  const columns = names.map((name) => `${quoted(name)}: 'VARCHAR'`).join(', ');
-  return `read_csv(${quoted(path)}, header = true, auto_detect = false, columns = {${columns}}, delim = ',', quote = '"', escape = '"',
-    strict_mode = true, encoding = 'utf-8', max_line_size = ${MAX_LINE_BYTES})`;
-};
-/** Parquet tells each row's number, which leaves the order of work free; a CSV's lines are counted. */
-const ROW_NUMBER: Record<Format, string> = { parquet: 'file_row_number + 1', csv: 'row_number() OVER ()' };
-
-/** What is not the file's fault: no room, no memory, a broken store. */
-const OURS = /No space left|out of disk space|Out of Memory Error|FATAL Error|has been invalidated|INTERNAL Error|Constraint Error/i;
-/**
- * What `work` gives, which reads the file: where DuckDB can't, throws ImportError FormatInvalid. DuckDB's message may quote the file: the
- * line's number alone is taken from it.
- */
-export const reading = async <T>({ format }: ImportFile, work: () => Promise<T>): Promise<T> => {
-  try {
-    return await work();
-  } catch (error) {
-    const message = error instanceof Error ? error.message : '';
-    if (error instanceof ImportError || error instanceof StoreError || OURS.test(message)) throw error;
-    const line = /Line: (\d{1,15})/.exec(message)?.[1];
-    const where = line === undefined ? '' : `, row ${Math.max(1, Number(line) - 1)}`;
-    throw new ImportError('FormatInvalid', `the file can't be read as ${format}${where}`);
-  }
+/** Makes `checked`, whose column `wrong` has the number of a row's first fault, and counts by it. */
+const check = async (sql: Sql, table: Table, inputs: readonly Input[], tidied: boolean) => {
+  const reads = inputs.map(({ field, type }) => ({ field, ...(field.read?.(type) ?? readField(field, type)) }));
+  const faults = reads.flatMap(({ field, checks }) => checks.map((fault) => ({ field, ...fault })));
+  const wrong = [...faults.map((fault) => fault.wrong), ...(tidied ? [] : inputs.flatMap(needsLook))];
+  const names = inputs.filter(({ field }) => tidied && field.kind === 'name');
+  const cells = [
+    ...inputs.map((input) => `${tidied ? tidyCell(input) : input.raw} AS ${cellOf(input.field.name)}`),
+    ...names.map(({ field, raw, type }) => `${asText(raw, type)} AS ${written(field.name)}`),
+  ];
+  const values = [...reads.map(({ field, value }) => `${value} AS ${named(field.name)}`), ...names.map(({ field }) => written(field.name))];
+  await sql.run(
+    `CREATE OR REPLACE TEMP ${table.format === 'csv' ? 'TABLE' : 'VIEW'} checked AS
+       SELECT ${values.join(', ')}, CASE ${wrong.map((condition, i) => `WHEN ${condition} THEN ${i}`).join(' ')} END AS wrong, number
+       FROM (SELECT ${cells.join(', ')}, ${table.number} AS number FROM ${table.source})`,
+  );
+  const counts = await sql.rows(
+    'SELECT wrong, count(*) AS rows, min(number) AS first, approx_count_distinct(subject) AS subjects FROM checked GROUP BY wrong ORDER BY first',
+  );
+  if (counts.reduce((sum, row) => sum + (row['rows'] as bigint), 0n) < (table.rows ?? 0n)) throw damaged(table.format);
+  return { tidied, faults, right: counts.find((row) => row['wrong'] === null), bad: counts.filter((row) => row['wrong'] !== null) };
 };
 
-const checkColumns = (types: ReadonlyMap<string, string>, { expected, others }: StagingRules): void => {
-  const wanted = expected.flatMap(({ from }) => from ?? []).join(', ');
-  for (const { from, reads, says } of expected) {
-    if (from === undefined) continue;
-    const type = types.get(from);
-    if (type === undefined) throw new ImportError('ColumnMissing', `column ${from} is missing; expected ${wanted}`);
-    if (!reads(type)) throw new ImportError('ColumnTypeInvalid', `column ${from} is ${type.slice(0, 40)}; expected ${says}`);
-  }
-  const unknown = others === 'ignore' ? undefined : [...types.keys()].find((name) => !expected.some(({ from }) => from === name));
-  if (unknown !== undefined) throw new ImportError('ColumnUnknown', `column ${unknown} is not known; expected ${wanted}`);
+const cellNotes = async (sql: Sql, { source }: Table, inputs: readonly Input[]): Promise<readonly string[]> => {
+  const asked = inputs.flatMap(({ field, raw, type }): (readonly [Expected, CellNote, string])[] =>
+    type === 'VARCHAR'
+      ? [
+          [field, 'respelled', isUntidy(raw)],
+          [field, 'marked', among(tidySql(raw), field.markers.filter(Boolean))],
+          [field, 'doubtful', among(tidySql(raw), field.doubtful)],
+          [field, 'floated', field.kind === 'name' ? isFloated(raw) : 'false'],
+        ]
+      : [],
+  );
+  if (asked.length === 0) return [];
+  const [counts] = await sql.rows(`SELECT ${asked.map(([, , holds], i) => `count_if(${holds}) AS n${i}`).join(', ')} FROM ${source}`);
+  return [...new Set(asked.flatMap(([field, note], i) => (counts![`n${i}`] ? [cellNote(field, note, counts![`n${i}`] as bigint)] : [])))];
 };
-const columnTypes = async (sql: Sql, source: string): Promise<ReadonlyMap<string, string>> => {
-  const described = await sql.rows(`SELECT column_name AS name, column_type AS type FROM (DESCRIBE SELECT * FROM ${source})`);
-  const types = new Map<string, string>();
-  for (const row of described) {
-    const name = String(row['name']);
-    if (types.has(name)) throw new ImportError('ColumnTwice', `column ${name} is there twice`);
-    if (name !== 'file_row_number') types.set(name, String(row['type']));
-  }
-  return types;
+/** A file comes in once. So a column that is named as attributes are, mistyped or of a later catalogue, is not passed over. */
+const unreadNotes = (unread: readonly string[], { expected }: StagingRules): readonly string[] => {
+  const unknown = expected.some(({ optional }) => optional) ? unread.find((name) => /^[a-z_]+\.[a-z_]+$/.test(name)) : undefined;
+  if (unknown !== undefined)
+    throw new ImportError('ColumnUnknown', `column ${unknown} is not known; expected ${listed(expected.map(({ from }) => from))}`);
+  return unread.length === 0 ? [] : [`columns that are not read: ${listed(unread)}`];
 };
 
-/** Columns that a file need not have, and has not, are constants. */
-const withoutAbsent = (rules: StagingRules, types: ReadonlyMap<string, string>): StagingRules => ({
-  ...rules,
-  expected: rules.expected.map((e) => {
-    const { from, ifAbsent } = e;
-    if (ifAbsent === undefined || from === undefined || types.has(from)) return e;
-    return { ...e, from: undefined, value: () => ifAbsent, checks: () => [] };
-  }),
-});
-
-/**
- * Makes the temporary view or table `staged`: the expected columns, and `number` (from 1). Throws ImportError that names the first wrong
- * column and row; where unmatched rows are skipped, counts them instead.
- */
-export const stage = (sql: Sql, file: ImportFile, given: StagingRules): Promise<Staged> =>
-  reading(file, async () => {
-    const faults: { readonly expected: Expected; readonly check: Check }[] = [];
-    const source = await sourceOf(file);
-    const types = await columnTypes(sql, source);
-    const rules = withoutAbsent(given, types);
-    checkColumns(types, rules);
+/** Makes the temporary view `staged` of the rows that map, and counts the others. Throws ImportError where the columns don't fit. */
+export const stage = (sql: Sql, table: Table, rules: StagingRules): Promise<Staged> =>
+  reading(table, async () => {
+    const { expected, others, producer } = rules;
+    const found = matchColumns(expected, table.columns, table.shape);
+    const inputs = expected.flatMap((field, i) => (found[i] ? [inputOf(field, found[i])] : []));
+    const unread = table.columns.filter((column) => !found.includes(column)).map(({ name }) => name);
+    const notes = [...table.notes, ...absentNotes(expected, found), ...(others === 'note' ? unreadNotes(unread, rules) : [])];
     // S3: a local attribute that this Vault keeps is still none of the catalogue's, and reported as before.
-    const read = new Set(rules.expected.flatMap(({ from, ifAbsent }) => (ifAbsent === undefined ? (from ?? []) : [])));
-    const local = rules.local ? await countLocal(sql, source, types, read) : [];
-    const typeOf = ({ from }: Expected): string => (from === undefined ? '' : types.get(from)!);
-    const columns = rules.expected.map((e) => `${e.value(typeOf(e))} AS ${named(e.name)}`).join(', ');
-    const wrong = rules.expected.flatMap((expected) =>
-      expected.checks(typeOf(expected)).map((check) => `WHEN ${check.wrong} THEN ${faults.push({ expected, check }) - 1}`),
-    );
+    const notCanonical = table.columns.filter((column) => !expected.some(({ optional }, i) => optional !== 'local' && found[i] === column));
+
+    const first = await check(sql, table, inputs, inputs.some(hasValidMarkers));
+    const { tidied, faults, right, bad } = first.tidied || first.bad.length === 0 ? first : await check(sql, table, inputs, true);
     await sql.run(
-      `CREATE OR REPLACE TEMP ${file.format === 'csv' ? 'TABLE' : 'VIEW'} checked AS
-         SELECT ${columns}, CASE ${wrong.join(' ')} END AS wrong, ${ROW_NUMBER[file.format]} AS number FROM ${source}`,
+      `CREATE OR REPLACE TEMP VIEW staged AS SELECT * EXCLUDE (wrong) ${producer === undefined ? '' : `, ${quoted(producer)} AS producer`}
+         FROM checked ${bad.length > 0 ? 'WHERE wrong IS NULL' : ''}`,
     );
-    const counts = await sql.rows(
-      'SELECT wrong, count(*) AS rows, min(number) AS first, approx_count_distinct(subject) AS subjects FROM checked GROUP BY wrong ORDER BY first',
-    );
-    const bad = counts.filter((row) => row['wrong'] !== null);
-    const [first] = bad;
-    if (first && rules.unmatched === 'refuse') {
-      const { expected, check } = faults[Number(first['wrong'])]!;
-      const { name, from, says } = expected;
-      throw new ImportError('ValueInvalid', `column ${from ?? name}, row ${String(first['first'])}: expected ${check.says ?? says}`);
-    }
-    await sql.run('CREATE OR REPLACE TEMP VIEW staged AS SELECT * EXCLUDE (wrong) FROM checked WHERE wrong IS NULL');
-    const unmatched = bad.map((row): UnmatchedCount => {
-      const { expected, check } = faults[Number(row['wrong'])]!;
-      return { column: expected.from ?? expected.name, reason: check.reason, rows: String(row['rows']), firstRow: String(row['first']) };
-    });
-    const right = counts.find((row) => row['wrong'] === null);
     return {
       rows: (right?.['rows'] as bigint | undefined) ?? 0n,
       subjects: Math.max(1, Number(right?.['subjects'] ?? 1)),
-      unmatched,
-      local,
+      fields: inputs.map(({ field }) => field),
+      tidied,
+      losses: bad.map((row): Loss => {
+        const { field, reason, says } = faults[Number(row['wrong'])]!;
+        return {
+          column: field.from,
+          reason,
+          rows: String(row['rows']),
+          firstRow: String(row['first']),
+          expected: says ?? expectation(field),
+        };
+      }),
+      unread,
+      notes: [
+        ...notes,
+        ...(tidied ? await cellNotes(sql, table, inputs) : []),
+        ...(right || bad.length > 0 ? [] : ['the file has no rows']),
+      ],
+      local: others === 'report' ? await countLocal(sql, table.source, notCanonical) : [],
     };
   });

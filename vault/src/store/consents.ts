@@ -5,6 +5,7 @@ import type { Sql } from './database.ts';
 import { erasedAt, lookAgain, noteErasure } from './erasures.ts';
 import { appendJournal } from './journal.ts';
 import { noteOwnWord } from './own-word.ts';
+import { spellingsOf } from './spellings.ts';
 import {
   consentVersion,
   enrol,
@@ -12,7 +13,7 @@ import {
   NO_ACCOUNTS,
   piecesOf,
   raiseVersion,
-  subjectId,
+  tidyAccount,
   type AccountRange,
   type NewAccounts,
 } from './subjects.ts';
@@ -74,9 +75,15 @@ export const addedConsents = async function* (sql: Sql, source: string, range: A
   if (!yielded) yield { accounts, said: '' };
 };
 
-/** C4: what a subject just said. Never earlier than what is recorded, or erased, so that a wrong clock can't undo it. */
+/** C4: what a subject just said. A revocation counts for every spelling of their name. */
 export const recordConsent = async (sql: Sql, entry: ConsentEntry, subjectKey: string): Promise<void> => {
   const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey);
+  await recordFor(sql, id, accounts, entry);
+  if (entry.state === 'granted') return;
+  for (const other of await spellingsOf(sql, entry.subject)) if (other.id !== id) await recordFor(sql, other.id, NO_ACCOUNTS, entry);
+};
+/** Never earlier than what is recorded, or erased, so that a wrong clock can't undo it. */
+const recordFor = async (sql: Sql, id: bigint, accounts: NewAccounts, entry: ConsentEntry): Promise<void> => {
   const [row] = await sql.rows('SELECT max(time) AS latest FROM consents WHERE id = $id::BIGINT AND usage = $usage', {
     id,
     usage: entry.usage,
@@ -93,9 +100,21 @@ export const recordConsent = async (sql: Sql, entry: ConsentEntry, subjectKey: s
 };
 
 /** C4: records and consents go, who it was goes; account and ledger stay under the keyed hash. False when unknown. */
-export const eraseSubject = async (sql: Sql, subject: string, recordTables: readonly string[], now: number): Promise<boolean> => {
-  const id = await subjectId(sql, subject);
-  if (id === undefined) return false;
+export const eraseSubject = async (
+  sql: Sql,
+  name: string,
+  recordTables: readonly string[],
+  now: number,
+  subjectKey: string,
+): Promise<boolean> => {
+  const spellings = await spellingsOf(sql, name);
+  for (const { id, subject } of spellings) {
+    await tidyAccount(sql, id, subject, subjectKey);
+    await eraseNow(sql, id, recordTables, now);
+  }
+  return spellings.length > 0;
+};
+const eraseNow = async (sql: Sql, id: bigint, recordTables: readonly string[], now: number): Promise<void> => {
   // Never earlier than what they said, so that a wrong clock can't undo it.
   const [row] = await sql.rows('SELECT greatest($now::BIGINT, max(time))::BIGINT AS time FROM consents WHERE id = $id::BIGINT', {
     id,
@@ -105,7 +124,6 @@ export const eraseSubject = async (sql: Sql, subject: string, recordTables: read
   await eraseAccount(sql, id, recordTables);
   const { sequence } = await appendJournal(sql, 'erase', { account: id, time });
   await noteErasure(sql, id, sequence, time);
-  return true;
 };
 
 /** What erasing does to an account's records, consents and name; the ledger stays. */

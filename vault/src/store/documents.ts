@@ -6,11 +6,12 @@
 import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { fromHex } from '@scs/protocol';
+import { tidy } from '@scs/proto/files/spelling.ts';
 import { writeDurably } from '../durable-file.ts';
 import type { Row, Sql } from './database.ts';
 import { dropDocument } from './document-rows.ts';
 import { appendJournal } from './journal.ts';
-import { keysTable } from './schema.ts';
+import { KEY_JOINT, keysTable } from './schema.ts';
 import { openSnapshot } from './snapshots.ts';
 import { hashOf, subjectId } from './subjects.ts';
 import type { VaultStore } from './vault-store.ts';
@@ -45,7 +46,7 @@ export interface NewDocument {
 }
 export type Added =
   | { readonly ok: true; readonly document: string }
-  | { readonly ok: false; readonly code: 'SubjectUnknown' | 'RecordUnknown' | 'TooManyDocuments' | 'DocumentTooLarge' };
+  | { readonly ok: false; readonly code: 'SubjectUnknown' | 'RecordUnknown' | 'TooManyDocuments' | 'DocumentTooLarge' | 'DocumentEmpty' };
 
 const IV = new Uint8Array(12);
 /** As snapshots are sealed: one key, one file. */
@@ -58,10 +59,14 @@ const newNumber = (): bigint => BigInt(`0x${randomBytes(7).toString('hex')}`);
 
 const isRecordOf = async (sql: Sql, store: VaultStore, subject: bigint, { domain, record }: RecordName): Promise<boolean> => {
   if (!store.domains.includes(domain)) return false;
-  const found = await sql.rows(
-    `SELECT 1 FROM ${keysTable(domain)} WHERE subject = $subject::BIGINT AND key = ${hashOf("$domain || '/' || $record")}`,
-    { subject, domain, record, subjectKey: store.keys.subjectKey },
-  );
+  const keys = ['$record', '$tidy', `${KEY_JOINT} || $tidy`].map((key) => hashOf(`$domain || '/' || ${key}`));
+  const found = await sql.rows(`SELECT 1 FROM ${keysTable(domain)} WHERE subject = $subject::BIGINT AND key IN (${keys.join(', ')})`, {
+    subject,
+    domain,
+    record,
+    tidy: tidy(record),
+    subjectKey: store.keys.subjectKey,
+  });
   return found.length > 0;
 };
 const isFullOf = async (sql: Sql, subject: bigint): Promise<boolean> => {
@@ -71,15 +76,20 @@ const isFullOf = async (sql: Sql, subject: bigint): Promise<boolean> => {
   return (count!['one'] as bigint) >= MOST.ofOne || (count!['everybody'] as bigint) >= MOST.ofAll;
 };
 
-/** Of a subject who is known here; the same content again changes nothing. Throws StoreError and JournalError. */
+/** Of a subject who is known here; the same content again is the same document, linked to the record if one is named. Throws StoreError and JournalError. */
 export const addDocument = async (store: VaultStore, { subject: name, content, of, ...given }: NewDocument): Promise<Added> => {
+  if (content.length === 0) return { ok: false, code: 'DocumentEmpty' };
   if (content.length > MAX_DOCUMENT_BYTES) return { ok: false, code: 'DocumentTooLarge' };
   const document = createHmac('sha256', fromHex(store.keys.subjectKey)).update(content).digest('hex');
   const add = async (sql: Sql): Promise<Added> => {
     const subject = await subjectId(sql, name);
     if (subject === undefined) return { ok: false, code: 'SubjectUnknown' };
-    if (await rowOf(sql, subject, document)) return { ok: true, document };
     if (of && !(await isRecordOf(sql, store, subject, of))) return { ok: false, code: 'RecordUnknown' };
+    if (await rowOf(sql, subject, document)) {
+      const link = 'UPDATE documents SET domain = $domain, record = $record WHERE subject = $subject::BIGINT AND document = $document';
+      if (of) await sql.run(link, { ...of, subject, document });
+      return { ok: true, document };
+    }
     if (await isFullOf(sql, subject)) return { ok: false, code: 'TooManyDocuments' };
     const [id, key] = [newNumber(), randomBytes(32)];
     await writeDurably(join(store.folders.documents, `${id}.sealed`), sealed(content, key));

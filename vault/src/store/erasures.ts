@@ -40,7 +40,7 @@ export const erasedAt = async (sql: Sql, id: bigint): Promise<bigint | undefined
   const [row] = await sql.rows('SELECT max(time) AS time FROM erasures WHERE id = $id::BIGINT', { id });
   return (row?.['time'] as bigint | null | undefined) ?? undefined;
 };
-const isAnyErased = async (sql: Sql): Promise<boolean> => (await sql.rows('SELECT 1 FROM erasures LIMIT 1')).length > 0;
+export const isAnyErased = async (sql: Sql): Promise<boolean> => (await sql.rows('SELECT 1 FROM erasures LIMIT 1')).length > 0;
 
 /** SQL: accounts that were erased since the reservation `$id` was made. What it has of them is of before, though they may have come back. */
 export const ERASED_SINCE = '(SELECT id FROM erasures WHERE reservation >= $id::BIGINT)';
@@ -73,7 +73,7 @@ export const leaveOutOldConsents = async (sql: Sql, subjectKey: string): Promise
   return out;
 };
 /** Sequence at which the Vault saw a file of records for the first time, or a Vault of before a restore did. */
-const firstSeen = async (sql: Sql, { digest }: SeenFile): Promise<bigint | undefined> => {
+export const firstSeen = async (sql: Sql, { digest }: SeenFile): Promise<bigint | undefined> => {
   const [row] = await sql.rows("SELECT min(sequence) AS first FROM journal WHERE kind = 'records' AND contains(decode(entry), $digest)", {
     digest,
   });

@@ -120,6 +120,7 @@ const migrations: readonly (readonly string[])[] = [
     'CREATE TABLE feature_sets (task VARCHAR NOT NULL, name VARCHAR NOT NULL, names VARCHAR NOT NULL, expires BIGINT NOT NULL)',
     'CREATE TABLE feature_values (task VARCHAR NOT NULL, id BIGINT NOT NULL, took_part BOOLEAN NOT NULL, numbers BLOB NOT NULL)',
   ],
+  ['ALTER TABLE import_reports ADD COLUMN notes VARCHAR'],
 ];
 export const SCHEMA_VERSION = migrations.length;
 
@@ -129,6 +130,8 @@ export const recordsTable = (domain: string): string => named(`${RECORDS}${domai
 export const BROUGHT_BY = 'import/id';
 /** Names of records that came with one (`mapping.key`), hashed under the Vault's key. */
 export const keysTable = (domain: string): string => named(`keys/${domain}`);
+/** SQL of what stands between the columns of a key. Before a key, it names all records that begin with that key. */
+export const KEY_JOINT = 'chr(31)';
 const SQL_TYPES = { string: 'VARCHAR', integer: 'BIGINT', date: 'DATE' } as const;
 const typeNames = ['string', 'integer', 'date'] as const;
 const NO_ATTRIBUTES: ReadonlySet<string> = new Set(['subject', 'producer', BROUGHT_BY]);
@@ -141,7 +144,7 @@ export interface LocalColumn extends Column {
   /** Column of the files. */
   readonly local: string;
 }
-export const sqlType = ({ type }: Column): (typeof SQL_TYPES)[keyof typeof SQL_TYPES] => SQL_TYPES[type];
+const sqlType = ({ type }: Column): (typeof SQL_TYPES)[keyof typeof SQL_TYPES] => SQL_TYPES[type];
 /** Columns of a domain's records: canonical attributes, its own and those of the domains above it, that were ever in force, by name (S4). */
 export const columnsOf = (catalogue: Catalogue, domain: string): readonly Column[] =>
   catalogue.canonicalAttributes

@@ -1,10 +1,12 @@
 /** Data subjects (rule C4): a lasting number and keyed hash each, and, until erased, who it is. */
+import { tidy } from '@scs/proto/files/spelling.ts';
 import type { Sql } from './database.ts';
+import { spellingsOf } from './spellings.ts';
 
 /** SQL of a subject's keyed hash; `$subjectKey` is bound to hex of the key. Nested, so that hashes can't be extended. */
 export const hashOf = (subject: string): string => `sha256($subjectKey || sha256($subjectKey || ${subject}))`;
 
-export const MAX_SUBJECT_LENGTH = 256;
+export { MAX_NAME_LENGTH as MAX_SUBJECT_LENGTH } from '@scs/proto/files/fields.ts';
 
 /** Accounts numbered from `first`; the keyed hashes in that order, 64 digits each. */
 export interface NewAccounts {
@@ -85,9 +87,18 @@ const lastAccount = async (sql: Sql): Promise<bigint> => {
   return row!['last'] as bigint;
 };
 
+/** By this very name, or else by another spelling of it. */
 export const subjectId = async (sql: Sql, subject: string): Promise<bigint | undefined> => {
   const [row] = await sql.rows('SELECT id FROM subjects WHERE subject = $subject', { subject });
-  return row?.['id'] as bigint | undefined;
+  return (row?.['id'] as bigint | undefined) ?? (await spellingsOf(sql, subject))[0]?.id;
+};
+const hasAccount = async (sql: Sql, subject: string, subjectKey: string): Promise<boolean> =>
+  (await sql.rows(`SELECT 1 FROM accounts WHERE hash = ${hashOf('$subject')}`, { subject, subjectKey })).length > 0;
+/** Before an untidy name is erased, its account takes the hash of the tidy one: then every spelling finds what was spent. */
+export const tidyAccount = async (sql: Sql, id: bigint, subject: string, subjectKey: string): Promise<void> => {
+  const name = tidy(subject);
+  if (name !== subject && !(await hasAccount(sql, name, subjectKey)))
+    await sql.run(`UPDATE accounts SET hash = ${hashOf('$name')} WHERE id = $id::BIGINT`, { id, name, subjectKey });
 };
 
 /** The same for one subject; who is known costs one look. */
@@ -98,7 +109,8 @@ export const enrolOne = async (
 ): Promise<{ readonly id: bigint; readonly accounts: NewAccounts }> => {
   const known = await subjectId(sql, subject);
   if (known !== undefined) return { id: known, accounts: { first: known, hashes: '' } };
-  await sql.run('CREATE OR REPLACE TEMP TABLE newcomer AS SELECT $subject AS subject', { subject });
+  const name = tidy(subject) === subject || (await hasAccount(sql, subject, subjectKey)) ? subject : tidy(subject);
+  await sql.run('CREATE OR REPLACE TEMP TABLE newcomer AS SELECT $name AS subject', { name });
   const accounts = await pieceOf(sql, await enrol(sql, 'newcomer', subjectKey));
   await sql.run('DROP TABLE newcomer');
   return { id: (await subjectId(sql, subject))!, accounts };

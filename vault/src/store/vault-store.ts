@@ -313,7 +313,7 @@ export class VaultStore {
   }
   async erase(subject: string): Promise<boolean> {
     const known = await this.write('erase', async (sql) => {
-      const erased = await eraseSubject(sql, subject, this.#recordTables(), this.#now());
+      const erased = await eraseSubject(sql, subject, this.#recordTables(), this.#now(), this.keys.subjectKey);
       await forgetSnapshots(sql);
       return erased;
     });

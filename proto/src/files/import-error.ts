@@ -1,5 +1,5 @@
 /** Why a file was not imported: says the column and the row, never a value. */
-import { CodedError } from '@scs/proto/program/coded-error.ts';
+import { CodedError } from '../program/coded-error.ts';
 
 export type ImportCode =
   | 'FileMissing'
@@ -13,5 +13,7 @@ export type ImportCode =
   | 'ColumnTypeInvalid'
   | 'MappingInvalid'
   | 'ValueInvalid'
+  | 'KeyNotUnique'
+  | 'NothingMapped'
   | 'TimeZoneUnknown';
 export class ImportError extends CodedError<ImportCode> {}

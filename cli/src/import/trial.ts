@@ -1,0 +1,78 @@
+/** What a Vault would make of a file's rows, found without one. */
+import { cellReader, fully } from '@scs/proto/files/cells.ts';
+import { SHOWN_RECORDS, type Loss, type Trial } from '@scs/proto/files/check.ts';
+import { expectation, folded, isAttribute, matchColumns, partitionsOf, type Field } from '@scs/proto/files/fields.ts';
+import { absentNotes, cellNote, type CellNote } from '@scs/proto/files/notes.ts';
+import { FLOATED, tidy } from '@scs/proto/files/spelling.ts';
+import type { FileRows } from './rows.ts';
+
+/** Keys are compared in memory. */
+const MOST_KEYS = 2_000_000;
+const ROWS_A_LINE = 500_000;
+const floated = fully(FLOATED);
+
+/** Reads a field's cells, and counts what is to be said of them. */
+const notingReader = (field: Field, type: string) => {
+  const readTidy = cellReader(field, type);
+  const counts = new Map<CellNote, number>();
+  const note = (which: CellNote) => counts.set(which, (counts.get(which) ?? 0) + 1);
+  const read = (raw: string | null) => {
+    if (raw === null || type !== 'VARCHAR') return readTidy(raw);
+    const cell = tidy(raw);
+    if (cell !== raw) note('respelled');
+    if (cell !== '' && field.markers.includes(cell)) note('marked');
+    if (field.doubtful?.includes(cell)) note('doubtful');
+    if (field.kind === 'name' && floated.test(raw)) note('floated');
+    return readTidy(cell);
+  };
+  return { field, read, notes: () => [...counts].map(([which, rows]) => cellNote(field, which, rows)) };
+};
+
+/** Throws ImportError. */
+export const trialOf = async (file: FileRows, path: string, fields: readonly Field[], progress: (line: string) => void): Promise<Trial> => {
+  const partitions = partitionsOf(path).filter(([name]) => !file.columns.some((own) => folded(own.name) === folded(name)));
+  const columns = [
+    ...file.columns.map((column, i) => ({ ...column, of: (row: readonly (string | null)[]) => row[i] ?? null })),
+    ...partitions.map(([name, value]) => ({ name, type: 'VARCHAR', of: () => value })),
+  ];
+  const found = matchColumns(fields, columns, file.shape);
+  const readers = fields.flatMap((field, i) => (found[i] ? [{ ...notingReader(field, found[i].type), of: found[i].of }] : []));
+  const keyed = fields.some(({ name }) => name === 'key');
+  const [losses, keys, records] = [new Map<string, Loss>(), new Map<string, string>(), [] as Trial['records'][number][]];
+  let [number, rows, duplicates] = [0, 0, 0];
+  let shared: number | undefined;
+
+  const recordOf = (row: readonly (string | null)[]): Trial['records'][number] | undefined => {
+    const record: Record<string, string | null> = {};
+    for (const [field, value] of readers.map((reader) => [reader.field, reader.read(reader.of(row))] as const)) {
+      if (value === null || typeof value === 'string') {
+        record[field.name] = value;
+        continue;
+      }
+      const { reason, says: expected = expectation(field) } = value;
+      const loss = losses.get(field.name + reason) ?? { column: field.from, reason, expected, rows: '0', firstRow: String(number) };
+      losses.set(field.name + reason, { ...loss, rows: String(Number(loss.rows) + 1) });
+      return undefined;
+    }
+    return record;
+  };
+  const compare = (record: Trial['records'][number]): void => {
+    const of = (which: (field: Field) => boolean): string => JSON.stringify(fields.filter(which).map(({ name }) => record[name]));
+    const [key, values] = [of(({ kind }) => kind === 'name' || kind === 'part'), of(isAttribute)];
+    const before = keys.get(key);
+    if (before === undefined) return void (keys.size < MOST_KEYS && keys.set(key, values));
+    duplicates++;
+    if (before !== values) shared ??= number;
+  };
+  for await (const batch of file.batches())
+    for (const row of batch) {
+      if (++number % ROWS_A_LINE === 0) progress(`${number} rows are checked`);
+      const record = recordOf(row);
+      if (record && ++rows <= SHOWN_RECORDS) records.push(record);
+      if (record && keyed) compare(record);
+    }
+  const notes = [...file.notes, ...absentNotes(fields, found), ...new Set(readers.flatMap((reader) => reader.notes()))];
+  if (keys.size === MOST_KEYS) notes.push(`this check looks for repeats of the first ${MOST_KEYS} keys, and a Vault for those of all`);
+  const unread = columns.filter((column) => !found.includes(column)).map(({ name }) => name);
+  return { rows, duplicates, shared, records, losses: [...losses.values()], unread, notes };
+};

@@ -1,0 +1,75 @@
+/** Cells as files have them. The Vault's SQL and the plugin's JavaScript must both give what the table says. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { cellReader } from '@scs/proto/files/cells.ts';
+import { INSTANT, type Field } from '@scs/proto/files/fields.ts';
+import { SPACES, tidy } from '@scs/proto/files/spelling.ts';
+import { quoted } from '../store/database.ts';
+import { tidySql } from '../store/spellings.ts';
+import { storeForFiles } from '../testing/files-for-test.ts';
+import { cellOf, readField } from './columns.ts';
+
+const { store } = await storeForFiles();
+type How = Pick<Field, 'kind'> & Partial<Field>;
+const fieldOf = (how: How): Field => ({ name: 'x', from: 'x', markers: [], ...how });
+const select = async (value: string, type: string, cells: readonly string[]) => {
+  const from = `(SELECT unnest([${cells.map(quoted).join(', ')}])::${type} AS ${cellOf('x')})`;
+  return (await store.database.read((sql) => sql.rows(`SELECT ${value} AS found FROM ${from}`))).map((row) => row['found']);
+};
+const bySql = (how: How, type: string, cells: readonly string[]) => {
+  const { value, checks } = readField(fieldOf(how), type);
+  return select(
+    `CASE ${checks.map(({ wrong, reason }) => `WHEN ${wrong} THEN '${reason}'`).join(' ')} ELSE (${value})::VARCHAR END`,
+    type,
+    cells,
+  );
+};
+const byScript = (how: How, type: string, cells: readonly string[]) =>
+  cells.map(cellReader(fieldOf(how), type)).map((found) => (typeof found === 'string' ? found : found?.reason));
+
+const [DAY, SHAPE, RANGE, TEXT] = ['2024-03-01', 'TypeInvalid', 'OutOfRange', 'VARCHAR'];
+const CENTS: How = { kind: 'integer', scale: 2 };
+const date = (dateFormat?: string): How => ({ kind: 'date', dateFormat, timeZone: 'America/New_York' });
+const offsets = ['21:30:00-05:00', '01:30:00+0800', '21:30:00Z', '12:00:00+00'].map((time) => [`${DAY}T${time}`, DAY] as const);
+test.each<[How, string, Record<string, string>]>([
+  [{ kind: 'integer' }, TEXT, { '1250.0': '1250', '+07': '7', '12.00': SHAPE, '1.000': SHAPE, $4: SHAPE, '1e3': SHAPE }],
+  [CENTS, TEXT, { '12.5': '1250', '$1,234.50': '123450', '(4.50)': '-450', '4.50-': '-450', '-$4': '-400', '.5': '50' }],
+  [CENTS, TEXT, { '12,50': SHAPE, '1.250': SHAPE, '1,250': SHAPE, '0.125': SHAPE, '4.50 CR': SHAPE, '12.5000': '1250' }],
+  [{ ...CENTS, decimal: 'comma' }, TEXT, { '1.234,50 €': '123450', '1 250': '125000', 'EUR -4,99': '-499', '12.50': SHAPE }],
+  [CENTS, 'DOUBLE', { '4.99': '499', '14.969999999999999': '1497', '0.125': SHAPE, '1e30': RANGE }],
+  [CENTS, 'FLOAT', { '4.99': '499' }],
+  [CENTS, 'DECIMAL(38,3)', { '12.500': '1250', '12.505': SHAPE }],
+  [{ kind: 'integer' }, 'BOOLEAN', { true: '1', false: '0' }],
+  [date(), TEXT, { [`${DAY} 23:59:59.5 -0500`]: DAY, '0024-03-01': RANGE, '2024-02-30': RANGE, '1/3/2024': SHAPE, infinity: SHAPE }],
+  [date('%Y-%m-%dT%H:%M:%S%z'), TEXT, Object.fromEntries(offsets)],
+  [date('%Y-%m-%d %H:%M -0500'), TEXT, { [`${DAY} 23:30 -0400`]: DAY }],
+  [date('%d.%m.%Y'), TEXT, { '1.3.2024': DAY, '1.3.24': RANGE, '31.02.2024': RANGE }],
+  [date('%B %d, %Y'), TEXT, { 'March 1, 2024': DAY }],
+  [date('%d-%b-%y %I:%M %p'), TEXT, { '01-MAR-24 11:30 PM': DAY }],
+  [date(), 'INTEGER', { 20240301: DAY, 2024111: SHAPE, 17000: SHAPE }],
+  [date('excel'), TEXT, { '45352.99': DAY }],
+  [date('unix-days'), 'INTEGER', { 19783: DAY }],
+  [date('unix-seconds'), 'BIGINT', { 1709346600: DAY, 1709346600000: RANGE }],
+  [date(), INSTANT, { '2024-03-02T02:30:00Z': DAY }],
+  [date('%d.%m.%Y'), 'TIMESTAMP_NS', { [`${DAY} 23:59:59`]: DAY }],
+  [{ kind: 'name' }, 'DECIMAL(38,2)', { '450.00': '450', '4.50': SHAPE }],
+  [{ kind: 'name' }, 'DOUBLE', { '45.0': '45', '1.5': SHAPE, '9007199254740993': SHAPE }],
+  [{ kind: 'name' }, TEXT, { '0045': '0045', '4.51E+12': SHAPE, 'a+b@c': 'a+b@c' }],
+  [{ kind: 'string', values: [{ from: '17', to: 'tea' }] }, 'DOUBLE', { '17.0': 'tea', 18: 'ValueUnknown' }],
+  [{ kind: 'string', values: [{ from: 'true', to: 'tea' }] }, 'BOOLEAN', { true: 'tea' }],
+])('%j from %s', async (how, type, cells) => {
+  expect(await bySql(how, type, Object.keys(cells))).toEqual(Object.values(cells));
+  expect(byScript(how, type, Object.keys(cells))).toEqual(Object.values(cells));
+});
+
+const texts = (parts: readonly string[]): string[] =>
+  fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 6 }), { seed: 1, numRuns: 2000 });
+test.each<How>([{ kind: 'integer' }, CENTS, { ...CENTS, decimal: 'comma' }])('both read made-up amounts alike: %j', async (how) => {
+  const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')']);
+  expect(await bySql(how, TEXT, cells)).toEqual(byScript(how, TEXT, cells));
+});
+test('both tidy texts alike, and once is enough', async () => {
+  const cells = texts([...SPACES.split(''), '="', '="', '"', '"', 'e', 'e', '\u0301', 'é']);
+  expect(await select(tidySql(cellOf('x')), TEXT, cells)).toEqual(cells.map(tidy));
+  expect(cells.map(tidy).map(tidy)).toEqual(cells.map(tidy));
+});

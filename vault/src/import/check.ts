@@ -1,0 +1,56 @@
+/** `import --check` in a Vault: the file is staged as an import stages it, beside the writer, and forgotten. */
+import type { Mapping } from '@scs/protocol';
+import { checkFile, SAMPLE_ROWS, SHOWN_RECORDS, type Trial } from '@scs/proto/files/check.ts';
+import { INSTANT } from '@scs/proto/files/fields.ts';
+import type { Sample } from '@scs/proto/files/propose.ts';
+import type { Sql } from '../store/database.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { repeatedKeys } from './duplicates.ts';
+import { rulesOf, type Progress, type RecordOptions } from './import.ts';
+import { stage, type StagingRules } from './staging.ts';
+import { parquetTable, reading, withTable, type ImportFile, type Table, type TableColumn } from './table.ts';
+
+const textOf = ({ sql, type }: TableColumn): string => {
+  if (type === 'BLOB') return `try(decode(${sql}))`;
+  return type === INSTANT ? `timezone('UTC', ${sql}) || 'Z'` : `${sql}::VARCHAR`;
+};
+const sampleOf = async (store: VaultStore, path: string): Promise<Sample> => {
+  const table = await parquetTable(store, path);
+  const select = `SELECT [${table.columns.map(textOf).join(', ')}] AS cells FROM ${table.source} LIMIT ${SAMPLE_ROWS}`;
+  const rows = await store.database.read((sql) => reading(table, () => sql.rows(select)));
+  return {
+    columns: table.columns.map(({ name, type }) => ({ name, type: type === 'BLOB' ? 'VARCHAR' : type })),
+    rows: rows.map((row) => row['cells'] as Sample['rows'][number]),
+  };
+};
+const trialOf = async (sql: Sql, table: Table, rules: StagingRules): Promise<Trial> => {
+  const staged = await stage(sql, table, rules);
+  const first = await sql.rows(`SELECT COLUMNS(*)::VARCHAR FROM (FROM staged ORDER BY number LIMIT ${SHOWN_RECORDS})`);
+  const keyed = staged.fields.some(({ name }) => name === 'key');
+  const repeated = keyed ? await repeatedKeys(sql, staged) : { duplicates: 0, shared: undefined };
+  return { ...staged, ...repeated, rows: Number(staged.rows), records: first as Trial['records'] };
+};
+
+/** Throws the ImportError with which an import would refuse the file. */
+export const checkRecords = async (
+  store: VaultStore,
+  domain: string,
+  file: ImportFile,
+  say: Progress,
+  { mapping, name = '' }: RecordOptions = {},
+): Promise<void> => {
+  // A domain or a mapping that doesn't fit is found before the file is read.
+  rulesOf(store, domain, mapping);
+  const attempt = (tried: Mapping): Promise<Trial> => {
+    const rules = rulesOf(store, domain, tried);
+    return withTable(store, { file, name, rules }, say, async (table) => {
+      const { taken, close } = await store.database.setAside((sql) => trialOf(sql, table, rules), 'check');
+      await close();
+      return taken;
+    });
+  };
+  await checkFile(
+    { ...file, name, domain, attributes: store.columnsOf(domain), mapping, sampleParquet: () => sampleOf(store, file.path), attempt },
+    say,
+  );
+};

@@ -1,0 +1,60 @@
+/** The columns of a file of consents (rule C4). */
+import { usages } from '@scs/protocol';
+import { INSTANT } from '@scs/proto/files/fields.ts';
+import { quoted } from '../store/database.ts';
+import { cellOf, matches, type Check, type Expected, type Read } from './columns.ts';
+import { instantSql, type Offsets } from './local-time.ts';
+
+/** No others: somebody may be held as NULL or NA, and must be able to revoke. */
+const markers = ['', '\\N'];
+const choiceOf = (name: string): string => `lower(${cellOf(name)}::VARCHAR)`;
+const choice = (name: string, choices: readonly string[]): Expected => {
+  const wrong = `(${choiceOf(name)} IN (${choices.map(quoted).join(', ')})) IS NOT TRUE`;
+  return {
+    name,
+    from: name,
+    kind: 'string',
+    markers,
+    read: () => ({ value: choiceOf(name), checks: [{ reason: 'ValueUnknown', wrong, says: choices.join(', ') }] }),
+  };
+};
+
+const A_DATE = '\\s*[0-9]{4}[^0-9][0-9]{1,2}[^0-9][0-9]{1,2}\\s*';
+/** Text without an offset: `2024-03-01`, `2024/03/01 21:30`. */
+const LOCAL_TIME = `${A_DATE}T?[0-9:.\\s]*`;
+const timeOf = (type: string, now: number, offsets: readonly Offsets[] | undefined): Read => {
+  const cell = cellOf('time');
+  const isLocal = type === 'VARCHAR' ? matches(cell, LOCAL_TIME) : String(type !== INSTANT);
+  let instant = `epoch_ms(try_cast(${cell} AS TIMESTAMPTZ))`;
+  if (offsets !== undefined && type !== INSTANT) {
+    const written = `epoch_ms(try_cast(${cell} AS TIMESTAMP))`;
+    const isDate = type === 'VARCHAR' ? matches(cell, A_DATE) : String(type === 'DATE');
+    const earliest = instantSql(written, offsets, 'most');
+    const latest = `(${instantSql(written, offsets, 'least')} + CASE WHEN ${isDate} THEN 86399999 ELSE 0 END)`;
+    // Nobody revokes in the future: today's date means today until now.
+    const local = `CASE WHEN ${choiceOf('state')} = 'revoked' THEN greatest(${earliest}, least(${latest}, ${now})) ELSE ${earliest} END`;
+    instant = `CASE WHEN ${isLocal} THEN ${local} ELSE ${instant} END`;
+  }
+  const withoutOffset: Check = {
+    reason: 'TypeInvalid',
+    wrong: isLocal,
+    says: 'a time with its offset from UTC, as 2024-03-01T21:30:00-05:00. If the file has local times, say of which time zone: import --consents --time-zone America/New_York',
+  };
+  return {
+    value: `make_timestamptz(1000 * ${instant})`,
+    checks: [
+      { reason: 'Missing', wrong: `${cell} IS NULL` },
+      ...(offsets === undefined ? [withoutOffset] : []),
+      { reason: 'TypeInvalid', wrong: `NOT coalesce(isfinite(try_cast(${cell} AS TIMESTAMPTZ)), false)` },
+      { reason: 'OutOfRange', wrong: `coalesce(NOT ${instant} BETWEEN 0 AND ${now}, true)` },
+    ],
+  };
+};
+
+/** Times after `now` are refused, and without `offsets` local times are too. */
+export const consentColumns = (now: number, offsets: readonly Offsets[] | undefined): readonly Expected[] => [
+  { name: 'subject', from: 'subject', kind: 'name', markers },
+  choice('usage', usages),
+  choice('state', ['granted', 'revoked']),
+  { name: 'time', from: 'time', kind: 'time', markers, read: (type) => timeOf(type, now, offsets) },
+];

@@ -1,0 +1,89 @@
+/**
+ * Staged records that came before, by their key or by their values. Both are compared within one
+ * subject (S8, B7): if another's record could push one out, one person would change who else is
+ * counted, and noise covers one person.
+ */
+import { isAttribute } from '@scs/proto/files/fields.ts';
+import { named, type Sql } from '../store/database.ts';
+import { KEY_JOINT, keysTable, recordsTable } from '../store/schema.ts';
+import { dropStaged } from '../store/staged.ts';
+import { hashOf } from '../store/subjects.ts';
+import { written, type Staged } from './staging.ts';
+
+export const attributesOf = ({ fields }: Staged): readonly string[] => fields.filter(isAttribute).map(({ name }) => named(name));
+const keyParts = ({ fields }: Staged): readonly string[] => fields.filter(({ kind }) => kind === 'part').map(({ name }) => named(name));
+const wholeKey = (staged: Staged): string =>
+  ['key', ...keyParts(staged).map((part) => `coalesce(${part}, '')`)].join(` || ${KEY_JOINT} || `);
+const hashed = (key: string): string => hashOf(`$domain || '/' || ${key}`);
+const count = async (sql: Sql, from: string): Promise<bigint> => (await sql.rows(`SELECT count(*) AS n FROM ${from}`))[0]!['n'] as bigint;
+
+/** Within the file: how many rows repeat a key, and the first of them that has other values. */
+export const repeatedKeys = async (
+  sql: Sql,
+  staged: Staged,
+): Promise<{ readonly duplicates: number; readonly shared: number | undefined }> => {
+  const values = `hash(${['subject', ...attributesOf(staged)].join(', ')})`;
+  const [row] = await sql.rows(
+    `SELECT count(*) AS duplicates, min(number) FILTER (differs) AS shared FROM (
+       SELECT number, ${values} <> first_value(${values}) OVER same AS differs FROM staged
+       WINDOW same AS (PARTITION BY subject, ${wholeKey(staged)} ORDER BY number) QUALIFY row_number() OVER same > 1)`,
+  );
+  return { duplicates: Number(row!['duplicates']), shared: row!['shared'] === null ? undefined : Number(row!['shared']) };
+};
+
+/** Drops the records whose key their subject has had before, in this file or another. `keepKeys` stores the others' keys. */
+export const dropKnownKeys = async (sql: Sql, staged: Staged, domain: string, subjectKey: string) => {
+  // A record may have come before keys were tidied, or before the mapping had `keyWith`.
+  const spellings = [
+    hashed(wholeKey(staged)),
+    ...(keyParts(staged).length > 0 ? [hashed('key')] : []),
+    ...(staged.tidied ? [`CASE WHEN ${written('key')} <> key THEN ${hashed(written('key'))} END`] : []),
+  ];
+  const unknown = spellings.map(
+    (_, i) =>
+      `ANTI JOIN (SELECT s.subject AS subject, k.key AS key${i} FROM ${keysTable(domain)} k JOIN subjects s ON s.id = k.subject) USING (subject, key${i})`,
+  );
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE kept AS SELECT subject, min(number) AS number, key0 AS key
+       FROM (SELECT number, subject, ${spellings.map((hash, i) => `${hash} AS key${i}`).join(', ')} FROM staged) ${unknown.join(' ')} GROUP BY subject, key0`,
+    { subjectKey, domain },
+  );
+  const duplicates = (await count(sql, 'staged')) - (await count(sql, 'kept'));
+  if (duplicates === 0n) return { duplicates, shared: undefined };
+  const { shared } = await repeatedKeys(sql, staged);
+  await dropStaged(sql, 'number NOT IN (SELECT number FROM kept)');
+  return { duplicates, shared };
+};
+export const keepKeys = async (sql: Sql, staged: Staged, domain: string, subjectKey: string): Promise<void> => {
+  await sql.run(`INSERT INTO ${keysTable(domain)} SELECT s.id, k.key FROM kept k JOIN subjects s USING (subject)`);
+  await sql.run('DROP TABLE kept');
+  // By this a document finds its receipt, whose lines have keys of their own.
+  if (keyParts(staged).length > 0)
+    await sql.run(
+      `INSERT INTO ${keysTable(domain)} SELECT s.id, ${hashed(`${KEY_JOINT} || key`)} FROM (SELECT DISTINCT subject, key FROM staged) JOIN subjects s USING (subject)`,
+      { subjectKey, domain },
+    );
+};
+
+/** SQL of the numbers of those `rows` that are held. Equal records count: of two equal coffees, one may be new. */
+const heldAmong = (rows: string, staged: Staged, domain: string): string => {
+  const values = attributesOf(staged);
+  const equal = ['n.id = h.subject', ...values.map((name) => `n.${name} IS NOT DISTINCT FROM h.${name}`)].join(' AND ');
+  return `(WITH n AS (SELECT *, row_number() OVER (PARTITION BY ${['id', ...values].join(', ')} ORDER BY number) AS nth FROM ${rows} JOIN subjects USING (subject))
+    SELECT number FROM n JOIN (
+      SELECT ${['subject', ...values].join(', ')}, count(*) AS held FROM ${recordsTable(domain)} WHERE subject IN (SELECT id FROM n) GROUP BY ALL
+    ) h ON ${equal} WHERE nth <= held)`;
+};
+/** For cumulative files. Gives how many were dropped. */
+export const dropHeld = async (sql: Sql, staged: Staged, domain: string): Promise<bigint> => {
+  const before = await count(sql, 'staged');
+  await dropStaged(sql, `number IN ${heldAmong('staged', staged, domain)}`);
+  return before - (await count(sql, 'staged'));
+};
+const PROBED = 100n;
+/** Whether a third of the first and last rows are held already: an export grows at one of its ends. */
+export const seemsCumulative = async (sql: Sql, staged: Staged, domain: string): Promise<boolean> => {
+  if ((await sql.rows(`SELECT 1 FROM ${recordsTable(domain)} LIMIT 1`)).length === 0) return false;
+  const held = await count(sql, heldAmong(`(FROM staged WHERE number <= ${PROBED} OR number > ${staged.rows - PROBED})`, staged, domain));
+  return held > 0n && (held * 3n >= staged.rows || held * 3n >= 2n * PROBED);
+};

@@ -1,0 +1,165 @@
+/** Files and folders as systems write them: each is read right, or refused with cause and place. */
+import { readdir } from 'node:fs/promises';
+import { gzipSync } from 'node:zlib';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { csvLayout, csvRows } from '@scs/proto/files/csv.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
+import { addDocument, documentsBy } from '../store/documents.ts';
+import { DOMAIN, parquetOf, PRODUCER } from '../testing/a-store.ts';
+import { aMapping, storeForFiles, type Given } from '../testing/files-for-test.ts';
+import { checkRecords } from './check.ts';
+import { importConsents, importRecords } from './import.ts';
+import { importReports } from './report.ts';
+import { withTable } from './table.ts';
+
+const { store, put, load, loadFolders, held } = await storeForFiles();
+const quiet = (): void => undefined;
+const FILE = 'who,what\nann,tea\nzoë,café\n';
+const BOTH = ['ann:tea', 'zoë:café'];
+type Content = string | Uint8Array;
+
+test.each<[string, Content, Given?]>([
+  ['semicolons, and a title', `sep=;\nSales, March\n\n${FILE.replaceAll(',', ';')}`],
+  ['tabs in UTF-16', Buffer.from(`\ufeff${FILE.replaceAll(',', '\t')}`, 'utf16le')],
+  ['Latin-1', Buffer.from(FILE, 'latin1'), { csv: { encoding: 'latin1' } }],
+  ['UTF-8 among files in Latin-1', FILE, { csv: { encoding: 'latin1' } }],
+  ['gzip', gzipSync(FILE)],
+  ['spaces, capitals and decomposed letters', 'Who, WHAT\n="ann", "tea"\nzoe\u0308\u00a0, cafe\u0301 \n'],
+  ['unnamed and doubled columns', ',who,x,x,what,\n0,ann,5" nail,,tea,\n1,zoë,,,café,\n'],
+  ['closing delimiters', 'who,what\nann,tea,\nzoë,café,\n'],
+  ['two files joined', 'who,what\nann,tea\nwho,what\nzoë,café\n'],
+  ['all line ends, empty rows and the end of DOS', 'who,what\r\nann,tea\r,\n\nzoë,café\x1a'],
+  ['no header', 'ann|tea\nzoë|café', { csv: { columns: ['who', 'what'] } }],
+])('CSV with %s', async (_, content, more) => {
+  await load(content, more);
+  expect(await held()).toEqual(BOTH);
+  expect(await readdir(store.folders.incoming)).toEqual([]);
+});
+
+test.each<[string, Content, Given?]>([
+  ['row 1: it has 3 cells and the header has 2', 'who,what\nSmith, John,\nann,tea\n'],
+  ['row 2 (line 5): it has 1 cells', 'who,what\n\nann,"t\na"\nSmith\n'],
+  ['column who, row 2 (line 5): expected a value', 'who,what\n\nann,"t\na"\n\\N,tea\n'],
+  ['row 1: a quote is not closed', 'who,what\n"Smith,tea\n"ann",tea\n'],
+  ['row 40001: it is not in the encoding utf-8', Buffer.from(`who,what\n${'ann,tea\n'.repeat(40_000)}zoë,tea\n`, 'latin1')],
+  ['column what is missing; the file has who, item, delimited by ";"', 'who;item\nSmith;tea\n'],
+  ['column what is there twice', 'who,what,what\nSmith,tea,tea\n'],
+  ['the first line is taken as the header', 'Smith,tea\n'],
+  ['no column is an attribute', FILE, { attributes: [] }],
+  ['no row maps; column who, row 1', 'who,what\n,tea\n', { unmatched: 'skip' }],
+  ['the month as %m', FILE, { attributes: [{ attribute: 'purchase.day', column: 'what', dateFormat: '%d.%M.%Y' }] }],
+  ['Excel workbook', 'PK\x03\x04'],
+  ['it is HTML', '<!DOCTYPE html>'],
+  ['gzip: it is cut short', gzipSync(FILE).subarray(0, 20)],
+])('refused, without a value: %s', async (says, content, more) => {
+  const error: unknown = await load(content, more).catch((thrown: unknown) => thrown);
+  expect(String(error)).toContain(says);
+  expect(String(error)).not.toContain('Smith');
+  expect(await held()).toEqual([]);
+});
+
+test('whatever the text, the database gets the rows that the parser finds, or the same refusal', async () => {
+  const cell = fc.constantFrom('a', 'a', 'é', '', ' ', '"b,""c"', '"\n"', '"\r\n"', ' "d"', 'e"', '#', '""');
+  const row = fc
+    .tuple(cell, cell, fc.constantFrom('\n', '\n', '\n', '\n', '\r\n', '\r', ',\n', ''))
+    .map(([a, b, end]) => `${a},${b}${end}`);
+  const refusal = (error: unknown) => (error instanceof ImportError ? error.message : expect.unreachable(String(error)));
+  for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 2, numRuns: 100 })) {
+    const path = await put('a.csv', `who,what\n${rows.join('')}`);
+    const parse = async () => {
+      const found: unknown[] = [];
+      for await (const some of csvRows(path, await csvLayout(path, ['who'])))
+        found.push(...some.map(({ cells }) => ({ c0: cells[0] || null, c1: cells[1] || null })));
+      return found;
+    };
+    const wanted = {
+      file: { path, format: 'csv' },
+      name: '',
+      rules: { expected: [{ name: '', from: 'who', kind: 'name', markers: [] }] },
+    } as const;
+    const read = withTable(store, wanted, quiet, ({ source }) => store.database.read((sql) => sql.rows(`FROM ${source}`)));
+    expect(await read.catch(refusal), JSON.stringify(rows)).toEqual(await parse().catch(refusal));
+  }
+});
+
+test('markers are missing values, and the report says what was changed', async () => {
+  await load('who,what\nann ,\\N\nbob,NA\n');
+  expect((await importReports(store)).at(-1)!.notes.join('\n')).toMatch(
+    /no column for household.age, purchase.day.*\n.*what: 1 rows mark.*\n.*what: 1 rows have NA.*\n.*who: 1 rows lost spaces/,
+  );
+  await load('who,what\ncem,NULL\ndan,-99\n', { missing: ['-99'] });
+  expect(await held()).toEqual(['ann:', 'bob:NA', 'cem:NULL', 'dan:']);
+});
+
+test('Parquet with binary text, NaN and a column that hides the numbers of rows', async () => {
+  const path = await parquetOf(
+    store,
+    `SELECT 'ann'::BLOB AS subject, unnest([17, 'NaN'::DOUBLE]) AS "purchase.commodity", 'x' AS file_row_number, '${PRODUCER}' AS producer`,
+  );
+  expect((await importRecords(store, DOMAIN, { path, format: 'parquet' }, quiet)).notes).toContain(
+    'columns that are not read: file_row_number',
+  );
+  expect(await held()).toEqual(['ann:', 'ann:17']);
+});
+
+test("a receipt's lines need a key of several columns, which knows the receipts of before, and documents find them", async () => {
+  const before = 'who,what,receipt,line\nann,jam,r0,1\n';
+  const lines = `${before}ann,tea,r1,1\nann,ale,r1,2\n`;
+  await load(before, { key: 'receipt' });
+  await expect(load(lines, { key: 'receipt' })).rejects.toThrow(/column receipt, row 3: .*mapping.keyWith/);
+  await load(lines, { key: 'receipt', keyWith: ['line'] });
+  await load(`${lines}ann,tea,r1,3\n`, { key: 'receipt', keyWith: ['line'] });
+  expect(await held()).toEqual(['ann:ale', 'ann:jam', 'ann:tea', 'ann:tea']);
+
+  const picture = { subject: 'ann', name: 'a.png', content: Buffer.from('picture'), time: 1 };
+  expect(await addDocument(store, { ...picture, content: Buffer.alloc(0) })).toMatchObject({ code: 'DocumentEmpty' });
+  await addDocument(store, picture);
+  expect(await addDocument(store, { ...picture, of: { domain: DOMAIN, record: 'r9' } })).toMatchObject({ code: 'RecordUnknown' });
+  await addDocument(store, { ...picture, of: { domain: DOMAIN, record: 'r1' } });
+  expect(await documentsBy(store, 'ann')).toMatchObject([{ of: { record: 'r1' } }]);
+});
+
+test('a cumulative export brings what is new, equal records too; where the mapping is silent, a note tells of it', async () => {
+  await load(FILE);
+  expect(await load(`${FILE}ann,tea\nbob,tea\n`, { cumulative: true })).toMatchObject({ rows: 2n, duplicates: 2n });
+  expect((await load('who,what\nann,jam\n')).notes.join()).not.toContain('cumulative');
+  expect((await load(`${FILE}cem,tea\n`)).notes.join()).toContain('mapping.cumulative');
+});
+
+test('a folder is read with its subfolders, each content once; one without data is told of and holds up no other', async () => {
+  await put('in/A[1].CSV', FILE);
+  await put('in/A1.CSV', 'who,what\nbob,jam\n');
+  await put('in/old/a.csv.gz', gzipSync(FILE));
+  for (const name of ['in/._a.csv', 'in/_temporary/a.csv', 'none/a.txt', 'delta/_delta_log/0.json']) await put(name, 'x');
+  await expect(loadFolders(['none/', 'in/'])).rejects.toThrow(/^none\/: no file was found .* has a.txt$/);
+  expect(await held()).toEqual(['ann:tea', 'bob:jam', 'zoë:café']);
+  await expect(loadFolders(['delta/'])).rejects.toThrow('a Delta table');
+});
+
+test('partitions are columns, and a file that came in without them does not come again', async () => {
+  await load(FILE);
+  await put('t/what=tea/b.csv', FILE);
+  for (const what of ['jam', 'a%2Fb']) await put(`t/what=${what}/a.csv`, 'who\nbob\n');
+  await loadFolders(['t/', 't']);
+  expect(await held()).toEqual(['ann:tea', 'bob:a/b', 'bob:jam', 'zoë:café']);
+});
+
+test.each(['2024/03/01 10:00:00', '2024-03-01 10:00:00 ', '2024-03-01  10:00'])('C4: "%s" is a local time', async (time) => {
+  const file = { path: await put('c.csv', `Subject;Usage;State;Time;Source\nann;Marketing;REVOKED;${time};crm\n`), format: 'csv' } as const;
+  await expect(importConsents(store, file, Date.now(), quiet)).rejects.toThrow('--time-zone');
+  expect(await importConsents(store, file, Date.now(), quiet, 'UTC')).toMatchObject({ rows: 1n });
+});
+
+test('a check proposes, shows and counts, and stores nothing', async () => {
+  const lines: string[] = [];
+  const path = await parquetOf(
+    store,
+    "SELECT 45::DECIMAL(38,0) AS customer_id, TIMESTAMPTZ '2024-03-01 10:00:00Z' AS sold, 'tea' AS product",
+  );
+  await checkRecords(store, DOMAIN, { path, format: 'parquet' }, (line) => lines.push(line));
+  expect(lines.join('\n')).toMatch(/subject: customer_id.*timeZone: UTC.*45 +tea +2024-03-01.*1 of 1 rows map/s);
+  const file = { path: await put('a.csv', `${FILE},jam\n`), format: 'csv' } as const;
+  await expect(checkRecords(store, DOMAIN, file, quiet, { mapping: aMapping() })).rejects.toThrow('column who, row 3');
+  expect(await held()).toEqual([]);
+});

@@ -1,0 +1,40 @@
+/** Staged rows of subjects whom an earlier release stored under an untidy name (rules B5, C4; docs/adr/0041). */
+import type { Sql } from '../store/database.ts';
+import { isUntidy, tidySql } from '../store/spellings.ts';
+import { dropStaged } from '../store/staged.ts';
+import { hashOf } from '../store/subjects.ts';
+import { written, type Staged } from './staging.ts';
+
+/**
+ * A row goes to the account of its name as written, else to that of its tidy name, else to that of
+ * another spelling. An account may lack its name, after an erasure or a restore, so hashes are asked.
+ */
+export const keepFormerSpellings = async (sql: Sql, { tidied }: Staged, subjectKey: string): Promise<void> => {
+  const asWritten = tidied ? written('subject') : 'subject';
+  const ofFile = `UNION SELECT id, spelling, subject FROM (SELECT DISTINCT ${asWritten} AS spelling, subject FROM staged WHERE ${asWritten} <> subject)
+    JOIN accounts ON hash = ${hashOf('spelling')}`;
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE former AS
+       SELECT id, subject AS spelling, ${tidySql('subject')} AS tidy FROM subjects WHERE ${isUntidy('subject')} ${tidied ? ofFile : ''}`,
+    { subjectKey },
+  );
+  if ((await sql.rows('SELECT 1 FROM former LIMIT 1')).length > 0) {
+    // A view can't be updated, and this makes a table of it.
+    await dropStaged(sql, 'false');
+    await sql.run(`UPDATE staged SET subject = f.spelling FROM former f WHERE ${asWritten} = f.spelling`);
+    await sql.run(
+      `UPDATE staged SET subject = f.spelling FROM (
+         SELECT tidy, arg_min(spelling, id) AS spelling FROM former ANTI JOIN accounts a ON a.hash = ${hashOf('tidy')} GROUP BY tidy
+       ) f WHERE subject = f.tidy`,
+      { subjectKey },
+    );
+  }
+  await sql.run('DROP TABLE former');
+};
+
+/** Where one person has two accounts, a revocation in `entries` counts for both. */
+export const revokeAllSpellings = (sql: Sql): Promise<void> =>
+  sql.run(
+    `INSERT INTO entries SELECT s.subject, e.usage, false, e.time FROM entries e
+       JOIN subjects s ON ${tidySql('s.subject')} = ${tidySql('e.subject')} WHERE NOT e.granted AND s.subject <> e.subject`,
+  );

@@ -1,0 +1,60 @@
+/**
+ * DuckDB reads CSV fast, but drops empty cells beyond the last column without a word, and takes
+ * one kind of line end in a file. So it is given plain files only, and others are written anew.
+ */
+import { isUtf8 } from 'node:buffer';
+import { open } from 'node:fs/promises';
+import { csvRows, literally, type CsvLayout } from '@scs/proto/files/csv.ts';
+
+/** Texts of this size die young, which spares the garbage collector. A longer row is not plain. */
+const WINDOW = 64 * 1024;
+
+/** Whether the file is UTF-8 by RFC 4180, with one header in line 1, rows as wide as that, and no empty rows. */
+export const isPlain = async (path: string, { encoding, delimiter, lead, names }: CsvLayout): Promise<boolean> => {
+  const end = /^[^\r\n]+(\r?\n)$/.exec(lead)?.[1];
+  if (encoding !== 'utf-8' || end === undefined || !',;\t|'.includes(delimiter) || names.length > 200) return false;
+  const bytewise = (text: string): string => Buffer.from(text).toString('latin1');
+  const d = literally(delimiter);
+  const cell = `(?:[^"${d}\\r\\n]*|"[^"]*(?:""[^"]*)*")`;
+  const shape = `${names.map(() => cell).join(d)}${end}`;
+  const header = names
+    .slice(0, 2)
+    .map((name) => `[" ]*${literally(bytewise(name.trim()))}[" ]*`)
+    .join(d);
+  const row = new RegExp(`(?![${d}" \\t]*[\\r\\n]|\xef\xbb\xbf|${header})${shape}`, 'y');
+  let next = new RegExp(`(?:\xef\xbb\xbf)?(?=${literally(bytewise(lead))})${shape}`, 'y');
+  /** How many characters at its start are whole rows. */
+  const rowsIn = (text: string): number => {
+    let at = 0;
+    for (next.lastIndex = 0; next.test(text); next.lastIndex = at) {
+      at = next.lastIndex;
+      next = row;
+    }
+    return at;
+  };
+  await using file = await open(path);
+  const buffer = Buffer.allocUnsafe(32 * WINDOW);
+  for (let position = 0; ;) {
+    const bytes = buffer.subarray(0, (await file.read({ buffer, position })).bytesRead);
+    let at = 0;
+    for (let more = 1; more > 0; at += more) more = rowsIn(bytes.toString('latin1', at, at + WINDOW));
+    if (at === 0) {
+      // The last row may lack its line end.
+      const last = bytes.length < WINDOW && isUtf8(bytes) && !bytes.includes(0x1a);
+      return bytes.length === 0 || (last && rowsIn(bytes.toString('latin1') + end) === bytes.length + end.length);
+    }
+    if (!isUtf8(bytes.subarray(0, at))) return false;
+    position += at;
+  }
+};
+
+const lineOf = (cells: readonly string[]): string =>
+  `${cells.map((cell) => (/[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell)).join(',')}\n`;
+/** The file as a plain one with commas. `between` runs before each piece. Throws ImportError. */
+export const plainText = async function* (path: string, layout: CsvLayout, between: () => Promise<void>): AsyncGenerator<string, void> {
+  yield lineOf(layout.names.map((_, i) => `c${i}`));
+  for await (const rows of csvRows(path, layout)) {
+    await between();
+    yield rows.map(({ cells }) => lineOf(cells)).join('');
+  }
+};

@@ -1,0 +1,135 @@
+/** A file as a table that SQL can read. DuckDB is left nothing to guess. */
+import { randomUUID } from 'node:crypto';
+import { rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Mapping } from '@scs/protocol';
+import { csvLayout, csvRows, delimitedBy, MAX_ROW_LENGTH, placeOf, type CsvLayout } from '@scs/proto/files/csv.ts';
+import { folded, partitionsOf, type Field, type FileColumn } from '@scs/proto/files/fields.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
+import { otherKind, startOf, unreadable } from '@scs/proto/files/text.ts';
+import { named, quoted, StoreError } from '../store/database.ts';
+import { full } from '../store/room.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { isPlain, plainText } from './plain-csv.ts';
+
+export type Format = 'parquet' | 'csv';
+export interface ImportFile {
+  readonly path: string;
+  readonly format: Format;
+  /** Of a CSV file, before the mapping's. */
+  readonly encoding?: string | undefined;
+}
+export interface TableColumn extends FileColumn {
+  readonly sql: string;
+}
+export interface Table {
+  readonly format: Format;
+  /** SQL of the rows, and of a row's number from 1. */
+  readonly source: string;
+  readonly number: string;
+  /** How many the file says that it has. */
+  readonly rows?: bigint;
+  readonly columns: readonly TableColumn[];
+  /** Ends messages about columns. */
+  readonly shape: string;
+  readonly notes: readonly string[];
+}
+
+export const damaged = (format: Format): ImportError => unreadable(format, 'it is cut short or damaged');
+/** What is not the file's fault: no room, no memory, a broken store. */
+const OURS = /No space left|out of disk space|Out of Memory Error|FATAL Error|has been invalidated|INTERNAL Error|Constraint Error/i;
+/** What `work` gives, which reads the file. Where DuckDB can't, throws ImportError FormatInvalid, since DuckDB's message may quote the file. */
+export const reading = async <T>({ format }: { readonly format: Format }, work: () => Promise<T>): Promise<T> => {
+  try {
+    return await work();
+  } catch (error) {
+    const message = error instanceof Error ? error.message : '';
+    if (error instanceof ImportError || error instanceof StoreError || OURS.test(message)) throw error;
+    throw /UTF-?8/.test(message) ? unreadable(format, 'a column that is read as text is not in UTF-8') : damaged(format);
+  }
+};
+
+const COUNTED = 'row_number() OVER ()';
+/** To DuckDB, `sales[1].csv` is a pattern that finds `sales1.csv`. */
+const fileSql = (path: string): string => quoted(path.replaceAll(/[*?[]/g, '[$&]'));
+
+/** Throws ImportError. */
+export const parquetTable = async (store: VaultStore, path: string): Promise<Table> => {
+  const [format, start] = ['parquet', await startOf(path)] as const;
+  if (!start.startsWith('PAR1'))
+    throw unreadable(format, otherKind(start) ?? 'it does not begin as Parquet does; if it is text, set format: csv');
+  const source = `read_parquet(${fileSql(path)}, hive_partitioning = false)`;
+  const ask = (select: string) => store.database.read((sql) => reading({ format }, () => sql.rows(select)));
+  const described = await ask(`DESCRIBE FROM ${source}`);
+  const [stated] = await ask(`SELECT num_rows FROM parquet_file_metadata(${fileSql(path)})`);
+  const columns = described.map((row) => ({
+    name: String(row['column_name']),
+    type: String(row['column_type']),
+    sql: named(String(row['column_name'])),
+  }));
+  // Parquet tells each row's number, which leaves the order of work free, unless a column hides it.
+  const number = columns.some(({ name }) => folded(name) === 'file_row_number') ? COUNTED : 'file_row_number + 1';
+  return { format, source, number, rows: stated!['num_rows'] as bigint, columns, shape: '', notes: [] };
+};
+const csvTable = (path: string, delimiter: string, layout: CsvLayout): Table => {
+  const columns = layout.names.map((name, i) => ({ name, type: 'VARCHAR', sql: `c${i}` }));
+  const source = `read_csv(${fileSql(path)}, header = true, auto_detect = false, columns = {${columns.map(({ sql }) => `${sql}: 'VARCHAR'`).join(', ')}},
+    delim = ${quoted(delimiter)}, quote = '"', escape = '"', strict_mode = true, compression = 'none', hive_partitioning = false, max_line_size = ${MAX_ROW_LENGTH})`;
+  return { format: 'csv', source, number: COUNTED, columns, shape: `, ${delimitedBy(layout.delimiter)}`, notes: layout.notes };
+};
+const partitioned = (table: Table, name: string): Table => {
+  const more = partitionsOf(name).filter(([column]) => !table.columns.some((own) => folded(own.name) === folded(column)));
+  return {
+    ...table,
+    columns: [...table.columns, ...more.map(([column, value]) => ({ name: column, type: 'VARCHAR', sql: quoted(value) }))],
+  };
+};
+/** SQL knows rows only, so the line of a wrong cell is looked up afterwards. */
+const withLine = async (error: unknown, path: string, layout: CsvLayout): Promise<unknown> => {
+  if (!(error instanceof ImportError) || error.code === 'FormatInvalid') return error;
+  const [place, number] = /, row (\d+)(?=:)/.exec(error.message) ?? [];
+  if (place === undefined) return error;
+  for await (const rows of csvRows(path, layout)) {
+    const found = rows.find(({ row }) => row === Number(number));
+    if (found) return new ImportError(error.code, error.message.replace(place, placeOf(found)));
+  }
+  return error;
+};
+
+interface Wanted {
+  readonly file: ImportFile;
+  /** What people call the file, with its folders. */
+  readonly name: string;
+  readonly rules: { readonly expected: readonly Field[]; readonly csv?: Mapping['csv'] };
+}
+const PIECES_A_LINE = 400;
+/** The table lasts while `use` runs. Throws ImportError, and StoreError when a plain copy has no room. */
+export const withTable = async <T>(
+  store: VaultStore,
+  { file, name, rules }: Wanted,
+  progress: (line: string) => void,
+  use: (table: Table) => Promise<T>,
+): Promise<T> => {
+  const { path, format, encoding = rules.csv?.encoding } = file;
+  if (format === 'parquet') return use(partitioned(await parquetTable(store, path), name));
+  const layout = await csvLayout(
+    path,
+    rules.expected.map(({ from }) => from),
+    { ...rules.csv, encoding },
+  );
+  const copy = join(store.folders.incoming, randomUUID());
+  let pieces = 0;
+  const between = async (): Promise<void> => {
+    if (!(await store.hasRoom())) throw full();
+    if (++pieces % PIECES_A_LINE === 0) progress('still reading the file');
+  };
+  try {
+    const plain = await isPlain(path, layout);
+    if (!plain) await writeFile(copy, plainText(path, layout, between), { mode: 0o600 });
+    return await use(partitioned(plain ? csvTable(path, layout.delimiter, layout) : csvTable(copy, ',', layout), name));
+  } catch (error) {
+    throw await withLine(error, path, layout);
+  } finally {
+    await rm(copy, { force: true });
+  }
+};
