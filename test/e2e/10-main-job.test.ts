@@ -31,12 +31,13 @@ import {
 } from '../demo/scenario.ts';
 import { diagnose, installEnterprise, SYSTEM, uninstall, until } from '../demo/system.ts';
 import { down, startProgram, stopProgram } from '../cluster/cluster.ts';
+import { activatingVault, propensityStory } from './propensity.ts';
 
 const TASK = 'coffee-by-age';
 const MINUTES = 60_000;
 let scene: Scene;
 beforeAll(async () => {
-  scene = await setUp('e2e', undefined, { ...demoScript, enterpriseValues: COLD });
+  scene = await setUp('e2e', undefined, { ...demoScript, enterpriseValues: COLD, manifest: activatingVault });
 }, 20 * MINUTES);
 afterAll(async () => {
   scene?.stop();
@@ -216,6 +217,8 @@ describe('A2: with warm pods', () => {
       expect(await names()).toEqual(before);
     }
   });
+
+  propensityStory(() => scene);
 
   test('B6: one that is killed in the middle of a task is followed by another', async () => {
     expect((await submit(scene, 'warm-killed', small())).stderr).toBe('');
