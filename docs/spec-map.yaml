@@ -229,7 +229,9 @@ T7:
     `ttlSecondsAfterFinished`, and the masters' log and archive keep the proof.
   code:
     - protocol/src/resources/definitions.ts#definitions
+    - operator/src/master/log/shelf.ts#Shelf
   test:
+    - operator/src/master/log/shelf.test.ts
     - test/integration/crds.test.ts
 T8:
   says: >-

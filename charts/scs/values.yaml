@@ -61,7 +61,7 @@ masters:
   # How much the masters log.
   # @schema {enum: [debug, info, warn, error]}
   logLevel: info
-  # Compute resources of one master. Each task that ever ran takes some 10 KiB of memory: 1Gi is enough for about 80,000.
+  # Compute resources of one master. A finished task takes a few KiB of memory, and less once its Task is deleted.
   # @schema {type: object}
   resources:
     requests: { cpu: 100m, memory: 192Mi }
