@@ -1,8 +1,7 @@
 /**
  * Rewrites a module so that it counts its own work, alike on every machine (X3).
  *
- *   fuel    A straight run of instructions pays before it begins. What is left is checked where
- *           code can repeat, at loops and functions, and by the host at the end.
+ *   fuel    A straight run of instructions pays before it begins, and traps if it can't.
  *   stack   A function takes a slot for each local and instruction, and more for itself. V8's own
  *           limit moves as it optimises, and so would tell one subject of those before it.
  *   memory  All pages are there from the first, since a memory cannot shrink. Growth only counts.
@@ -67,13 +66,13 @@ const metered = ({ declared, locals, instructions }: Routine, meters: Meters): n
     take(stack, constant(FRAME_SLOTS + locals + instructions.length)),
     [...trapIfSpent(stack), ...get(stack), ...op(Op.localSet, locals)],
   ];
-  let run = { cost: 1 + locals, repeats: true, code: new Array<number[]>() };
+  let run = { cost: 1 + locals, code: new Array<number[]>() };
   for (const instruction of instructions) {
     run.cost += instruction.cost;
     run.code.push(rewritten(instruction, locals, meters));
     if (!ENDS_A_RUN.has(instruction.code)) continue;
-    parts.push(run.cost > 0 ? take(fuel, constant(run.cost)) : [], run.repeats ? trapIfSpent(fuel) : [], run.code.flat());
-    run = { cost: 0, repeats: instruction.code === Op.loop, code: [] };
+    parts.push(run.cost > 0 ? [...take(fuel, constant(run.cost)), ...trapIfSpent(fuel)] : [], run.code.flat());
+    run = { cost: 0, code: [] };
   }
   return sized(parts.flat());
 };

@@ -2,8 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { utf8 } from '../encoding/bytes.ts';
 import { aModule, assembled } from '../testing/modules.ts';
-import { compiled } from './engine.ts';
+import { compiled, instantiated } from './engine.ts';
 import type { ProgramShape } from './limits.ts';
+import { meter } from './meter.ts';
+import { readModule } from './module.ts';
 import { moduleProblem, Sandbox } from './sandbox.ts';
 
 const SHAPE: ProgramShape = { fuel: 10_000, pages: 1, mostRecords: 10, columns: 1, outputs: 1, parameters: 0 };
@@ -72,6 +74,15 @@ test.each([
   const sandbox = new Sandbox(aModule(body, { more: '(table funcref (elem $run))' }), SHAPE);
   expect(seen(sandbox, 1)).toMatchObject({ values: [], failure: expect.stringMatching(words) });
   expect(seen(sandbox).values).toEqual([7]);
+});
+
+test('B4: code without a loop does not run on fuel that it lacks, and so outlast its allowance', () => {
+  const step = give('(i32.add (i32.load (i32.const 0)) (i32.const 1))');
+  const module = readModule(aModule(`(block ${step})`.repeat(1_000)));
+  const { enter, memory } = instantiated(compiled(meter(module, { ...SHAPE, fuel: 100 })));
+  expect(() => enter(0)).toThrow('unreachable');
+  // 2 to begin, and 9 a step.
+  expect(new Int32Array(memory.buffer)[0]).toBe(10);
 });
 
 const REMEMBERS = aModule(
