@@ -1,7 +1,9 @@
 /** N1: one command that nobody foresaw costs that command, not the log; what can't be in a block is never offered to one. */
 import { expect, test } from 'vitest';
 import { decodeCommand, encodeCommand, genesisDigest, State, SUBMITTED_BY } from '@scs/protocol';
+import { computing } from '@scs/protocol/testing/compute.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock, type FakeClock } from '@scs/proto/testing/fake-clock.ts';
@@ -23,13 +25,26 @@ test('rules that throw give a fault', () => {
 
 test('a Task that fits no command, such as one by a user with a very long name, is told so and never proposed', () => {
   const { uid, namespace, name, spec } = aTask().signed(genesis);
+  const { state } = World.ready(genesis);
   const user = `system:serviceaccount:roastery:${'a'.repeat(253)}`;
-  expect(seenTask({ metadata: { uid, namespace, name, annotations: { [SUBMITTED_BY]: user } }, spec })).toMatch(/user/);
-  expect(seenTask({ metadata: { uid, namespace, name, annotations: { [SUBMITTED_BY]: 'roastery' } }, spec })).toMatchObject({ uid });
+  expect(seenTask({ metadata: { uid, namespace, name, annotations: { [SUBMITTED_BY]: user } }, spec }, state)).toMatch(/user/);
+  expect(seenTask({ metadata: { uid, namespace, name, annotations: { [SUBMITTED_BY]: 'roastery' } }, spec }, state)).toMatchObject({ uid });
   const where = Array.from({ length: 8 }, () => ({ attribute: 'a', in: Array.from({ length: 100 }, () => 'b'.repeat(64)) }));
   const features = Array.from({ length: 10 }, () => ({ name: 'f', kind: 'count' as const, where, most: 1 }));
   const compute = { domain: 'retail.purchase', where: [], features, output: {} };
-  expect(seenTask({ metadata: { uid, namespace, name }, spec: { ...spec, compute } })).toMatch(/bytes, and may have 524288/);
+  expect(seenTask({ metadata: { uid, namespace, name }, spec: { ...spec, compute } }, state)).toMatch(/bytes, and may have 524288/);
+});
+
+test.each([
+  ['compute', computing({ output: {} }).spec()],
+  ['train', aTrainTask().spec()],
+  ['module', { ...aTask().spec(), module: 'YWJj' }],
+  ['round', { ...aTask().spec(), round: { of: 'ab', number: 1 } }],
+])('X4: spec.%s stays out of the log while a master of an earlier release may have to read it', (field, spec) => {
+  const object = { metadata: { uid: 'ab', namespace: 'roastery', name: 'early', annotations: { [SUBMITTED_BY]: 'roastery' } }, spec };
+  const seenIn = (protocolVersion: number) => seenTask(object, World.ready({ ...genesis, protocolVersion }).state);
+  expect(seenIn(2)).toContain(`spec.${field} needs version 3`);
+  expect(seenIn(3)).toMatchObject({ spec });
 });
 
 const readerOf = (told: ChainReading, state: () => State, clock: FakeClock, onReading: () => void): ChainReader => {

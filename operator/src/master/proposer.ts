@@ -56,7 +56,7 @@ export class Proposer implements Candidates {
       this.#admissions.delete(uid);
       void this.checkGone(uid);
     } else if (!this.#admissions.has(uid) && this.#admissions.size < MOST_WAITING && !this.#o.state().map.has(`task/${uid}`)) {
-      const seen = seenTask(object);
+      const seen = seenTask(object, this.#o.state());
       if (typeof seen === 'string') return this.#o.logger.warn({ uid }, `a Task can not be judged: ${seen}`);
       const now = this.#o.clock.now();
       this.#admissions.set(uid, { command: { type: 'task.admit', ...seen }, since: now, notBefore: now });

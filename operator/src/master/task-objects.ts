@@ -8,6 +8,8 @@ import {
   MAX_COMMAND_BYTES,
   SUBMITTED_BY,
   TaskSpec,
+  THIRD_PROTOCOL,
+  type State,
   type Task,
   type TaskStatus,
 } from '@scs/protocol';
@@ -31,12 +33,18 @@ export interface SeenTask {
   readonly user: string;
 }
 
+/** X4: a master of an earlier release can't read a block with one of these, even to reject the task. */
+const FIELDS_OF_THIRD = ['compute', 'train', 'module', 'round'] as const;
+
 /** A string where the object is not a task that any rule could judge. The API server checks the schema first, so this is rare. */
-export const seenTask = (object: TaskObject): SeenTask | string => {
+export const seenTask = (object: TaskObject, state: State): SeenTask | string => {
   const { uid, namespace, name, annotations } = object.metadata;
   if (uid === undefined || namespace === undefined) return 'the object has no uid';
   const spec = TaskSpec.safeParse(object.spec);
   if (!spec.success) return problems(spec.error);
+  const field = FIELDS_OF_THIRD.find((key) => spec.data[key] !== undefined);
+  if (field && state.must('meta').protocolVersion < THIRD_PROTOCOL)
+    return `spec.${field} needs version ${THIRD_PROTOCOL} of the protocol, which this group has not begun`;
   const seen: SeenTask = { uid, namespace, name, spec: spec.data, user: annotations?.[SUBMITTED_BY] ?? '' };
   // what no block can hold would keep all else out of it, too
   const command = Command.safeParse({ type: 'task.admit', ...seen });

@@ -38,14 +38,14 @@ class NotYet extends Error {}
 const chainReadsOtherwise = (message: string): Finding => ({ code: 'ChainReadsOtherwise', message });
 
 export const createWitness = (o: WitnessOptions): Witness => {
-  const admitted = async (command: CommandOf<'task.admit'>): Promise<Finding> => {
+  const admitted = async (command: CommandOf<'task.admit'>, before: State): Promise<Finding> => {
     const { uid, namespace, name } = command;
     if (!o.mayAdmit()) throw new NotYet('admission policies are not seen to be enforced yet');
     if (!o.tasks.listed(namespace)) return { code: 'NamespaceNotListed', message: `masters take no tasks from namespace ${namespace}` };
     const known = o.tasks.byUid(uid);
     const object = known?.metadata.namespace === namespace && known.metadata.name === name ? known : await o.tasks.read(namespace, name);
     if (object?.metadata.uid !== uid) return { code: 'TaskNotSeen', message: `there is no Task ${namespace}/${name} with uid ${uid}` };
-    const seen = seenTask(object);
+    const seen = seenTask(object, before);
     const { type: _, ...claimed } = command;
     return typeof seen !== 'string' && sameTask(seen, claimed)
       ? undefined
@@ -118,7 +118,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
   const look = (command: Command, block: Block, before: State, after: State): Promise<Finding> | Finding => {
     switch (command.type) {
       case 'task.admit':
-        return admitted(command);
+        return admitted(command, before);
       case 'task.cancel':
         return cancelled(command, before);
       case 'chain.observed':

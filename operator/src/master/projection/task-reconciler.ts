@@ -87,7 +87,7 @@ export class TaskReconciler {
 
   /** "Why is it pending?" has an answer before anything is decided, too. */
   async #unadmitted(object: TaskObject): Promise<Requeue | void> {
-    const seen = seenTask(object);
+    const seen = seenTask(object, this.#o.log.state());
     const age = this.#o.clock.now() - Date.parse(object.metadata.creationTimestamp ?? '');
     if (typeof seen !== 'string' && !(age > PATIENCE_MS)) return { requeueAfterMs: PATIENCE_MS };
     const why: Reason =
