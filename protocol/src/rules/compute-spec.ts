@@ -33,6 +33,7 @@ const audienceFits: Check = ({ output: { audience }, features = [], rule, score 
   const { best, chance } = audience;
   if (usage !== 'marketing') return `an audience is for usage marketing, not ${usage}`;
   if ([best, chance].some((share) => share !== undefined && !/[1-9]/.test(share))) return "an audience's best and chance must be above 0";
+  if (score?.model.kind === 'items' && chance !== undefined) return 'a model of kind items gives no chance; select by best';
   if (score) return given(best, chance) > 0 ? undefined : 'an audience by score needs best or chance';
   if (chance !== undefined) return 'output.audience.chance is for a score';
   if (rule) return best === undefined ? undefined : 'a rule holds or does not hold, so it has no best part';

@@ -1,17 +1,24 @@
 import { describe, expect, test } from 'vitest';
 import { parseSym } from '../amounts.ts';
+import type { QueryAttribute } from '../catalogue.ts';
+import type { VaultOffer } from '../commands.ts';
 import { utf8 } from '../encoding/bytes.ts';
 import { noiseOutput } from '../mechanisms/output-noise.ts';
 import { noiseCells } from '../testing/noise.ts';
 import { Plan } from '../plan.ts';
 import { explain } from '../rejection.ts';
 import { computing, offerCompute, type Computing } from '../testing/compute.ts';
-import { aCatalogueOfNumbers, aGenesis, aPolicy } from '../testing/genesis.ts';
+import { aCatalogueOfNumbers, aGenesis, aPolicy, vaultNames } from '../testing/genesis.ts';
+import { logOf } from '../testing/log.ts';
+import { aTrainTask, roundCommand } from '../testing/rounds.ts';
+import { anOffer, registerCommand } from '../testing/statements.ts';
 import type { AdmitCommand, TaskBuilder } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { dayNumber } from './log-time.ts';
 import { moduleBytes, moduleDigest } from './modules.ts';
 import { failedPrice, priceOf } from './pricing.ts';
+import { encodeLogged, replayNext, replayStart } from './replay.ts';
+import { resolveTerms } from './resolve-terms.ts';
 
 const genesis = aGenesis({ catalogue: aCatalogueOfNumbers() });
 const aWorld = (sizeBand?: number): World => offerCompute(World.ready(genesis), sizeBand);
@@ -49,6 +56,10 @@ describe('T1: a compute task', () => {
     ['selected by one number', { features, output: { audience } }],
     ['must be above 0', { program, output: { audience: { ...audience, best: '0.0' } } }],
     ['chance is for a score', { program, output: { audience: { ...audience, chance: '0.5' } } }],
+    [
+      'gives no chance',
+      { score: { model: { kind: 'items', features, parameters: [0, 1] } }, output: { audience: { ...audience, chance: '0.5' } } },
+    ],
     ['needs atLeast or below', { features, rule: [{ feature: 'visits', atLeast: 2, below: 2 }], output: { audience } }],
     ["names visit, and the task's features are: visits, more", { features, rule: [{ feature: 'visit', below: 2 }], output: { audience } }],
     ['more than its bound 3', { features, rule: [{ feature: 'visits', atLeast: 4 }], output: { audience } }],
@@ -104,6 +115,47 @@ test('B7: the noise of count and vector is what the ledger charges for', () => {
   expect([count]).toEqual(noiseCells(seed, [0n], 1, 200_000n));
   const variance = noise.reduce((sum, n) => sum + Number(n) ** 2, 0) / length;
   expect(Math.abs(variance / 2_500 - 1)).toBeLessThan(0.1);
+});
+
+test('B7: the sampler takes the largest bound at the least epsilon', () => {
+  const plan = planOf(computing({ program, output: { vector: { length: 1, bound: 1_000_000_000 } } }).epsilon('0.000002'));
+  expect(Math.abs(Number(noiseOutput(new Uint8Array(32), [0n, 0n], plan)[1]))).toBeGreaterThan(1_000_000_000);
+});
+
+test('N1: a task makes the masters hash the catalogue no more often for more inputs', () => {
+  let read = 0;
+  const hashed: QueryAttribute = {
+    ...genesis.catalogue.queryAttributes.find(({ name }) => name === 'product_group')!,
+    derivation: { kind: 'hash', from: 'purchase.commodity', groups: 100 },
+    get description() {
+      read++;
+      return 'Only the hash reads this.';
+    },
+  };
+  const readFor = (length: number): number => {
+    read = 0;
+    const task = computing({ ...own, program: { ...program, inputs: Array.from({ length }, () => hashed.name) } });
+    expect(resolveTerms(task.spec(), { ...genesis.catalogue, queryAttributes: [hashed] }, genesis.policy, 0).ok).toBe(true);
+    return read;
+  };
+  expect(readFor(1)).toBeGreaterThan(0);
+  expect(readFor(3)).toBe(readFor(1));
+});
+
+test('X1, X3: a log with a training and a compute task replays from its bytes to the same root', () => {
+  const world = World.ready(genesis);
+  const domains: VaultOffer['domains'] = [{ name: 'retail.purchase', usages: ['marketing', 'training'], classes: ['compute', 'train'] }];
+  world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { domains, revision: 1 }))));
+  const parent = world.submit(aTrainTask({ rounds: 2 }));
+  for (let round = 0; round < 2; round++) world.runTo(world.submit(roundCommand(world, parent)), 'completed');
+  const { uid } = world.runTo(world.submit(computing(own)), 'completed');
+  const { state } = logOf(world).reduce((at, line) => {
+    const step = replayNext(at, encodeLogged(line), world);
+    if (!step.ok) throw new Error(step.fault.message);
+    return step.replayed;
+  }, replayStart(genesis));
+  expect(state.root()).toEqual(world.state.root());
+  expect([parent, uid].map((task) => state.must('task', task).state)).toEqual(['completed', 'completed']);
 });
 
 test('K1, K10: compute units are the declared fuel of as many subjects as the size bands allow', () => {

@@ -43,10 +43,10 @@ const inBuckets = (attribute: QueryAttribute, rule: RuleOf<'bucket'>, predicate:
   const asked = found.value;
   const column = rule.from;
   const values = sortedUnique(rule.buckets.filter(({ name }) => asked.includes(name)).flatMap((b) => b.values));
-  const listed = sortedUnique(rule.buckets.flatMap((b) => b.values));
   const alternatives: PlanPredicate[] = [];
   if (asked.some((name) => name !== rule.otherwise)) alternatives.push({ op: 'in', column, values });
-  if (rule.otherwise !== undefined && asked.includes(rule.otherwise)) alternatives.push({ op: 'notIn', column, values: listed });
+  if (rule.otherwise !== undefined && asked.includes(rule.otherwise))
+    alternatives.push({ op: 'notIn', column, values: sortedUnique(rule.buckets.flatMap((b) => b.values)) });
   return resolved(alternatives);
 };
 

@@ -205,12 +205,12 @@ const unknownDomain = (catalogue: Catalogue, domain: string): Rejection => {
   return { code: 'UnknownDomain', domain, ...(nearest === undefined ? {} : { nearest }) };
 };
 
-export const semanticsOf = (catalogue: Catalogue, epoch: number, own: OwnAttributesOf): Semantics => ({
-  catalogue,
-  keyOf: (attribute) => semanticHashKey(semanticVersion(catalogue), epoch, attribute),
-  own,
-  epoch,
-});
+export const semanticsOf = (catalogue: Catalogue, epoch: number, own: OwnAttributesOf): Semantics => {
+  // It hashes the whole catalogue, and a program's inputs can ask for 1,600 keys.
+  let version: string | undefined;
+  const keyOf: HashKeyOf = (attribute) => semanticHashKey((version ??= semanticVersion(catalogue)), epoch, attribute);
+  return { catalogue, keyOf, own, epoch };
+};
 
 /** Completes a plan of any class with what follows from the attributes used, and from the policy. */
 export const resolutionOf = (
