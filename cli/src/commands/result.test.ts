@@ -69,6 +69,15 @@ test('M3: numbers that are not the sum of the released outputs are not shown', a
   const ran = await scs('result', '-f', at('lie.json'));
   expect(ran).toMatchObject({ code: 1, out: '', err: expect.stringContaining('not the sum of what the Vaults released') });
 });
+test('M3: proven numbers under the labels of other cells are not shown', async () => {
+  const lie = await settledTask({
+    resultKey: settled.resultKey,
+    alter: (result) => ({ ...result, cells: result.cells.map((cell, i, all) => ({ ...cell, label: all.at(i - 1)!.label })) }),
+  });
+  await saveResult(at('labels.json'), lie);
+  const ran = await scs('result', '-f', at('labels.json'));
+  expect(ran).toMatchObject({ code: 1, out: '', err: expect.stringContaining('the list of cells') });
+});
 test('a save replaces an earlier one of the same task, and nothing else', async () => {
   const before = readFileSync(at('coffee.json'), 'utf8');
   expect((await scs('result', '-f', at('coffee.json'), '--save', at('coffee.json'))).code).toBe(0);

@@ -13,6 +13,7 @@ import { resultJson, resultLines } from '../result-table.ts';
 import { saveResult } from '../saved-result.ts';
 import { numbersProblem } from '../verify/sum.ts';
 import { readableRecord } from '../verify/task-record.ts';
+import { shapeProblem } from '../verify/work.ts';
 
 /** To standard error: standard output is the result's. */
 const save = async (invocation: Invocation, path: string, proof: Proof): Promise<void> => {
@@ -71,7 +72,7 @@ ${KUBE_HELP}`,
       throw new CliError('ResultMismatch', 'The sealed result is not the one that the status names. See kubectl symphony verify.');
     const opened = await openResult(bundle.sealed, await readSeed(keys, 'result.key'), envelopeDigest);
     const record = readableRecord(bundle.task.value);
-    const problem = record?.masked && numbersProblem(record, opened);
+    const problem = record?.masked && (numbersProblem(record, opened) ?? shapeProblem(record, opened));
     if (problem) throw new CliError('ResultMismatch', `The aggregator's proof fails: ${problem}. See kubectl symphony verify.`);
     if (task.spec.train || format === 'model' || format === 'onnx') showModel(invocation, format, proof, opened);
     else if (format === 'json') invocation.out(resultJson(opened));

@@ -1,5 +1,14 @@
 /** Lines on what was done (rules B3, A1-A5, M2, M4, M5, S5): receipts, slices, aggregator, sealed result. */
-import { blobDigest, initialState, statementFits, vectorOf, type Genesis, type Plan, type TaskResult } from '@scs/protocol';
+import {
+  blobDigest,
+  initialState,
+  statementFits,
+  vectorOf,
+  type Genesis,
+  type Plan,
+  type TaskRecord,
+  type TaskResult,
+} from '@scs/protocol';
 import { aggregateFault, sliceFault, taskEvidenceDigest } from '@scs/protocol/rules/aggregation.ts';
 import { economyOf } from '@scs/protocol/economy.ts';
 import { rankAggregators } from '@scs/protocol/rules/dispatch.ts';
@@ -98,32 +107,32 @@ const vectorFits = ({ vector, cells }: TaskResult, plan: Plan): boolean => {
   return same(shape, vectorOf(plan) ?? {}) && values?.length === (shown ? vector?.length : undefined);
 };
 
+/** The proof of the sum covers numbers by their place. This covers what the result says they mean. */
+export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: TaskResult): string | undefined => {
+  if (!plan) return 'the record has no plan';
+  const least = BigInt(plan.minimumResultCardinality) * BigInt(plan.overlapBound);
+  const labels = result.cells.map((c) => c.label);
+  return first(
+    differs('the envelope', result.envelope === envelope),
+    differs(
+      'the list of cells',
+      same(
+        labels,
+        plan.group.cells.map((c) => c.label),
+      ),
+    ),
+    differs('the number of Vaults', result.vaults === survivors?.length),
+    differs('epsilon', result.epsilon === plan.epsilon),
+    differs('the number of cells a subject may enter', result.cellsPerSubject === plan.cellsPerSubject),
+    differs('the list of measures', same(result.measures ?? [], plan.measures ?? [])),
+    differs('the vector', vectorFits(result, plan)),
+    result.cells.every((c) => valuesFit(c, plan)) ? undefined : 'a cell has not the values of the plan',
+    result.cells.some((c) => c.count !== undefined && c.count < least) ? 'a cell below the minimum cardinality is shown' : undefined,
+  );
+};
+
 export const opened = ({ opening, record }: Subject): Check => {
   const proves = "the result opens with the submitter's key, has the cells and the noise of the plan, and nothing below the minimum";
   if (opening.kind === 'skipped') return skip('opening', 'seal', proves, opening.why);
-  return check('opening', 'seal', proves, () => {
-    if (opening.kind === 'failed') return opening.problem;
-    const { result } = opening;
-    const { plan, envelope, survivors } = record();
-    if (!plan) return 'the record has no plan';
-    const least = BigInt(plan.minimumResultCardinality) * BigInt(plan.overlapBound);
-    const labels = result.cells.map((c) => c.label);
-    return first(
-      differs('the envelope', result.envelope === envelope),
-      differs(
-        'the list of cells',
-        same(
-          labels,
-          plan.group.cells.map((c) => c.label),
-        ),
-      ),
-      differs('the number of Vaults', result.vaults === survivors?.length),
-      differs('epsilon', result.epsilon === plan.epsilon),
-      differs('the number of cells a subject may enter', result.cellsPerSubject === plan.cellsPerSubject),
-      differs('the list of measures', same(result.measures ?? [], plan.measures ?? [])),
-      differs('the vector', vectorFits(result, plan)),
-      result.cells.every((c) => valuesFit(c, plan)) ? undefined : 'a cell has not the values of the plan',
-      result.cells.some((c) => c.count !== undefined && c.count < least) ? 'a cell below the minimum cardinality is shown' : undefined,
-    );
-  });
+  return check('opening', 'seal', proves, () => (opening.kind === 'failed' ? opening.problem : shapeProblem(record(), opening.result)));
 };
