@@ -23,6 +23,7 @@ const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'scs-agent', ui
 const reconcileWith = async (
   stored: (made: Pod) => Pod | undefined,
   { made: attempt, warm } = { made: 1, warm: false },
+  passOver: () => void = () => undefined,
 ): Promise<readonly string[]> => {
   const world = World.ready();
   const uid = world.submit(aTask());
@@ -53,7 +54,7 @@ const reconcileWith = async (
     now: () => 0,
     slices: () => [slice],
     pods: () => [],
-    warm: { find: async () => undefined, take: async () => (warm ? made : undefined), leave: async () => undefined },
+    warm: { find: async () => undefined, take: async () => (warm ? made : undefined), passOver, leave: async () => undefined },
   };
   await new SliceReconciler(context).reconcile(slice, new AbortController().signal);
   expect(made.metadata.name).toBe(podName(slice.metadata.name, 1));
@@ -77,4 +78,14 @@ test('A2: a slice begins in a warm pod, and goes on in a pod of its own when tha
   expect(await reconcileWith(() => undefined, { made: 0, warm: true })).toEqual([]);
   expect(await reconcileWith(() => undefined, { made: 0, warm: false })).toEqual(['-1']);
   expect(await reconcileWith(() => undefined, { made: 1, warm: true })).toEqual(['-2']);
+});
+
+test.each([
+  ['stays in line before its first pod', 0, false],
+  ['whose pod failed keeps no warm pod waiting', 1, true],
+])('a slice %s', async (_, made, expected) => {
+  let passed = false;
+  const passOver = (): void => void (passed = true);
+  await reconcileWith(() => undefined, { made, warm: true }, passOver);
+  expect(passed).toBe(expected);
 });

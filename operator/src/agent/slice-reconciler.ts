@@ -8,7 +8,7 @@ import type { OwnerReference, Pod } from '../kube/objects.ts';
 import { ownerUid } from '../kube/owner.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import type { AgentConfig } from './config.ts';
-import { decideSlice, isOver, waitingStatus } from './decide-slice.ts';
+import { decideSlice, isOver, waitingStatus, type SliceDecision } from './decide-slice.ts';
 import { hasOtherImages, podName, SLICE_LABEL, sliceName, sliceObject, slicePod } from './slice-objects.ts';
 import { NEWS_MS, SliceNews } from './slice-status.ts';
 import type { CertifiedTasks } from './tasks.ts';
@@ -26,7 +26,7 @@ export interface SliceContext {
   readonly now: () => number;
   readonly slices: () => readonly Slice[];
   readonly pods: () => readonly Pod[];
-  readonly warm: Pick<WarmPods, 'find' | 'take' | 'leave'>;
+  readonly warm: Pick<WarmPods, 'find' | 'take' | 'passOver' | 'leave'>;
 }
 /** Slices are looked at again this often while their task runs: deadlines and aggregators change without them. */
 const RECHECK_MS = 15_000;
@@ -88,6 +88,7 @@ export class SliceReconciler {
       notBefore: this.#attempts.get(uid)?.notBefore ?? 0,
     };
     const decision = decideSlice(input, now());
+    if (hasLeftLine(decision, pod)) warm.passOver(slice);
     if (decision.pod === 'create' && (await this.#lives(slice, decision.attempt - 1, signal))) return { requeueAfterMs: FIRST_BACKOFF_MS };
     if (decision.pod === 'create') {
       // What failed once in a warm pod is tried in one of its own, where the pod tells why it fails again.
@@ -136,6 +137,9 @@ export class SliceReconciler {
   }
 }
 
+/** Whether the slice has a pod of its own, or is to get one after a failure. */
+const hasLeftLine = (decision: SliceDecision, pod: Pod | undefined): boolean =>
+  decision.pod === 'create' ? decision.attempt > 1 : decision.pod === 'keep' && !(pod && isWarm(pod));
 /** A slice begins in a warm pod, if in any. */
 const attemptOf = (pod: Pod): number => (isWarm(pod) ? 1 : Number(/-(\d+)$/.exec(pod.metadata.name)?.[1] ?? 0));
 const deletePod = async (cluster: Pick<Cluster, 'delete'>, pod: Pod, signal: AbortSignal): Promise<void> => {

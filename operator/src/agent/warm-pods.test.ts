@@ -167,6 +167,14 @@ test('a task with a pod of its own holds up nobody behind it', async () => {
   expect(await warm.take(sliceOf('u2'), never)).toHaveProperty('metadata');
 });
 
+test('the pod that was kept for a task that is passed over goes to the next', async () => {
+  const { warm } = setUp();
+  await warm.reconcile('shoppers', never);
+  expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
+  warm.passOver(sliceOf('u1'));
+  expect(await warm.take(sliceOf('u2'), never)).toHaveProperty('metadata');
+});
+
 test('M1: a pod made from other images, or for another genesis, gets no task', async () => {
   const { warm, context } = setUp();
   await warm.reconcile('shoppers', never);

@@ -91,7 +91,8 @@ export class WarmPods {
   }
 
   /** Gives the slice to an idle pod when it is its turn. It is `waiting` while that is near; undefined means a pod of its own. */
-  async take({ spec: { vault, taskUid } }: Slice, signal: AbortSignal): Promise<Pod | 'waiting' | undefined> {
+  async take(slice: Slice, signal: AbortSignal): Promise<Pod | 'waiting' | undefined> {
+    const { vault, taskUid } = slice.spec;
     const { now, patienceMs } = this.#context;
     const demand = this.#begin(vault, taskUid);
     for (const pod of this.#podsOf(vault)) await this.#learn(pod, signal);
@@ -104,9 +105,16 @@ export class WarmPods {
     const since = this.#context.line(vault).find(({ task }) => task === taskUid)?.since ?? -Infinity;
     const moves = now() - Math.max(demand.movedAt, since) < STANDS_STILL_MS;
     if (moves && now() - since < patienceMs && this.#fit(vault).length > 0) return 'waiting';
-    demand.cold.add(taskUid);
-    this.#context.onChange(vault);
+    this.passOver(slice);
     return undefined;
+  }
+
+  /** The slice runs in pods of its own, so no warm pod is kept idle for its turn. */
+  passOver({ spec: { vault, taskUid } }: Slice): void {
+    const { cold } = this.#demandOf(vault);
+    if (cold.has(taskUid)) return;
+    cold.add(taskUid);
+    this.#context.onChange(vault);
   }
 
   /** The slice needs no pod any more. The warm one that served it, if one did, serves the next; one that can't is removed. */
