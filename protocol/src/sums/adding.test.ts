@@ -57,6 +57,11 @@ describe('M3: what a dishonest aggregator has', () => {
     const size = (n: bigint): number => encodeCanonical(maskOutput({ numbers: [n], blinding: n }, members[0]!, OPEN)).length;
     expect(size(0n)).toBe(size(-(2n ** 80n)));
   });
+  test('no output of a slice whose two neighbours show the same key', () => {
+    const between = membersOf(3)[1]!;
+    const { numbers } = maskOutput(outputs[1]!, { ...between, secrets: between.secrets.with(0, between.secrets[2]!) }, FIXED);
+    expect(unpacked(fromHex(numbers), 2).filter((n) => !isFar(n))).toEqual([]);
+  });
   test('a late output completes the set that was given up, and the keys of the next set do not open it', () => {
     const givenUp = sent(OPEN);
     const next = membersOf(3, digestOf('next set'));

@@ -6,7 +6,7 @@
  *   own mask     while the set may still lose members; a majority of them can take it off
  */
 import { z } from 'zod';
-import { fromHex, hex } from '../encoding/bytes.ts';
+import { fromHex, hex, utf8 } from '../encoding/bytes.ts';
 import { digest, taggedHash } from '../encoding/hash.ts';
 import { streamOf } from '../mechanisms/draw.ts';
 import { commitTo, negated, plus, zeros, type Blinded } from './curve.ts';
@@ -57,7 +57,12 @@ const maskFrom = (seed: Uint8Array, length: number): Blinded => ({
 export const ownMask = (secret: bigint, length: number): Blinded => maskFrom(scalarBytes(secret), length);
 export const shareDigest = (share: bigint): string => digest('share', scalarBytes(share));
 
-const seedWith = ({ set, secrets }: Membership, other: number): Uint8Array => taggedHash('SCS::pair', fromHex(set), secrets[other]!);
+/**
+ * The seed names both places. A broken enclave can show another's key as its own, and a member
+ * between the two would then add and subtract the same mask.
+ */
+const seedWith = ({ set, index, secrets }: Membership, other: number): Uint8Array =>
+  taggedHash('SCS::pair', fromHex(set), secrets[other]!, utf8(`${Math.min(index, other)} ${Math.max(index, other)}`));
 
 const pairMask = (member: Membership, other: number, length: number): Blinded => {
   if (other === member.index) return zeros(length);
