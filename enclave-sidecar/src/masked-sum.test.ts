@@ -131,6 +131,19 @@ test('M3, N1: a letter that a master has forged puts no blame on the slice', asy
   await expectSumOf(group, vaultNames);
 });
 
+test('M3, A5: a slice masks with no key that lacks an attestation, though the masters certify it', async () => {
+  await using group = await TestGroup.start();
+  await (await released(group)).stop();
+  const { world, uid, server, logs } = group;
+  const { sealKey } = await generateKeys();
+  const parts = recordOf(group).parts.map((part) => (part.vault === birch ? { ...part, enclave: { ...part.enclave!, sealKey } } : part));
+  world.state = world.state.put('task', uid, { ...recordOf(group), parts });
+  world.aggregatorReady(uid);
+  server.tellAll();
+  await group.until(() => server.put.length > 0 || logs.filter((line) => line.includes('AttestationInvalid')).length === 2);
+  expect(server.put).toEqual([]);
+});
+
 test('M3: two enclaves agree on a secret that a third has not, and a key of small order stops nobody', async () => {
   const [a, b, c] = await Promise.all([generateKeys(), generateKeys(), generateKeys()]);
   expect(a.secretWith(b.sealKey)).toEqual(b.secretWith(a.sealKey));
