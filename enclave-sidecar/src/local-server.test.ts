@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
+import { MAX_OUTPUT_VALUES } from '@scs/protocol';
 import { Enclave, grpcClient } from '@scs/proto';
 import { serveExecutor } from './local-server.ts';
 import { WorkDesk, type WorkItem } from './work-desk.ts';
@@ -94,7 +95,7 @@ test.each([
   ['a negative zero', { cells: ['-0'], program }],
   ['leading zeros', { cells: ['01'], program }],
   ['beyond 128 bits', { cells: ['9'.repeat(40)], program }],
-  ['too many cells', { cells: Array.from({ length: 4097 }, () => '1'), program }],
+  ['too many cells', { cells: Array.from({ length: MAX_OUTPUT_VALUES + 1 }, () => '1'), program }],
   ['no program', { cells: ['1'], program: '' }],
 ])('%s is no result', async (_what, request) => {
   const { desk, client } = await pair();
