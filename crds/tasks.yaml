@@ -53,11 +53,6 @@ spec:
           jsonPath: .status.epoch
           description: Epoch of admission.
           priority: 1
-        - name: Round
-          type: string
-          jsonPath: .status.training.round
-          description: Round of a training, and how many it may have.
-          priority: 1
         - name: Fee
           type: string
           jsonPath: .status.fee.charged
@@ -66,6 +61,11 @@ spec:
           type: integer
           jsonPath: .status.settlement.batch
           description: Number of the settlement batch.
+          priority: 1
+        - name: Round
+          type: string
+          jsonPath: .status.training.round
+          description: Round of a training, and how many it may have.
           priority: 1
         - name: Age
           type: date

@@ -55,7 +55,7 @@ test('get shows the columns, wide ones too', async () => {
   expect(row?.slice(0, 3)).toEqual(['shown', 'query', 'completed']);
   expect(row).toContain('12.25');
   const [wide] = await columns('tk', 'shown', '-n', 'retail', '-o', 'wide');
-  expect(wide).toEqual(['NAME', 'CLASS', 'DOMAIN', 'USAGE', 'STATE', 'REASON', 'EPOCH', 'FEE', 'SETTLEMENT', 'AGE']);
+  expect(wide).toEqual(['NAME', 'CLASS', 'DOMAIN', 'USAGE', 'STATE', 'REASON', 'EPOCH', 'FEE', 'SETTLEMENT', 'ROUND', 'AGE']);
   const [slices] = await columns('sl', '-n', 'retail');
   expect(slices).toEqual(['NAME', 'ROLE', 'TASK', 'VAULT', 'STATE', 'REASON', 'AGE']);
 });

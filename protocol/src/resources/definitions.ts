@@ -112,7 +112,6 @@ export const Task: Definition = {
     state,
     reason(),
     { name: 'Epoch', jsonPath: '.status.epoch', type: 'integer', priority: 1, description: 'Epoch of admission.' },
-    { name: 'Round', jsonPath: '.status.training.round', priority: 1, description: 'Round of a training, and how many it may have.' },
     { name: 'Fee', jsonPath: '.status.fee.charged', description: 'SYM charged.' },
     {
       name: 'Settlement',
@@ -121,6 +120,7 @@ export const Task: Definition = {
       priority: 1,
       description: 'Number of the settlement batch.',
     },
+    { name: 'Round', jsonPath: '.status.training.round', priority: 1, description: 'Round of a training, and how many it may have.' },
     age,
   ],
   selectable: ['.spec.class', '.spec.submitter', '.spec.usage', '.status.state'],
