@@ -59,7 +59,9 @@ test('M3: just those bytes are a point that are one to another library', () => {
 test('numbers come back from their bytes, and bytes that end within one are refused', () => {
   const numbers = fc.array(fc.bigInt(-(2n ** 127n), 2n ** 127n - 1n));
   fc.assert(
-    fc.property(numbers, (given) => expect(unpacked(packed(given, 2), 2)).toEqual(given)),
+    fc.property(numbers, (given) => {
+      expect(unpacked(packed(given, 2), 2)).toEqual(given);
+    }),
     { seed: 1 },
   );
   expect(() => unpacked(new Uint8Array(17), 2)).toThrow(RangeError);
