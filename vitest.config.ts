@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 
 /** One project a kind of test, so that `make` can run them apart and count them together. Times are for what hangs, on the slowest machine. */
-const project = (name: string, include: string[], timeoutMs: number, parallel = true) => ({
+const project = (name: string, include: string[], timeoutMs: number, more: object = {}) => ({
   test: {
     name,
     include,
@@ -9,8 +9,8 @@ const project = (name: string, include: string[], timeoutMs: number, parallel = 
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     expect: { poll: { timeout: 60_000 } },
-    fileParallelism: parallel,
     pool: 'forks' as const,
+    ...more,
   },
 });
 
@@ -23,10 +23,11 @@ export default defineConfig({
         'unit',
         ['{protocol,proto,operator,vault,enclave-sidecar,executor,cli,test/cluster,test/privacy,test/simulation,charts}/**/*.test.ts'],
         600_000,
+        { testTimeout: 10_000, setupFiles: ['scripts/time-limits.ts'] },
       ),
       project('contracts', ['contracts/**/*.test.ts'], 600_000),
-      project('integration', ['test/integration/**/*.test.ts'], 600_000, false),
-      project('e2e', ['test/e2e/**/*.test.ts'], 900_000, false),
+      project('integration', ['test/integration/**/*.test.ts'], 600_000, { fileParallelism: false }),
+      project('e2e', ['test/e2e/**/*.test.ts'], 900_000, { fileParallelism: false }),
     ],
   },
 });

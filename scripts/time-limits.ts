@@ -1,0 +1,21 @@
+/** A unit test that hangs ends after ten seconds (`vitest.config.ts`). This runs before each file, and gives those below longer. */
+import { matchesGlob, relative, resolve } from 'node:path';
+import { expect, vi } from 'vitest';
+
+const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
+  // Hundreds of crashes, races or random steps on a real database.
+  ['vault/src/{crash,main,store/revocation-race,store/budget-walk,store/ledger}.test.ts', 600],
+  // Real databases, processes and servers; a fresh machine fetches some of them first.
+  ['{vault,executor,test,charts}/**', 180],
+  ['enclave-sidecar/src/{enclave,masked-sum}.test.ts', 60],
+  ['proto/src/{connection,masters-*}.test.ts', 60],
+  ['operator/src/master/{api,log,settlement}/**', 60],
+  ['cli/{build,src/verify/*}.test.ts', 60],
+  // Statistics, and properties over many generated cases.
+  ['protocol/src/{noise,attestation-check,mechanisms/*,programs/sandbox}.test.ts', 120],
+  ['protocol/src/rules/{apply,budget-walk,compute,earlier-versions,hostile,mask-set,places,properties,training,vault-part}.test.ts', 120],
+];
+
+const file = relative(resolve(import.meta.dirname, '..'), expect.getState().testPath ?? '');
+const seconds = LIMITS.find(([files]) => matchesGlob(file, files))?.[1];
+if (seconds !== undefined) vi.setConfig({ testTimeout: seconds * 1000 });
