@@ -159,14 +159,6 @@ describe('one query across three Vaults', () => {
   });
 });
 
-describe('refusals, each with reason and advice', () => {
-  for (const refusal of refusals)
-    test(`${refusal.expected}: ${refusal.what}`, async () => {
-      const seen = await refusal.show(scene);
-      expect(seen, seen.lines.join('\n')).toMatchObject({ asExpected: true });
-    });
-});
-
 test('the block that the demo prints last asks a question of its own, in a fresh shell', async () => {
   const shell = { HOME: homedir(), PATH: '/usr/local/bin:/usr/bin:/bin' };
   const { code, stdout, stderr } = await attempt('bash', ['-e', '-c', await ownQuestion(scene)], { env: shell });
@@ -207,7 +199,7 @@ describe('A2: with warm pods', () => {
     });
 
   test('tasks are served by the same pods, one after another, and no other pod starts', async () => {
-    await install([]);
+    await install(['--set', 'slices.warm.most=1']);
     const before = await ready();
     for (const name of ['warm-first', 'warm-second']) {
       expect((await submit(scene, name, small())).stderr).toBe('');
@@ -219,6 +211,15 @@ describe('A2: with warm pods', () => {
   });
 
   propensityStory(() => scene);
+
+  // The last one uses up the budget that the story needs, by tasks that stand in line for the pods.
+  describe('refusals, each with reason and advice', () => {
+    for (const refusal of refusals)
+      test(`${refusal.expected}: ${refusal.what}`, async () => {
+        const seen = await refusal.show(scene);
+        expect(seen, seen.lines.join('\n')).toMatchObject({ asExpected: true });
+      });
+  });
 
   test('B6: one that is killed in the middle of a task is followed by another', async () => {
     expect((await submit(scene, 'warm-killed', small())).stderr).toBe('');
