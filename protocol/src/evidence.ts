@@ -142,6 +142,7 @@ export type StatementKind =
   | 'replacement.withdraw'
   | 'budget.replenish'
   | 'catalogue.change'
+  | 'proposal.vote'
   | 'version.announce'
   | 'version.activate'
   | 'vault.dividends'

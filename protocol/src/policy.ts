@@ -85,7 +85,11 @@ export const Policy = z.strictObject({
     /** Admission of paid tasks stops while the escrow reading is older (K2). */
     maxEscrowAgeMs: windowMs,
   }),
-  epoch: z.strictObject({ lengthMs: windowMs }),
+  epoch: z.strictObject({
+    lengthMs: windowMs,
+    /** An epoch closes early once so many tasks were verified in it (G2). */
+    maxTasks: z.int().min(1).max(1_000_000_000).exactOptional(),
+  }),
   /** Without it, `DEFAULT_ECONOMY` holds. */
   economy: Economy.optional(),
   enclave: z.strictObject({
@@ -94,6 +98,8 @@ export const Policy = z.strictObject({
       .array(z.string().regex(/^[0-9a-f]{96}$/))
       .min(1)
       .max(32),
+    /** By measurement, the commit of the source that its image was built from. */
+    sources: z.record(z.string().regex(/^[0-9a-f]{96}$/), z.string().regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/)).exactOptional(),
     /** TCB_VERSION as in the report (little endian); each of its eight components must be reached. */
     minimumTcb: z
       .bigint()

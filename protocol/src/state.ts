@@ -15,6 +15,7 @@ import { MerkleMap } from './merkle.ts';
 import type { LeafKind } from './leaf-kinds.ts';
 import type { OwnAttributesRecord } from './own-attributes.ts';
 import type { Plan } from './plan.ts';
+import type { PolicyRecord, ProposalRecord } from './proposal.ts';
 import type { TaskSpec, TaskState } from './resources/task.ts';
 import type { Rejection } from './rejection.ts';
 import type { SealedModel, Training } from './rounds.ts';
@@ -177,6 +178,8 @@ export interface EpochRecord {
   readonly end: number | null;
   readonly policyVersion: number;
   readonly tasks: number;
+  /** What closes or closed it before its time (G2). */
+  readonly closedBy?: 'capacity' | 'governance';
 }
 /**
  * How far what the chain is to take has come (P1): a batch, whose BCS is the leaf `batch/<n>`, or one of the other leaves, each
@@ -254,6 +257,10 @@ export interface QueueRecord {
 export interface Records {
   meta: MetaRecord;
   actor: Omit<Actor, 'agentKey'>;
+  /** By version, all but that of the genesis; none is ever dropped (G1). */
+  policy: PolicyRecord;
+  /** By name. */
+  proposal: ProposalRecord;
   semantics: SemanticsRecord;
   /** By semantic version; none is ever dropped. */
   catalogue: Catalogue;

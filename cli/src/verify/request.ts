@@ -155,7 +155,7 @@ const catalogueOf = ({ genesis, bundle }: Subject, version: string): Catalogue |
 
 export const plan = (subject: Subject): Check =>
   check('plan', 'recomputation', "the Vaults were asked just what the manifest says, resolved by the envelope's semantic version", () => {
-    const { task, envelope: decoded, genesis, record } = subject;
+    const { task, envelope: decoded, context, record } = subject;
     const { semanticVersion: version, policyVersion, plan: bytes } = decoded();
     const catalogue = catalogueOf(subject, version);
     if (!catalogue) return `the catalogue of semantic version ${version} is neither the genesis' nor in the proof`;
@@ -164,7 +164,7 @@ export const plan = (subject: Subject): Check =>
     const unproven = vault !== undefined && own ? leafProblem(subject, own, `own/${vault}`) : undefined;
     if (unproven !== undefined) return `the attributes of Vault ${vault}: ${unproven}`;
     const attributes = own && decodeRecord('own', own.value);
-    const resolved = resolveTerms(task.spec, catalogue, policyOf(genesis, Number(policyVersion)), record().epoch, (of) =>
+    const resolved = resolveTerms(task.spec, catalogue, policyOf(context, Number(policyVersion)), record().epoch, (of) =>
       of === vault ? attributes : undefined,
     );
     if (!resolved.ok) return 'the manifest does not resolve';

@@ -23,7 +23,7 @@ import { differs, first, type Subject } from './subject.ts';
 
 const UNSETTLED = 'the task is not settled yet';
 
-export const fee = ({ record, genesis, envelope }: Subject): Check =>
+export const fee = ({ record, context, envelope }: Subject): Check =>
   check(
     'fee',
     'recomputation',
@@ -31,7 +31,7 @@ export const fee = ({ record, genesis, envelope }: Subject): Check =>
     () => {
       const { charge, quote, plan, parts, maxFee, policyVersion } = record();
       if (charge === undefined || quote === undefined || plan === undefined) return 'no charge is fixed';
-      const policy = policyOf(genesis, policyVersion);
+      const policy = policyOf(context, policyVersion);
       const delivered = parts.filter((p) => p.state === 'released');
       return first(
         differs('the charge', charge === priceOf(policy, delivered, plan)),
@@ -105,10 +105,10 @@ export const payout = (subject: Subject): Check =>
     'recomputation',
     "the batch takes the charge from the submitter, pays this task's shares, and adds up",
     (batch) => {
-      const { record, genesis } = subject;
+      const { record, context } = subject;
       const task = record();
       const { charge, evidence: _evidence, refund: _refund, submitter } = settlementLeafOf(task);
-      const { shares } = policyOf(genesis, task.policyVersion).fees;
+      const { shares } = policyOf(context, task.policyVersion).fees;
       const splits = generationsOf(subject).map((of) => splitFee(charge, shares, contributorsOf(task, of)));
       const unpaidOf = (split: FeeSplit) => split.credits.find(({ account, amount }) => amountOf(batch.credits, account) < amount);
       const split = splits.find((one) => !unpaidOf(one)) ?? splits[0]!;

@@ -163,7 +163,7 @@ export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | unde
   const parent = parentOf(draft, task);
   if (parent && isNextRound(parent, task)) return admitRound(draft, parent, task, ctx);
   const meta = draft.must('meta');
-  const policy = policyOf(ctx.genesis, meta.policyVersion);
+  const policy = policyOf(ctx, meta.policyVersion);
   const { submitter } = task.spec;
   const rejection = admissionRejection({
     task,
@@ -192,7 +192,7 @@ const isNextRound = (parent: ParentTask, { namespace, name, spec }: Admit): bool
   equalBytes(encodeCanonical(nextRound(parent) ?? null), encodeCanonical({ namespace, name: withoutMark(name), spec }));
 /** I1: signature, presenter and escrow were judged with the parent. The actor must still be active. */
 const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleContext): undefined => {
-  beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx.genesis, parent.policyVersion), ctx));
+  beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx, parent.policyVersion), ctx));
   const rejection = actorMaySubmit({ task, actor: draft.get('actor', task.spec.submitter) });
   if (rejection) endTask(draft, draft.must('task', task.uid), 'rejected', rejection, ctx);
   else enqueue(draft, NEXT, ['resolve', task.uid]);

@@ -41,7 +41,7 @@ export const admitCounter = (draft: Draft, { statement, signature }: Admit, ctx:
   const durable = ctx.genesis.masters[master]?.publicKey ?? '';
   if (!statementFits(durable, 'counter.admit', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `master ${master} did not sign for this counter`);
-  const policy = policyOf(ctx.genesis, meta.policyVersion);
+  const policy = policyOf(ctx, meta.policyVersion);
   const bad = counterAttestationFault(statement.attestation, counterIdentityOf(statement, ctx.genesisDigest), ctx.genesis, policy);
   if (bad) return fault('AttestationInvalid', `the attestation of the counter of ${bad.subject} does not hold: ${bad.problem}`);
   for (const id of [String(master), key])

@@ -40,7 +40,7 @@ const attested = (
   task: TaskRecord,
   ctx: RuleContext,
 ): Fault | undefined => {
-  const bad = attestationFault(evidence.attestation, identity, ctx.genesis, policyOf(ctx.genesis, task.policyVersion));
+  const bad = attestationFault(evidence.attestation, identity, ctx.genesis, policyOf(ctx, task.policyVersion));
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 
@@ -125,7 +125,7 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
   if (!isIn(task, 'dispatched') || !task.survivors) return stageFault(task, digest);
   const found = aggregateFault(task, aggregate, ctx) ?? slicesFault(task, slices, ctx) ?? sumFault(task, aggregate, ctx);
   if (found) return found;
-  const policy = policyOf(ctx.genesis, task.policyVersion);
+  const policy = policyOf(ctx, task.policyVersion);
   const charge = priceOf(policy, task.parts.filter(isReleased), task.plan);
   saveTask(draft, moved({ ...task, evidence: digest, sealedResult: aggregate.evidence.sealedResult, charge }, 'verifying', ctx));
   enqueue(draft, VERIFIED, [uid]);
@@ -138,7 +138,7 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
  * possible aggregator keeps its enclave and gets more time, and a new set if the keys of a closed one did not come.
  */
 export const nextAggregator = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
-  const { windows } = policyOf(ctx.genesis, task.policyVersion);
+  const { windows } = policyOf(ctx, task.policyVersion);
   const deadline = Math.min(slotTime(ctx.time + windows.aggregatorReplaceMs), task.finalDeadline);
   if (task.aggregators.length === 1) return { ...(isClosed(task) ? withNewSet(task, ctx) : task), deadline };
   const { aggregatorEnclave, aggregatorRestarts: _, ...rest } = task;

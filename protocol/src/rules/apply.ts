@@ -98,9 +98,9 @@ const trimNext = (draft: Draft): void => {
   if (done > 0) dequeue(draft, NEXT, done);
 };
 
-export const apply = (state: State, command: Command, ctx: RuleContext): Applied => {
+export const apply = (state: State, command: Command, ctx: Omit<RuleContext, 'state'>): Applied => {
   const draft = new Draft(state);
-  const found = write(draft, command, ctx);
+  const found = write(draft, command, { ...ctx, state: draft });
   if (found) return { ok: false, fault: found };
   trimNext(draft);
   return { ok: true, state: draft.state, touched: draft.touched };

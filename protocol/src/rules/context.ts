@@ -1,10 +1,13 @@
 /** What a rule may see besides state and command (rule X2), and why a command may not be in a block. */
 import type { Genesis } from '../genesis.ts';
 import type { Policy } from '../policy.ts';
+import type { Readable } from './draft.ts';
 
 export interface RuleContext {
   readonly genesis: Genesis;
   readonly genesisDigest: string;
+  /** The state as the command has written it so far. Policies are read from it. */
+  readonly state: Readable;
   /** Log time in milliseconds: the time of the block (T5). */
   readonly time: number;
   readonly height: bigint;
@@ -56,11 +59,8 @@ export interface Fault {
 }
 export const fault = (code: FaultCode, message: string): Fault => ({ code, message });
 
-/**
- * The policy that a version number names (G1). Genesis holds the only version until proposals can add one; a state that names
- * another was not made by these rules, so this throws.
- */
-export const policyOf = (genesis: Genesis, version: number): Policy => {
-  if (genesis.policy.version !== version) throw new Error(`no policy version ${version}`);
-  return genesis.policy;
-};
+export type Group = Pick<RuleContext, 'genesis' | 'state'>;
+/** The policy that a version number names (G1). Throws if no such version was ever decided. */
+export const policyOf = ({ genesis, state }: Group, version: number): Policy =>
+  genesis.policy.version === version ? genesis.policy : state.must('policy', String(version)).policy;
+export const policyInForce = (group: Group): Policy => policyOf(group, group.state.must('meta').policyVersion);

@@ -48,7 +48,7 @@ export const creditsOfBatch = (state: Readable, genesis: Genesis) => {
       return amount;
     },
     earned: (task: TaskRecord, paid: bigint, operators: readonly string[]): Transfer[] => {
-      const { creditBasisPoints } = economyOf(policyOf(genesis, task.policyVersion));
+      const { creditBasisPoints } = economyOf(policyOf({ genesis, state }, task.policyVersion));
       const { submitter } = task.spec;
       const actor = state.get('actor', submitter);
       return earnedCredits(paid, operators, creditBasisPoints, (enterprise) => areAffiliated(submitter, enterprise, actor));

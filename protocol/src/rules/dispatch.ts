@@ -13,7 +13,7 @@ import type { TaskRecord } from '../state.ts';
 import { isIn, isReserved, type QuotedTask, type ReservedPart, type ResolvedTask } from '../task-stages.ts';
 import { isActiveEnterprise } from './active.ts';
 import { noteAway, waitsForAnswers } from './away.ts';
-import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
+import { fault, policyInForce, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { endTask, withoutReservation } from './ending.ts';
 import { changeLock } from './escrow.ts';
@@ -85,13 +85,13 @@ const withoutAbsent = (draft: Draft, task: ResolvedTask): ResolvedTask => ({
 export const proceedToDispatch = (draft: Draft, task: ResolvedTask, ctx: RuleContext): void => {
   const reserved = task.parts.filter(isReserved);
   if (reserved.length < task.spec.coordination.quorum) return endTask(draft, task, 'rejected', quorumRejection(task, reserved.length), ctx);
-  const aggregators = rankAggregators(draft, task, policyOf(ctx.genesis, draft.must('meta').policyVersion));
+  const aggregators = rankAggregators(draft, task, policyInForce(ctx));
   if (aggregators.length === 0) return endTask(draft, task, 'rejected', { code: 'NoAggregator' }, ctx);
   return dispatch(draft, withoutAbsent(draft, task), aggregators, ctx);
 };
 
 const dispatch = (draft: Draft, task: ResolvedTask, aggregators: readonly string[], ctx: RuleContext): void => {
-  const policy = policyOf(ctx.genesis, task.policyVersion);
+  const policy = policyOf(ctx, task.policyVersion);
   const quote = priceOf(policy, task.parts.filter(isReserved), task.plan);
   changeLock(draft, task.spec.submitter, quote - task.locked);
   const quoted: QuotedTask = {

@@ -23,7 +23,7 @@ export const nextCommands = (state: State, now: number, genesis: Genesis): Comma
     .filter((item) => isOpen(state, item))
     .map(commandOf);
   if (nextTick(state, { genesis }, now) <= now) commands.push({ type: 'tick' });
-  const waiting = nextWaiting(state, policyOf(genesis, policyVersion));
+  const waiting = nextWaiting(state, policyOf({ genesis, state }, policyVersion));
   if (waiting && waiting.due <= now) commands.push({ type: 'settlement.batch', number: nextBatch });
   return commands;
 };
@@ -32,7 +32,7 @@ export const nextCommands = (state: State, now: number, genesis: Genesis): Comma
 export const nextDue = (state: State, genesis: Genesis): number | undefined => {
   const { time, policyVersion } = state.must('meta');
   if (queueLength(state, NEXT) > 0) return time;
-  const waiting = nextWaiting(state, policyOf(genesis, policyVersion));
+  const waiting = nextWaiting(state, policyOf({ genesis, state }, policyVersion));
   const due = Math.min(nextTick(state, { genesis }, time), waiting?.due ?? Infinity);
   return Number.isFinite(due) ? due : undefined;
 };

@@ -42,7 +42,7 @@ const replacementFault = (
 const proofFault = (task: TaskRecord, { statement, signature }: Ready, ctx: RuleContext): Fault | undefined => {
   if (!statementFits(statement.signKey, 'enclave.ready', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `the enclave of ${statement.subject} did not sign its keys`);
-  const policy = policyOf(ctx.genesis, task.policyVersion);
+  const policy = policyOf(ctx, task.policyVersion);
   const bad = attestationFault(statement.attestation, identityOf(statement, ctx.genesisDigest), ctx.genesis, policy);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };

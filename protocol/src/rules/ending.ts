@@ -38,7 +38,7 @@ export const withoutReservation = (draft: Draft, task: ResolvedTask, part: Vault
 
 /** Ends the task as rejected or timed_out; the rejection says why, in both cases. */
 export const endTask = (draft: Draft, task: TaskRecord, to: 'rejected' | 'timed_out', rejection: Rejection, ctx: RuleContext): void => {
-  const policy = policyOf(ctx.genesis, task.policyVersion);
+  const policy = policyOf(ctx, task.policyVersion);
   const charge = task.plan ? failedPrice(policy, task.parts.filter(isReleased), task.plan) : 0n;
   const parts = wasResolved(task)
     ? task.parts.map((part) => withoutReservation(draft, task, part, part.state === 'asked' ? 'absent' : 'late'))

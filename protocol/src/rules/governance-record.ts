@@ -15,7 +15,7 @@ export const epochDigest = (closed: EpochRecord): Digest<'epoch'> => digest('epo
 export const recordEpoch = (draft: Draft, epoch: number, { genesis }: Pick<RuleContext, 'genesis'>): void => {
   const { policyVersion, protocolVersion } = draft.must('meta');
   const closed = draft.must('epoch', String(epoch));
-  const policy = policyDigest(policyOf(genesis, policyVersion));
+  const policy = policyDigest(policyOf({ genesis, state: draft }, policyVersion));
   decideLeaf(draft, 'governance', epoch, (number) =>
     encodeGovernanceLeaf({
       number,

@@ -38,7 +38,7 @@ test('moved throws on a move that the table does not list, and writes history wi
   const world = World.ready();
   const task = world.task(world.submit(aTask()));
   const genesis = aGenesis();
-  const ctx = { genesis, genesisDigest: genesisDigest(genesis), time: world.time + 5, height: 77n };
+  const ctx = { genesis, state: world.state, genesisDigest: genesisDigest(genesis), time: world.time + 5, height: 77n };
   expect(() => moved(task, 'completed', ctx)).toThrow('illegal move');
   expect(moved(task, 'rejected', ctx, 'Cancelled').history.at(-1)).toEqual({
     state: 'rejected',

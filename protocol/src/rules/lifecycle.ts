@@ -55,7 +55,7 @@ export const deadlineOf = (state: TaskState, finalDeadline: number, policy: Poli
 export const moved = <S extends TaskState>(task: TaskIn<S>, to: S, ctx: RuleContext, reason?: string): TaskRecord => {
   if (!mayMove(task.state, to)) throw new Error(`illegal move of task ${task.uid}: ${task.state} -> ${to}`);
   const entry = { state: to, height: ctx.height, time: ctx.time, ...(reason === undefined ? {} : { reason }) };
-  const policy = policyOf(ctx.genesis, task.policyVersion);
+  const policy = policyOf(ctx, task.policyVersion);
   const kept = task.state === 'dispatched' ? withoutAttestations(task) : task;
   return { ...kept, state: to, history: [...task.history, entry], deadline: deadlineOf(to, task.finalDeadline, policy, ctx.time) };
 };

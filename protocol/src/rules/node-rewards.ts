@@ -9,7 +9,7 @@ import { encodeNodeRewards } from '../inflation.ts';
 import { BATCH_LIMITS, distribute, mergeTransfers } from '../settlement.ts';
 import type { Transfer } from '../settlement-layout.ts';
 import type { TaskRecord } from '../state.ts';
-import { policyOf, type RuleContext } from './context.ts';
+import { policyInForce, type RuleContext } from './context.ts';
 import { bondedBy, decideLeaf, economyIn } from './economy.ts';
 import type { Draft } from './draft.ts';
 import { contributorsOf } from './settle.ts';
@@ -37,7 +37,7 @@ const given = (amount: bigint, parts: readonly { account: string; weight: bigint
   parts.length === 0 ? [] : distribute(amount, parts);
 
 export const rewardNodes = (draft: Draft, epoch: number, ctx: RuleContext): void => {
-  const { stakes, nodeRewards } = economyOf(policyOf(ctx.genesis, draft.must('meta').policyVersion));
+  const { stakes, nodeRewards } = economyOf(policyInForce(ctx));
   const work = takeWork(draft, epoch).filter(({ account }) => bondedBy(draft, 'enterprise', account) >= stakes.enterprise);
   const masters = ctx.genesis.masters
     .filter(({ publicKey }) => bondedBy(draft, 'master', publicKey) >= stakes.master)

@@ -9,7 +9,7 @@ import type { Policy } from '../policy.ts';
 import { SECOND_PROTOCOL } from '../protocol-version.ts';
 import type { VaultRecord } from '../state.ts';
 import { isSaidBy } from './agents.ts';
-import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
+import { fault, policyInForce, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { journalFault, noteJournal } from './journal.ts';
 import { ownAfter } from './own-attributes.ts';
@@ -65,7 +65,7 @@ const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | 
   if (new Set(names).size !== names.length) return fault('OfferInvalid', `${offer.vault} names a domain twice`);
   const limited = (offer.limits ?? []).map(({ usage }) => usage);
   if (new Set(limited).size !== limited.length) return fault('OfferInvalid', `${offer.vault} limits a usage twice`);
-  const policy = policyOf(ctx.genesis, draft.must('meta').policyVersion);
+  const policy = policyInForce(ctx);
   if (offer.sizeBand >= policy.fees.query.perSizeBand.length) return fault('OfferInvalid', `size band ${offer.sizeBand} has no price`);
   for (const name of names) {
     const found = domainFault(draft, offer.vault, name, policy);

@@ -51,7 +51,7 @@ const releasedPart = (part: ReservedPart, { receipt, signature }: Release, heigh
 
 /** M4: the Vaults whose output enters the aggregate, in the envelope's order; the others' reservations go back. */
 export const fixSurvivors = (draft: Draft, task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
-  const { windows } = policyOf(ctx.genesis, task.policyVersion);
+  const { windows } = policyOf(ctx, task.policyVersion);
   const fixed = {
     ...task,
     parts: task.parts.map((part) => withoutReservation(draft, task, part, 'late')),

@@ -6,7 +6,7 @@ import type { Command } from '../commands.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
 import { isIn, isReleased, isUnreleased, type DispatchedTask, type ResolvedTask } from '../task-stages.ts';
 import { isSaidBy } from './agents.ts';
-import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
+import { fault, policyInForce, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { dueBefore, slotTime } from './due-index.ts';
 import { endTask, withoutReservation } from './ending.ts';
@@ -46,7 +46,7 @@ const goOnWithout = (draft: Draft, vault: string, uid: string, ctx: RuleContext)
 };
 /** Tasks that wait for answers or outputs: each falls due within the longer of the two windows. */
 const tasksUnderWay = (draft: Draft, ctx: RuleContext): ReadonlySet<string> => {
-  const { answerMs, executionMs } = policyOf(ctx.genesis, draft.must('meta').policyVersion).windows;
+  const { answerMs, executionMs } = policyInForce(ctx).windows;
   const due = dueBefore(draft, slotTime(ctx.time + Math.max(answerMs, executionMs)) + 1);
   return new Set(due.flatMap((entry) => (entry.startsWith('task/') ? [entry.slice('task/'.length)] : [])));
 };

@@ -7,7 +7,7 @@ import type { Command } from '../commands.ts';
 import { usages, type Policy, type Usage } from '../policy.ts';
 import type { ReplenishmentRecord } from '../state.ts';
 import { approvalFault } from './approvals.ts';
-import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
+import { fault, policyInForce, type Fault, type RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 
 type Replenish = Extract<Command, { type: 'budget.replenish' }>;
@@ -48,7 +48,7 @@ const isDue = ({ approved }: ReplenishmentRecord, closing: number, policy: Polic
 
 /** At the end of epoch `closing`, by the policy in force in it. */
 export const replenishDue = (draft: Draft, closing: number, ctx: RuleContext): void => {
-  const policy = policyOf(ctx.genesis, draft.must('meta').policyVersion);
+  const policy = policyInForce(ctx);
   for (const usage of usages) {
     const record = recordOf(draft, usage);
     if (isDue(record, closing, policy)) draft.put('replenishment', usage, { count: record.count + 1, epoch: closing + 1 });

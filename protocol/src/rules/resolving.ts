@@ -45,7 +45,7 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   if (task.state !== 'accepted') return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
-  const policy = policyOf(ctx.genesis, task.policyVersion);
+  const policy = policyOf(ctx, task.policyVersion);
   // S6, S7: the catalogue that it was admitted under, whatever came since.
   const resolution = resolveTerms(task.spec, catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
     draft.get('own', vault),

@@ -10,7 +10,7 @@ import { encodeCanonical } from '../encoding/canonical.ts';
 import { SECOND_PROTOCOL } from '../protocol-version.ts';
 import type { State, VaultRecord } from '../state.ts';
 import { approvalFault } from './approvals.ts';
-import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
+import { fault, policyInForce, type Fault, type RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { isSince, tooEarly } from './versions.ts';
 import { offeringIndex } from './domain-index.ts';
@@ -52,7 +52,7 @@ export const withCatalogue = (state: State, catalogue: Catalogue): State => {
 
 /** S3: Vaults of so many enterprises that serve the domain report it by this name, as this type. */
 const promotionFault = (draft: Draft, { local, attribute }: Promotion, ctx: RuleContext): Fault | undefined => {
-  const needed = policyOf(ctx.genesis, draft.must('meta').policyVersion).semantics?.promotionEnterprises ?? PROMOTION_ENTERPRISES;
+  const needed = policyInForce(ctx).semantics?.promotionEnterprises ?? PROMOTION_ENTERPRISES;
   const reports = ({ localAttributes = [] }: VaultRecord) =>
     localAttributes.some(({ domain, name, type }) => domain === attribute.domain && name === local && type === attribute.type);
   const vaults = (draft.get('index', offeringIndex(attribute.domain)) ?? []).map((name) => draft.must('vault', name));

@@ -31,7 +31,7 @@ const dropFault = (task: DispatchedTask, set: MaskSet, { code, vaults }: Drop, c
   if (code !== 'OutputMissing') return undefined;
   // A slice that the task can't do without may still start again.
   if (!canSpare(task, vaults.length)) return fault('Conflicts', `task ${task.uid} can't go on without ${vaults.join(', ')}`);
-  const due = set.since + maskingMs(policyOf(ctx.genesis, task.policyVersion));
+  const due = set.since + maskingMs(policyOf(ctx, task.policyVersion));
   return ctx.time < due ? fault('NotDue', `the slices of task ${task.uid} have until ${due}`) : undefined;
 };
 

@@ -49,7 +49,7 @@ const entriesOf = (draft: Draft, tasks: readonly TaskRecord[], ctx: RuleContext)
     const task = creditUsed > 0n ? { ...found, creditUsed } : found;
     const leaf = settlementLeafOf(task);
     const contributors = contributorsOf(task, ctx.genesis);
-    const split = splitFee(leaf.charge, policyOf(ctx.genesis, task.policyVersion).fees.shares, contributors);
+    const split = splitFee(leaf.charge, policyOf(ctx, task.policyVersion).fees.shares, contributors);
     const share = shareOfVault(split.dividends, contributors.operators.length);
     return { task, settled: { leaf, split }, share, earned: credits.earned(task, leaf.charge, contributors.operators) };
   });
@@ -79,7 +79,7 @@ export const settleBatch = (draft: Draft, number: bigint, ctx: RuleContext): Fau
   const meta = draft.must('meta');
   if (number < meta.nextBatch) return fault('AlreadyDecided', `batch ${number} is decided`);
   if (number > meta.nextBatch) return fault('NotDue', `batch ${meta.nextBatch} comes before ${number}`);
-  const policy = policyOf(ctx.genesis, meta.policyVersion);
+  const policy = policyOf(ctx, meta.policyVersion);
   const waiting = nextWaiting(draft, policy);
   if (!waiting || waiting.due > ctx.time) return fault('NotDue', `no batch is due at ${ctx.time}`);
   const first = waitingTasks(draft, waiting.epoch, Math.min(policy.settlement.maxTasks, BATCH_LIMITS.tasks));

@@ -26,7 +26,7 @@ const activate = (world: World, version: number, masters: readonly number[] = [0
 };
 const active = (world: World): number => world.state.must('meta').protocolVersion;
 const endEpoch = (world: World): void => {
-  world.time = world.state.must('meta').epochStart + policyOf(world.genesis, 1).epoch.lengthMs;
+  world.time = world.state.must('meta').epochStart + policyOf(world, 1).epoch.lengthMs;
   world.block({ type: 'tick' });
 };
 const announced = (newest: readonly number[]): World => {

@@ -124,9 +124,9 @@ const handOnVerified = (draft: Draft, ctx: RuleContext): boolean => {
 };
 
 /** Log time, milliseconds, at which the epoch closes (G2; by time only, so far). */
-export const epochEnd = (state: Pick<Draft, 'must'>, ctx: Pick<RuleContext, 'genesis'>): number => {
+export const epochEnd = (state: Pick<Draft, 'get' | 'must'>, ctx: Pick<RuleContext, 'genesis'>): number => {
   const { epochStart, policyVersion } = state.must('meta');
-  return epochStart + policyOf(ctx.genesis, policyVersion).epoch.lengthMs;
+  return epochStart + policyOf({ ...ctx, state }, policyVersion).epoch.lengthMs;
 };
 const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   if (ctx.time < epochEnd(draft, ctx)) return false;
