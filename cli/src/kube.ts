@@ -162,8 +162,8 @@ const unless = async <T>(code: 'NotFound' | 'Forbidden', asked: Promise<T>): Pro
 const ifThere = <T>(asked: Promise<T>): Promise<T | undefined> => unless('NotFound', asked);
 
 /** What client-node assumes where it finds no kubeconfig. */
-const NO_CLUSTER = 'http://localhost:8080';
-const kubeConfig = (invocation: Invocation): KubeConfig => {
+export const NO_CLUSTER = 'http://localhost:8080';
+export const kubeConfig = (invocation: Invocation): KubeConfig => {
   const config = new KubeConfig();
   const file = invocation.text('kubeconfig');
   try {
@@ -181,7 +181,7 @@ const kubeConfig = (invocation: Invocation): KubeConfig => {
 };
 
 /** Asks with a time limit, and stops at once when the user interrupts. */
-const asking =
+export const asking =
   (signal: AbortSignal, configured: boolean) =>
   async <T>(what: string, call: () => Promise<T>, limitMs = REQUEST_MS): Promise<T> => {
     if (!configured) throw new CliError('KubeconfigMissing', 'There is no kubeconfig. Give --kubeconfig FILE, or set KUBECONFIG.');

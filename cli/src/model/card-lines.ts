@@ -30,7 +30,7 @@ const qualityRows = ({ quality, features }: Card): Rows => {
   ];
 };
 
-const factRows = (card: Card): Rows => {
+export const factRows = (card: Card): Rows => {
   const { subjects, privacy, rounds } = card;
   const early = rounds.done < rounds.planned && rounds.stoppedBy !== undefined;
   return [
@@ -48,7 +48,7 @@ const factRows = (card: Card): Rows => {
   ];
 };
 
-const modelRows = ({ model, features }: Card): Rows => {
+export const modelRows = ({ model, features }: Card): Rows => {
   const each = (say: (i: number) => string) => features.map(({ name }, i) => [name, say(i)]);
   if (model.kind === 'logistic')
     return [
@@ -72,7 +72,7 @@ const modelRows = ({ model, features }: Card): Rows => {
   return [['item', 'speaks most for'], ...each((i) => strongest(i).slice(0, 3).join(', ') || 'nothing')];
 };
 
-const reachRows = ({ quality }: Card): Rows =>
+export const reachRows = ({ quality }: Card): Rows =>
   quality?.reach
     ? [
         ['chance at least', 'subjects', 'with the label yes'],
