@@ -8,6 +8,7 @@ import { decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';
 import { CatalogueChange } from './catalogue-change.ts';
 import { ReleaseReceipt, SignedAggregateEvidence, SignedSliceEvidence } from './evidence.ts';
 import { taskClasses, usages } from './policy.ts';
+import { Ballot } from './proposal.ts';
 import { OwnAttribute } from './resources/own-attribute.ts';
 import { Seat } from './seat.ts';
 import { SetReport } from './sums/statements.ts';
@@ -224,6 +225,8 @@ export const Command = z.discriminatedUnion('type', [
       .min(2)
       .max(3),
   }),
+  /** Once all three masters carry the third version of the protocol. */
+  z.strictObject({ type: z.literal('proposal.vote'), statement: Ballot, signature }),
   z.strictObject({ type: z.literal('version.announce'), statement: VersionAnnouncement, signature }),
   z.strictObject({
     type: z.literal('version.activate'),

@@ -8,7 +8,7 @@ import { Catalogue } from './catalogue.ts';
 import { decodeCanonical, encodeCanonical } from './encoding/canonical.ts';
 import { digest, type Digest } from './encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from './inflation.ts';
-import { Policy } from './policy.ts';
+import { BUYS_BUDGET, buysBudget, Policy } from './policy.ts';
 import { THIRD_PROTOCOL } from './protocol-version.ts';
 
 const publicKey = z.string().regex(/^[0-9a-f]{64}$/);
@@ -99,6 +99,7 @@ export const Genesis = z
     path: ['protocolVersion'],
     message: `must be at least ${THIRD_PROTOCOL} where an enterprise's agent has a key of its own`,
   })
+  .refine(({ policy }) => !buysBudget(policy), { path: ['policy'], message: BUYS_BUDGET })
   .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
     path: ['actors'],
     message: 'allocations, reserve and all that the schedule mints must stay below 2^64 base units: the chain counts in 64 bits (K7)',

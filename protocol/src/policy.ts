@@ -21,7 +21,7 @@ export const FeeShares = z
 export type FeeShares = z.infer<typeof FeeShares>;
 
 /** A master may lag or lead the others by `clockBoundMs`; a window this many times as long can't be eaten up by that (T5). */
-const boundsInWindow = 20;
+export const boundsInWindow = 20;
 
 const Windows = z
   .strictObject({
@@ -114,6 +114,11 @@ export const Policy = z.strictObject({
   }),
 });
 export type Policy = z.infer<typeof Policy>;
+
+export const buysBudget = ({ epoch, privacy }: Policy): boolean => epoch.maxTasks !== undefined && privacy.replenishEpochs !== undefined;
+export const BUYS_BUDGET =
+  "epoch.maxTasks and privacy.replenishEpochs don't go together: whoever sends many tasks could bring privacy budgets back early";
+
 export const usages = ['personal', 'marketing', 'analytics', 'training'] as const;
 export type Usage = (typeof usages)[number];
 export const taskClasses = ['parse', 'query', 'compute', 'train'] as const;

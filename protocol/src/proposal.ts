@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { CatalogueChange } from './catalogue-change.ts';
 import { usages, type Policy } from './policy.ts';
+import { Seat } from './seat.ts';
 
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `must be ${2 * bytes} lowercase hex digits`);
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be lowercase letters, digits and dashes, at most 63');
@@ -26,6 +27,7 @@ export const Change = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('catalogue'), changes: z.array(CatalogueChange).min(1).max(200) }),
   z.strictObject({ kind: z.literal('replenish'), usage: z.enum(usages) }),
   z.strictObject({ kind: z.literal('protocol'), version: z.int().min(2) }),
+  Seat.extend({ kind: z.literal('master'), terms: Seat.shape.terms.extend({ generation: z.int().min(1) }) }),
   z.strictObject({ kind: z.literal('closeEpoch') }),
 ]);
 export type Change = z.infer<typeof Change>;

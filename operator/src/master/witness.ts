@@ -131,6 +131,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
         return { code: 'NotTaken', message: 'masters have no counters: old logs alone hold this command' };
       case 'budget.replenish':
       case 'catalogue.change':
+      case 'proposal.vote':
       case 'version.announce':
       case 'version.activate':
       case 'master.replace':

@@ -23,6 +23,7 @@ import { Draft } from './draft.ts';
 import { isOpen } from './due.ts';
 import { enclaveReady } from './enclave-ready.ts';
 import { reportOffence } from './offences.ts';
+import { castVote } from './proposals.ts';
 import { dequeue, firstItems } from './queue.ts';
 import { registerVault } from './registration.ts';
 import { releaseSlice } from './release.ts';
@@ -64,6 +65,7 @@ const first: Rules = {
   'counter.admit': admitCounter,
   'budget.replenish': approveReplenishment,
   'catalogue.change': changeCatalogue,
+  'proposal.vote': castVote,
   'version.announce': announceVersion,
   'version.activate': activateVersion,
   'master.replace': replaceMaster,

@@ -9,7 +9,7 @@ import { economyOf, type Economy } from '../economy.ts';
 import { statementFits } from '../evidence.ts';
 import { distribute } from '../settlement.ts';
 import type { PotRecord } from '../state.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from './context.ts';
+import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { decideLeaf, economyIn } from './economy.ts';
 
@@ -77,7 +77,7 @@ export const publishDividends = (draft: Draft, { statement, signature }: Publish
   if (pot.root !== undefined) return publishedBefore(pot, statement);
   const { total } = pot;
   if (total === undefined || total === 0n) return fault('NotDue', `the pot of ${vault} for epoch ${epoch} is not fixed, or empty`);
-  const economy = economyOf(policyInForce(ctx));
+  const economy = economyOf(policyOf(ctx, draft.must('epoch', String(epoch)).policyVersion));
   const terms = {
     least: economy.stakes.producer,
     since: BigInt(Math.floor(draft.must('epoch', String(epoch)).start / 1000)),

@@ -24,10 +24,10 @@ const isUsed = (genesis: Genesis, key: string): boolean => {
 };
 
 /** master.replace: noted for the end of the epoch; one at a time. */
-export const replaceMaster = (draft: Draft, command: Replace, ctx: RuleContext): Fault | undefined => {
-  const unapproved = approvalFault('master.replace', command, ctx);
-  if (unapproved) return unapproved;
-  const { terms, signature } = command.statement;
+export const replaceMaster = (draft: Draft, command: Replace, ctx: RuleContext): Fault | undefined =>
+  approvalFault('master.replace', command, ctx) ?? stageSeat(draft, command.statement, ctx);
+
+export const stageSeat = (draft: Draft, { terms, signature }: Replace['statement'], ctx: RuleContext): Fault | undefined => {
   const next = committeeOf(ctx.genesis).generation + 1n;
   if (terms.generation !== next) return fault('Conflicts', `generation ${next} is next, the seat is for ${terms.generation}`);
   if (draft.get('succession', String(next))) return fault('TooLate', `generation ${next} is appointed`);
@@ -40,7 +40,7 @@ export const replaceMaster = (draft: Draft, command: Replace, ctx: RuleContext):
   if (isUsed(ctx.genesis, terms.publicKey)) return fault('Conflicts', 'that key is, or was, a master’s or a recovery key; make another');
   if (!statementFits(terms.publicKey, 'master.seat', ctx.genesisDigest, terms, signature))
     return fault('SignatureInvalid', 'the new master did not sign for its seat');
-  draft.put('replacement', '', command.statement);
+  draft.put('replacement', '', { terms, signature });
   return undefined;
 };
 

@@ -21,10 +21,10 @@ export const replenishments = (state: Readable, usage: Usage): number => recordO
 export const ownReplenishments = (count: number, every = 1): number => Math.floor(count / every);
 
 /** budget.replenish: noted for the end of the epoch that it names, which must be the present one. */
-export const approveReplenishment = (draft: Draft, command: Replenish, ctx: RuleContext): Fault | undefined => {
-  const found = approvalFault('budget.replenish', command, ctx);
-  if (found) return found;
-  const { usage, epoch } = command.statement;
+export const approveReplenishment = (draft: Draft, command: Replenish, ctx: RuleContext): Fault | undefined =>
+  approvalFault('budget.replenish', command, ctx) ?? stageReplenishment(draft, command.statement);
+
+export const stageReplenishment = (draft: Draft, { usage, epoch }: Replenish['statement']): Fault | undefined => {
   const { epoch: present } = draft.must('meta');
   if (epoch !== present) return fault(epoch < present ? 'TooLate' : 'NotDue', `epoch ${present} is open, the approval is for ${epoch}`);
   const record = recordOf(draft, usage);

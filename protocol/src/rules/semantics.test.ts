@@ -8,7 +8,7 @@ import { anOffer, registerCommand } from '../testing/statements.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { catalogueInForce } from './semantics.ts';
-import { epochEnd } from './windows.ts';
+import { epochEnd } from './epoch-end.ts';
 
 type Change = Extract<Command, { type: 'catalogue.change' }>;
 const domain = 'retail.purchase';
@@ -102,7 +102,7 @@ describe('G5: a change of the catalogue', () => {
     expect(warned.warnings).toEqual(['Attribute age_group is deprecated. Use age_now.']);
     world.block(aCatalogueChange(world, [move('age_group', 'retired'), move('age_group', 'superseded')]));
     const old = versionOf(world);
-    world.advance(epochEnd(world.state, world) - world.time - 1);
+    world.advance(epochEnd(world) - world.time - 1);
     world.observe();
     const admitted = aTask().asking({ groupBy: 'age_group' }).signed(world.genesis);
     world.block(admitted);

@@ -63,10 +63,10 @@ const promotionFault = (draft: Draft, { local, attribute }: Promotion, ctx: Rule
 };
 
 /** catalogue.change: staged for the end of the epoch; several in one epoch build on each other. */
-export const changeCatalogue = (draft: Draft, command: Change, ctx: RuleContext): Fault | undefined => {
-  const unapproved = approvalFault('catalogue.change', command, ctx);
-  if (unapproved) return unapproved;
-  const { number, base, changes } = command.statement;
+export const changeCatalogue = (draft: Draft, command: Change, ctx: RuleContext): Fault | undefined =>
+  approvalFault('catalogue.change', command, ctx) ?? stageCatalogue(draft, command.statement, ctx);
+
+export const stageCatalogue = (draft: Draft, { number, base, changes }: Change['statement'], ctx: RuleContext): Fault | undefined => {
   if (changes.some(({ kind }) => kind === 'raiseBound') && !isSince(draft, SECOND_PROTOCOL)) return tooEarly('raiseBound', SECOND_PROTOCOL);
   const { first, changes: decided, staged } = draft.must('semantics');
   if (number !== decided + 1)

@@ -42,14 +42,14 @@ export const announceVersion = (draft: Draft, { statement, signature }: Announce
 };
 
 /** Masters whose build is not known to carry the version. */
-const without = (state: Readable, version: number): readonly number[] =>
+export const without = (state: Readable, version: number): readonly number[] =>
   Array.from({ length: MASTERS }, (_, master) => master).filter((master) => (state.get('version', String(master))?.newest ?? 0) < version);
 
 /** version.activate: one version after the other. */
-export const activateVersion = (draft: Draft, command: Activate, ctx: RuleContext): Fault | undefined => {
-  const unapproved = approvalFault('version.activate', command, ctx);
-  if (unapproved) return unapproved;
-  const { version } = command.statement;
+export const activateVersion = (draft: Draft, command: Activate, ctx: RuleContext): Fault | undefined =>
+  approvalFault('version.activate', command, ctx) ?? stageVersion(draft, command.statement.version);
+
+export const stageVersion = (draft: Draft, version: number): Fault | undefined => {
   const present = draft.must('meta').protocolVersion;
   const staged = draft.get('upgrade')?.version;
   if (version <= present || version === staged) return fault('AlreadyDecided', `version ${version} is decided`);

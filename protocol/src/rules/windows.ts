@@ -11,7 +11,7 @@ import type { TaskRecord } from '../state.ts';
 import { aggregatorOf, isParent, isReleased, type DispatchedTask, type ResolvedTask, type TaskIn } from '../task-stages.ts';
 import { nextAggregator, VERIFIED } from './aggregation.ts';
 import { noteAway } from './away.ts';
-import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
+import { fault, type Fault, type RuleContext } from './context.ts';
 import { proceedToDispatch } from './dispatch.ts';
 import type { Draft } from './draft.ts';
 import { earliestDue, takeDue } from './due-index.ts';
@@ -23,6 +23,9 @@ import { closePots } from './dividend-pots.ts';
 import { recordEpoch } from './governance-record.ts';
 import { moduleDue } from './modules.ts';
 import { noteWork, rewardNodes } from './node-rewards.ts';
+import { closesEarly, epochEnd, epochRoom } from './epoch-end.ts';
+import { adoptPolicy } from './policy-versions.ts';
+import { enactProposals } from './proposals.ts';
 import { dequeue, firstItems, queueLength } from './queue.ts';
 import { readyToSettle } from './ready.ts';
 import { fixSurvivors } from './release.ts';
@@ -113,7 +116,7 @@ const passDeadlines = (draft: Draft, ctx: RuleContext): boolean => {
   return true;
 };
 const handOnVerified = (draft: Draft, ctx: RuleContext): boolean => {
-  const items = firstItems(draft, VERIFIED, MAX_VERIFIED);
+  const items = firstItems(draft, VERIFIED, Math.min(MAX_VERIFIED, epochRoom(ctx)));
   if (items.length === 0) return false;
   dequeue(draft, VERIFIED, items.length);
   for (const [uid] of items) {
@@ -123,16 +126,13 @@ const handOnVerified = (draft: Draft, ctx: RuleContext): boolean => {
   return true;
 };
 
-/** Log time, milliseconds, at which the epoch closes (G2; by time only, so far). */
-export const epochEnd = (state: Pick<Draft, 'get' | 'must'>, ctx: Pick<RuleContext, 'genesis'>): number => {
-  const { epochStart, policyVersion } = state.must('meta');
-  return epochStart + policyOf({ ...ctx, state }, policyVersion).epoch.lengthMs;
-};
 const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
-  if (ctx.time < epochEnd(draft, ctx)) return false;
+  if (ctx.time < epochEnd(ctx)) return false;
+  const closedBy = closesEarly(ctx);
+  enactProposals(draft, ctx);
   const meta = draft.must('meta');
   const next = meta.epoch + 1;
-  draft.put('epoch', String(meta.epoch), { ...draft.must('epoch', String(meta.epoch)), end: ctx.time });
+  draft.put('epoch', String(meta.epoch), { ...draft.must('epoch', String(meta.epoch)), end: ctx.time, ...(closedBy && { closedBy }) });
   draft.put('epoch', String(next), { number: next, start: ctx.time, end: null, policyVersion: meta.policyVersion, tasks: 0 });
   draft.put('meta', '', { ...meta, epoch: next, epochStart: ctx.time });
   adoptCatalogue(draft);
@@ -140,6 +140,7 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   replenishDue(draft, meta.epoch, ctx);
   rewardNodes(draft, meta.epoch, ctx);
   closePots(draft, meta.epoch);
+  adoptPolicy(draft);
   recordEpoch(draft, meta.epoch, ctx);
   handOver(draft, ctx);
   return true;
@@ -148,7 +149,7 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
 /** When a tick has work at all, milliseconds; `now` when something waits already. */
 export const nextTick = (state: Pick<Draft, 'get' | 'must'>, ctx: Pick<RuleContext, 'genesis'>, now: number): number => {
   if (queueLength(state, VERIFIED) > 0) return now;
-  return Math.min(earliestDue(state) ?? Infinity, epochEnd(state, ctx));
+  return Math.min(earliestDue(state) ?? Infinity, epochEnd({ ...ctx, state }));
 };
 
 export const tick = (draft: Draft, ctx: RuleContext): Fault | undefined => {

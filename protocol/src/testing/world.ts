@@ -11,6 +11,7 @@ import { genesisDigest, type Genesis } from '../genesis.ts';
 import { batchKey, decodeBatch } from '../settlement-layout.ts';
 import type { State, TaskRecord, VaultPart } from '../state.ts';
 import { apply, applyBlock, type Applied } from '../rules/apply.ts';
+import { policyInForce } from '../rules/context.ts';
 import { nextCommands, nextDue } from '../rules/due.ts';
 import { economyIn } from '../rules/economy.ts';
 import { initialState } from '../rules/genesis-state.ts';
@@ -211,7 +212,7 @@ export class World {
   }
   /** Windows pass, the batch is cut and lands. */
   settle(): void {
-    const { windows, settlement } = this.genesis.policy;
+    const { windows, settlement } = policyInForce(this);
     this.advance(windows.challengeMs + settlement.maxDelayMs + 1000);
     this.observe();
   }

@@ -47,6 +47,7 @@ const fromEnterprises: ReadonlySet<Command['type']> = new Set([
   'budget.replenish',
   'catalogue.change',
   'version.activate',
+  'proposal.vote',
   'master.replace',
   'replacement.withdraw',
 ]);
