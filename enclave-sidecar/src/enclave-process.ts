@@ -2,7 +2,8 @@
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
 import { createMasters, grpcClient, VaultNode } from '@scs/proto';
-import { authoritiesOf, clientCredentials, enterpriseIdentity } from '@scs/proto/tls.ts';
+import { authoritiesFor } from '@scs/proto/member-authority.ts';
+import { clientCredentials, enterpriseIdentity } from '@scs/proto/tls.ts';
 import { addressOf } from '@scs/proto/program/address.ts';
 import { realClock } from '@scs/proto/program/clock.ts';
 import { givenTask } from '@scs/proto/program/fresh-process.ts';
@@ -39,7 +40,7 @@ const prepareSlice = async (environment: Environment): Promise<Prepared> => {
       grpcClient(
         VaultNode,
         environment.SCS_VAULT_ADDRESS ?? '',
-        clientCredentials(tls, authoritiesOf(session.genesis), enterpriseIdentity(enterprise)),
+        clientCredentials(tls, authoritiesFor(session.genesis, tls), enterpriseIdentity(enterprise)),
       );
     const ending = await runSlice({
       ...session,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { addressOf } from '@scs/proto/program/address.ts';
 import { FreshProcesses, startFresh } from '@scs/proto/program/fresh-process.ts';
-import { authoritiesOf } from '@scs/proto/tls.ts';
+import { authoritiesFor } from '@scs/proto/member-authority.ts';
 import { readGenesis, readTls, type Environment } from './config.ts';
 import { startHealth } from './health.ts';
 import { serveWorker } from './worker-server.ts';
@@ -20,7 +20,8 @@ export const keepWarm = async (environment: Environment, listen: string, log: Lo
   const { genesis } = readGenesis(environment.SCS_GENESIS);
   const processes = new FreshProcesses({ start: startFresh, tidy: () => emptyFolder(scratch) });
   const health = await startHealth(role, { ...addressOf(environment.SCS_HEALTH_LISTEN), logger: log });
-  const server = await serveWorker(processes, { listen, tls: readTls(environment.SCS_TLS), authorities: authoritiesOf(genesis) });
+  const tls = readTls(environment.SCS_TLS);
+  const server = await serveWorker(processes, { listen, tls, authorities: authoritiesFor(genesis, tls) });
   health.ready();
   health.enter('waiting');
   log.info({ role, subject, port: server.port }, 'the pod is warm');

@@ -2,7 +2,8 @@
 import { aborted } from 'node:util';
 import { pino } from 'pino';
 import { createMasters } from '@scs/proto';
-import { authoritiesOf } from '@scs/proto/tls.ts';
+import { authoritiesFor } from '@scs/proto/member-authority.ts';
+import { enterpriseIdentity } from '@scs/proto/tls.ts';
 import { addressOf } from '@scs/proto/program/address.ts';
 import { sleep } from '@scs/proto/program/clock.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
@@ -40,9 +41,9 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const { environment: env, genesis, genesisDigest, manifest, tls } = given;
   const log = pino({ level: env.SCS_LOG_LEVEL, base: { vault: env.SCS_VAULT } });
   const config = { ...given, onWait: (service: string) => log.warn({ service }, 'the service wants to be asked less often; waiting') };
-  const authorities = authoritiesOf(genesis);
-  if (!genesis.actors.some(({ address, enterprise }) => address === manifest.enterprise && enterprise))
-    throw new ConfigError('SCS_VAULT_SPEC: the enterprise is not registered in the genesis');
+  const authorities = authoritiesFor(genesis, tls);
+  if (!authorities.has(enterpriseIdentity(manifest.enterprise)))
+    throw new ConfigError('SCS_VAULT_SPEC: the enterprise is neither in the genesis nor the one whose certificate is in Secret scs-tls');
   let readiness: Health = { ready: false, reason: 'Opening', message: "the Vault's file is being opened" };
   /** While some are not loaded. */
   let sources: Health | undefined;

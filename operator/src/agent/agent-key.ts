@@ -35,7 +35,9 @@ const addressOfEnterprise = ({ actors }: Genesis, seed: string, { keysFolder, na
   const address = addressOf(publicKeyOf(seed));
   const actor = actors.find((a) => a.address === address);
   if (actor?.role !== 'enterprise')
-    throw new Error(`${address} (key ${keysFolder}/actor.key) is no enterprise of this genesis. Use the key that was registered.`);
+    throw new Error(
+      `${address} (key ${keysFolder}/actor.key) is no enterprise of this genesis. Use the key that was registered; an enterprise that joined later gives its agent agent.key.`,
+    );
   if (actor.enterprise?.namespace !== namespace)
     throw new Error(
       `Enterprise ${actor.name} is registered for namespace ${actor.enterprise?.namespace}, the agent runs in ${namespace}. Install it there.`,
@@ -43,8 +45,11 @@ const addressOfEnterprise = ({ actors }: Genesis, seed: string, { keysFolder, na
   return address;
 };
 
-/** Throws an Error that says what to change. */
-export const readAgentKey = async (genesis: Genesis, place: Place): Promise<AgentKey> => {
+/**
+ * `certified` is the enterprise of the pod's TLS certificate, which may have joined after the
+ * genesis. Throws an Error that says what to change.
+ */
+export const readAgentKey = async (genesis: Genesis, place: Place, certified?: string): Promise<AgentKey> => {
   const { keysFolder, namespace } = place;
   const [own, enterprises] = await Promise.all([readSeed(keysFolder, 'agent.key'), readSeed(keysFolder, 'actor.key')]);
   const spends = enterprises !== undefined;
@@ -53,9 +58,10 @@ export const readAgentKey = async (genesis: Genesis, place: Place): Promise<Agen
     return { seed: enterprises, address: addressOfEnterprise(genesis, enterprises, place), spends };
   }
   const enterprise = genesis.actors.find((a) => a.enterprise?.namespace === namespace);
-  if (!enterprise)
+  const address = enterprise?.address ?? certified;
+  if (address === undefined)
     throw new Error(`This genesis has no enterprise in namespace ${namespace}. Install the agent where its enterprise is registered.`);
-  return { seed: own, address: enterprise.address, spends };
+  return { seed: own, address, spends };
 };
 
 /** What an operator should hear of a pod that holds the enterprise's own key. */

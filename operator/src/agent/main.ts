@@ -9,7 +9,9 @@ import { z } from 'zod';
 import { decodeCanonical, decodeGenesisFile, genesisDigest, LocalAttribute, type Genesis, type Slice, type Vault } from '@scs/protocol';
 import { grpcClient, VaultNode, Worker } from '@scs/proto';
 import { createMasters } from '@scs/proto/masters-client.ts';
-import { authoritiesOf, clientCredentials, enterpriseIdentity, type TlsFiles } from '@scs/proto/tls.ts';
+import { authoritiesFor, ownEnterprise } from '@scs/proto/member-authority.ts';
+import { realClock } from '@scs/proto/program/clock.ts';
+import { clientCredentials, enterpriseIdentity, type TlsFiles } from '@scs/proto/tls.ts';
 import { createCluster } from '../kube/client.ts';
 import { createEventRecorder } from '../kube/events.ts';
 import { startHealth } from '../kube/health.ts';
@@ -22,6 +24,7 @@ import { checkAgentKey, readAgentKey, SPENDS, type AgentKey } from './agent-key.
 import { readConfig, type AgentConfig } from './config.ts';
 import type { VaultHealth } from './decide-vault.ts';
 import { removeGoneVaults } from './gone-vaults.ts';
+import { termsOfEnterprise } from './membership.ts';
 import { SLICE_LABEL, TASK_LABEL, WORKER_PORT } from './slice-objects.ts';
 import { reconcileTask, SliceReconciler } from './slice-reconciler.ts';
 import { CertifiedTasks } from './tasks.ts';
@@ -52,19 +55,20 @@ interface Identity extends AgentKey {
 const loadIdentity = async (config: AgentConfig): Promise<Identity> => {
   const file = await readFile(config.genesisFile);
   const genesis = decodeGenesisFile(file);
-  const key = await readAgentKey(genesis, config);
   if (genesis.enclave.kind !== 'simulated' && !config.runtimeClass)
     throw new Error('SCS_RUNTIME_CLASS is required unless the genesis says simulated: slices need a Kata runtime class (A2).');
   const [certificatePem, keyPem] = await Promise.all([
     readFile(join(config.tlsFolder, 'tls.crt'), 'utf8'),
     readFile(join(config.tlsFolder, 'tls.key'), 'utf8'),
   ]);
+  const tls = { certificatePem, keyPem };
+  const key = await readAgentKey(genesis, config, ownEnterprise(tls));
   return {
     genesis,
     digest: genesisDigest(genesis),
     fileDigest: createHash('sha256').update(file).digest('hex'),
     ...key,
-    tls: { certificatePem, keyPem },
+    tls,
   };
 };
 
@@ -74,7 +78,7 @@ const localAttributesOf = (bytes: Uint8Array): readonly LocalAttribute[] =>
 
 /** One cached client a Vault; an unreachable Vault is an answer, not an error. */
 const vaultHealth = ({ genesis, address, tls }: Identity) => {
-  const credentials = clientCredentials(tls, authoritiesOf(genesis), enterpriseIdentity(address));
+  const credentials = clientCredentials(tls, authoritiesFor(genesis, tls), enterpriseIdentity(address));
   const clients = new Map<string, ReturnType<typeof connect>>();
   const connect = (target: string) => grpcClient(VaultNode, target, credentials);
   return async (target: string, signal: AbortSignal): Promise<VaultHealth | undefined> => {
@@ -106,7 +110,7 @@ const workerAt =
     grpcClient(
       Worker,
       `${podIp.includes(':') ? `[${podIp}]` : podIp}:${WORKER_PORT}`,
-      clientCredentials(tls, authoritiesOf(genesis), enterpriseIdentity(address)),
+      clientCredentials(tls, authoritiesFor(genesis, tls), enterpriseIdentity(address)),
       { 'grpc.ssl_target_name_override': 'worker', 'grpc.default_authority': 'worker' },
     );
 
@@ -141,6 +145,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
   const health = await startHealth({ port: config.healthPort, logger: log });
   let synced = false;
   health.require({ name: 'informers', ready: () => synced });
+  const terms = await termsOfEnterprise({ ...identity, namespace: config.namespace, masters, clock: realClock, log }, signal);
   const events = createEventRecorder({ cluster, controller: 'scp.symphony.foundation/agent', instance: hostname(), logger: log });
   const tasks = new CertifiedTasks(masters, Date.now);
   const refusals = new Map<string, Refusal>();
@@ -187,7 +192,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     cluster,
     config,
     enterprise: identity.address,
-    aggregates: identity.genesis.actors.some((a) => a.address === identity.address && a.enterprise?.contributesCompute === true),
+    aggregates: terms.contributesCompute,
     simulated: identity.genesis.enclave.kind === 'simulated',
     genesisFileDigest: identity.fileDigest,
     owner,

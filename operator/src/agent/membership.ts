@@ -1,0 +1,40 @@
+/** What the agent knows of its enterprise: from the genesis, or as the masters certify it (N3). */
+import { decodeRecord, type Actor, type Genesis } from '@scs/protocol';
+import { MastersUnavailable, type Masters } from '@scs/proto/masters-client.ts';
+import type { Clock } from '@scs/proto/program/clock.ts';
+import type { Logger } from '@scs/proto/program/logger.ts';
+
+interface Asking {
+  readonly genesis: Genesis;
+  readonly address: string;
+  readonly namespace: string;
+  readonly masters: Pick<Masters, 'getLeaf'>;
+  readonly clock: Pick<Clock, 'sleep'>;
+  readonly log: Pick<Logger, 'warn'>;
+}
+const NOT_IN =
+  'The masters do not answer this enterprise. Either they are out of reach, or it is not voted in yet: see kubectl get actors,proposals.';
+
+const certified = async ({ address, masters, clock, log }: Asking, signal: AbortSignal): Promise<Actor> => {
+  for (;;) {
+    signal.throwIfAborted();
+    try {
+      const leaf = await masters.getLeaf(`actor/${address}`, { signal, timeoutMs: 10_000 });
+      if (leaf) return decodeRecord('actor', leaf.value);
+    } catch (cause) {
+      if (!(cause instanceof MastersUnavailable)) throw cause;
+    }
+    log.warn({ enterprise: address }, NOT_IN);
+    await clock.sleep(1_000, signal);
+  }
+};
+
+/** Waits until the masters let the enterprise in. Throws an Error that says what to change. */
+export const termsOfEnterprise = async (asking: Asking, signal: AbortSignal): Promise<NonNullable<Actor['enterprise']>> => {
+  const { genesis, address, namespace } = asking;
+  const { name, enterprise } = genesis.actors.find((actor) => actor.address === address) ?? (await certified(asking, signal));
+  if (enterprise?.namespace === namespace) return enterprise;
+  throw new Error(
+    `Enterprise ${name} is registered for namespace ${enterprise?.namespace}, the agent runs in ${namespace}. Install it there.`,
+  );
+};

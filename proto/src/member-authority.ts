@@ -1,0 +1,39 @@
+/** TLS authorities of enterprises that joined after the genesis (rules N3, N10; ADR 0046). */
+import { X509Certificate } from 'node:crypto';
+import { addressOf, type Genesis } from '@scs/protocol';
+import { authoritiesOf, enterpriseIdentity, ownIdentity, type Authorities, type TlsFiles } from './tls.ts';
+
+/**
+ * Whether the text is one certificate, which the enterprise's key made of itself under the name
+ * that keygen gives. TLS finds an authority by its name, so one with another member's name could
+ * shut that member out.
+ */
+export const isAuthorityOf = (pem: string, address: string): boolean => {
+  try {
+    const certificate = new X509Certificate(pem);
+    const key = Buffer.from(certificate.publicKey.export({ format: 'jwk' }).x ?? '', 'base64url').toString('hex');
+    return (
+      certificate.toString().trim() === pem.trim() &&
+      certificate.subject === `CN=${`enterprise-${address}`.slice(0, 40)} authority` &&
+      addressOf(key) === address &&
+      certificate.ca &&
+      certificate.verify(certificate.publicKey)
+    );
+  } catch {
+    return false; // It is no certificate, or its key is of another kind.
+  }
+};
+
+/** Address of the enterprise that a pod's certificate stands for. */
+export const ownEnterprise = (tls: TlsFiles): string | undefined => /^scs:\/\/enterprise\/(.+)$/.exec(ownIdentity(tls) ?? '')?.[1];
+
+/**
+ * For the pods of an enterprise, which call the masters and each other only. Where the genesis
+ * lacks the enterprise, its authority is the one that follows the pod's own certificate.
+ */
+export const authoritiesFor = (genesis: Genesis, tls: TlsFiles): Authorities => {
+  const [known, address] = [authoritiesOf(genesis), ownEnterprise(tls)];
+  if (address === undefined || known.has(enterpriseIdentity(address))) return known;
+  const last = tls.certificatePem.slice(tls.certificatePem.lastIndexOf('-----BEGIN CERTIFICATE-----'));
+  return isAuthorityOf(last, address) ? new Map([...known, [enterpriseIdentity(address), last]]) : known;
+};
