@@ -13,6 +13,8 @@ import { OwnAttribute } from './resources/own-attribute.ts';
 import { Seat } from './seat.ts';
 import { SetReport } from './sums/statements.ts';
 import { TaskSpec } from './resources/task.ts';
+import { proofFindings, ReplayReport } from './challenge.ts';
+import { ChallengeSpec } from './resources/challenge.ts';
 
 const uid = z.string().regex(/^[0-9a-f-]{1,64}$/);
 const kubeName = z
@@ -207,6 +209,10 @@ export const Command = z.discriminatedUnion('type', [
   }),
   z.strictObject({ type: z.literal('vault.dividends'), statement: VaultDividends, signature }),
   z.strictObject({ type: z.literal('offence.report'), proof: OffenceProof }),
+  /** These three from the third version of the protocol on. */
+  z.strictObject({ type: z.literal('challenge.open'), namespace: kubeName, name: kubeName, spec: ChallengeSpec.extend({ reason: sentence }) }),
+  z.strictObject({ type: z.literal('review.replayed'), statement: ReplayReport, signature }),
+  z.strictObject({ type: z.literal('review.checked'), task: uid, finding: z.enum(proofFindings) }),
   z.strictObject({ type: z.literal('counter.admit'), statement: CounterStatement, signature }),
   /** Two masters' approval, by their durable keys (B2, G5). */
   z.strictObject({

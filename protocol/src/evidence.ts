@@ -134,6 +134,8 @@ export type StatementKind =
   | 'slice.evidence'
   | 'slice.masks'
   | 'set.report'
+  | 'challenge.open'
+  | 'review.replayed'
   | 'aggregate.evidence'
   | 'enclave.ready'
   | 'counter.admit'

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { formatEpsilon, formatSym, parseEpsilon, parseSym } from './amounts.ts';
 import { economyOf } from './economy.ts';
-import { Policy } from './policy.ts';
+import { challengePolicy, Policy } from './policy.ts';
 
 interface Unit {
   /** What follows on "is written as". */
@@ -89,7 +89,7 @@ export const isAmount = ({ unit }: Parameter): boolean => unit === units.sym;
 
 const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});
 /** With the parts spelled out that hold by default, so that one of their values can change alone. */
-export const spelledOut = (policy: Policy): Policy => ({ ...policy, economy: economyOf(policy) });
+export const spelledOut = (policy: Policy): Policy => ({ ...policy, economy: economyOf(policy), challenges: challengePolicy(policy) });
 
 export const valueOf = (policy: Policy, { path }: Parameter): unknown =>
   path.reduce<unknown>((part, field) => fieldsOf(part)[field], spelledOut(policy));

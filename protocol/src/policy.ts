@@ -78,6 +78,8 @@ export const Policy = z.strictObject({
     actorShareBasisPoints: basisPoints,
   }),
   windows: Windows,
+  /** H4: the bond as a part of the task's charge, and the challenger's part of a penalty. */
+  challenges: z.strictObject({ bondBasisPoints: z.int().min(100).max(1_000_000), shareBasisPoints: basisPoints.max(5_000) }).exactOptional(),
   settlement: z.strictObject({
     /** A batch is cut at this many tasks, or this long after its first. */
     maxTasks: z.int().min(1).max(10_000),
@@ -123,3 +125,6 @@ export const usages = ['personal', 'marketing', 'analytics', 'training'] as cons
 export type Usage = (typeof usages)[number];
 export const taskClasses = ['parse', 'query', 'compute', 'train'] as const;
 export type TaskClass = (typeof taskClasses)[number];
+
+/** By default the bond is the task's charge, and the challenger gets a fifth of a penalty. */
+export const challengePolicy = ({ challenges }: Policy) => challenges ?? { bondBasisPoints: 10_000, shareBasisPoints: 2_000 };

@@ -48,6 +48,7 @@ export type Rejection =
   | { readonly code: 'AttestationInvalid'; readonly subject: string; readonly problem: string }
   | { readonly code: 'EvidenceInvalid'; readonly problem: string }
   | { readonly code: 'RoundFailed'; readonly round: number; readonly cause: Rejection; readonly kept?: string }
+  | { readonly code: 'ChallengeConfirmed'; readonly problem: string }
   | { readonly code: 'Cancelled' }
   | { readonly code: 'DeadlineExceeded'; readonly waitingFor: string };
 export type RejectionCode = Rejection['code'];
@@ -103,6 +104,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   EvidenceInvalid: (r) => `The evidence does not hold: ${r.problem}.`,
   RoundFailed: (r) =>
     `Round ${r.round} failed. ${explain(r.cause)}${r.kept ? ` The rounds before it stay charged; kubectl symphony result task/${r.kept} opens their model.` : ''}`,
+  ChallengeConfirmed: (r) => `A challenge was confirmed, so the task has no valid result. ${r.problem} See kubectl get challenges.`,
   Cancelled: () =>
     'The submitter deleted the task before enough Vaults had released output for a result; only what was released before is charged.',
   DeadlineExceeded: (r) => `The deadline passed while waiting for ${r.waitingFor}.`,

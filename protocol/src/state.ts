@@ -19,6 +19,7 @@ import type { PolicyRecord, ProposalRecord } from './proposal.ts';
 import type { TaskSpec, TaskState } from './resources/task.ts';
 import type { Rejection } from './rejection.ts';
 import type { SealedModel, Training } from './rounds.ts';
+import type { ChallengeRecord, Review } from './challenge.ts';
 
 export interface MetaRecord {
   readonly protocolVersion: number;
@@ -138,6 +139,9 @@ export interface TaskRecord {
   readonly evidence?: string;
   readonly sealedResult?: string;
   readonly cancelRequested?: boolean;
+  /** Once it was challenged: the reviews of its steps, and the log time at which its window ends (H2). */
+  readonly reviews?: readonly Review[];
+  readonly windowEnd?: number;
   readonly verifiedEpoch?: number;
   /** Log time at which it became ready for a batch: once, and from then on no deadline moves it. */
   readonly readyAt?: number;
@@ -191,6 +195,8 @@ export interface SettlementRecord {
   readonly leaf?: LeafKind;
   readonly epoch: number;
   readonly tasks: readonly string[];
+  /** A batch of forfeited bonds has the ids of their challenges, and no tasks (H4). */
+  readonly bonds?: readonly string[];
   readonly state: 'collecting' | 'verifying_inputs' | 'candidate_ready' | 'finalizing' | 'finalized';
   readonly transaction?: { readonly hash: string; readonly version: bigint };
 }
@@ -271,7 +277,9 @@ export interface Records {
   /** Query attributes of a Vault's own (S3). */
   own: OwnAttributesRecord;
   task: TaskRecord;
-  /** By the parent's uid: the model that its next round starts from (I2). */
+  /** By `challengeId`. */
+  challenge: ChallengeRecord;
+  /** By the parent's uid: the model that its next round starts from (I2). By a round's: the one it started from (H5). */
   model: SealedModel;
   escrow: EscrowRecord;
   odometer: OdometerRecord;
@@ -300,7 +308,7 @@ export interface Records {
   bond: BondRecord;
   pot: PotRecord;
   /** A penalty that is decided: whose, and the number of its leaf `slash/<n>`. */
-  offence: { readonly offender: string; readonly number: bigint };
+  offence: { readonly offender: string; readonly number: bigint; readonly height?: bigint };
   /** How many penalties were decided against an account: repeats climb (G3). */
   conduct: { readonly offences: number };
   credit: { readonly balance: bigint };

@@ -15,6 +15,7 @@ import {
 } from '@scs/protocol';
 import { MaskSet } from '@scs/protocol/sums/statements.ts';
 import { Training } from '@scs/protocol/rounds.ts';
+import { Review } from '@scs/protocol/challenge.ts';
 
 /** One schema for each field of `T`: a field that the rules gain is missed here by the compiler, not by a user. */
 type Fields<T> = { readonly [K in keyof T]-?: z.ZodType<T[K]> };
@@ -78,7 +79,7 @@ const record = {
   name,
   spec: TaskSpec,
   state: z.enum(taskStates),
-  history: z.array(z.strictObject(history)).min(1).max(64),
+  history: z.array(z.strictObject(history)).min(1).max(2048),
   rejection: rejection.exactOptional(),
   policyVersion: z.int().min(0),
   semanticVersion: digest,
@@ -107,6 +108,8 @@ const record = {
   survivors: z.array(name).max(1000).exactOptional(),
   evidence: digest.exactOptional(),
   sealedResult: digest.exactOptional(),
+  reviews: z.array(Review).max(1001).exactOptional(),
+  windowEnd: time.exactOptional(),
   cancelRequested: z.boolean().exactOptional(),
   verifiedEpoch: z.int().min(0).exactOptional(),
   readyAt: time.exactOptional(),

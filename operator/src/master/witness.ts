@@ -127,6 +127,8 @@ export const createWitness = (o: WitnessOptions): Witness => {
         return evidenced(command);
       case 'tick':
         return expired(block, before, after);
+      case 'review.checked':
+        return { code: 'NotTaken', message: 'this master has not checked the sum' };
       case 'counter.admit':
         return { code: 'NotTaken', message: 'masters have no counters: old logs alone hold this command' };
       case 'budget.replenish':
@@ -146,6 +148,8 @@ export const createWitness = (o: WitnessOptions): Witness => {
       case 'slice.release':
       case 'task.resolve':
       case 'task.dispatch':
+      case 'challenge.open':
+      case 'review.replayed':
       case 'set.report':
       case 'aggregator.replace':
       case 'settlement.batch':

@@ -22,6 +22,7 @@ import { priceOf } from './pricing.ts';
 import { isAttestedBy } from './enclave-record.ts';
 import { enqueue } from './queue.ts';
 import { roundVerified } from './training.ts';
+import { keepModel, keepProgram } from './review-inputs.ts';
 
 type Aggregate = Extract<Command, { type: 'aggregate.evidence' }>;
 /** Tasks whose evidence was verified; the next tick hands them on. */
@@ -129,6 +130,8 @@ export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleCon
   const charge = priceOf(policy, task.parts.filter(isReleased), task.plan);
   saveTask(draft, moved({ ...task, evidence: digest, sealedResult: aggregate.evidence.sealedResult, charge }, 'verifying', ctx));
   enqueue(draft, VERIFIED, [uid]);
+  keepProgram(draft, task, slotTime(ctx.time + policy.windows.verificationMs + policy.windows.challengeMs));
+  keepModel(draft, task);
   if (task.spec.round) roundVerified(draft, draft.must('task', uid), aggregate.evidence.next, ctx);
   return undefined;
 };

@@ -37,6 +37,8 @@ import { reportOnSet } from './set-report.ts';
 import { settleBatch } from './settle.ts';
 import { activateVersion, announceVersion, tooEarly, versionFault } from './versions.ts';
 import { tick } from './windows.ts';
+import { openChallenge } from './challenge-opening.ts';
+import { sliceReplayed, sumChecked } from './review-findings.ts';
 
 /** `touched` has the keys of the records that were written, such as task/<uid>, but no indexes. */
 export type Applied =
@@ -59,6 +61,9 @@ const first: Rules = {
   'slice.release': releaseSlice,
   'vault.dividends': publishDividends,
   'offence.report': reportOffence,
+  'challenge.open': openChallenge,
+  'review.replayed': sliceReplayed,
+  'review.checked': sumChecked,
   'set.report': reportOnSet,
   'aggregator.replace': (draft, { uid, failed }, ctx) => replaceAggregator(draft, uid, failed, ctx),
   'aggregate.evidence': aggregateEvidence,

@@ -13,6 +13,8 @@ import { bondedBy, economyFault, moveLine, readEconomy } from './economy.ts';
 import { changeLock } from './escrow.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { roundSettled } from './training.ts';
+import { unlockBond } from './challenge-bonds.ts';
+import { recordPenalties } from './challenge-life.ts';
 
 type Observed = Extract<Command, { type: 'chain.observed' }>;
 type Settled = Observed['settled'][number];
@@ -91,6 +93,10 @@ const finalize = (draft: Draft, settled: Settled, ctx: RuleContext): void => {
   draft.put('settlement', name, { ...record, transaction: { hash, version } });
   moveLine(draft, String, settled.batch, settled.batch);
   for (const uid of record.tasks) settleTask(draft, draft.must('task', uid), settled, ctx);
+  for (const id of record.bonds ?? []) {
+    const { account, amount } = unlockBond(draft, id, 'taken');
+    draft.put('escrow', account, paid(draft.must('escrow', account), amount, version));
+  }
 };
 
 export const chainObserved = (draft: Draft, command: Observed, ctx: RuleContext): Fault | undefined => {
@@ -104,6 +110,7 @@ export const chainObserved = (draft: Draft, command: Observed, ctx: RuleContext)
   if (found) return found;
   readEscrows(draft, command);
   if (economy) readEconomy(draft, economy);
+  recordPenalties(draft, ctx);
   if (command.partial) return undefined;
   for (const settled of command.settled) finalize(draft, settled, ctx);
   const { ledgerVersion, time, settled } = command;

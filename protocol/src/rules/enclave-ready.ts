@@ -14,6 +14,8 @@ import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { saveTask } from './lifecycle.ts';
 import { isClosed, withNewSet } from './mask-set.ts';
+import { runningReview } from '../challenge.ts';
+import { saveReview } from './reviews.ts';
 
 type Ready = Extract<Command, { type: 'enclave.ready' }>;
 /** Restarts of one slice, or of one aggregator while it is its turn, that a task stands; a bound on its record, not a policy. */
@@ -89,11 +91,26 @@ const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx
   return undefined;
 };
 
+/** H3: no enclave that served the slice may review it. */
+const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: RuleContext): Fault | undefined => {
+  const { statement } = command;
+  const { subject, signKey, sealKey, attestation } = statement;
+  const [part, review] = [task.parts.find(({ vault }) => vault === subject), runningReview(task, subject)];
+  if (!part || !review) return fault('TooLate', `no review of ${subject} runs`);
+  const [current, former] = [review.enclave && { ...statement, ...review.enclave }, review.formerEnclaves ?? []];
+  const used = [...retire(part.formerEnclaves ?? [], part.enclave), ...former];
+  const found = replacementFault(current, used, former.length, statement) ?? proofFault(task, command, ctx);
+  if (found) return found;
+  saveReview(draft, task, { ...review, enclave: { signKey, sealKey, attestation }, formerEnclaves: [...retire(former, current)] });
+  return undefined;
+};
+
 export const enclaveReady = (draft: Draft, command: Ready, ctx: RuleContext): Fault | undefined => {
   const { task: uid, role } = command.statement;
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   if (task.state === 'accepted' || task.state === 'resolving') return fault('TaskNotInState', `task ${uid} is not dispatched`);
+  if (role === 'review' && task.state === 'challenged') return reviewerReady(draft, task, command, ctx);
   if (!isIn(task, 'dispatched')) return fault('TooLate', `task ${uid} is ${task.state}`);
   if (role === 'review') return fault('TaskNotInState', 'no review is open');
   return role === 'slice' ? sliceReady(draft, task, command, ctx) : aggregatorReady(draft, task, command, ctx);

@@ -30,7 +30,7 @@ export const transitions = {
 export const mayMove = (from: TaskState, to: TaskState): boolean => (transitions[from] as readonly TaskState[]).includes(to);
 export const isTerminal = (state: TaskState): boolean => transitions[state].length === 0;
 
-/** How long each state may last, milliseconds. `challenged` waits for a review of one challenge window. */
+/** How long each state may last, milliseconds. The reviews of a challenged task set its deadline. */
 const windowMs: { readonly [S in TaskState]: (policy: Policy) => number } = {
   accepted: (p) => p.windows.answerMs,
   resolving: (p) => p.windows.answerMs,

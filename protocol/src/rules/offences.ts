@@ -3,7 +3,7 @@
  * contradicts what was decided. Whoever holds it can prove it; each master checks it again; its penalty is the leaf `slash/<n>`.
  *
  *   release     a Vault's second receipt for one slice, with other evidence or another output
- *   aggregate   an aggregate whose decided enclave signed other inputs than the Vaults released
+ *   aggregate   an aggregate whose decided enclave signed other inputs than the Vaults released, or another sum
  *
  * Equivocation of masters needs no leaf: two decide votes go straight to the chain (G4).
  */
@@ -12,11 +12,15 @@ import { equalBytes } from '../encoding/bytes.ts';
 import { encodeCanonical } from '../encoding/canonical.ts';
 import { digest } from '../encoding/hash.ts';
 import { statementFits } from '../evidence.ts';
-import { encodeSlash, penaltyOf } from '../staking.ts';
+import { encodeSlash, penaltyOf, type Slash } from '../staking.ts';
 import type { TaskRecord } from '../state.ts';
 import { fault, type Fault, type RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { decideLeaf } from './economy.ts';
+import { THIRD_PROTOCOL } from '../protocol-version.ts';
+import { addPoints } from '../sums/curve.ts';
+import { approvePenalty, beginChallenge, moveChallenge } from './challenge-life.ts';
+import { isSince } from './versions.ts';
 
 type Report = Extract<Command, { type: 'offence.report' }>;
 /** Nobody brought it: no share of the penalty goes to a challenger. */
@@ -55,7 +59,8 @@ const contradictingAggregate = (
   const released = task.parts.flatMap(({ vault, release }) =>
     release && survivors.includes(vault) ? [{ vault, outputCommitment: release.outputCommitment }] : [],
   );
-  if (equalBytes(encodeCanonical(evidence.inputs), encodeCanonical(released))) return unproven('its inputs are the released outputs');
+  const addsUp = !task.masked || !evidence.sum || evidence.sum.commitment === addPoints(released.map(({ outputCommitment }) => outputCommitment));
+  if (addsUp && equalBytes(encodeCanonical(evidence.inputs), encodeCanonical(released))) return unproven('its inputs are the released outputs');
   if (!statementFits(enclave.signKey, 'aggregate.evidence', genesisDigest, evidence, signature))
     return unproven('its enclave did not sign it');
   return { offender: enclave.subject, name: `${task.uid}/aggregate/${enclave.signKey}` };
@@ -68,12 +73,35 @@ const proven = (state: Readable, proof: OffenceProof, ctx: RuleContext): Proven 
   return proof.kind === 'release' ? contradictingRelease(task, proof, ctx) : contradictingAggregate(task, proof, ctx);
 };
 
+export interface Sentence {
+  /** Of the leaf `slash/<n>`. */
+  readonly number: bigint;
+  readonly text: string;
+}
 /** Repeats climb as they do on the chain (`penaltyOf`); the last grade takes membership, so the enterprise serves no task from now on. */
-const climb = (draft: Draft, offender: string): void => {
+export const penalize = (draft: Draft, slash: Omit<Slash, 'number' | 'role'>): Sentence => {
+  const { offender, offence } = slash;
+  const number = decideLeaf(draft, 'slash', draft.must('meta').epoch, (n) => encodeSlash({ ...slash, number: n, role: 'enterprise' }));
   const earlier = draft.get('conduct', offender)?.offences ?? 0;
   draft.put('conduct', offender, { offences: earlier + 1 });
   const actor = draft.get('actor', offender);
-  if (actor && penaltyOf(0n, 'invalid_evidence', earlier).expelled) draft.put('actor', offender, { ...actor, state: 'suspended' });
+  const { amount: percent, expelled } = penaltyOf(100n, offence, earlier);
+  if (actor && expelled) draft.put('actor', offender, { ...actor, state: 'suspended' });
+  return { number, text: `Enterprise ${actor?.name ?? offender} loses ${percent}% of its stake${expelled ? ' and its membership' : ''}.` };
+};
+
+/** T3: the masters' own challenge has no bond. The evidence was refused, so the task goes on. */
+const challengeByMasters = (draft: Draft, proof: OffenceProof, { number, text }: Sentence, ctx: RuleContext): void => {
+  const { uid, namespace, name } = draft.must('task', proof.kind === 'release' ? proof.receipt.task : proof.task);
+  const doubted =
+    proof.kind === 'release'
+      ? ({ target: 'slice', vault: proof.receipt.vault, reason: 'The Vault signed two outputs for one slice.' } as const)
+      : ({ target: 'aggregation', reason: 'The aggregator signed other parts than the Vaults released.' } as const);
+  const challenge = { namespace, name: `offence-${number}`, spec: { task: name, taskUid: uid, ...doubted } };
+  const id = beginChallenge(draft, challenge, { state: 'opened', reason: 'EvidenceInvalid', message: "Evidence failed the masters' check." }, ctx);
+  moveChallenge(draft, id, { state: 'reviewing', reason: 'CheckingProof', message: 'Each master checks the signed statement.' }, ctx);
+  moveChallenge(draft, id, { state: 'confirmed', reason: 'EvidenceContradicts', message: doubted.reason }, ctx);
+  approvePenalty(draft, id, number, text, ctx);
 };
 
 /** offence.report: one penalty of grade `invalid_evidence` for each case, however often it is reported. */
@@ -82,20 +110,9 @@ export const reportOffence = (draft: Draft, { proof }: Report, ctx: RuleContext)
   if ('code' in found) return found;
   const { offender, name } = found;
   if (draft.get('offence', name)) return fault('AlreadyDecided', `the penalty for ${name} is decided`);
-  const { epoch } = draft.must('meta');
-  const number = decideLeaf(draft, 'slash', epoch, (n) =>
-    encodeSlash({
-      number: n,
-      role: 'enterprise',
-      offender,
-      offence: 'invalid_evidence',
-      case: digest('offence', encodeCanonical(proof)),
-      challenger: NOBODY,
-      share: 0n,
-    }),
-  );
-  draft.put('offence', name, { offender, number });
-  climb(draft, offender);
+  const sentence = penalize(draft, { offender, offence: 'invalid_evidence', case: digest('offence', encodeCanonical(proof)), challenger: NOBODY, share: 0n });
+  draft.put('offence', name, { offender, number: sentence.number });
+  if (isSince(draft, THIRD_PROTOCOL)) challengeByMasters(draft, proof, sentence, ctx);
   return undefined;
 };
 

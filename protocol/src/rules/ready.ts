@@ -9,6 +9,8 @@ import type { RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { dequeue, enqueue, firstItems, queueLength } from './queue.ts';
 import { saveTask } from './lifecycle.ts';
+import { forfeitedSince } from './challenge-bonds.ts';
+import { dropModel } from './review-inputs.ts';
 
 /** Index of the epochs with waiting tasks, ascending; few, since a task waits for a window and a delay only. */
 const READY = 'ready';
@@ -31,6 +33,7 @@ export const readyToSettle = (draft: Draft, task: ChargedTask, ctx: RuleContext)
     );
   enqueue(draft, queueOf(epoch), [task.uid, String(ctx.time)]);
   collect(draft, epoch);
+  dropModel(draft, task);
   saveTask(draft, { ...task, readyAt: ctx.time });
 };
 
@@ -38,6 +41,8 @@ export interface Waiting {
   readonly epoch: number;
   /** Log time in milliseconds at which its batch is due: at once when it is full, else a delay after its first task. */
   readonly due: number;
+  /** It is a batch of forfeited bonds (H4). */
+  readonly bonds?: true;
 }
 /** The waiting epoch whose batch is due first; undefined when no task waits. */
 export const nextWaiting = (state: Readable, policy: Policy): Waiting | undefined => {
@@ -46,6 +51,8 @@ export const nextWaiting = (state: Readable, policy: Policy): Waiting | undefine
     const full = queueLength(state, queueOf(epoch)) >= policy.settlement.maxTasks;
     return { epoch, due: full ? since : since + policy.settlement.maxDelayMs };
   });
+  const since = forfeitedSince(state);
+  if (since !== undefined) waiting.push({ epoch: state.must('meta').epoch, due: since + policy.settlement.maxDelayMs, bonds: true });
   return waiting.toSorted((a, b) => a.due - b.due || a.epoch - b.epoch)[0];
 };
 

@@ -15,6 +15,7 @@ import { fillPots, shareOfVault } from './dividend-pots.ts';
 import type { Draft } from './draft.ts';
 import { lineState } from './economy.ts';
 import { collect, nextWaiting, takeReady, waitingTasks } from './ready.ts';
+import { takeForfeits } from './challenge-bonds.ts';
 
 /** A failed task has no aggregate: its evidence is the receipts of the Vaults whose output left (K10). */
 const evidenceOf = (task: TaskRecord): string =>
@@ -74,6 +75,18 @@ const enter = (draft: Draft, number: bigint, entries: readonly Entry[]): void =>
   fillPots(draft, sharesByVault(entries));
 };
 
+const takeTasks = (draft: Draft, number: bigint, epoch: number, most: number, ctx: RuleContext) => {
+  const all = entriesOf(draft, waitingTasks(draft, epoch, Math.min(most, BATCH_LIMITS.tasks)), ctx);
+  const entries = all.slice(0, tasksThatFit(all.map(({ settled }) => settled)));
+  takeReady(draft, epoch, entries.length);
+  enter(draft, number, entries);
+  return { settled: entries.map(({ settled }) => settled), tasks: entries.map(({ task }) => task.uid) };
+};
+const takeBonds = (draft: Draft) => {
+  const settled = takeForfeits(draft);
+  return { settled, tasks: [], bonds: settled.map(({ leaf }) => leaf.envelope) };
+};
+
 /** settlement.batch. `number` must be the next one, and its tasks due. */
 export const settleBatch = (draft: Draft, number: bigint, ctx: RuleContext): Fault | undefined => {
   const meta = draft.must('meta');
@@ -82,15 +95,11 @@ export const settleBatch = (draft: Draft, number: bigint, ctx: RuleContext): Fau
   const policy = policyOf(ctx, meta.policyVersion);
   const waiting = nextWaiting(draft, policy);
   if (!waiting || waiting.due > ctx.time) return fault('NotDue', `no batch is due at ${ctx.time}`);
-  const first = waitingTasks(draft, waiting.epoch, Math.min(policy.settlement.maxTasks, BATCH_LIMITS.tasks));
-  const all = entriesOf(draft, first, ctx);
-  const entries = all.slice(0, tasksThatFit(all.map(({ settled }) => settled)));
-  const batch = buildBatch({ number, epoch: BigInt(waiting.epoch), tasks: entries.map(({ settled }) => settled) });
-  takeReady(draft, waiting.epoch, entries.length);
-  enter(draft, number, entries);
+  const { settled, ...names } = waiting.bonds ? takeBonds(draft) : takeTasks(draft, number, waiting.epoch, policy.settlement.maxTasks, ctx);
+  const batch = buildBatch({ number, epoch: BigInt(waiting.epoch), tasks: settled });
   draft.putRaw(batchKey(number), encodeBatch(batch));
   const state = lineState(number, meta.chain?.settled ?? 0n);
-  draft.put('settlement', String(number), { number, epoch: waiting.epoch, tasks: entries.map(({ task }) => task.uid), state });
+  draft.put('settlement', String(number), { number, epoch: waiting.epoch, ...names, state });
   draft.put('meta', '', { ...meta, nextBatch: number + 1n });
   const left = nextWaiting(draft, policy);
   if (left) collect(draft, left.epoch);

@@ -135,6 +135,20 @@ export const roundFailed = (draft: Draft, round: TaskRecord, rejection: Rejectio
   return fail(draft, parent, { code: 'RoundFailed', round: rounds.length, cause: rejection, ...(before && { kept: before.name }) }, ctx);
 };
 
+/** A challenge of the round was confirmed, which fails the parent. Returns the round that runs, for the caller to end. */
+export const roundInvalid = (draft: Draft, round: TaskRecord, cause: Rejection, ctx: RuleContext): string | undefined => {
+  const parent = parentOf(draft, round);
+  if (!parent) return undefined;
+  const { rounds } = parent.training;
+  const index = rounds.findIndex(({ uid }) => uid === round.uid);
+  const before = rounds[index - 1];
+  const rejection: Rejection = { code: 'RoundFailed', round: index + 1, cause, ...(before && { kept: before.name }) };
+  const refunded = withTraining(closed(draft, parent), { rounds: rounds.with(index, { uid: round.uid, name: round.name, charge: 0n }) });
+  const doubted = parent.state === 'awaiting_settlement' ? movedParent(refunded, 'challenged', ctx) : refunded;
+  saveTask(draft, { ...movedParent(doubted, 'rejected', ctx, rejection.code), rejection });
+  return runningRound(parent);
+};
+
 /** The chain has taken the round's batch. */
 export const roundSettled = (draft: Draft, round: TaskRecord, ctx: RuleContext): void => {
   const parent = parentOf(draft, round);

@@ -4,7 +4,7 @@
  *   accepted             rejected                        resolving   dispatched with the quorum, else rejected
  *   dispatched           survivors fixed with the quorum, else rejected; then aggregator after aggregator; at the end timed_out
  *   verifying            awaiting_settlement             awaiting    ready for a batch, which waits on the chain for as long as it takes
- *   challenged           back where it came from
+ *   challenged           its reviews end (`reviews.ts`)
  */
 import type { TaskState } from '../resources/task.ts';
 import type { TaskRecord } from '../state.ts';
@@ -32,6 +32,7 @@ import { fixSurvivors } from './release.ts';
 import { adoptCatalogue } from './semantics.ts';
 import { endUnlessRunning } from './training.ts';
 import { adoptVersion } from './versions.ts';
+import { passReviewDeadlines } from './reviews.ts';
 
 /** Work of one tick; what is left stays due. Chunks of the due index hold at most 64 entries. */
 const MAX_CHUNKS = 8;
@@ -79,7 +80,6 @@ const verified: OnDeadline = (draft, task, ctx) => {
   noteWork(draft, task, epoch, ctx);
   saveTask(draft, moved({ ...task, verifiedEpoch: epoch }, 'awaiting_settlement', ctx));
 };
-const unreviewed: OnDeadline = (draft, task, ctx) => saveTask(draft, moved(task, task.history.at(-2)!.state, ctx));
 
 const onDeadline: { readonly [S in TaskState]?: OnDeadline<TaskIn<S>> } = {
   accepted: unresolved,
@@ -87,7 +87,7 @@ const onDeadline: { readonly [S in TaskState]?: OnDeadline<TaskIn<S>> } = {
   dispatched: unfinished,
   verifying: verified,
   awaiting_settlement: readyToSettle,
-  challenged: unreviewed,
+  challenged: passReviewDeadlines,
 };
 const passDeadline = <S extends TaskState>(draft: Draft, task: TaskIn<S>, state: S, ctx: RuleContext): void =>
   onDeadline[state]?.(draft, task, ctx);

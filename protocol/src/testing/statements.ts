@@ -100,7 +100,7 @@ export const enclaveKey = (task: string, subject: string, start: number) => test
 export const readyCommand = (
   group: Group,
   task: TaskRecord,
-  role: 'slice' | 'aggregator',
+  role: EnclaveReady['role'],
   subject: string,
   enterprise: string,
   start = 0,

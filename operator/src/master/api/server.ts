@@ -42,6 +42,7 @@ const fromEnterprises: ReadonlySet<Command['type']> = new Set([
   'slice.release',
   'vault.dividends',
   'set.report',
+  'review.replayed',
   'aggregate.evidence',
   // Approved by two masters' durable keys: it matters not who brings it (G5).
   'budget.replenish',

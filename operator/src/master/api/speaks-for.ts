@@ -11,6 +11,7 @@ const enterpriseOf = (command: Command, record: (uid: string) => TaskRecord | un
     case 'vault.register':
       return command.offer.enterprise;
     case 'vault.answer':
+    case 'review.replayed':
       return ofVault(command.statement.task, command.statement.vault);
     case 'slice.release':
       return ofVault(command.receipt.task, command.receipt.vault);

@@ -1,0 +1,68 @@
+/**
+ * What the state holds of challenges (rules H1 to H5). A challenge has a record of its own. It asks
+ * for one review of each step that it doubts, and those stand in the task's record, which agents,
+ * Vaults and enclaves follow.
+ */
+import { z } from 'zod';
+import { Attestation } from './attestation.ts';
+import { encodeCanonical } from './encoding/canonical.ts';
+import { digest } from './encoding/hash.ts';
+import type { ChallengeSpec, ChallengeState, ChallengeStatus } from './resources/challenge.ts';
+import { Address, DigestHex, PublicKey } from './resources/common.ts';
+
+/** The step that is not a Vault's slice. */
+export const AGGREGATION = 'aggregation';
+
+/** What a fresh enclave can find of a slice, the masters of a sum, and a deadline of either. */
+const replayFindings = ['ReplayMatches', 'ReplayDiffers', 'ReplayUnstable', 'InputsWithheld'] as const;
+export const proofFindings = ['ProofHolds', 'ProofFails', 'DisclosureUnfit'] as const;
+const Finding = z.enum([...replayFindings, ...proofFindings, 'ReviewMissed', 'ReviewLapsed']);
+export type Finding = z.infer<typeof Finding>;
+
+/** All that leaves the enclave of a review. It is signed by that enclave. */
+export const ReplayReport = z.strictObject({ task: z.string().max(64), vault: z.string().max(128), finding: z.enum(replayFindings) });
+export type ReplayReport = z.infer<typeof ReplayReport>;
+
+export const Review = z.strictObject({
+  challenge: DigestHex,
+  /** A Vault's `namespace/name`, or `AGGREGATION`. */
+  step: z.string().max(128),
+  /** Who answers for the step. */
+  enterprise: Address,
+  /** It is `overdue` in the second of its two periods. */
+  stage: z.enum(['waiting', 'running', 'overdue', 'ended']),
+  /** Log time at which the stage ends. */
+  deadline: z.int().min(0),
+  /** The enclave that replays the slice now, and the seal keys of those before it. */
+  enclave: z.strictObject({ signKey: PublicKey, sealKey: PublicKey, attestation: Attestation }).exactOptional(),
+  formerEnclaves: z.array(PublicKey).exactOptional(),
+  finding: Finding.exactOptional(),
+});
+export type Review = z.infer<typeof Review>;
+
+export const isRunning = ({ stage }: Review): boolean => stage === 'running' || stage === 'overdue';
+export const runningReview = ({ reviews }: { readonly reviews?: readonly Review[] }, step: string): Review | undefined =>
+  reviews?.find((review) => review.step === step && isRunning(review));
+
+export interface NamedChallenge {
+  readonly namespace: string;
+  readonly name: string;
+  readonly spec: ChallengeSpec;
+}
+/** What the challenger signs. */
+export const challengeTerms = ({ namespace, name, spec: { signature: _, ...spec } }: NamedChallenge): NamedChallenge => ({ namespace, name, spec });
+/** A challenge is known by what was signed, so presenting it again changes nothing. */
+export const challengeId = (challenge: NamedChallenge): string => digest('challenge', encodeCanonical(challengeTerms(challenge)));
+
+export interface ChallengeStep {
+  readonly state: ChallengeState;
+  readonly reason: string;
+  readonly message: string;
+}
+export interface ChallengeRecord extends NamedChallenge {
+  readonly id: string;
+  readonly state: ChallengeState;
+  readonly history: readonly (ChallengeStep & { readonly time: number })[];
+  /** A refused challenge has none, nor has one that the masters opened. */
+  readonly bond?: { readonly account: string; readonly amount: bigint; readonly state: NonNullable<ChallengeStatus['bondState']> };
+}

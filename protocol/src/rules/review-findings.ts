@@ -1,0 +1,33 @@
+/**
+ * How a review gets its finding (rule H3). Of a slice it comes from an attested enclave, in
+ * review.replayed. Of a sum it comes from the masters, in review.checked: each of them opens the
+ * disclosed result before it signs that block.
+ */
+import { AGGREGATION, runningReview } from '../challenge.ts';
+import type { Command } from '../commands.ts';
+import { statementFits } from '../evidence.ts';
+import { fault, type Fault, type RuleContext } from './context.ts';
+import type { Draft } from './draft.ts';
+import { endReview } from './reviews.ts';
+
+type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
+
+export const sliceReplayed = (draft: Draft, { statement, signature }: CommandOf<'review.replayed'>, ctx: RuleContext): Fault | undefined => {
+  const { task: uid, vault, finding } = statement;
+  const task = draft.get('task', uid);
+  if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
+  const review = runningReview(task, vault);
+  if (!review) return fault('TooLate', `no review of ${vault} runs`);
+  if (!review.enclave) return fault('EnclaveMissing', `no enclave is decided to review ${vault}`);
+  if (!statementFits(review.enclave.signKey, 'review.replayed', ctx.genesisDigest, statement, signature))
+    return fault('EnclaveReplaced', `the finding is not signed by the enclave that reviews ${vault}`);
+  endReview(draft, task, vault, finding, ctx);
+  return undefined;
+};
+
+export const sumChecked = (draft: Draft, { task: uid, finding }: CommandOf<'review.checked'>, ctx: RuleContext): Fault | undefined => {
+  const task = draft.get('task', uid);
+  if (!task || !runningReview(task, AGGREGATION)) return fault('TooLate', `no review of the sum of task ${uid} runs`);
+  endReview(draft, task, AGGREGATION, finding, ctx);
+  return undefined;
+};

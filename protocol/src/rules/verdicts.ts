@@ -1,0 +1,97 @@
+/** What follows from the findings of reviews (rules H3, H4, H5, G3, T8). */
+import type { Finding, Review } from '../challenge.ts';
+import type { Rejection } from '../rejection.ts';
+import type { TaskState } from '../resources/task.ts';
+import type { Offence } from '../staking.ts';
+import type { TaskRecord } from '../state.ts';
+import { forfeitBond, unlockBond } from './challenge-bonds.ts';
+import { approvePenalty, moveChallenge } from './challenge-life.ts';
+import { challengePolicy } from '../policy.ts';
+import { policyOf, type RuleContext } from './context.ts';
+import type { Draft } from './draft.ts';
+import { slotTime } from './due-index.ts';
+import { endTask } from './ending.ts';
+import { changeLock } from './escrow.ts';
+import { moved, saveTask } from './lifecycle.ts';
+import { penalize, type Sentence } from './offences.ts';
+import { dropModel } from './review-inputs.ts';
+import { roundInvalid } from './training.ts';
+
+type Weight = Extract<Offence, 'confirmed_challenge' | 'liveness'> | 'undecided' | 'unfounded';
+/** From the gravest finding to the lightest. The gravest of its reviews decides a challenge. */
+const findings: Readonly<Record<Finding, readonly [weight: Weight, sentence: (steps: string) => string]>> = {
+  ReplayDiffers: ['confirmed_challenge', (steps) => `The replay of ${steps} gives another output than was released.`],
+  ProofFails: ['confirmed_challenge', () => 'The result is not the sum of what the Vaults released.'],
+  InputsWithheld: ['liveness', (steps) => `The reviewing enclave did not get the committed inputs of ${steps}.`],
+  ReviewMissed: ['liveness', (steps) => `No enclave replayed ${steps} by the deadline.`],
+  ReplayUnstable: ['undecided', (steps) => `Two replays of ${steps} differ from each other, which proves nothing.`],
+  ReviewLapsed: ['undecided', (steps) => `The review of ${steps} could not take place in time, by no fault of the enterprise.`],
+  DisclosureUnfit: ['unfounded', () => 'The disclosed key does not open the result.'],
+  ReplayMatches: ['unfounded', (steps) => `The replay of ${steps} gives the released output, byte for byte.`],
+  ProofHolds: ['unfounded', () => 'The result opens the sum of what the Vaults released.'],
+};
+const isOffence = (weight: Weight) => weight === 'confirmed_challenge' || weight === 'liveness';
+/** Names in one message. */
+const MOST_NAMED = 8;
+
+const gravest = (reviews: readonly Review[]) => {
+  const reason = (Object.keys(findings) as Finding[]).find((one) => reviews.some(({ finding }) => finding === one))!;
+  const [weight, sentence] = findings[reason];
+  const steps = reviews.filter(({ finding }) => finding === reason).map(({ step }) => step);
+  const more = steps.length > MOST_NAMED ? ` and ${steps.length - MOST_NAMED} more` : '';
+  return { weight, reason, message: sentence(steps.slice(0, MOST_NAMED).join(', ') + more) };
+};
+
+/**
+ * An enterprise pays once for the lies in one task. For inputs that it can't show, it pays once for
+ * all tasks until then: a lost volume takes the inputs of many, and must not climb to expulsion.
+ */
+const punish = (draft: Draft, task: TaskRecord, id: string, offender: string, offence: Offence, ctx: RuleContext): Sentence => {
+  const name = offence === 'liveness' ? `unshown/${offender}` : `${task.uid}/review/${offender}`;
+  const known = draft.get('offence', name);
+  if (known && (known.height ?? 0n) >= task.history[0]!.height) return { number: known.number, text: `Penalty ${known.number} covers this fault too.` };
+  const share = BigInt(challengePolicy(policyOf(ctx, task.policyVersion)).shareBasisPoints);
+  const sentence = penalize(draft, { offender, offence, case: id, challenger: draft.must('challenge', id).bond!.account, share });
+  draft.put('offence', name, { offender, number: sentence.number, height: ctx.height });
+  return sentence;
+};
+
+const confirm = (draft: Draft, task: TaskRecord, id: string, reviews: readonly Review[], ctx: RuleContext): void => {
+  const sentences = [...Map.groupBy(reviews, ({ enterprise }) => enterprise)].flatMap(([enterprise, own]) => {
+    const { weight } = gravest(own);
+    return isOffence(weight) ? [punish(draft, task, id, enterprise, weight, ctx)] : [];
+  });
+  const last = sentences.reduce((most, { number }) => (number > most ? number : most), 0n);
+  const texts = sentences.slice(0, MOST_NAMED).map(({ text }) => text);
+  approvePenalty(draft, id, last, `${texts.join(' ')} The bond is returned, and the submitter pays nothing.`, ctx);
+};
+
+/** All reviews of the challenge have ended. */
+export const concludeChallenge = (draft: Draft, task: TaskRecord, id: string, ctx: RuleContext): void => {
+  const reviews = task.reviews!.filter(({ challenge }) => challenge === id);
+  const { weight, ...why } = gravest(reviews);
+  moveChallenge(draft, id, { state: isOffence(weight) ? 'confirmed' : 'not_confirmed', ...why }, ctx);
+  if (weight === 'unfounded') forfeitBond(draft, id, ctx.time);
+  else unlockBond(draft, id, 'returned');
+  if (isOffence(weight)) return confirm(draft, task, id, reviews, ctx);
+  const bond = weight === 'unfounded' ? { reason: 'BondForfeited', message: 'The bond goes to the treasury.' } : { reason: 'BondReturned', message: 'The bond is returned.' };
+  return moveChallenge(draft, id, { state: 'closed_without_penalty', ...bond }, ctx);
+};
+
+/** Nothing is charged. The privacy budget stays spent, because the output has left. */
+const invalidate = (draft: Draft, task: TaskRecord, rejection: Rejection, ctx: RuleContext): void => {
+  changeLock(draft, task.spec.submitter, -task.locked);
+  saveTask(draft, { ...moved(task, 'rejected', ctx, rejection.code), rejection, charge: 0n, locked: 0n });
+  dropModel(draft, task);
+  const running = roundInvalid(draft, task, rejection, ctx);
+  const problem = `It starts from the model of task ${task.name}, which is invalid.`;
+  if (running !== undefined) endTask(draft, draft.must('task', running), 'rejected', { code: 'ChallengeConfirmed', problem }, ctx);
+};
+
+/** All reviews of the task have ended. If it stands, its window ends when it would have. */
+export const concludeTask = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
+  const { weight, message } = gravest(task.reviews!);
+  if (isOffence(weight)) return invalidate(draft, task, { code: 'ChallengeConfirmed', problem: message }, ctx);
+  const back = moved<TaskState>(task, 'awaiting_settlement', ctx, 'NotConfirmed');
+  return saveTask(draft, { ...back, deadline: Math.max(task.windowEnd!, slotTime(ctx.time + 1)) });
+};

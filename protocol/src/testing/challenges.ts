@@ -1,0 +1,41 @@
+/** Challenges as actors sign them, and reviews as enclaves report them. For tests. */
+import { challengeId, challengeTerms, type ReplayReport } from '../challenge.ts';
+import type { Command } from '../commands.ts';
+import { signStatement } from '../evidence.ts';
+import type { ChallengeSpec } from '../resources/challenge.ts';
+import { actorKey } from './keys.ts';
+import { enclaveKey, readyCommand } from './statements.ts';
+import type { World } from './world.ts';
+
+type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
+/** Its keys are those of no slice. */
+const FRESH = 100;
+
+/** Of the whole result, unless `changes` say otherwise. */
+export const challengeCommand = (world: World, uid: string, changes: Partial<ChallengeSpec> = {}, by = 'roastery'): CommandOf<'challenge.open'> => {
+  const { namespace, name } = world.task(uid);
+  const { address, seed } = actorKey(by);
+  const spec: ChallengeSpec = { task: name, taskUid: uid, target: 'result', reason: 'It looks wrong.', challenger: address, ...changes };
+  const named = { namespace, name: `${name}-${world.height}`, spec };
+  const signature = signStatement(seed, 'challenge.open', world.genesisDigest, challengeTerms(named));
+  return { type: 'challenge.open', ...named, spec: { ...spec, signature } };
+};
+/** Has it decided, and returns its id. */
+export const challenge = (...of: Parameters<typeof challengeCommand>): string => {
+  const command = challengeCommand(...of);
+  of[0].block(command);
+  return challengeId(command);
+};
+
+export const reviewerCommand = (world: World, uid: string, vault: string, start = FRESH): CommandOf<'enclave.ready'> =>
+  readyCommand(world, world.task(uid), 'review', vault, vault.split('/')[0]!, start);
+
+export const replayedCommand = (world: World, statement: ReplayReport, start = FRESH): CommandOf<'review.replayed'> => {
+  const { seed } = enclaveKey(statement.task, statement.vault, start);
+  return { type: 'review.replayed', statement, signature: signStatement(seed, 'review.replayed', world.genesisDigest, statement) };
+};
+
+/** A fresh enclave comes and finds this. The review must be running. */
+export const replay = (world: World, task: string, vault: string, finding: ReplayReport['finding']): void => {
+  world.block(reviewerCommand(world, task, vault), replayedCommand(world, { task, vault, finding }));
+};
