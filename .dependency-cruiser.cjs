@@ -16,7 +16,7 @@ const tests = '(\\.test\\.ts$|/testing/|^test/|^contracts/devnet/bench\\.ts$)';
 const programs = 'operator|vault|enclave-sidecar|executor|cli';
 const pure = { path: '^protocol/src/', pathNot: tests };
 /** Where the protocol may use node:crypto (docs/adr/0002): hashing, signatures, certificates, keyed noise. */
-const cryptography = '^protocol/src/(encoding/hash|keys|snp-certificates|attestation-check|mechanisms/draw)\\.ts$';
+const cryptography = '^protocol/src/(encoding/hash|keys|hardware/x509|mechanisms/draw)\\.ts$';
 
 module.exports = {
   forbidden: [

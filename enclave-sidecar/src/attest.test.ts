@@ -1,12 +1,21 @@
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { attestationFault, fromHex, hex, reportData, type Genesis } from '@scs/protocol';
 import { aGenesis, chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
-import { attestSnp, testChip } from '@scs/protocol/testing/snp-certificates.ts';
-import { simulatedMeasurement, simulatedTee, tsmTee, type TsmEntry } from './attest.ts';
+import { attestSnp, testChip, withOtherS } from '@scs/protocol/testing/snp-certificates.ts';
+import { attestTdx, tdxFiles } from '@scs/protocol/testing/tdx.ts';
+import { agentsAnswer } from '@scs/proto/testing/guest-evidence.ts';
+import { simulatedMeasurement, simulatedTee } from './attest.ts';
 import { certificateTable } from './certificate-table.ts';
+import { hardwareReport, type Machine, type TsmEntry } from './hardware.ts';
 
 const identity = {
   genesis: digestOf('genesis'),
@@ -88,6 +97,16 @@ const kernel = ({ provider = 'sev_guest', aux = fullTable(), outblob, disturbed 
   return { log, openEntry: () => Promise.resolve(entry), asked: () => inblob };
 };
 
+const mounted = (files: readonly (string | Uint8Array)[]): string => {
+  const folder = mkdtempSync(join(tmpdir(), 'scs-collateral-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  files.forEach((content, i) => writeFileSync(join(folder, `file-${i}`), content));
+  return folder;
+};
+const attestOn = (machine: Partial<Machine>) =>
+  hardwareReport(reportData(identity), { openEntry: () => Promise.resolve(undefined), agent: '', collateral: '', ...machine });
+const quoted = attestTdx(reportData(identity));
+
 describe('simulated', () => {
   test('A4: never, unless genesis says so', () => {
     expect(() => simulatedTee(hardware(), chipOf('alder'), MEASUREMENT)).toThrow(expect.objectContaining({ code: 'SimulationRefused' }));
@@ -108,7 +127,7 @@ describe('simulated', () => {
 describe('configfs-tsm', () => {
   test("A2, A5: report and the host's certificates prove the identity", async () => {
     const fake = kernel();
-    const attestation = await tsmTee('sev-snp', fake).attest(identity);
+    const attestation = await attestOn(fake);
     const genesis = hardware();
     expect(attestationFault(attestation, identity, genesis, genesis.policy)).toBeUndefined();
     expect(fake.asked()).toBe(reportData(identity));
@@ -116,19 +135,27 @@ describe('configfs-tsm', () => {
   });
 
   test('mounted certificates serve where the host hands out none', async () => {
-    const attestation = await tsmTee('sev-snp', { ...kernel({ aux: new Uint8Array() }), collateral: snp.collateral }).attest(identity);
+    const attestation = await attestOn({ ...kernel({ aux: new Uint8Array() }), collateral: mounted(snp.collateral) });
     expect(attestation.collateral).toEqual(snp.collateral);
   });
 
-  test('a TDX quote is passed on as it is', async () => {
-    const quote = Uint8Array.of(4, 0, 2);
-    const attestation = await tsmTee('tdx', kernel({ provider: 'tdx_guest', outblob: () => quote })).attest(identity);
-    expect(attestation).toEqual({ kind: 'tdx', report: '040002', collateral: [] });
+  test("a VLEK comes from the host's table, and the certificate above it from the folder", async () => {
+    const cloud = testChip('', 1n, { cloud: 'CN=cloud.example' });
+    const expected = attestSnp(cloud, identity, MEASUREMENT, { keyFlags: 4 });
+    const aux = table([['a8074bc2-a25a-483e-aae6-39c045a0b8a1', new X509Certificate(cloud.collateral[0]).raw]]);
+    const fake = kernel({ aux, outblob: () => fromHex(expected.report) });
+    expect(await attestOn({ ...fake, collateral: mounted([cloud.collateral[1] + cloud.root]) })).toEqual(expected);
+  });
+
+  test("a TDX quote leaves the driver's buffer behind and takes its collateral along", async () => {
+    const fake = kernel({ provider: 'tdx_guest', outblob: () => fromHex(quoted.report.padEnd(16_000, '0')) });
+    expect(await attestOn({ ...fake, collateral: mounted(tdxFiles(quoted)) })).toEqual(quoted);
   });
 
   test.each([
     ['an unknown provider', kernel({ provider: 'other' }), /neither/],
-    ['another provider', kernel({ provider: 'tdx_guest' }), /reports tdx/],
+    ['another provider', kernel({ provider: 'tdx_guest', outblob: () => fromHex(quoted.report) }), /reports tdx/],
+    ['an unknown layout', kernel({ outblob: () => Uint8Array.of(4, 0, 2) }), /layout/],
     [
       'a report for other data',
       kernel({ outblob: () => fromHex(attestSnp(snp, identity, MEASUREMENT, { reportData: '00'.repeat(64) }).report) }),
@@ -136,7 +163,7 @@ describe('configfs-tsm', () => {
     ],
     ['a disturbed request', kernel({ disturbed: true }), /meanwhile/],
   ])('%s is refused, and the entry removed', async (_what, fake, message) => {
-    await expect(tsmTee('sev-snp', fake).attest(identity)).rejects.toThrow(message);
+    await expect(attestOn({ ...fake, kind: 'sev-snp' })).rejects.toThrow(message);
     expect(fake.log.at(-1)).toBe('removed');
   });
 
@@ -158,5 +185,43 @@ describe('configfs-tsm', () => {
     const full = fullTable();
     expect(certificateTable(full.subarray(0, full.length - 1)).ask).toBeUndefined();
     expect(hex(certificateTable(full).vcek!)).toBe(hex(new X509Certificate(snp.collateral[0]).raw));
+  });
+});
+
+describe('the attestation agent of Confidential Containers', () => {
+  /** Without a status it hangs up. */
+  const answering = async (status: number | undefined, body: string) => {
+    const asked: string[] = [];
+    const server = createServer((request, response) => {
+      asked.push(request.url ?? '');
+      if (status === undefined) response.destroy();
+      else response.writeHead(status).end(body);
+    }).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    onTestFinished(() => void server.close());
+    return { agent: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+  };
+
+  test.each([
+    ['Genoa', testChip('c1'.repeat(64), 0xd318_0000_0000_0204n), { version: 3, cpuid: '191101' }],
+    ['Turin', testChip('c2'.repeat(8), 0x4700_0000_0403_0201n), { version: 5, cpuid: '1a0201', currentMitigations: 11n }],
+  ])('A5: the fields of a report of %s become its bytes, in the one spelling', async (_, chip, fields) => {
+    const expected = attestSnp(chip, identity, MEASUREMENT, { ...fields, currentVersion: '283701', platformInfo: 37n });
+    const fake = await answering(200, agentsAnswer({ ...expected, report: withOtherS(expected.report) }));
+    expect(await attestOn(fake)).toEqual(expected);
+    expect(fake.asked).toEqual([`/aa/evidence?runtime_data=${Buffer.from(reportData(identity), 'hex').toString('base64url')}&encoding=base64`]);
+  });
+
+  test('A5: a quote comes in base64', async () => {
+    expect(await attestOn({ ...(await answering(200, agentsAnswer(quoted))), collateral: mounted(tdxFiles(quoted)) })).toEqual(quoted);
+  });
+
+  test.each([
+    [undefined, '', /confidential runtime/],
+    [404, 'Attestation Feature Not Enabled', /kernel_params/],
+    [500, 'Report data must be no more than 64 bytes', /answers 500 \(Report data/],
+    [200, '{"svn":"1","report_data":"eHh4eA=="}', /neither SEV-SNP nor TDX/],
+  ])('an answer of %s %s is explained', async (status, body, message) => {
+    await expect(attestOn(await answering(status, body))).rejects.toThrow(message);
   });
 });

@@ -2,11 +2,11 @@
  * The certificate table that a host hands its SEV-SNP guests (GHCB 2.0, section 4.1.8.1): GUID, offset, length; ends with zeros. The
  * specification wants GUIDs in the order in which they are printed (RFC 4122); some hosts write them as UEFI does, so both are read.
  */
-import { X509Certificate } from 'node:crypto';
-
 const ENTRY_BYTES = 24;
 const MAX_ENTRIES = 16;
 const VCEK = '63da758d-e664-4564-adc5-f4b93be8accd';
+const VLEK = 'a8074bc2-a25a-483e-aae6-39c045a0b8a1';
+/** The ASVK above a VLEK has the same place. */
 const ASK = '4ab7b379-bbac-4fe4-a02f-05aef327c782';
 
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
@@ -18,7 +18,7 @@ const written = (guid: string): readonly string[] => {
 };
 
 /** DER certificates by role; what is missing or lies outside of the table is absent. */
-export const certificateTable = (table: Uint8Array): { readonly vcek?: Uint8Array; readonly ask?: Uint8Array } => {
+export const certificateTable = (table: Uint8Array): Partial<Record<'vcek' | 'vlek' | 'ask', Uint8Array>> => {
   const view = new DataView(table.buffer, table.byteOffset, table.byteLength);
   const found = new Map<string, Uint8Array>();
   for (let i = 0; i < MAX_ENTRIES && (i + 1) * ENTRY_BYTES <= table.length; i++) {
@@ -27,9 +27,6 @@ export const certificateTable = (table: Uint8Array): { readonly vcek?: Uint8Arra
     if (length === 0) break;
     if (offset + length <= table.length) found.set(hexOf(table.subarray(at, at + 16)), table.subarray(offset, offset + length));
   }
-  const [vcek, ask] = [VCEK, ASK].map((guid) => written(guid).flatMap((id) => found.get(id) ?? [])[0]);
-  return { ...(vcek && { vcek }), ...(ask && { ask }) };
+  const [vcek, vlek, ask] = [VCEK, VLEK, ASK].map((guid) => written(guid).flatMap((id) => found.get(id) ?? [])[0]);
+  return { ...(vcek && { vcek }), ...(vlek && { vlek }), ...(ask && { ask }) };
 };
-
-/** Throws on bytes that are no certificate. */
-export const toPem = (der: Uint8Array): string => new X509Certificate(der).toString();

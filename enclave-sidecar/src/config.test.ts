@@ -51,7 +51,7 @@ test.each([
 test('A4: genesis chooses the enclave, not what is mounted', () => {
   const given = readEnvironment({ ...environment, SCS_CHIP: chip });
   expect(chooseTee(aGenesis(), given, program).kind).toBe('simulated');
-  expect(chooseTee(aGenesis({ enclave: { kind: 'hardware', roots: ['x'] } }), given, program).kind).toBe('sev-snp');
+  expect(chooseTee(aGenesis({ enclave: { kind: 'hardware', roots: ['x'] } }), given, program).kind).toBe('hardware');
   const without = readEnvironment({ ...environment, SCS_CHIP: join(folder, 'absent') });
   expect(faultOf(() => chooseTee(aGenesis(), without, program))).toMatchObject({ code: 'ConfigurationInvalid' });
 });

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { decodeGenesisFile, genesisDigest, SimulatedChip, type Genesis } from '@scs/protocol';
 import type { TlsFiles } from '@scs/proto/tls.ts';
 import { HOST_PORT, LISTEN } from '@scs/proto/program/address.ts';
-import { simulatedMeasurement, simulatedTee, tsmTee, type Tee } from './attest.ts';
+import { hardwareTee, simulatedMeasurement, simulatedTee, type Tee } from './attest.ts';
 import { EnclaveFault } from './fault.ts';
 
 const hostPort = z.string().regex(HOST_PORT);
@@ -30,7 +30,7 @@ const Environment = z
     SCS_TLS: path.default('/etc/scs/tls'),
     SCS_CHIP: path.default('/etc/scs/chip/chip.json'),
     SCS_COLLATERAL: path.default('/etc/scs/collateral'),
-    SCS_TEE: z.enum(['sev-snp', 'tdx']).default('sev-snp'),
+    SCS_TEE: z.enum(['sev-snp', 'tdx']).optional(),
     SCS_SCRATCH: path.default('/scratch'),
     SCS_SOCKET: path.default('/scratch/enclave.sock'),
     SCS_EXECUTOR_MEMORY: z.coerce
@@ -89,13 +89,6 @@ const readChip = (file: string): SimulatedChip => {
     throw error instanceof EnclaveFault ? error : new EnclaveFault('ConfigurationInvalid', `${file} is no chip.json.`);
   }
 };
-const readCollateral = (folder: string): readonly string[] => {
-  try {
-    return ['vcek.pem', 'ask.pem'].map((name) => readFileSync(join(folder, name), 'utf8'));
-  } catch {
-    return []; // Hosts that hand certificates to their guests need none mounted; the masters say if any is missing.
-  }
-};
 
 /** A4: genesis decides. `program`: this sidecar's own file. */
 export const chooseTee = (
@@ -105,4 +98,4 @@ export const chooseTee = (
 ): Tee =>
   genesis.enclave.kind === 'simulated'
     ? simulatedTee(genesis, readChip(environment.SCS_CHIP), simulatedMeasurement(read(program)))
-    : tsmTee(environment.SCS_TEE, { collateral: readCollateral(environment.SCS_COLLATERAL) });
+    : hardwareTee({ kind: environment.SCS_TEE, collateral: environment.SCS_COLLATERAL });

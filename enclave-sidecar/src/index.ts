@@ -1,4 +1,4 @@
-export { simulatedMeasurement, simulatedTee, tsmTee, type Tee } from './attest.ts';
+export { simulatedMeasurement, simulatedTee, type Tee } from './attest.ts';
 export { combine, isSuppressed } from './combine.ts';
 export { generateKeys, type EnclaveKeys } from './keys.ts';
 export { runAggregator } from './aggregator.ts';

@@ -3,14 +3,13 @@
  * the genesis and the policy: every master, Vault and verifier runs it by itself and comes to the same answer.
  */
 import { counterReportData, reportData, type Attestation, type CounterIdentity, type EnclaveIdentity } from './attestation.ts';
-import { fromHex } from './encoding/bytes.ts';
 import type { Genesis } from './genesis.ts';
-import { verifySignature, isPublicKey } from './keys.ts';
+import type { Guest, Period } from './hardware/guest.ts';
+import { snpGuest } from './hardware/snp-guest.ts';
+import { tdxGuest } from './hardware/tdx-guest.ts';
 import type { Policy } from './policy.ts';
 import { Recent } from './recent.ts';
-import { chipStatement, SIMULATED_ALGORITHM } from './simulated-enclave.ts';
-import { snpCertificateProblem } from './snp-certificates.ts';
-import { GUEST_POLICY, parseSnpReport, SNP_SIGNED_BYTES, tcbReaches, type SnpReport } from './snp-report.ts';
+import type { TaskRecord } from './state.ts';
 
 export interface AttestationFault {
   readonly code: 'AttestationInvalid';
@@ -26,8 +25,8 @@ interface Claim {
   readonly owner?: string;
   readonly genesis: Genesis;
   readonly policy: Policy;
-  readonly raw: Uint8Array;
-  readonly report: SnpReport;
+  readonly period: Period | undefined;
+  readonly guest: Guest;
 }
 type Check = (claim: Claim) => string | undefined;
 
@@ -35,71 +34,62 @@ type Check = (claim: Claim) => string | undefined;
 const kindFitsGenesis = ({ kind }: Attestation, genesis: Genesis): string | undefined => {
   const simulated = genesis.enclave.kind === 'simulated';
   if (kind === 'simulated' && !simulated) return 'a simulated enclave, but genesis asks for hardware';
-  if (kind !== 'simulated' && simulated) return `${kind} hardware, but genesis names simulated enclaves only`;
-  return kind === 'tdx' ? 'TDX quotes are not verified by this protocol version; use SEV-SNP' : undefined;
+  return kind !== 'simulated' && simulated ? `${kind} hardware, but genesis names simulated enclaves only` : undefined;
 };
 
-const noDebugNoMigration: Check = ({ report: { policy } }) => {
-  if ((policy & GUEST_POLICY.reservedOne) === 0n || policy > GUEST_POLICY.defined) return 'the guest policy has reserved bits set wrongly';
-  if ((policy & GUEST_POLICY.debug) !== 0n) return 'the guest policy allows debugging';
-  return (policy & GUEST_POLICY.migration) === 0n ? undefined : 'the guest policy allows migration';
+/**
+ * When a task's collateral must be valid. It follows from the record alone, so that masters, Vaults and enclaves agree whenever
+ * they look. A task that was dispatched before the third version has none, and keeps the rules of its version (ADR 0049).
+ */
+export const periodOf = ({ masked, history, finalDeadline }: TaskRecord): Period | undefined =>
+  masked && { from: history.find(({ state }) => state === 'dispatched')?.time ?? finalDeadline, until: finalDeadline };
+
+/** A sentence if the report can't be read. */
+export const guestOf = (attestation: Attestation, period: Period | undefined): Guest | string => {
+  if (attestation.kind !== 'tdx') return snpGuest(attestation, period);
+  return period ? tdxGuest(attestation, period) : 'TDX quotes are not verified by this protocol version; use SEV-SNP';
 };
-/** The guest itself asked, at the most privileged level: no other software in it can have. */
-const fromTheGuest: Check = ({ report }) => (report.vmpl === 0 ? undefined : `the report is from VMPL ${report.vmpl}, not 0`);
-const measured: Check = ({ report, policy }) =>
-  policy.enclave.measurements.includes(report.measurement) ? undefined : `measurement ${report.measurement} is not in the policy`;
-const bound: Check = ({ report, expected }) =>
-  report.reportData === expected ? undefined : 'report_data does not bind these keys, task, role and group';
-const upToDate: Check = ({ report, policy }) => {
-  const { minimumTcb } = policy.enclave;
-  const low = [report.reportedTcb, report.currentTcb, report.committedTcb, report.launchTcb].find((tcb) => !tcbReaches(tcb, minimumTcb));
-  return low === undefined ? undefined : `TCB ${low.toString(16)} is below the policy's ${minimumTcb.toString(16)}`;
-};
-const hostDataPinned: Check = ({ report, policy, attestation }) => {
+
+const isolated: Check = ({ guest }) => guest.isolated();
+const measured: Check = ({ guest, policy }) =>
+  policy.enclave.measurements.includes(guest.measurement) ? undefined : `measurement ${guest.measurement} is not in the policy`;
+const bound: Check = ({ guest, expected }) =>
+  guest.reportData === expected ? undefined : 'report_data does not bind these keys, task, role and group';
+const upToDate: Check = ({ guest, policy }) => guest.upToDate(policy.enclave);
+const hostDataPinned: Check = ({ guest, policy, attestation }) => {
   const listed = policy.enclave.hostData;
   if (!listed && attestation.kind !== 'simulated') return 'the policy lists no HOST_DATA, which hardware needs';
-  return (listed ?? ['0'.repeat(64)]).includes(report.hostData) ? undefined : `HOST_DATA ${report.hostData} is not in the policy`;
+  const field = attestation.kind === 'tdx' ? 'MRCONFIGID' : 'HOST_DATA';
+  return (listed ?? ['0'.repeat(64)]).includes(guest.hostData) ? undefined : `${field} ${guest.hostData} is not in the policy`;
 };
-const chipIsTheActors: Check = ({ report, owner, genesis, attestation }) => {
-  if (/^0*$/.test(report.chipId) || (report.keyFlags & 2) !== 0) return 'the chip is masked';
-  if (owner === undefined) return undefined; // a counter may run on any genuine chip: its master's signature says whose it is
+const chipIsTheActors: Check = ({ guest: { chip, cloud }, owner, genesis, attestation }) => {
+  if (chip === undefined) return 'the chip is masked';
+  // A counter may run on any genuine chip: its master's signature says whose it is.
+  if (owner === undefined) return cloud && 'the report is not signed by a VCEK';
   const actor = genesis.actors.find(
     ({ address, enterprise }) => enterprise && (address === owner || enterprise.namespace === owner.split('/')[0]),
   );
   const chips = actor?.enterprise?.chips;
   if (!chips) return attestation.kind === 'simulated' ? undefined : 'no chips are registered to the enterprise';
-  return chips.includes(report.chipId) ? undefined : 'the chip is not registered to the enterprise';
+  return chips.includes(chip) ? undefined : `the ${cloud ? `cloud provider ${cloud}` : 'chip'} is not registered to the enterprise`;
 };
-const genuine: Check = (claim) => (claim.attestation.kind === 'simulated' ? simulatedProblem(claim) : hardwareProblem(claim));
-
-const simulatedProblem: Check = ({ attestation, report, raw, genesis }) => {
-  const [chipKey, certificate, ...more] = attestation.collateral;
-  if (!chipKey || !certificate || more.length > 0 || !isPublicKey(chipKey)) return 'collateral is not the chip key and its certificate';
-  if (report.signatureAlgorithm !== SIMULATED_ALGORITHM) return `signature algorithm ${report.signatureAlgorithm} is not the simulated one`;
-  if (genesis.enclave.kind !== 'simulated') return 'genesis asks for hardware';
-  if (!verifySignature(genesis.enclave.root, chipStatement(report.chipId, chipKey), certificate))
-    return "the chip's certificate is not signed by the simulated root of genesis";
-  const rest = report.signature.slice(128);
-  if (!/^0*$/.test(rest) || !verifySignature(chipKey, raw.subarray(0, SNP_SIGNED_BYTES), report.signature.slice(0, 128)))
-    return "the report's signature does not fit the chip's key";
-  return undefined;
-};
-const hardwareProblem: Check = ({ attestation, report, raw, genesis }) =>
-  genesis.enclave.kind === 'hardware'
-    ? snpCertificateProblem(raw, report, attestation.collateral, genesis.enclave.roots)
-    : 'genesis names simulated enclaves only';
+const genuine: Check = ({ guest, genesis }) => guest.genuine(genesis.enclave);
 
 /** In the order in which a person would want to hear of it; the signature last, for it costs most. */
-const checks: readonly Check[] = [fromTheGuest, noDebugNoMigration, bound, measured, hostDataPinned, upToDate, chipIsTheActors, genuine];
+const checks: readonly Check[] = [isolated, bound, measured, hostDataPinned, upToDate, chipIsTheActors, genuine];
 
-/** undefined when the attestation proves `identity` under `genesis` and `policy` (the version at the task's admission). Never throws. */
+/**
+ * undefined when the attestation proves `identity` under `genesis` and `policy` (the version at the task's admission). `period` is
+ * `periodOf` the task. Never throws.
+ */
 export const attestationFault = (
   attestation: Attestation,
   identity: EnclaveIdentity,
   genesis: Genesis,
   policy: Policy,
+  period?: Period,
 ): AttestationFault | undefined =>
-  problemOf(attestation, { expected: reportData(identity), owner: identity.subject }, identity.subject, genesis, policy);
+  problemOf(attestation, { expected: reportData(identity), owner: identity.subject, period }, identity.subject, genesis, policy);
 
 /** The same for a master's trusted counter (N2, N8), under the policy in force. Never throws. */
 export const counterAttestationFault = (
@@ -107,8 +97,9 @@ export const counterAttestationFault = (
   identity: CounterIdentity,
   genesis: Genesis,
   policy: Policy,
+  period?: Period,
 ): AttestationFault | undefined =>
-  problemOf(attestation, { expected: counterReportData(identity) }, `master ${identity.master}`, genesis, policy);
+  problemOf(attestation, { expected: counterReportData(identity), period }, `master ${identity.master}`, genesis, policy);
 
 /**
  * Attestations that held, by what they bind, each with all that the checks read. A master meets one
@@ -118,22 +109,21 @@ const held = new Recent<readonly unknown[]>(1024);
 
 const problemOf = (
   attestation: Attestation,
-  about: Pick<Claim, 'expected' | 'owner'>,
+  about: Pick<Claim, 'expected' | 'owner' | 'period'>,
   subject: string,
   genesis: Genesis,
   policy: Policy,
 ): AttestationFault | undefined => {
-  const given = [genesis, policy, about.owner, attestation.kind, attestation.report, ...attestation.collateral];
+  const { owner, period } = about;
+  const given = [genesis, policy, owner, period?.from, period?.until, attestation.kind, attestation.report, ...attestation.collateral];
   const known = held.get(about.expected);
   if (known?.length === given.length && known.every((value, i) => value === given[i])) return undefined;
   const fault = (problem: string): AttestationFault => ({ code: 'AttestationInvalid', subject, problem });
   const wrongKind = kindFitsGenesis(attestation, genesis);
   if (wrongKind) return fault(wrongKind);
-  if (!/^[0-9a-f]{2368}$/.test(attestation.report)) return fault('the report is not 1184 bytes of lowercase hex');
-  const raw = fromHex(attestation.report);
-  const report = parseSnpReport(raw);
-  if (!report) return fault('the report is not in the SEV-SNP layout (versions 2 to 5, reserved bytes zero)');
-  const claim: Claim = { attestation, ...about, genesis, policy, raw, report };
+  const guest = guestOf(attestation, period);
+  if (typeof guest === 'string') return fault(guest);
+  const claim: Claim = { attestation, ...about, genesis, policy, guest };
   for (const check of checks) {
     const problem = check(claim);
     if (problem) return fault(problem);

@@ -16,9 +16,10 @@ export const Attestation = z.strictObject({
     .max(32_768),
   /**
    * simulated: [hex Ed25519 public key of the chip, hex signature of the simulated root over SCS::chip || chip id || key];
-   * sev-snp: PEM of VCEK, ASK. Collateral is part of the command (A5).
+   * sev-snp: PEM of VCEK and ASK, or of VLEK and ASVK; tdx: PEM of the TCB signing certificate, TCB info and QE identity as Intel
+   * serves them, base64 of the revocation lists of the root and of the PCK authority. Collateral is part of the command (A5).
    */
-  collateral: z.array(z.string().max(8192)).max(8),
+  collateral: z.array(z.string().max(32_768)).max(8),
 });
 export type Attestation = z.infer<typeof Attestation>;
 

@@ -107,6 +107,20 @@ export const Policy = z.strictObject({
       .bigint()
       .min(0n)
       .max(2n ** 64n - 1n),
+    /** The same for EPYC Turin, which lays it out and counts differently; `minimumTcb` if absent. */
+    minimumTurinTcb: z
+      .bigint()
+      .min(0n)
+      .max(2n ** 64n - 1n)
+      .exactOptional(),
+    tdx: z
+      .strictObject({
+        /** The least `tcbEvaluationDataNumber` of Intel's collateral. */
+        minimumEvaluation: z.int().min(0).exactOptional(),
+        /** Intel's ratings that count beside UpToDate. */
+        tolerate: z.array(z.enum(['SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded', 'OutOfDate', 'OutOfDateConfigurationNeeded'])).max(5).exactOptional(),
+      })
+      .exactOptional(),
     /** HOST_DATA values (agent policy and image digests, A2), hex of 32 bytes. Hardware needs a listed one; without a list the simulated enclave's is zero. */
     hostData: z
       .array(z.string().regex(/^[0-9a-f]{64}$/))

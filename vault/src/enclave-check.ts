@@ -1,5 +1,5 @@
 /** Whom a Vault gives data to (rules A2, A5, C5): the enclave that the certified record names, verified again by the Vault itself. */
-import { attestationFault, fromHex, identityOf, parseSnpReport, type TaskRecord } from '@scs/protocol';
+import { attestationFault, guestOf, identityOf, periodOf, type TaskRecord } from '@scs/protocol';
 import { partOf } from './duty.ts';
 import type { Judge } from './judge.ts';
 import { refusal, type Refusal } from './refusal.ts';
@@ -21,10 +21,10 @@ export const enclaveRefusal = (
     return refusal('AttestationInvalid', 'the certified enclave is of another slice');
   const { attestation } = enclave;
   if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');
-  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, genesis.policy);
+  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, genesis.policy, periodOf(record));
   if (bad) return refusal(bad.code, bad.problem);
-  const measurement = parseSnpReport(fromHex(attestation.report))?.measurement;
-  return manifest.measurements.length === 0 || (measurement !== undefined && manifest.measurements.includes(measurement))
+  const guest = guestOf(attestation, periodOf(record));
+  return manifest.measurements.length === 0 || (typeof guest !== 'string' && manifest.measurements.includes(guest.measurement))
     ? undefined
     : refusal(
         'AttestationInvalid',

@@ -2,6 +2,8 @@
 export interface DerNode {
   readonly tag: number;
   readonly value: Uint8Array;
+  /** With tag and length. */
+  readonly whole: Uint8Array;
 }
 const MAX_NODES = 4096;
 
@@ -15,7 +17,8 @@ const readNode = (bytes: Uint8Array, offset: number): { node: DerNode; end: numb
   for (let i = 0; i < size; i++) length = length * 256 + (bytes[offset + 2 + i] ?? 0);
   if (size > 0 && length < (size === 1 ? 0x80 : 256 ** (size - 1))) return undefined;
   const start = offset + 2 + size;
-  return start + length > bytes.length ? undefined : { node: { tag, value: bytes.subarray(start, start + length) }, end: start + length };
+  const end = start + length;
+  return end > bytes.length ? undefined : { node: { tag, value: bytes.subarray(start, end), whole: bytes.subarray(offset, end) }, end };
 };
 
 /** The nodes that fill `bytes` exactly; undefined when they don't. */
@@ -70,6 +73,13 @@ export const certificateExtensions = (certificate: Uint8Array): ReadonlyMap<stri
     found.set(oid(name.value), value.value);
   }
   return found;
+};
+
+/** A sequence of pairs of an object identifier and a value; what can't be read is left out. */
+export const derByName = (bytes: Uint8Array | undefined): ReadonlyMap<string, Uint8Array> => {
+  const list = bytes && only(bytes);
+  const pairs = ((list && derNodes(list.value)) ?? []).map(({ value }) => derNodes(value) ?? []);
+  return new Map(pairs.flatMap(([name, value]) => (name && value ? [[oid(name.value), value.whole] as const] : [])));
 };
 
 /** A small DER INTEGER; undefined for anything else. */

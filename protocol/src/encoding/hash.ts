@@ -46,5 +46,6 @@ export const digest = <Of extends string>(of: Of, ...parts: readonly Uint8Array[
   hash('sha3-256', joined([prefixOf(`SCS::${of}`), ...parts]), 'hex') as Digest<Of>;
 
 export const sha256Hex = (bytes: Uint8Array): string => hash('sha256', bytes, 'hex');
+export const sha384Hex = (bytes: Uint8Array): string => hash('sha384', bytes, 'hex');
 
 export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);

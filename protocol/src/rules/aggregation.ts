@@ -3,7 +3,7 @@
  * decided: the enclaves, the receipts, the survivors. Then the charge is fixed. And aggregator.replace (M4).
  */
 import type { EnclaveIdentity } from '../attestation.ts';
-import { attestationFault } from '../attestation-check.ts';
+import { attestationFault, periodOf } from '../attestation-check.ts';
 import type { Command } from '../commands.ts';
 import { equalBytes } from '../encoding/bytes.ts';
 import { encodeCanonical } from '../encoding/canonical.ts';
@@ -41,7 +41,7 @@ const attested = (
   task: TaskRecord,
   ctx: RuleContext,
 ): Fault | undefined => {
-  const bad = attestationFault(evidence.attestation, identity, ctx.genesis, policyOf(ctx, task.policyVersion));
+  const bad = attestationFault(evidence.attestation, identity, ctx.genesis, policyOf(ctx, task.policyVersion), periodOf(task));
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 

@@ -3,7 +3,7 @@
  * it. A restarted pod comes with new keys and replaces the one before; a replaced one never comes back.
  */
 import type { EnclaveIdentity } from '../attestation.ts';
-import { attestationFault } from '../attestation-check.ts';
+import { attestationFault, periodOf } from '../attestation-check.ts';
 import type { Command, EnclaveReady } from '../commands.ts';
 import { equalBytes } from '../encoding/bytes.ts';
 import { encodeCanonical } from '../encoding/canonical.ts';
@@ -45,7 +45,7 @@ const proofFault = (task: TaskRecord, { statement, signature }: Ready, ctx: Rule
   if (!statementFits(statement.signKey, 'enclave.ready', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `the enclave of ${statement.subject} did not sign its keys`);
   const policy = policyOf(ctx, task.policyVersion);
-  const bad = attestationFault(statement.attestation, identityOf(statement, ctx.genesisDigest), ctx.genesis, policy);
+  const bad = attestationFault(statement.attestation, identityOf(statement, ctx.genesisDigest), ctx.genesis, policy, periodOf(task));
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 

@@ -1,0 +1,36 @@
+import { X509Certificate } from 'node:crypto';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { fromHex, utf8, type Attestation } from '@scs/protocol';
+import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
+import { A_SLICE, AN_HOUR } from '@scs/protocol/testing/hardware.ts';
+import { attestSnp, testChip } from '@scs/protocol/testing/snp-certificates.ts';
+import { attestTdx, tdxFiles } from '@scs/protocol/testing/tdx.ts';
+import { assemble } from './assemble.ts';
+import { guestEvidence } from './guest-evidence.ts';
+
+const from = ({ report }: Attestation, files: readonly Uint8Array[]) => assemble({ raw: fromHex(report), certificates: [] }, files);
+const quoted = attestTdx('00');
+
+test("A5: each chip finds its own certificates among the cluster's, as AMD ships them", () => {
+  const chips = [testChip('c1'.repeat(64), 1n), testChip('c2'.repeat(8), 1n)];
+  const files = chips.flatMap(({ collateral: [vcek, ask], root }) => [new X509Certificate(vcek).raw, utf8((ask + root).replaceAll('\n', '\r\n'))]);
+  for (const expected of chips.map((chip) => attestSnp(chip, A_SLICE, MEASUREMENT))) expect(from(expected, files)).toEqual(expected);
+});
+
+test('A5: a quote takes the latest collateral of its own model', () => {
+  const old = attestTdx('00', { valid: { tcb: AN_HOUR, qe: AN_HOUR, rootList: AN_HOUR, pckList: AN_HOUR, signer: AN_HOUR } });
+  const otherModel = tdxFiles(attestTdx('00', { tcbInfo: { fmspc: '50806f000000' } }))[1]!;
+  expect(from(quoted, [otherModel, ...tdxFiles(old), ...tdxFiles(quoted), ...tdxFiles(old)])).toEqual(quoted);
+});
+
+test('other files are neither evidence nor collateral', () => {
+  fc.assert(
+    fc.property(fc.oneof(fc.uint8Array(), fc.json().map(utf8)), (junk) => {
+      expect(assemble({ raw: junk, certificates: [] }, [])).toBeUndefined();
+      expect(guestEvidence(Buffer.from(junk).toString())).toBeUndefined();
+      expect(from(quoted, [junk, ...tdxFiles(quoted)])).toEqual(quoted);
+    }),
+    { seed: 26, numRuns: 50 },
+  );
+});

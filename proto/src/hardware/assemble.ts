@@ -1,0 +1,90 @@
+/**
+ * From what a machine gives to the attestation that the log takes (rule A5): the report in its one spelling, with the collateral
+ * that belongs to it. Files are known by their content, so that one folder serves all machines of a cluster.
+ */
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hex, parseSnpReport, type Attestation, type SnpReport } from '@scs/protocol';
+import { isTcbSigner } from '@scs/protocol/hardware/tdx-collateral.ts';
+import { readQeIdentity, readTcbInfo } from '@scs/protocol/hardware/tdx-documents.ts';
+import { platformOf, type TdxPlatform } from '@scs/protocol/hardware/tdx-platform.ts';
+import { encodeTdxQuote, parseTdxQuote } from '@scs/protocol/hardware/tdx-quote.ts';
+import { anyCertificate, issuedBy, pemsIn, revocationList, validityOf, type Certificate } from '@scs/protocol/hardware/x509.ts';
+import { canonicalSnpReport, endorsementProblem, signsReport } from '@scs/protocol/snp-certificates.ts';
+
+type Files = readonly Uint8Array[];
+/** A report or a quote, and the certificates that its host has added. */
+export interface Evidence {
+  readonly raw: Uint8Array;
+  readonly certificates: Files;
+}
+
+/** No ConfigMap holds more. */
+export const MAX_FILE_BYTES = 1024 * 1024;
+/** The files of a folder, without those that are too large for collateral. Throws what the file system throws. */
+export const filesIn = async (folder: string): Promise<Files> => {
+  const files: Uint8Array[] = [];
+  for (const name of (await readdir(folder)).toSorted()) {
+    if (name.startsWith('.')) continue;
+    const found = await stat(join(folder, name));
+    if (found.isFile() && found.size <= MAX_FILE_BYTES) files.push(await readFile(join(folder, name)));
+  }
+  return files;
+};
+
+const textOf = (file: Uint8Array): string => new TextDecoder().decode(file).trim();
+/** DER, PEM, or the HTTP headers in which Intel sends PEM with percent signs. */
+export const certificatesIn = (file: Uint8Array): readonly Certificate[] => {
+  const pems = pemsIn(textOf(file).replaceAll(/%([0-9a-f]{2})/gi, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 16))));
+  return (pems.length > 0 ? pems : [file]).flatMap((content) => anyCertificate(content) ?? []);
+};
+/** Intel serves lists as DER or PEM, and its caching service as hex. */
+const listIn = (file: Uint8Array): Buffer => {
+  const text = textOf(file);
+  const pem = /-----BEGIN X509 CRL-----([^-]*)-/.exec(text)?.[1];
+  if (pem !== undefined) return Buffer.from(pem, 'base64');
+  return /^[0-9a-f]+$/i.test(text) ? Buffer.from(text, 'hex') : Buffer.from(file);
+};
+
+/** Of those that fit, the one that is valid for longest. */
+const latest = <T>(all: readonly T[], until: (one: T) => number | undefined): T | undefined =>
+  all
+    .map((one) => ({ one, end: until(one) ?? 0 }))
+    .filter(({ end }) => end > 0)
+    .toSorted((a, b) => b.end - a.end)[0]?.one;
+
+/** For those who leave dates to the masters. */
+export const ALWAYS = { from: 0, until: Infinity };
+const snpCollateral = (raw: Uint8Array, report: SnpReport, files: Files): string[] => {
+  const certificates = files.flatMap(certificatesIn);
+  const fitting = certificates.filter((one) => endorsementProblem(one, report, ALWAYS) === undefined);
+  // VLEKs of two regions differ in their keys alone.
+  const leaf = latest(fitting, (one) => (signsReport(one, raw) ? validityOf(one).until : undefined)) ?? fitting[0];
+  const issuer = leaf && certificates.find((one) => issuedBy(leaf, one));
+  return [leaf, issuer].flatMap((one) => one?.toString() ?? []);
+};
+
+const tdxCollateral = ({ root, authority, fmspc }: TdxPlatform, files: Files): string[] => {
+  const signer = latest(files.flatMap(certificatesIn), (one) => (isTcbSigner(one, root) ? validityOf(one).until : undefined));
+  if (!signer) return [];
+  const [texts, lists] = [files.map(textOf), files.map(listIn)];
+  const tcb = latest(texts, (text) => {
+    const info = readTcbInfo(text, signer);
+    return info?.fmspc === fmspc ? info.nextUpdate : undefined;
+  });
+  const qe = latest(texts, (text) => readQeIdentity(text, signer)?.nextUpdate);
+  const listOf = (issuer: Certificate) => latest(lists, (der) => revocationList(der, issuer)?.valid.until)?.toString('base64');
+  return [signer.toString(), tcb, qe, listOf(root), listOf(authority)].map((part) => part ?? '');
+};
+
+/** undefined for anything but a report or a quote. Collateral that is not there stays out, and the check names it. */
+export const assemble = ({ raw, certificates }: Evidence, files: Files): Attestation | undefined => {
+  const report = parseSnpReport(raw);
+  if (report)
+    return { kind: 'sev-snp', report: hex(canonicalSnpReport(raw)), collateral: snpCollateral(raw, report, [...certificates, ...files]) };
+  const quote = parseTdxQuote(raw);
+  if (!quote) return undefined;
+  const canonical = encodeTdxQuote(quote);
+  const platform = platformOf(parseTdxQuote(canonical) ?? quote);
+  return { kind: 'tdx', report: hex(canonical), collateral: platform ? tdxCollateral(platform, files) : [] };
+};

@@ -1,0 +1,102 @@
+/**
+ * Evidence as the attestation agent of Confidential Containers writes it (guest-components, `attester/src/snp` and `tdx`). A quote
+ * comes as its bytes. An SEV-SNP report comes as the fields of the Rust crate `sev` 6, and is put together again here; its signature
+ * shows whether that went right.
+ */
+import { z } from 'zod';
+import { encodeSnpReport, hex } from '@scs/protocol';
+import type { Evidence } from './assemble.ts';
+
+const byte = z.int().min(0).max(255);
+const hexOf = (values: readonly number[]): string => hex(Uint8Array.from(values));
+const bytes = (length: number) => z.array(byte).length(length).transform(hexOf);
+const u64 = z.int().min(0).transform(BigInt);
+const version = z.object({ major: byte, minor: byte, build: byte }).transform(({ major, minor, build }) => hexOf([build, minor, major]));
+/** Only Turin has `fmc`. */
+const tcb = z
+  .object({ fmc: byte.nullish(), bootloader: byte, tee: byte, snp: byte, microcode: byte })
+  .transform(({ fmc, bootloader, tee, snp, microcode }) =>
+    Buffer.from(typeof fmc === 'number' ? [fmc, bootloader, tee, snp, 0, 0, 0, microcode] : [bootloader, tee, 0, 0, 0, 0, snp, microcode]).readBigUInt64LE(),
+  );
+
+const Report = z.object({
+  version: z.uint32(),
+  guest_svn: z.uint32(),
+  policy: u64,
+  family_id: bytes(16),
+  image_id: bytes(16),
+  vmpl: z.uint32(),
+  sig_algo: z.uint32(),
+  current_tcb: tcb,
+  plat_info: u64,
+  key_info: z.uint32(),
+  report_data: bytes(64),
+  measurement: bytes(48),
+  host_data: bytes(32),
+  id_key_digest: bytes(48),
+  author_key_digest: bytes(48),
+  report_id: bytes(32),
+  report_id_ma: bytes(32),
+  reported_tcb: tcb,
+  cpuid_fam_id: byte.nullish(),
+  cpuid_mod_id: byte.nullish(),
+  cpuid_step: byte.nullish(),
+  chip_id: bytes(64),
+  committed_tcb: tcb,
+  current: version,
+  committed: version,
+  launch_tcb: tcb,
+  launch_mit_vector: u64.nullish(),
+  current_mit_vector: u64.nullish(),
+  signature: z.object({ r: bytes(72), s: bytes(72) }),
+});
+const rawOf = (report: z.infer<typeof Report>): Uint8Array =>
+  encodeSnpReport({
+    version: report.version,
+    guestSvn: report.guest_svn,
+    policy: report.policy,
+    familyId: report.family_id,
+    imageId: report.image_id,
+    vmpl: report.vmpl,
+    signatureAlgorithm: report.sig_algo,
+    currentTcb: report.current_tcb,
+    platformInfo: report.plat_info,
+    keyFlags: report.key_info,
+    reportData: report.report_data,
+    measurement: report.measurement,
+    hostData: report.host_data,
+    idKeyDigest: report.id_key_digest,
+    authorKeyDigest: report.author_key_digest,
+    reportId: report.report_id,
+    reportIdMa: report.report_id_ma,
+    reportedTcb: report.reported_tcb,
+    cpuid: hexOf([report.cpuid_fam_id ?? 0, report.cpuid_mod_id ?? 0, report.cpuid_step ?? 0]),
+    chipId: report.chip_id,
+    committedTcb: report.committed_tcb,
+    currentVersion: report.current,
+    committedVersion: report.committed,
+    launchTcb: report.launch_tcb,
+    launchMitigations: report.launch_mit_vector ?? 0n,
+    currentMitigations: report.current_mit_vector ?? 0n,
+    signature: (report.signature.r + report.signature.s).padEnd(1024, '0'),
+  });
+
+const Answer = z.union([
+  z.object({ quote: z.base64() }),
+  z.object({ attestation_report: Report, cert_chain: z.array(z.object({ data: z.array(byte) })).nullish() }),
+]);
+const json = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined; // The caller says what it should have been.
+  }
+};
+
+/** undefined for any other text. Never throws. */
+export const guestEvidence = (text: string): Evidence | undefined => {
+  const answer = Answer.safeParse(json(text)).data;
+  if (!answer) return undefined;
+  if ('quote' in answer) return { raw: Buffer.from(answer.quote, 'base64'), certificates: [] };
+  return { raw: rawOf(answer.attestation_report), certificates: (answer.cert_chain ?? []).map(({ data }) => Uint8Array.from(data)) };
+};
