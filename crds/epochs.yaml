@@ -257,6 +257,12 @@ spec:
                   enum:
                     - Open
                     - Closed
+                closedBy:
+                  description: What closed it before its time (G2).
+                  type: string
+                  enum:
+                    - capacity
+                    - governance
                 end:
                   description: When it was closed, in log time.
                   type: string

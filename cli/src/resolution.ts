@@ -5,6 +5,7 @@ import { readCatalogue } from './catalogue-file.ts';
 import type { Invocation, Options } from './command.ts';
 import { UsageError } from './errors.ts';
 import { catalogueWarnings } from './genesis/warnings.ts';
+import { policyForEstimates } from './governance/policy.ts';
 import { resolveTask, type ResolvedTask } from './resolve-task.ts';
 import { readText } from './text-file.ts';
 import { checkedYaml } from './yaml-file.ts';
@@ -52,6 +53,7 @@ export const resolver = (invocation: Invocation): ((spec: TaskSpec, genesis: Gen
   const sizeBands = sizeBandsOf(invocation);
   return async (spec, genesis) => {
     const catalogue = await catalogueFile(invocation);
-    return resolveTask(spec, catalogue ? { ...genesis, catalogue } : genesis, sizeBands, await ownAttributes(invocation));
+    const policy = await policyForEstimates(invocation, genesis);
+    return resolveTask(spec, { ...genesis, policy, catalogue: catalogue ?? genesis.catalogue }, sizeBands, await ownAttributes(invocation));
   };
 };

@@ -19,7 +19,7 @@ import { open, unpackSealed } from '@scs/proto';
 import { errorCode } from '@scs/proto/program/logger.ts';
 import { backOff } from './back-off.ts';
 import { EnclaveFault } from './fault.ts';
-import type { Session } from './session.ts';
+import { taskPolicy, type Session } from './session.ts';
 
 export interface Collecting {
   readonly session: Session;
@@ -45,7 +45,7 @@ export const payloadProblem = (
     return 'evidence with a wrong signature';
   const { signKey, sealKey } = evidence;
   const identity = { genesis: session.genesisDigest, task: session.task, role: 'slice', subject: part.vault, signKey, sealKey } as const;
-  return attestationFault(evidence.attestation, identity, session.genesis, session.genesis.policy)?.problem;
+  return attestationFault(evidence.attestation, identity, session.genesis, taskPolicy(session))?.problem;
 };
 
 const openBlob = async (blob: Uint8Array, part: VaultPart, collecting: Collecting): Promise<SlicePayload> => {

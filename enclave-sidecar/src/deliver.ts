@@ -2,7 +2,15 @@
  * Seals a released output to the aggregator's enclave, and again for each new set or aggregator
  * (rules A2, M3, M4, B6).
  */
-import { attestationFault, periodOf, sliceBlobName, sliceOutputAad, type EnclaveRecord, type SlicePayload, type TaskRecord } from '@scs/protocol';
+import {
+  attestationFault,
+  periodOf,
+  sliceBlobName,
+  sliceOutputAad,
+  type EnclaveRecord,
+  type SlicePayload,
+  type TaskRecord,
+} from '@scs/protocol';
 import { identityOf } from '@scs/protocol/rules/enclave-ready.ts';
 import { isClosed } from '@scs/protocol/rules/mask-set.ts';
 import { mailboxOf } from '@scs/protocol/sums/letters.ts';
@@ -11,13 +19,19 @@ import { packSealed, seal } from '@scs/proto';
 import { errorCode } from '@scs/proto/program/logger.ts';
 import { backOff } from './back-off.ts';
 import { letterFor } from './letter.ts';
-import { during, isDispatched, type Session } from './session.ts';
+import { during, isDispatched, taskPolicy, type Session } from './session.ts';
 
 /** Who does not prove itself. The masters have checked them all; an enclave trusts its own check. */
-const impostorIn = (record: DispatchedTask, { task, genesis, genesisDigest, keys }: Session): string | undefined => {
+const impostorIn = (record: DispatchedTask, { task, genesis, genesisDigest, keys, view }: Session): string | undefined => {
   const attests = (enclave: EnclaveRecord | undefined, as: Partial<EnclaveRecord>): boolean =>
     enclave?.attestation !== undefined &&
-    !attestationFault(enclave.attestation, identityOf({ ...enclave, ...as, task }, genesisDigest), genesis, genesis.policy, periodOf(record));
+    !attestationFault(
+      enclave.attestation,
+      identityOf({ ...enclave, ...as, task }, genesisDigest),
+      genesis,
+      taskPolicy({ view, genesis }),
+      periodOf(record),
+    );
   const aggregator = aggregatorOf(record);
   if (!attests(record.aggregatorEnclave, { role: 'aggregator', subject: aggregator })) return aggregator;
   // The members of a closed set were checked while it was open, and may have been replaced since.

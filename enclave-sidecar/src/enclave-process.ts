@@ -88,7 +88,7 @@ export const runEnclave = async (environment: Environment, log: Logger, signal: 
     const task = environment.SCS_TASK ?? (await givenTask(stop));
     if (task === undefined) return 'Stopped';
     const logger = log.child({ role, task, subject });
-    const { view, ended } = followTask({ masters, task, clock: realClock, log: logger, signal: stop });
+    const { view, ended } = followTask({ masters, genesis, task, clock: realClock, log: logger, signal: stop });
     const session: Session = {
       role,
       task,

@@ -20,7 +20,7 @@ import { monotonic } from '@scs/proto/program/clock.ts';
 import { errorCode } from '@scs/proto/program/logger.ts';
 import { backOff } from './back-off.ts';
 import { EnclaveFault } from './fault.ts';
-import { hasEnded, submitUntilDecided, type Session } from './session.ts';
+import { hasEnded, submitUntilDecided, taskPolicy, type Session } from './session.ts';
 
 export interface Summed {
   readonly sum: Blinded;
@@ -73,7 +73,7 @@ const foreign = (): EnclaveFault => new EnclaveFault('EvidenceInvalid', 'The let
 const collectOutputs = async (summing: Summing): Promise<readonly Received[] | Finding | undefined> => {
   const { session, record, set } = summing;
   const digest = setDigest(record, set);
-  const due = monotonic(session.clock) + maskingMs(session.genesis.policy);
+  const due = monotonic(session.clock) + maskingMs(taskPolicy(session));
   const signedBy = (signKey: string) => (letter: unknown) => {
     const { payload, signature } = MaskedLetter.parse(letter);
     const signed = { ...masksOf(payload), signature };

@@ -1,11 +1,18 @@
 /** Reads what a task names by digest out of the masters' state. */
-import { errorCode } from '@scs/proto/program/logger.ts';
+import type { MastersPort } from '@scs/proto';
+import type { Clock } from '@scs/proto/program/clock.ts';
+import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { backOff } from './back-off.ts';
-import type { Session } from './session.ts';
+
+interface Reading {
+  readonly masters: Pick<MastersPort, 'getLeaf'>;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
 
 /** Asks until a master has a leaf of which `take` makes something; undefined when `wanted` aborts. */
 export const readLeaf = async <T>(
-  session: Session,
+  session: Reading,
   key: string,
   take: (valueHex: string) => T | undefined,
   wanted: AbortSignal,

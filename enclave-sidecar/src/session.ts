@@ -1,6 +1,6 @@
 /** What both roles of an enclave have in hand, and how both begin: keys, attestation, enclave.ready (rules A1, A5). */
 import { setMaxListeners } from 'node:events';
-import type { Attestation, Command, EnclaveIdentity, EnclaveReady, Genesis, TaskRecord } from '@scs/protocol';
+import type { Attestation, Command, EnclaveIdentity, EnclaveReady, Genesis, Policy, TaskRecord } from '@scs/protocol';
 import { MastersUnavailable, type MastersPort, type Submitted } from '@scs/proto';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import { errorCode } from '@scs/proto/program/logger.ts';
@@ -32,6 +32,8 @@ export interface Session {
 }
 /** Why an enclave is no longer needed. */
 export type Ending = 'TaskEnded' | 'Stopped' | 'Replaced';
+
+export const taskPolicy = ({ view, genesis }: Pick<Session, 'view' | 'genesis'>): Policy => view.policy ?? genesis.policy;
 
 export const isDispatched = (record: TaskRecord): boolean => record.state === 'dispatched';
 export const hasEnded = (record: TaskRecord): boolean => !['accepted', 'resolving', 'dispatched'].includes(record.state);

@@ -47,7 +47,7 @@ import { fetchModule } from './module.ts';
 import { openSlice, type ExpectedSlice, type OpenedSlice, type VaultPort } from './open-slice.ts';
 import { parametersOf } from './round.ts';
 import { writeSliceFiles } from './scratch.ts';
-import { becomeReady, hasEnded, isDispatched, type Ending, type Session } from './session.ts';
+import { becomeReady, hasEnded, isDispatched, taskPolicy, type Ending, type Session } from './session.ts';
 import type { WarmSnapshot } from './warm-snapshot.ts';
 import type { WorkDesk } from './work-desk.ts';
 
@@ -181,12 +181,12 @@ const count = async (
   await using files = await writeSliceFiles(session.scratch, round, opened.eligible);
   const { snapshot } = opened;
   const { eligible } = files;
-  const limits = { memoryLimitBytes: session.executorMemoryBytes, timeoutMs: session.genesis.policy.windows.executionMs };
+  const limits = { memoryLimitBytes: session.executorMemoryBytes, timeoutMs: taskPolicy(session).windows.executionMs };
   const { sizeBand } = partOf(session.view.latest!, expected.vault)!;
   const program = expected.plan.compute && {
     module: await fetchModule(session, expected.plan, wanted),
     parameters: await parametersOf(session, opened.input, wanted),
-    bandSubjects: bandSubjects(session.genesis.policy, sizeBand),
+    bandSubjects: bandSubjects(taskPolicy(session), sizeBand),
   };
   const result = await session.desk.offer(
     { task: expected.task, plan: encodePlan(expected.plan), snapshot, eligible, ...limits, ...program },

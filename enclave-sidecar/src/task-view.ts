@@ -1,15 +1,18 @@
 /** The latest certified record of one task, followed from the masters (rule N6). The masters' client has verified each leaf. */
-import { decodeRecord, type CertifiedLeaf, type TaskRecord } from '@scs/protocol';
+import { decodeRecord, type CertifiedLeaf, type Genesis, type Policy, type TaskRecord } from '@scs/protocol';
 import type { MastersPort } from '@scs/proto';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { Changes } from './changes.ts';
 import { backOff } from './back-off.ts';
+import { readLeaf } from './read-leaf.ts';
 
 /** A task that ended while no master was reachable is not in the stream any more: so it is looked up too. */
 const LOOK_EVERY_MS = 15_000;
 
 export class TaskView {
+  /** That of the task's admission (G1). It is known before the first record is. */
+  policy: Policy | undefined;
   #height = -1n;
   #record: TaskRecord | undefined;
   readonly #changes = new Changes();
@@ -38,19 +41,33 @@ export class TaskView {
 
 interface Following {
   readonly masters: MastersPort;
+  readonly genesis: Genesis;
   readonly task: string;
   readonly clock: Clock;
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
-const watch = async (view: TaskView, { masters, task, signal }: Following): Promise<void> => {
-  for await (const leaf of masters.watchTasks({ uid: task, signal })) if (leaf.key === `task/${task}`) view.take(leaf);
+const policyFor = async ({ policyVersion }: TaskRecord, following: Following): Promise<Policy | undefined> =>
+  policyVersion === following.genesis.policy.version
+    ? following.genesis.policy
+    : readLeaf(following, `policy/${policyVersion}`, (value) => decodeRecord('policy', value).policy, following.signal);
+const hear = async (view: TaskView, leaf: CertifiedLeaf, following: Following): Promise<void> => {
+  const policy = view.policy ?? (await policyFor(decodeRecord('task', leaf.value), following));
+  if (!policy) return;
+  view.policy = policy;
+  view.take(leaf);
 };
-const look = async (view: TaskView, { masters, task, clock, log, signal }: Following): Promise<void> => {
+
+const watch = async (view: TaskView, following: Following): Promise<void> => {
+  const { masters, task, signal } = following;
+  for await (const leaf of masters.watchTasks({ uid: task, signal })) if (leaf.key === `task/${task}`) await hear(view, leaf, following);
+};
+const look = async (view: TaskView, following: Following): Promise<void> => {
+  const { masters, task, clock, log, signal } = following;
   for (let failures = 0; !signal.aborted;) {
     try {
       const leaf = await masters.getLeaf(`task/${task}`, { signal });
-      if (leaf) view.take(leaf);
+      if (leaf) await hear(view, leaf, following);
       failures = 0;
       await clock.sleep(LOOK_EVERY_MS, signal);
     } catch (error) {

@@ -37,6 +37,12 @@ export type ChangeOf<K extends Change['kind']> = Extract<Change, { kind: K }>;
 export const Proposal = z.strictObject({ name, reason: line.min(1).max(500), change: Change });
 export type Proposal = z.infer<typeof Proposal>;
 
+/** The proposal, or what is wrong with its form. */
+export const readProposal = (given: Readonly<Record<keyof Proposal, unknown>>): Proposal | string => {
+  const { data, error } = Proposal.safeParse({ name: given.name, reason: given.reason, change: given.change });
+  return error ? `${error.issues[0]!.path.join('.')}: ${error.issues[0]!.message}` : data;
+};
+
 /** What a master signs with its durable key, `key`. It can be brought to the log until `expiry`. */
 export const Ballot = z.strictObject({ proposal: Proposal, key: hex(32), approve: z.boolean(), expiry: z.int().min(0) });
 export type Ballot = z.infer<typeof Ballot>;
@@ -70,3 +76,10 @@ export interface PolicyRecord {
   /** The proposals that made it, in the order in which they were applied. */
   readonly proposals: readonly { readonly name: string; readonly reason: string; readonly votes: readonly Vote[] }[];
 }
+/** The policy of the genesis has no record in the state. */
+export const firstPolicy = ({ policy, time }: Pick<PolicyRecord, 'policy' | 'time'>): PolicyRecord => ({
+  policy,
+  epoch: 0,
+  time,
+  proposals: [],
+});

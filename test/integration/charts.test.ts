@@ -105,7 +105,7 @@ const builtIn = [
   'roles.rbac.authorization.k8s.io',
   'rolebindings.rbac.authorization.k8s.io',
 ];
-const projections = ['policyversions', 'epochs', 'settlements', 'actors', 'domains', 'canonicalattributes', 'queryattributes'];
+const projections = ['proposals', 'policyversions', 'epochs', 'settlements', 'actors', 'domains', 'canonicalattributes', 'queryattributes'];
 const everything = [...own, ...builtIn];
 
 describe('N10: rights', () => {
@@ -258,7 +258,7 @@ describe('removal', () => {
       if (status !== 404) left.push(`${object.kind} ${object.metadata.name}`);
     }
     const definitions = rendered.filter((object) => object.kind === 'CustomResourceDefinition');
-    expect(definitions).toHaveLength(10);
+    expect(definitions).toHaveLength(11);
     expect(left.toSorted()).toEqual(definitions.map((object) => `CustomResourceDefinition ${object.metadata.name}`).toSorted());
     expect(await installed.cluster.get({ kind: scpKind('Vault'), namespace: 'alder', name: 'shoppers' })).toBeDefined();
   });

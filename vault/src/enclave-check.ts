@@ -1,15 +1,11 @@
 /** Whom a Vault gives data to (rules A2, A5, C5): the enclave that the certified record names, verified again by the Vault itself. */
 import { attestationFault, guestOf, identityOf, periodOf, type TaskRecord } from '@scs/protocol';
 import { partOf } from './duty.ts';
-import type { Judge } from './judge.ts';
+import { policyUnknown, taskPolicy, type Judge } from './judge.ts';
 import { refusal, type Refusal } from './refusal.ts';
 
-export const enclaveRefusal = (
-  record: TaskRecord,
-  sealKey: string,
-  { genesis, genesisDigest, manifest }: Judge,
-  vault: string,
-): Refusal | undefined => {
+export const enclaveRefusal = (record: TaskRecord, sealKey: string, judge: Judge, vault: string): Refusal | undefined => {
+  const { genesis, genesisDigest, manifest } = judge;
   const part = partOf(record, vault);
   if (record.state !== 'dispatched') return refusal('TooLate', `the task is ${record.state}`);
   if (!part || (part.state !== 'reserved' && part.state !== 'ready' && part.state !== 'released'))
@@ -21,7 +17,9 @@ export const enclaveRefusal = (
     return refusal('AttestationInvalid', 'the certified enclave is of another slice');
   const { attestation } = enclave;
   if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');
-  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, genesis.policy, periodOf(record));
+  const policy = taskPolicy(record, judge);
+  if (!policy) return policyUnknown(record);
+  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, periodOf(record));
   if (bad) return refusal(bad.code, bad.problem);
   const guest = guestOf(attestation, periodOf(record));
   return manifest.measurements.length === 0 || (typeof guest !== 'string' && manifest.measurements.includes(guest.measurement))

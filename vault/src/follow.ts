@@ -11,7 +11,7 @@ import { sleep } from '@scs/proto/program/clock.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, isFinished, partOf } from './duty.ts';
-import { limitOf, nonceOf, replenishedHere, taskRefusal } from './judge.ts';
+import { limitOf, nonceOf, replenishedHere, taskPolicy, taskRefusal } from './judge.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { readingName } from './store/reading.ts';
 import { refusal } from './refusal.ts';
@@ -61,6 +61,7 @@ export class Follower {
     const { store, onDone } = this.#options;
     if (!partOf(record, store.vault)) return;
     await this.#options.catalogues?.learn(record.semanticVersion);
+    await this.#options.policies?.learn(record.policyVersion);
     const reservation = await store.reservation(record.uid);
     const stored = reservation ? await store.output(record.uid) : undefined;
     const duty = dutyOf(record, store.vault, reservation, stored !== undefined);
@@ -99,7 +100,8 @@ export class Follower {
     if (typeof kept === 'string') return { kind: 'refused', ...refusal('FeaturesUnknown', kept) };
     const replenished = replenishedHere(plan.usage, record.replenished ?? 0, this.#options.manifest);
     if (replenished > 0) await store.replenish(plan.usage, replenished);
-    const limit = limitOf(plan, this.#options, record.vaultPart);
+    const policy = taskPolicy(record, this.#options)!;
+    const limit = limitOf(plan, { ...this.#options, policy }, record.vaultPart);
     const reserved = await this.#reserve({
       task: record.uid,
       submitter: record.spec.submitter,
@@ -125,7 +127,7 @@ export class Follower {
     const message =
       reserved.code === 'NonceReused'
         ? 'the authorization’s nonce was used for another task: sign this task with a new one'
-        : `the task asks for ${plan.microRho} micro-rho of ${plan.usage}; of this Vault's limit of ${limit}, ${reserved.left} are left: ask for a smaller epsilon, or wait: budgets ${returnText(record.epoch, this.#options.genesis.policy)}`;
+        : `the task asks for ${plan.microRho} micro-rho of ${plan.usage}; of this Vault's limit of ${limit}, ${reserved.left} are left: ask for a smaller epsilon, or wait: budgets ${returnText(record.epoch, policy)}`;
     return { kind: 'refused', code: reserved.code, message };
   }
 

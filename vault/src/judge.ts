@@ -16,6 +16,7 @@ import {
   verifySignature,
   type Genesis,
   type Plan,
+  type Policy,
   type TaskRecord,
   type VaultSpec,
 } from '@scs/protocol';
@@ -24,6 +25,7 @@ import { ownReplenishments } from '@scs/protocol/rules/replenishment.ts';
 import { useRefusal } from '@scs/protocol/rules/consent.ts';
 import { isServed } from '@scs/protocol/rules/task-spec.ts';
 import { Round } from '@scs/protocol/resources/train.ts';
+import type { Policies } from '@scs/proto/policies.ts';
 import type { Catalogues } from './catalogues.ts';
 import { refusal, type Refusal } from './refusal.ts';
 
@@ -35,7 +37,14 @@ export interface Judge {
   readonly store: { readonly vault: string };
   /** Beside the genesis' catalogue, those that governance has made since. */
   readonly catalogues?: Pick<Catalogues, 'of' | 'learn'>;
+  readonly policies?: Policies;
 }
+
+/** G1: the policy that the task was admitted under; undefined while it is not known here. */
+export const taskPolicy = ({ policyVersion }: TaskRecord, { genesis, policies }: Judge): Policy | undefined =>
+  policyVersion === genesis.policy.version ? genesis.policy : policies?.of(policyVersion);
+export const policyUnknown = ({ policyVersion }: TaskRecord): Refusal =>
+  refusal('PolicyUnknown', `the masters have not shown policy version ${policyVersion} to this Vault: submit the task again`);
 
 /** N5: whoever administers the API server can spend nobody's escrow, nor anybody's privacy. A query is never free, whatever its task says. */
 const authorizationRefusal = ({ namespace, name, spec }: TaskRecord, { genesis, genesisDigest }: Judge): Refusal | undefined => {
@@ -73,12 +82,10 @@ const roundRefusal = ({ spec }: TaskRecord): Refusal | undefined =>
     : refusal('PlanMismatch', 'a training is asked round by round, and no other task has rounds');
 
 /** S6: the plan follows from the terms, the catalogue and the policy; the Vault resolves it by itself. */
-const planRefusal = (record: TaskRecord, plan: Plan, { genesis, catalogues, manifest, store }: Judge): Refusal | undefined => {
-  if (record.policyVersion !== genesis.policy.version)
-    return refusal(
-      'PolicyUnknown',
-      `policy version ${record.policyVersion} is not known here: this Vault's operator must bring it up to date`,
-    );
+const planRefusal = (record: TaskRecord, plan: Plan, judge: Judge): Refusal | undefined => {
+  const { genesis, catalogues, manifest, store } = judge;
+  const policy = taskPolicy(record, judge);
+  if (!policy) return policyUnknown(record);
   const version = record.semanticVersion;
   const catalogue = catalogues ? catalogues.of(version) : genesis.catalogue;
   if (!catalogue)
@@ -87,9 +94,7 @@ const planRefusal = (record: TaskRecord, plan: Plan, { genesis, catalogues, mani
       `semantic version ${version} is not known here: submit the task again once this Vault has heard of it`,
     );
   const attributes = ownOfManifest(manifest.attributes);
-  const own = resolveTerms(record.spec, catalogue, genesis.policy, record.epoch, (vault) =>
-    vault === store.vault ? attributes : undefined,
-  );
+  const own = resolveTerms(record.spec, catalogue, policy, record.epoch, (vault) => (vault === store.vault ? attributes : undefined));
   // S3, C5: an attribute of this Vault's own is served while the manifest has it.
   if (!own.ok && own.rejection.code === 'UnknownAttribute' && ownNameOf(own.rejection.attribute))
     return refusal(
@@ -127,11 +132,11 @@ export const taskRefusal = (record: TaskRecord, judge: Judge): Refusal | undefin
  */
 export const limitOf = (
   plan: Pick<Plan, 'usage' | 'overlapBound'>,
-  { genesis, manifest }: Pick<Judge, 'genesis' | 'manifest'>,
+  { policy, manifest }: { readonly policy: Policy; readonly manifest: VaultSpec },
   part?: bigint,
 ): bigint => {
   const own = manifest.limits.find(({ usage }) => usage === plan.usage)?.microRho;
-  const limit = subjectLimit(genesis.policy, plan.usage, plan.overlapBound, own === undefined ? undefined : wholeMicroRho(own));
+  const limit = subjectLimit(policy, plan.usage, plan.overlapBound, own === undefined ? undefined : wholeMicroRho(own));
   return part !== undefined && part < limit ? part : limit;
 };
 /** B2, C5: how often budgets of the usage came back here, of the `count` times that the masters certified. */

@@ -74,6 +74,7 @@ export const openSlice = async (task: string, sealKey: string, context: ReleaseC
   const { store, masters } = context;
   const record = await certifiedTask(masters, task);
   if (!record) return no(refusal('TaskUnknown', 'no certified task of that name asks this Vault'));
+  await context.policies?.learn(record.policyVersion);
   const unfit = enclaveRefusal(record, sealKey, context, store.vault);
   if (unfit) return no(unfit);
   const known = await store.reservation(task);

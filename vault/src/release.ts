@@ -119,6 +119,7 @@ export const release = async (asked: ReleaseAsked, context: ReleaseContext): Pro
   const record = await certifiedTask(context.masters, asked.task);
   const part = record && partOf(record, store.vault);
   if (!record || !part) return no('TaskUnknown', 'no certified task of that name asks this Vault');
+  await context.policies?.learn(record.policyVersion);
   const before = await store.output(asked.task);
   if (!before) {
     if (record.state !== 'dispatched' || !record.envelope || !record.plan) return no('TooLate', `the task is ${record.state}`);

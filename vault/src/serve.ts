@@ -8,6 +8,7 @@ import { addressOf } from '@scs/proto/program/address.ts';
 import { sleep } from '@scs/proto/program/clock.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { noteSlow } from '@scs/proto/program/slow.ts';
+import { Policies } from '@scs/proto/policies.ts';
 import { Catalogues } from './catalogues.ts';
 import { activationDoor } from './activation/door.ts';
 import { socketPath, startAdmin } from './admin/socket.ts';
@@ -93,8 +94,9 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   });
   cleanup.defer(() => masters.close());
   const catalogues = new Catalogues(genesis, masters, (catalogue) => store.learn(catalogue));
+  const policies = new Policies(genesis, masters);
   const pace = new Pace({ now: () => performance.now(), sleep: (ms) => sleep(ms) });
-  const context = { store, masters, genesis, genesisDigest, manifest, catalogues, pace };
+  const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace };
   const server = await startServer({
     ...context,
     listen: env.SCS_LISTEN,
@@ -111,6 +113,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       store,
       dividends,
       catalogues,
+      policies,
       genesis,
       manifest,
       log,
@@ -122,7 +125,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     });
     cleanup.defer(() => rights.close());
   }
-  const learning = followCatalogues(catalogues, log, ending);
+  const learning = followGovernance([catalogues, policies], log, ending);
   const hasServed = await hasImports(store);
   sources = { ...IMPORTING, ready: hasServed };
   readiness = SERVING;
@@ -190,13 +193,13 @@ const opened = async (
   return { store, keeper };
 };
 
-/** Masters that are away are asked again; until then the catalogue is the one that is known. */
-const followCatalogues = async (catalogues: Catalogues, log: Logger, signal: AbortSignal): Promise<void> => {
+/** Masters that are away are asked again; until then catalogue and policy are the ones that are known. */
+const followGovernance = async (followed: readonly (Catalogues | Policies)[], log: Logger, signal: AbortSignal): Promise<void> => {
   while (!signal.aborted) {
     try {
-      await catalogues.learnInForce();
+      for (const versions of followed) await versions.learnInForce();
     } catch (error) {
-      log.warn({ code: errorCode(error) }, 'the catalogue in force is not known');
+      log.warn({ code: errorCode(error) }, 'the catalogue or the policy in force is not known');
     }
     await sleep(CATALOGUE_MS, signal);
   }

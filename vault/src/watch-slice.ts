@@ -11,6 +11,7 @@ export const watchSlice = async (task: string, sealKey: string, context: Release
   const { store, masters } = context;
   const record = await certifiedTask(masters, task);
   if (!record) return { ok: false, refusal: refusal('TaskUnknown', 'no certified task of that name asks this Vault') };
+  await context.policies?.learn(record.policyVersion);
   const unfit = enclaveRefusal(record, sealKey, context, store.vault);
   if (unfit) return { ok: false, refusal: unfit };
   while (!signal.aborted) {

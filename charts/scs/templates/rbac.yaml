@@ -7,10 +7,10 @@ metadata:
   labels: {{- include "scs.labels" . | nindent 4 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
-    resources: [policyversions, epochs, settlements, actors, domains, canonicalattributes, queryattributes]
+    resources: [proposals, policyversions, epochs, settlements, actors, domains, canonicalattributes, queryattributes]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [scp.symphony.foundation]
-    resources: [policyversions/status, epochs/status, settlements/status, actors/status, domains/status, canonicalattributes/status, queryattributes/status]
+    resources: [proposals/status, policyversions/status, epochs/status, settlements/status, actors/status, domains/status, canonicalattributes/status, queryattributes/status]
     verbs: [get, update, patch]
 ---
 # In each listed submitter namespace, and nowhere else (N10).
@@ -54,6 +54,17 @@ rules:
     resources: [events]
     verbs: [get, list, watch]
 ---
+# Bind this cluster-wide to those who propose and vote. Only a master's signature makes a vote count.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: scs-proposer
+  labels: {{- include "scs.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [scp.symphony.foundation]
+    resources: [proposals]
+    verbs: [create, update, patch, delete]
+---
 # Everyone may read what is public by protocol.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -64,7 +75,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [scp.symphony.foundation]
-    resources: [policyversions, epochs, settlements, actors, domains, canonicalattributes, queryattributes]
+    resources: [proposals, policyversions, epochs, settlements, actors, domains, canonicalattributes, queryattributes]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

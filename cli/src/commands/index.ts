@@ -3,11 +3,13 @@ import { account } from './account.ts';
 import { agentAppoint } from './agent.ts';
 import { approve, decide } from './approve.ts';
 import { deposit, fund, withdraw } from './escrow.ts';
+import { explainPolicyCommand } from './explain-policy.ts';
 import { genesisBuild, genesisShow } from './genesis.ts';
 import { importCheck } from './import.ts';
 import { keygen } from './keygen.ts';
 import { masters } from './masters.ts';
 import { programNew, programTest } from './program.ts';
+import { proposals, propose, vote } from './proposals.ts';
 import { recoverCommands } from './recover.ts';
 import { replaceCommands } from './replace.ts';
 import { replay } from './replay.ts';
@@ -49,6 +51,10 @@ export const commands: readonly Command[] = [
   masters,
   settlement,
   supply,
+  explainPolicyCommand,
+  propose,
+  vote,
+  proposals,
   approve,
   decide,
   agentAppoint,

@@ -5,6 +5,7 @@ import type { Command } from '../command.ts';
 import { CliError } from '../errors.ts';
 import { estimate, estimateJson, estimateLines, leastOf, type Estimate, type Odometer } from '../estimate.ts';
 import { findGenesis, GENESIS_HELP, genesisOptions } from '../genesis-file.ts';
+import { policyForEstimates } from '../governance/policy.ts';
 import { connect, KUBE_HELP, kubeOptions, type KubeAccess } from '../kube.ts';
 import { readManifestFile } from '../manifest-file.ts';
 import { formatOf } from '../options.ts';
@@ -61,7 +62,9 @@ ${KUBE_HELP}`,
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const spec = completeSpec(readManifest(yaml, file), NOBODY, file);
     const resolved = await resolveTask(spec, genesis);
-    const budget = invocation.flag('budget') ? await budgetOf(connect(invocation), resolved.plan, spec, genesis.policy) : undefined;
+    const budget = invocation.flag('budget')
+      ? await budgetOf(connect(invocation), resolved.plan, spec, await policyForEstimates(invocation, genesis))
+      : undefined;
     if (format === 'json') invocation.out(resolvedJson(resolved, budget && estimateJson(budget)));
     else for (const line of [...resolvedLines(resolved), ...(budget ? estimateLines(budget) : [])]) invocation.out(line);
   },

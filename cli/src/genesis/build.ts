@@ -63,10 +63,11 @@ const policyOf = (config: GenesisConfig['policy'], measurements: readonly string
     maxDelayMs: config.settlement.maxDelay,
     maxEscrowAgeMs: config.settlement.maxEscrowAge,
   },
-  epoch: { lengthMs: config.epoch.length },
+  epoch: { lengthMs: config.epoch.length, ...(config.epoch.maxTasks && { maxTasks: config.epoch.maxTasks }) },
   ...(config.economy && { economy: economyOf(config.economy) }),
   enclave: {
     measurements: measurementsOf(config, measurements),
+    ...(config.enclave.sources && { sources: config.enclave.sources }),
     minimumTcb,
     ...(config.enclave.hostData && { hostData: config.enclave.hostData }),
   },

@@ -128,10 +128,11 @@ export const GenesisConfig = z.strictObject({
       aggregatorReplace: windowMs,
     }),
     settlement: z.strictObject({ maxTasks: z.int().min(1), maxDelay: windowMs, maxEscrowAge: windowMs }),
-    epoch: z.strictObject({ length: windowMs }),
+    epoch: z.strictObject({ length: windowMs, maxTasks: z.int().min(1).exactOptional() }),
     economy: economy.exactOptional(),
     enclave: z.strictObject({
       measurements: z.array(z.string()).default([]),
+      sources: Policy.shape.enclave.shape.sources,
       minimumTcb: tcb.default(0n),
       hostData: z.array(hexBytes(32, 'a HOST_DATA value')).optional(),
     }),

@@ -50,7 +50,7 @@ export interface ShownSettlement {
 const BatchOfTasks = z.looseObject({ number: z.bigint(), tasks: z.array(z.string().max(64)).max(10_000) });
 type ProofObject = z.infer<typeof Proof>;
 
-const leafOf = ({ key, value, siblings, head, votes }: ProofObject): CertifiedLeaf => ({
+export const leafOf = ({ key, value, siblings, head, votes }: ProofObject): CertifiedLeaf => ({
   key,
   value,
   siblings,

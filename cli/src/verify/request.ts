@@ -57,6 +57,12 @@ export const taskRecord = (subject: Subject): Check =>
     return leafProblem(subject, bundle.task, `task/${task.metadata.uid}`) ?? differs('the uid', record().uid === task.metadata.uid);
   });
 
+/** A task under the policy of the genesis needs no such line. */
+export const policy = (subject: Subject): Check =>
+  check('policy', 'certificate', 'two of three masters certified the policy version that the task was admitted under', () =>
+    subject.bundle.policy ? leafProblem(subject, subject.bundle.policy, `policy/${subject.record().policyVersion}`) : 'the proof lacks it',
+  );
+
 export const history = ({ task, record, bundle }: Subject): Check =>
   check(
     'history',

@@ -7,6 +7,7 @@ import {
   committeeOf,
   fromHex,
   genesisDigest,
+  leafFault,
   State,
   type Batch,
   type Committee,
@@ -64,6 +65,10 @@ const once = <T>(make: () => T): (() => T) => {
   return () => (made ??= { value: make() }).value;
 };
 
+/** As much of the masters' state as the rules need here: the task's policy, if its certificate holds. */
+const certifiedState = ({ genesis, bundle: { policy } }: VerifyInput, digest: string): State =>
+  policy && !leafFault(policy, digest, committeeOf(genesis)) ? new State().putRaw(policy.key, fromHex(policy.value)) : new State();
+
 export const subjectOf = (input: VerifyInput): Subject => {
   const { genesis, bundle } = input;
   const digest = genesisDigest(genesis);
@@ -71,7 +76,7 @@ export const subjectOf = (input: VerifyInput): Subject => {
     ...input,
     digest,
     committee: committeeOf(genesis),
-    context: { genesis, state: new State(), genesisDigest: digest, time: 0, height: 0n },
+    context: { genesis, state: certifiedState(input, digest), genesisDigest: digest, time: 0, height: 0n },
     record: once(() => decodeTaskRecord(bundle.task.value)),
     envelope: once(() => decodeEnvelope(fromHex(bundle.envelope.value))),
     batch: once(() => bundle.batch && decodeBatch(fromHex(bundle.batch.value))),

@@ -3,7 +3,7 @@
  * verifies for itself; the API server and the masters are only believed where two masters' signatures say so.
  */
 import type { Check } from './check.ts';
-import { envelope, envelopeFits, history, manifest, plan, projection, taskRecord, vaults } from './request.ts';
+import { envelope, envelopeFits, history, manifest, plan, policy, projection, taskRecord, vaults } from './request.ts';
 import { batchCertified, fee, onChain, payout, settlementLeaf } from './settlement.ts';
 import { subjectOf, type Subject, type VerifyInput } from './subject.ts';
 import { sumLines } from './sum.ts';
@@ -12,7 +12,8 @@ import { aggregate, aggregator, opened, receipt, sealedResult, slice } from './w
 /** All lines, in the order of the task's life. Never throws: what can't be read is a problem of the line that reads it. */
 export const verifyTask = (input: VerifyInput): readonly Check[] => {
   const subject = subjectOf(input);
-  const request = [manifest, taskRecord, history, projection, envelope, envelopeFits, plan, vaults];
+  const isLater = input.bundle.policy !== undefined || (input.task.status?.policyVersion ?? 0) > input.genesis.policy.version;
+  const request = [manifest, taskRecord, ...(isLater ? [policy] : []), history, projection, envelope, envelopeFits, plan, vaults];
   const work = [aggregator, aggregate, sealedResult, opened];
   const settlement = [fee, settlementLeaf, batchCertified, payout, onChain];
   return [

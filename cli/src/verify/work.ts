@@ -1,27 +1,19 @@
 /** Lines on what was done (rules B3, A1-A5, M2, M4, M5, S5): receipts, slices, aggregator, sealed result. */
-import {
-  blobDigest,
-  initialState,
-  statementFits,
-  vectorOf,
-  type Genesis,
-  type Plan,
-  type TaskRecord,
-  type TaskResult,
-} from '@scs/protocol';
+import { blobDigest, initialState, statementFits, vectorOf, type Plan, type Policy, type TaskRecord, type TaskResult } from '@scs/protocol';
 import { aggregateFault, sliceFault, taskEvidenceDigest } from '@scs/protocol/rules/aggregation.ts';
 import { economyOf } from '@scs/protocol/economy.ts';
 import { rankAggregators } from '@scs/protocol/rules/dispatch.ts';
 import { receiptOf } from '@scs/protocol/rules/release.ts';
+import { policyOf } from '@scs/protocol/rules/context.ts';
 import { check, skip, type Check } from './check.ts';
 import { differs, first, partOf, same, type Subject } from './subject.ts';
 
 /** What was bonded at the time isn't in the bundle: without stakes all are ranked, with them some may be left out. */
-const withoutStakes = ({ policy }: Genesis): Genesis['policy'] => {
+const withoutStakes = (policy: Policy): Policy => {
   const economy = economyOf(policy);
   return { ...policy, economy: { ...economy, stakes: { ...economy.stakes, enterprise: 0n } } };
 };
-const isRanked = (given: readonly string[], all: readonly string[], { policy }: Genesis): boolean =>
+const isRanked = (given: readonly string[], all: readonly string[], policy: Policy): boolean =>
   economyOf(policy).stakes.enterprise === 0n
     ? same(given, all)
     : same(
@@ -49,9 +41,10 @@ export const slice = ({ record, bundle, context }: Subject, vault: string, index
   );
 
 /** The registry is that of the genesis: no command changes it yet. */
-export const aggregator = ({ record, genesis, bundle }: Subject): Check =>
+export const aggregator = ({ record, genesis, bundle, context }: Subject): Check =>
   check('aggregator', 'recomputation', 'the aggregator stood in its place of the ranking, and is not the submitter', () => {
     const task = record();
+    const policy = policyOf(context, task.policyVersion);
     const enterprise = task.aggregators?.[task.aggregator ?? -1];
     const asked = task.parts.filter((p) => p.reservedMicroRho !== undefined).map((p) => ({ ...p, state: 'reserved' as const }));
     return first(
@@ -59,11 +52,7 @@ export const aggregator = ({ record, genesis, bundle }: Subject): Check =>
       enterprise === task.spec.submitter ? 'the aggregator is the submitter' : undefined,
       differs(
         'the ranking',
-        isRanked(
-          task.aggregators ?? [],
-          rankAggregators(initialState(genesis), { ...task, parts: asked }, withoutStakes(genesis)),
-          genesis,
-        ),
+        isRanked(task.aggregators ?? [], rankAggregators(initialState(genesis), { ...task, parts: asked }, withoutStakes(policy)), policy),
       ),
       differs('the enterprise in the evidence', bundle.evidence.aggregate.evidence.enterprise === enterprise),
     );

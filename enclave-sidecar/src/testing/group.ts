@@ -166,7 +166,7 @@ export class TestGroup implements AsyncDisposable {
     const write = (fields: object, message: string) => void this.logs.push(JSON.stringify({ ...fields, message }));
     const log = { info: write, warn: write, error: write };
     const signal = stop.signal;
-    const { view, ended } = followTask({ masters, task: this.uid, clock: eagerClock, log, signal });
+    const { view, ended } = followTask({ masters, genesis, task: this.uid, clock: eagerClock, log, signal });
     const keys = await generateKeys();
     const enter = (phase: Phase): void => {
       phases.push(phase);

@@ -12,6 +12,7 @@ import { createMasters } from '@scs/proto/masters-client.ts';
 import { authoritiesFor, ownEnterprise } from '@scs/proto/member-authority.ts';
 import { realClock } from '@scs/proto/program/clock.ts';
 import { clientCredentials, enterpriseIdentity, type TlsFiles } from '@scs/proto/tls.ts';
+import { Policies } from '@scs/proto/policies.ts';
 import { createCluster } from '../kube/client.ts';
 import { createEventRecorder } from '../kube/events.ts';
 import { startHealth } from '../kube/health.ts';
@@ -187,7 +188,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     },
   });
 
-  const { windows } = identity.genesis.policy;
+  const policies = new Policies(identity.genesis, masters);
   const warm: WarmPods = new WarmPods({
     cluster,
     config,
@@ -200,7 +201,10 @@ const run = async (signal: AbortSignal): Promise<void> => {
     pods: () => pods.list(),
     vaults: () => vaults.list(),
     line: (vault) => tasks.line(vault === undefined ? { enterprise: identity.address } : { vault: `${config.namespace}/${vault}` }),
-    patienceMs: Math.min(windows.executionMs, windows.aggregatorReplaceMs) / 2,
+    get patienceMs() {
+      const { windows } = policies.newest.policy;
+      return Math.min(windows.executionMs, windows.aggregatorReplaceMs) / 2;
+    },
     onTurn: (task) => void queue.add(`task:${task}`),
     connect: workerAt(identity),
     onChange: (vault) => void queue.add(warmKey(vault)),
@@ -249,6 +253,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     if (key === KEY) return checkAgentKey(identity, masters, (message) => log.warn(message), stop);
     const task = tasks.get(name);
     if (!task) return;
+    await policies.learn(task.record.policyVersion);
     await reconcileTask(sliceContext, task.record, stop);
     for (const slice of slices.list()) if (slice.metadata.labels?.[TASK_LABEL] === name) queue.add(`slice:${slice.metadata.name}`);
   };

@@ -51,6 +51,7 @@ const scpKinds = {
   Task: inNamespace(scpGroup, scpVersion, 'tasks', 'Task'),
   Vault: inNamespace(scpGroup, scpVersion, 'vaults', 'Vault'),
   Slice: inNamespace(scpGroup, scpVersion, 'slices', 'Slice'),
+  Proposal: inCluster(scpGroup, scpVersion, 'proposals', 'Proposal'),
   PolicyVersion: inCluster(scpGroup, scpVersion, 'policyversions', 'PolicyVersion'),
   Epoch: inCluster(scpGroup, scpVersion, 'epochs', 'Epoch'),
   Settlement: inCluster(scpGroup, scpVersion, 'settlements', 'Settlement'),

@@ -1,5 +1,6 @@
 /** What follows from the log: custom resources, settlement on the chain, the archive, what enterprises are told, and figures. */
 import { committeeOf, decodeBlock } from '@scs/protocol';
+import { policyInForce } from '@scs/protocol/rules/context.ts';
 import { createEventRecorder, type EventRecorder } from '../kube/events.ts';
 import { queueMetrics } from '../kube/metrics.ts';
 import { Blobs } from './api/blobs.ts';
@@ -52,7 +53,8 @@ export const consequencesOf = (o: ConsequencesOptions): Consequences => {
     },
     events,
     committee,
-    notAdmitting: () => probe.notAdmitting() ?? chainAway(log.state(), clock.now(), genesis.policy.settlement.maxEscrowAgeMs),
+    notAdmitting: () =>
+      probe.notAdmitting() ?? chainAway(log.state(), clock.now(), policyInForce({ genesis, state: log.state() }).settlement.maxEscrowAgeMs),
     observer: queueMetrics(registry, 'projection'),
   });
   const effects = new SettlementEffects({

@@ -31,7 +31,7 @@ const proposerOn = (world: World) => {
   let requests = 0;
   let lastReadAt = 0;
   const proposer = new Proposer({
-    maxEscrowAgeMs: genesis.policy.settlement.maxEscrowAgeMs,
+    maxEscrowAgeMs: () => genesis.policy.settlement.maxEscrowAgeMs,
     state: () => world.state,
     tasks: () => ({ byUid: (uid) => there.get(uid), read: async (_ns, name) => [...there.values()].find((t) => t.metadata.name === name) }),
     reader: () => ({ candidate: () => undefined, drop: () => {}, request: () => void (requests += 1), lastReadAt: () => lastReadAt }),
@@ -136,7 +136,7 @@ describe('chain reader', () => {
       accounts: [actorKey('roastery').address],
       state: () => world.state,
       active: () => true,
-      maxAgeMs: genesis.policy.settlement.maxEscrowAgeMs,
+      maxAgeMs: () => genesis.policy.settlement.maxEscrowAgeMs,
       clock,
       logger: silent,
       onReading: () => {},

@@ -82,7 +82,7 @@ const answerTo = async (world: World, command: Command, sight: Sight, change: Pa
     },
   };
   const clock = fakeClock(world.time);
-  const verdict = await judge({ replica, witness, clockBoundMs: 300, clock }, encodeBlock(block), clock.now());
+  const verdict = await judge({ replica, witness, clockBoundMs: () => 300, clock }, encodeBlock(block), clock.now());
   return verdict.ok ? 'taken' : verdict.code;
 };
 

@@ -12,6 +12,7 @@ import { linksOf } from './links.ts';
 import { openDoors } from './listen.ts';
 import { AnchoredLog } from './log/anchored-log.ts';
 import type { MasterOptions } from './master-options.ts';
+import { followProposals } from './projection/proposal-reconciler.ts';
 import { rulesOf } from './rules.ts';
 import { sweep } from './sweep.ts';
 import { watchWorld, type World } from './world.ts';
@@ -60,6 +61,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
   const loops = Promise.all([
     sweep({ ...o, ...after, objects, proposer }, signal),
     ...[probe, archivist, reader, effects, gas].map((part) => part.run(signal)),
+    followProposals({ ...o, log }, signal),
     keepAnnounced({ ...o, state: () => log.state(), propose: log.propose.bind(log) }, signal),
   ]);
 

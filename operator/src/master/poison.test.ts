@@ -55,7 +55,7 @@ const readerOf = (told: ChainReading, state: () => State, clock: FakeClock, onRe
     accounts: [],
     state,
     active: () => true,
-    maxAgeMs: 1_000,
+    maxAgeMs: () => 1_000,
     clock,
     logger: silent,
     onReading,

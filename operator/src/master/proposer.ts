@@ -14,7 +14,7 @@ import { seenTask, type TaskObject, type TaskObjects } from './task-objects.ts';
 
 export interface ProposerOptions {
   /** K2: an older reading admits nothing; milliseconds. */
-  readonly maxEscrowAgeMs: number;
+  readonly maxEscrowAgeMs: () => number;
   readonly state: () => State;
   readonly tasks: () => Pick<TaskObjects, 'read' | 'byUid'>;
   readonly reader: () => Pick<ChainReader, 'candidate' | 'drop' | 'request' | 'lastReadAt'>;
@@ -105,7 +105,7 @@ export class Proposer implements Candidates {
     const { spec } = waiting.command;
     if (spec.round) return false; // its parent holds the lock
     const escrow = state.get('escrow', spec.submitter);
-    const fresh = isFresh(state, nowMs, this.#o.maxEscrowAgeMs);
+    const fresh = isFresh(state, nowMs, this.#o.maxEscrowAgeMs());
     if (fresh && nowMs - waiting.since > PATIENCE_MS) return false;
     if (!escrow || (fresh && freeOf(escrow) >= parseSym(spec.maxFee))) return false;
     const reader = this.#o.reader();

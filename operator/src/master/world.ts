@@ -1,4 +1,5 @@
 /** What a master reads of the world, and puts forward from it: Tasks, the chain, and whether the API server can be believed. */
+import { policyInForce } from '@scs/protocol/rules/context.ts';
 import { informerMetrics } from '../kube/metrics.ts';
 import { AdmissionProbe } from './admission-probe.ts';
 import type { Blobs } from './api/blobs.ts';
@@ -35,7 +36,7 @@ const LATE_READING = 0.75;
 
 export const watchWorld = (o: WorldOptions): World => {
   const { genesis, cluster, chain, clock, logger, namespaces, log } = o;
-  const { maxEscrowAgeMs } = genesis.policy.settlement;
+  const maxEscrowAgeMs = (): number => policyInForce({ genesis, state: log().state() }).settlement.maxEscrowAgeMs;
   const accounts = genesis.actors.filter((a) => a.role !== 'producer').map((a) => a.address);
   const shared = { ...o, accounts, state: () => log().state() };
   let isListed = false;
@@ -54,7 +55,7 @@ export const watchWorld = (o: WorldOptions): World => {
     ...shared,
     maxAgeMs: maxEscrowAgeMs,
     // a master that doesn't read leaves paid tasks waiting: then the others put a reading forward, too
-    active: () => log().isPrimary() || !isFresh(log().state(), clock.now(), maxEscrowAgeMs * LATE_READING),
+    active: () => log().isPrimary() || !isFresh(log().state(), clock.now(), maxEscrowAgeMs() * LATE_READING),
     onReading: () => log().wake(),
   });
   const proposer = new Proposer({

@@ -16,6 +16,7 @@ import {
   SettlementSpec,
   SettlementStatus,
 } from './projections.ts';
+import { proposalDefinition } from './proposal.ts';
 import { SliceSpec, SliceStatus } from './slice.ts';
 import { TaskSpec, TaskStatus } from './task.ts';
 import { VaultSpec, VaultStatus } from './vault.ts';
@@ -447,6 +448,7 @@ export const definitions: readonly Definition[] = [
   Task,
   Vault,
   Slice,
+  proposalDefinition,
   PolicyVersion,
   Epoch,
   Settlement,

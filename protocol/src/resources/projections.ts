@@ -102,6 +102,7 @@ export const EpochSpec = z.object({
 export const EpochStatus = z.object({
   ...projected,
   state: z.enum(['Open', 'Closed']).optional().describe('Open for settlement, or closed (G2).'),
+  closedBy: z.enum(['capacity', 'governance']).optional().describe('What closed it before its time (G2).'),
   end: Timestamp.optional().describe('When it was closed, in log time.'),
   until: Timestamp.optional().describe('When it ended; of an open one, when it will: with the first block from then on.'),
   tasks: ordinal.optional().describe('Tasks verified in it.'),

@@ -13,7 +13,7 @@ import type { TaskRecord } from '../state.ts';
 import { isIn, isReserved, type QuotedTask, type ReservedPart, type ResolvedTask } from '../task-stages.ts';
 import { isActiveEnterprise } from './active.ts';
 import { noteAway, waitsForAnswers } from './away.ts';
-import { fault, policyInForce, policyOf, type Fault, type RuleContext } from './context.ts';
+import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft, Readable } from './draft.ts';
 import { endTask, withoutReservation } from './ending.ts';
 import { changeLock } from './escrow.ts';
@@ -85,7 +85,7 @@ const withoutAbsent = (draft: Draft, task: ResolvedTask): ResolvedTask => ({
 export const proceedToDispatch = (draft: Draft, task: ResolvedTask, ctx: RuleContext): void => {
   const reserved = task.parts.filter(isReserved);
   if (reserved.length < task.spec.coordination.quorum) return endTask(draft, task, 'rejected', quorumRejection(task, reserved.length), ctx);
-  const aggregators = rankAggregators(draft, task, policyInForce(ctx));
+  const aggregators = rankAggregators(draft, task, policyOf(ctx, task.policyVersion));
   if (aggregators.length === 0) return endTask(draft, task, 'rejected', { code: 'NoAggregator' }, ctx);
   return dispatch(draft, withoutAbsent(draft, task), aggregators, ctx);
 };

@@ -1,4 +1,5 @@
 /** The next policy version (rule G1): all proposals of one boundary make it together. */
+import { encodeCanonical } from '../encoding/canonical.ts';
 import { changedPolicy, policyDifference } from '../policy-change.ts';
 import type { Policy } from '../policy.ts';
 import type { ChangeOf } from '../proposal.ts';
@@ -8,6 +9,9 @@ import type { Draft } from './draft.ts';
 import { lockoutProblem } from './lockout.ts';
 import type { Kind } from './proposal-kind.ts';
 import { isSince, tooEarly } from './versions.ts';
+
+/** The record travels whole in the status of its PolicyVersion. */
+const MAX_BYTES = 32_768;
 
 const nextVersion = ({ state }: Pick<Group, 'state'>): number => state.must('meta').policyVersion + 1;
 const latestPolicy = (group: Group): Policy => group.state.get('policy', String(nextVersion(group)))?.policy ?? policyInForce(group);
@@ -27,7 +31,10 @@ export const policyKind: Kind<ChangeOf<'policy'>> = {
     if (policyDifference(before, after).length === 0) return 'it changes nothing: the policy says so already';
     const version = nextVersion(ctx);
     const proposals = [...(draft.get('policy', String(version))?.proposals ?? []), { name, reason, votes }];
-    draft.put('policy', String(version), { policy: { ...after, version }, epoch: draft.must('meta').epoch + 1, time: ctx.time, proposals });
+    const record = { policy: { ...after, version }, epoch: draft.must('meta').epoch + 1, time: ctx.time, proposals };
+    if (encodeCanonical(record).length > MAX_BYTES)
+      return 'the next policy version has no room for more proposals; wait for the next epoch';
+    draft.put('policy', String(version), record);
     return lockoutProblem(before, after, ctx);
   },
   difference: (_, change, ctx) => {

@@ -27,7 +27,7 @@ const MAJORITY = 2;
 const OPEN_MS = 14 * 86_400_000;
 /** Of each master, so that none can use up the room of another. */
 const MAX_OPEN = 32;
-/** Its record travels in the status of an object. */
+/** It travels in an object, and in each vote. */
 const MAX_BYTES = 128 * 1024;
 
 const pendingStates = ['open', 'accepted'] as const;
@@ -93,9 +93,10 @@ export const trial = (state: State, proposal: Proposal, ctx: Context): Outcome =
   return buildsProblem(state) ?? enact(copy, newRecord(proposal, ctx), ctx);
 };
 
+export const nameTaken = ({ name }: Proposal): string => `another proposal has had the name ${name}; choose a new one`;
+
 const open = (draft: Draft, proposal: Proposal, master: number, ctx: Context): Fault | undefined => {
-  if (draft.get('proposal', proposal.name))
-    return fault('Conflicts', `another proposal has had the name ${proposal.name}; choose a new one`);
+  if (draft.get('proposal', proposal.name)) return fault('Conflicts', nameTaken(proposal));
   if (proposalsIn(draft, 'open').filter(({ votes }) => votes[0]?.master === master).length >= MAX_OPEN)
     return fault('Conflicts', `${MAX_OPEN} proposals of master ${master} are open; the masters must decide some of them first`);
   const difference = trial(draft.state, proposal, ctx);

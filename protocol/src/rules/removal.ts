@@ -6,7 +6,7 @@ import type { Command } from '../commands.ts';
 import type { TaskRecord, VaultPart } from '../state.ts';
 import { isIn, isReleased, isUnreleased, type DispatchedTask, type ResolvedTask } from '../task-stages.ts';
 import { isSaidBy } from './agents.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from './context.ts';
+import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { dueBefore, slotTime } from './due-index.ts';
 import { endTask, withoutReservation } from './ending.ts';
@@ -44,10 +44,14 @@ const goOnWithout = (draft: Draft, vault: string, uid: string, ctx: RuleContext)
   if (isIn(task, 'resolving') && (part.state === 'asked' || part.state === 'reserved')) unasked(draft, task, part, ctx);
   if (isIn(task, 'dispatched') && !task.survivors && isUnreleased(part)) unreleased(draft, task, part, ctx);
 };
-/** Tasks that wait for answers or outputs: each falls due within the longer of the two windows. */
+/** Tasks that wait for answers or outputs: each falls due within the longer of the two windows of its policy. */
 const tasksUnderWay = (draft: Draft, ctx: RuleContext): ReadonlySet<string> => {
-  const { answerMs, executionMs } = policyInForce(ctx).windows;
-  const due = dueBefore(draft, slotTime(ctx.time + Math.max(answerMs, executionMs)) + 1);
+  let longest = 0;
+  for (let version = ctx.genesis.policy.version; version <= draft.must('meta').policyVersion; version++) {
+    const { answerMs, executionMs } = policyOf(ctx, version).windows;
+    longest = Math.max(longest, answerMs, executionMs);
+  }
+  const due = dueBefore(draft, slotTime(ctx.time + longest) + 1);
   return new Set(due.flatMap((entry) => (entry.startsWith('task/') ? [entry.slice('task/'.length)] : [])));
 };
 

@@ -7,6 +7,7 @@ import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { Enclave, grpcClient, VaultNode } from '@scs/proto';
+import { Policies } from '@scs/proto/policies.ts';
 import { realClock, sleep } from '@scs/proto/program/clock.ts';
 import { silent as log } from '@scs/proto/testing/loggers.ts';
 import { authoritiesFor } from '@scs/proto/member-authority.ts';
@@ -57,6 +58,7 @@ export const serveEnterprise = async (
   store: VaultStore,
   domains: VaultOffer['domains'],
   failed: (fault: unknown) => void,
+  measurement = MEASUREMENT,
 ): Promise<() => Promise<void>> => {
   const { genesis, genesisDigest } = group;
   const { vault } = store;
@@ -72,6 +74,7 @@ export const serveEnterprise = async (
     genesis,
     genesisDigest,
     log,
+    policies: new Policies(genesis, masters),
     manifest: manifestOf({ enterprise: address, domains, programs: { allow: 'all' } }),
   };
   const health = () => ({ ready: true, reason: 'Serving', message: '' });
@@ -81,10 +84,10 @@ export const serveEnterprise = async (
 
   const runEnclave = async (role: Session['role'], task: string): Promise<void> => {
     const over = new AbortController();
-    const shared = { masters, task, clock: realClock, log, signal: AbortSignal.any([stop.signal, over.signal]) };
+    const shared = { masters, genesis, task, clock: realClock, log, signal: AbortSignal.any([stop.signal, over.signal]) };
     const { view, ended } = followTask(shared);
-    const tee = simulatedTee(genesis, chipOf(name), MEASUREMENT);
-    const session = { ...shared, role, genesis, genesisDigest, view, tee, keys: await generateKeys(), enter: () => undefined };
+    const tee = simulatedTee(genesis, chipOf(name), measurement);
+    const session = { ...shared, role, genesisDigest, view, tee, keys: await generateKeys(), enter: () => undefined };
     const work =
       role === 'slice'
         ? runPod({ ...session, subject: vault }, store.folders.scratch, connectVault)

@@ -130,6 +130,7 @@ export class Dividends {
     if (known) return known.root;
     const shares = await store.database.read((sql) => sharesOf(sql, epoch));
     if (shares.reduce((sum, { share }) => sum + share, 0n) !== pot.amount) return undefined;
+    // Only the size bands are read, and no policy version changes those.
     const economy = economyOf(genesis.policy);
     const work = [];
     for (const { task, share } of shares)

@@ -1,6 +1,8 @@
 /** What the Vault answers to subjects and auditors (rules C4, B4): from the store to the API's shapes. */
 import type { z } from 'zod';
 import { dividendProofsJson, usages, type Usage } from '@scs/protocol';
+import { explainPolicy } from '@scs/protocol/policy-words.ts';
+import { firstPolicy } from '@scs/protocol/proposal.ts';
 import { lastTold } from '../same-vault.ts';
 import { odometerBy } from '../store/audit-view.ts';
 import { documentsBy } from '../store/documents.ts';
@@ -31,7 +33,7 @@ export interface Asked {
 /** Records shown beside their number; the export has all. */
 const SHOWN = 100;
 
-const service = ({ store, manifest }: RightsContext): z.infer<typeof Service> => {
+const service = ({ store, manifest, genesis, policies }: RightsContext): z.infer<typeof Service> => {
   const { oidc, subjectKeys } = manifest.rights!;
   return {
     vault: store.vault,
@@ -39,6 +41,7 @@ const service = ({ store, manifest }: RightsContext): z.infer<typeof Service> =>
     domains: [...store.domains],
     usages: [...usages],
     subjectKeys,
+    policy: explainPolicy(policies?.newest ?? firstPolicy(genesis), genesis).flatMap(({ sentences }) => sentences),
     ...(oidc?.login && { login: oidc.login }),
   };
 };

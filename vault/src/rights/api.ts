@@ -36,6 +36,8 @@ export const Service = z
     domains: z.array(z.string()),
     usages: z.array(Usage),
     subjectKeys: z.boolean(),
+    /** The policy in force, in plain sentences. */
+    policy: z.array(z.string()),
     login: z.strictObject({ clientId: z.string(), authorizationEndpoint: z.string(), tokenEndpoint: z.string() }).optional(),
   })
   .meta({ description: 'Which Vault this is and how to sign in.' });

@@ -9,7 +9,7 @@ import type { SubjectConsents, SubjectUse, SubjectUses } from '../store/subject-
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Consents, Holdings, Keys, Uses } from './api.ts';
 
-export interface RightsContext extends Pick<Judge, 'genesis' | 'manifest'> {
+export interface RightsContext extends Pick<Judge, 'genesis' | 'manifest' | 'policies'> {
   readonly store: VaultStore;
   /** Where the Vault reckons dividends (K6). */
   readonly dividends?: Pick<Dividends, 'earnedBy' | 'earns'>;
@@ -25,14 +25,19 @@ export const submitterOf = (address: string, { genesis }: RightsContext): { addr
   return { address, ...(name !== undefined && { name }) };
 };
 /** Each domain and usage that the manifest offers, with the most that a subject may lose there. */
-export const scopesOf = ({ genesis, manifest, catalogues }: RightsContext): readonly { domain: string; usage: Usage; limit: bigint }[] =>
+export const scopesOf = ({
+  genesis,
+  manifest,
+  catalogues,
+  policies,
+}: RightsContext): readonly { domain: string; usage: Usage; limit: bigint }[] =>
   manifest.domains.flatMap(({ name, usages: offered }) => {
     const first = genesis.catalogue.domains.find((domain) => domain.name === name)?.overlapBound;
     const overlapBound = catalogues?.boundOf(name) ?? first ?? 1;
     return offered.map((usage) => ({
       domain: name,
       usage,
-      limit: limitOf({ usage, overlapBound }, { genesis, manifest }),
+      limit: limitOf({ usage, overlapBound }, { policy: (policies?.newest ?? genesis).policy, manifest }),
     }));
   });
 

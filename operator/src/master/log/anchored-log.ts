@@ -109,7 +109,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       committee,
       genesis,
       register: register.address,
-      clockBoundMs: group.policy.windows.clockBoundMs,
+      clockBoundMs: () =>
+        (this.state().get('policy', String(this.state().get('meta')?.policyVersion)) ?? group).policy.windows.clockBoundMs,
       chainTime: () => this.#watch.seconds(),
     };
     this.#votes = new Votes({

@@ -16,7 +16,7 @@ export interface JudgeOptions {
   readonly replica: Pick<Replica, 'evaluate' | 'time'>;
   readonly witness: Witness;
   /** T5's bound, milliseconds. */
-  readonly clockBoundMs: number;
+  readonly clockBoundMs: () => number;
   readonly clock: Clock;
 }
 /** Code of a verdict where the world can't tell now: the same block may fit later. */
@@ -28,7 +28,7 @@ export const judge = async ({ replica, witness, clockBoundMs }: JudgeOptions, by
   if (!evaluation.ok) return { ok: false, ...evaluation.fault };
   const { evaluated } = evaluation;
   const { block, before, state } = evaluated;
-  const late = timeFault(block.time, replica.time(), arrived, clockBoundMs, false);
+  const late = timeFault(block.time, replica.time(), arrived, clockBoundMs(), false);
   if (late) return { ok: false, code: late.code, message: `the block's time is off by ${late.offByMs} ms` };
   const testimony = await witness.check(block, before, state);
   if (testimony.kind === 'fits') return { ok: true, evaluated };

@@ -9,7 +9,7 @@ export interface NeighboursOptions {
   readonly peers: readonly Peer[];
   readonly clock: Clock;
   /** T5's bound, milliseconds. */
-  readonly clockBoundMs: number;
+  readonly clockBoundMs: () => number;
   readonly holds: (certificate: Certificate) => boolean;
   /** One of them has decided more than it said before. */
   readonly onAhead: () => void;
@@ -52,7 +52,7 @@ export class Neighbours {
   clockWarning(): Condition | undefined {
     const leads = [...this.#leadsMs.values()];
     const [ahead, behind] = [Math.min(...leads), -Math.max(...leads)];
-    if (leads.length === 0 || Math.max(ahead, behind) <= this.#o.clockBoundMs) return undefined;
+    if (leads.length === 0 || Math.max(ahead, behind) <= this.#o.clockBoundMs()) return undefined;
     const off = ahead > 0 ? `${ahead} ms ahead of` : `${behind} ms behind`;
     return conditionOf('ClockWrong', `The clock of this master is at least ${off} those of the masters that it hears.`);
   }

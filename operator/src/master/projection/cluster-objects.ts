@@ -4,6 +4,8 @@ import { catalogueInForce } from '@scs/protocol/rules/semantics.ts';
 import { creditOf } from '@scs/protocol/rules/credits.ts';
 import { bondedBy } from '@scs/protocol/rules/economy.ts';
 import { offeringIndex } from '@scs/protocol/rules/domain-index.ts';
+import { firstPolicy } from '@scs/protocol/proposal.ts';
+import { policyInForce, policyOf } from '@scs/protocol/rules/context.ts';
 import type { ScpKind } from '../../kube/kinds.ts';
 import { odometersOf } from './odometers.ts';
 import { proved } from './proof.ts';
@@ -42,8 +44,8 @@ export const catalogueName = (name: string): string => sanitized(name);
 export const actorName = ({ name, address }: Pick<Actor, 'name' | 'address'>): string =>
   `${sanitized(name).slice(0, 50) || 'actor'}-${address.slice(2, 10)}`;
 
-const policyVersion = ({ genesis, state }: Sources, name: string): Wanted | undefined => {
-  const { policy } = genesis;
+const policyVersion = ({ genesis, state, leaf }: Sources, name: string): Wanted | undefined => {
+  const { policy, epoch: sinceEpoch } = state.get('policy', name.slice(1)) ?? firstPolicy(genesis);
   if (name !== `v${policy.version}`) return undefined;
   const { query, compute, shares } = policy.fees;
   const { answerMs, executionMs, verificationMs, challengeMs, maxTaskMs } = policy.windows;
@@ -71,21 +73,27 @@ const policyVersion = ({ genesis, state }: Sources, name: string): Wanted | unde
       epochLengthMs: policy.epoch.lengthMs,
       measurements: policy.enclave.measurements,
     },
-    status: { observedGeneration: 1, state: state.must('meta').policyVersion === policy.version ? 'Active' : 'Superseded', sinceEpoch: 0 },
+    status: {
+      observedGeneration: 1,
+      state: state.must('meta').policyVersion === policy.version ? 'Active' : 'Superseded',
+      sinceEpoch,
+      ...proved(leaf(`policy/${policy.version}`)),
+    },
   };
 };
 
 const epoch = ({ genesis, state, leaf }: Sources, name: string): Wanted | undefined => {
   const record = state.get('epoch', name.replace(/^epoch-/, ''));
   if (!record || record.number <= state.must('meta').epoch - SHOWN.epochs) return undefined;
-  const { number, policyVersion: version, start, end, tasks } = record;
+  const { number, policyVersion: version, start, end, tasks, closedBy } = record;
   return {
     spec: { number, policyVersion: version, start: iso(start) },
     status: {
       observedGeneration: 1,
       state: end === null ? 'Open' : 'Closed',
       ...(end !== null && { end: iso(end) }),
-      until: iso(end ?? start + genesis.policy.epoch.lengthMs),
+      until: iso(end ?? start + policyOf({ genesis, state }, version).epoch.lengthMs),
+      ...(closedBy && { closedBy }),
       tasks,
       ...proved(leaf(`epoch/${number}`)),
     },
@@ -138,7 +146,7 @@ const domain = ({ genesis, state, leaf }: Sources, name: string): Wanted | undef
       status: {
         observedGeneration: 1,
         ...placesOf(state, found.name),
-        odometers: odometersOf(state, found, genesis.policy),
+        odometers: odometersOf(state, found, policyInForce({ genesis, state })),
         ...proved(leaf(`domain/${found.name}`)),
       },
     }
@@ -195,11 +203,14 @@ export const wantedObject = (sources: Sources, kind: ClusterKind, name: string):
 
 const numbers = (from: number, to: number): number[] => Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => from + i);
 
+const policyNames = (from: number, state: State) =>
+  numbers(from, state.must('meta').policyVersion).map((n) => ['PolicyVersion', `v${n}`] as const);
+
 /** Names of all objects that should exist now. */
 export const wantedNames = ({ genesis, state }: Sources): readonly (readonly [ClusterKind, string])[] => {
   const { epoch: current } = state.must('meta');
   return [
-    ['PolicyVersion', `v${genesis.policy.version}`],
+    ...policyNames(genesis.policy.version, state),
     ...numbers(Math.max(0, current - SHOWN.epochs + 1), current).map((n) => ['Epoch', `epoch-${n}`] as const),
     ...settlementNames(state).map((name) => ['Settlement', name] as const),
     ...genesis.actors.map((a) => ['Actor', actorName(a)] as const),
@@ -232,6 +243,7 @@ export const objectsOfKey = (
   const [kind, name] = [key.slice(0, slash), key.slice(slash + 1)];
   // S3: what Vaults said of their own attributes begins with it.
   if (kind === 'epoch') return [['Epoch', `epoch-${name}`], ...ownNames(state)];
+  if (kind === 'policy') return [...policyNames(Number(name) - 1, state), ...domainNames(state)];
   if (kind === 'own') return ownNamesOf(state, name);
   if (kind === 'settlement') return [['Settlement', `settlement-${name}`]];
   const holder =

@@ -5,6 +5,7 @@
 import { isTerminal, type Block, type Committee, type Genesis } from '@scs/protocol';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import type { Logger } from '@scs/proto/program/logger.ts';
+import { policyOf } from '@scs/protocol/rules/context.ts';
 import type { Cluster } from '../../kube/client.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import { startInformer, type Change, type Informer } from '../../kube/informer.ts';
@@ -69,7 +70,7 @@ export class Projector {
       ...options,
       genesis: genesisDigest,
       committee,
-      policy: options.genesis.policy,
+      policy: (version) => policyOf({ genesis: options.genesis, state: log.state() }, version),
     });
     this.#queue = createWorkQueue<Key>({
       reconcile: (key) => this.#reconcile(key),

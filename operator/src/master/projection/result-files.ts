@@ -104,6 +104,7 @@ export const resultFiles = (
   const batch = record.batch === undefined ? undefined : log.leaf(batchKey(record.batch));
   const settlement = settlementFile(record, log.state(), pathFound(found));
   const catalogue = catalogueFile(record, log.state());
+  const policy = log.leaf(`policy/${record.policyVersion}`);
   const own = record.plan?.vault === undefined ? undefined : log.leaf(`own/${record.plan.vault}`);
   return {
     binaryData: { 'result.sealed': Buffer.from(sealed).toString('base64') },
@@ -114,6 +115,7 @@ export const resultFiles = (
       ...(batch && { 'batch.leaf': leafFile(batch) }),
       ...(settlement && { 'settlement.json': settlement }),
       ...(catalogue !== undefined && { 'catalogue.json': catalogue }),
+      ...(policy && { 'policy.leaf': leafFile(policy) }),
       ...(own && { 'own.leaf': leafFile(own) }),
       provisional: String(record.readyAt === undefined),
     },

@@ -16,6 +16,7 @@ import { economyIn, leafName } from '@scs/protocol/rules/economy.ts';
 import { nextWaiting, waitingCount } from '@scs/protocol/rules/ready.ts';
 import { settlementSums } from '@scs/protocol/settlement.ts';
 import type { SettlementRecord } from '@scs/protocol/state.ts';
+import { policyInForce } from '@scs/protocol/rules/context.ts';
 import { proved } from './proof.ts';
 import type { Sources, Wanted } from './wanted.ts';
 
@@ -24,7 +25,7 @@ const SHOWN = 200n;
 const nameOf = (record: string): string => `settlement-${record}`;
 
 const collecting = ({ state, genesis }: Sources, { number, epoch }: SettlementRecord): Wanted => {
-  const due = nextWaiting(state, genesis.policy)?.due ?? Infinity;
+  const due = nextWaiting(state, policyInForce({ genesis, state }))?.due ?? Infinity;
   return {
     spec: { kind: 'batch', number: Number(number), epoch, taskCount: waitingCount(state, epoch) },
     status: { observedGeneration: 1, state: due <= state.must('meta').time ? 'verifying_inputs' : 'collecting' },

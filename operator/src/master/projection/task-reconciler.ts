@@ -26,7 +26,7 @@ export interface TaskReconcilerOptions {
   readonly events: Pick<EventRecorder, 'record'>;
   readonly genesis: string;
   readonly committee: Committee;
-  readonly policy: Policy;
+  readonly policy: (version: number) => Policy;
   readonly clock: Clock;
   /** Why nothing is admitted at present, if so. */
   readonly notAdmitting: () => Reason | undefined;
@@ -67,7 +67,7 @@ export class TaskReconciler {
     }
     const record = log.state().get('task', uid);
     if (!record) return this.#unadmitted(object);
-    const status = taskStatus(withBudgetReturn(record, log.state(), this.#o.policy), log.leaf(`task/${uid}`));
+    const status = taskStatus(withBudgetReturn(record, log.state(), this.#o.policy(record.policyVersion)), log.leaf(`task/${uid}`));
     // The result comes first: a reader who sees it in the status finds it.
     let resultMs: number | undefined;
     try {

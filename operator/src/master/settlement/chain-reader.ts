@@ -20,7 +20,7 @@ export interface ChainReaderOptions {
   /** Only who proposes needs to read. */
   readonly active: () => boolean;
   /** A reading is proposed anew when the decided one is half as old; milliseconds. */
-  readonly maxAgeMs: number;
+  readonly maxAgeMs: () => number;
   readonly everyMs?: number;
   readonly soonestMs?: number;
   /** Bonds, minting and leaves are read so often, and when somebody asks for a fresh reading. */
@@ -150,7 +150,7 @@ export class ChainReader {
     const inTime = settled.filter(({ version }) => version <= reading.ledgerVersion);
     if (chain && (reading.ledgerVersion < chain.ledgerVersion || time < chain.time)) return undefined;
     if (chain && reading.ledgerVersion === chain.ledgerVersion && time === chain.time) return undefined;
-    const old = !chain || this.#o.clock.now() - chain.time > this.#o.maxAgeMs / 2;
+    const old = !chain || this.#o.clock.now() - chain.time > this.#o.maxAgeMs() / 2;
     const stale = asked && (!chain || reading.ledgerVersion > chain.ledgerVersion);
     if (escrows.length === 0 && inTime.length === 0 && !old && !stale && !economy) return undefined;
     const { ledgerVersion } = reading;

@@ -74,7 +74,7 @@ const observe = async (world: World, chain: SimulatedChain): Promise<void> => {
     accounts: [actorKey('roastery').address],
     state: () => world.state,
     active: () => true,
-    maxAgeMs: genesis.policy.settlement.maxEscrowAgeMs,
+    maxAgeMs: () => genesis.policy.settlement.maxEscrowAgeMs,
     clock,
     logger: silent,
     onReading: () => {},

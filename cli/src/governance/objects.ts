@@ -1,0 +1,93 @@
+/** Proposal objects at the API server (rule G5). All of this throws CliError. */
+import { CustomObjectsApi } from '@kubernetes/client-node';
+import { z } from 'zod';
+import { GROUP, VERSION } from '@scs/protocol';
+import type { Proposal } from '@scs/protocol/proposal.ts';
+import { ProposalSpec, ProposalStatus } from '@scs/protocol/resources/proposal.ts';
+import { sleep } from '@scs/proto/program/clock.ts';
+import type { Invocation } from '../command.ts';
+import { CliError } from '../errors.ts';
+import { asking, kubeConfig, NO_CLUSTER } from '../kube.ts';
+
+const ProposalObject = z.looseObject({
+  metadata: z.looseObject({ name: z.string(), generation: z.int(), creationTimestamp: z.string() }),
+  spec: ProposalSpec.extend({ change: z.looseObject({ kind: z.string() }) }),
+  status: ProposalStatus.optional(),
+});
+export type ProposalObject = z.infer<typeof ProposalObject>;
+export type Judged = ProposalObject & { readonly status: ProposalStatus };
+export type SignedVote = NonNullable<ProposalSpec['votes']>[number];
+
+const KIND = { group: GROUP, version: VERSION, plural: 'proposals' };
+const LOOK_MS = 250;
+/** Looks until a progress line, and until the command gives up. */
+const LOOKS = { quiet: 8, most: 240 };
+
+/** One request about our cluster-scoped objects, whose answer must fit the schema. */
+export const askCluster = async <T>(
+  invocation: Invocation,
+  what: string,
+  schema: z.ZodType<T>,
+  call: (api: CustomObjectsApi) => Promise<unknown>,
+): Promise<T> => {
+  const config = kubeConfig(invocation);
+  const ask = asking(invocation.signal, config.getCurrentCluster()?.server !== NO_CLUSTER);
+  const parsed = schema.safeParse(await ask(what, () => call(config.makeApiClient(CustomObjectsApi))));
+  if (!parsed.success) throw new CliError('AnswerMalformed', `The API server's answer is not ${what}:\n${z.prettifyError(parsed.error)}`);
+  return parsed.data;
+};
+
+export const manifestOf = ({ name, ...spec }: Proposal) => ({
+  apiVersion: `${GROUP}/${VERSION}`,
+  kind: 'Proposal',
+  metadata: { name },
+  spec,
+});
+
+export const getProposal = (invocation: Invocation, name: string): Promise<ProposalObject> =>
+  askCluster(invocation, `proposal ${name}`, ProposalObject, (api) => api.getClusterCustomObject({ ...KIND, name }));
+
+/** Oldest first. */
+export const listProposals = async (invocation: Invocation): Promise<readonly ProposalObject[]> => {
+  const list = z.object({ items: z.array(ProposalObject) });
+  const { items } = await askCluster(invocation, 'the proposals', list, (api) => api.listClusterCustomObject(KIND));
+  return items.toSorted((a, b) => Date.parse(a.metadata.creationTimestamp) - Date.parse(b.metadata.creationTimestamp));
+};
+
+/** Waits until the masters have looked at the object as it was written. */
+const judged = async (invocation: Invocation, { metadata: { name, generation } }: ProposalObject): Promise<Judged> => {
+  for (let looks = 0; looks < LOOKS.most; looks++) {
+    await sleep(LOOK_MS, invocation.signal);
+    const found = await getProposal(invocation, name);
+    if (found.status && found.status.observedGeneration >= generation) return { ...found, status: found.status };
+    if (looks === LOOKS.quiet) invocation.err(`Waiting for the masters to look at proposal ${name} ...`);
+  }
+  throw new CliError('MastersUnavailable', `Proposal ${name} is stored, but no master has looked at it. See kubectl symphony masters.`);
+};
+
+/** Makes the object. One that the masters refuse is removed again, so that its name stays free. */
+export const openProposal = async (invocation: Invocation, proposal: Proposal): Promise<Judged> => {
+  const { name } = proposal;
+  const request = { ...KIND, body: manifestOf(proposal), fieldManager: 'kubectl-symphony' };
+  const made = await askCluster(invocation, `proposal ${name}`, ProposalObject, (api) => api.createClusterCustomObject(request));
+  const found = await judged(invocation, made);
+  if (found.status.state !== 'refused') return found;
+  await askCluster(invocation, `proposal ${name}`, z.unknown(), (api) => api.deleteClusterCustomObject({ ...KIND, name }));
+  throw new CliError('ProposalRefused', `The masters refuse proposal ${name}: ${found.status.message}.`);
+};
+
+/** Of the votes that are there, those of the other `masters` stay. */
+export const addVote = async (invocation: Invocation, name: string, vote: SignedVote, masters: readonly string[]): Promise<Judged> => {
+  for (let tries = 1; ; tries++) {
+    const found = await getProposal(invocation, name);
+    const others = masters.flatMap((key) => (key === vote.key ? [] : (found.spec.votes?.findLast((other) => other.key === key) ?? [])));
+    const request = { ...KIND, name, body: { ...found, spec: { ...found.spec, votes: [...others, vote] } } };
+    try {
+      const written = await askCluster(invocation, `proposal ${name}`, ProposalObject, (api) => api.replaceClusterCustomObject(request));
+      return await judged(invocation, written);
+    } catch (cause) {
+      // The API server's 409: somebody wrote the object in between.
+      if (!(cause instanceof CliError) || cause.code !== 'AlreadyExists' || tries === 5) throw cause;
+    }
+  }
+};

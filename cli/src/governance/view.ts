@@ -1,0 +1,44 @@
+/** Proposals as the plugin prints them. Pure. */
+import { stringify } from 'yaml';
+import { blobDigest, encodeCanonical } from '@scs/protocol';
+import { readProposal, type Proposal } from '@scs/protocol/proposal.ts';
+import { table } from '../money/money.ts';
+import type { ProposalObject } from './objects.ts';
+
+export const proposalIn = ({ metadata: { name }, spec }: ProposalObject): Proposal | string => readProposal({ ...spec, name });
+export const proposalDigest = (proposal: Proposal): string => blobDigest(encodeCanonical(proposal));
+
+/** Anybody who may propose writes these words, and they end up on a master's terminal. */
+const printable = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cf}]/gu, '?');
+const field = (name: string, lines: readonly string[]): readonly string[] =>
+  lines.map((line, i) => `${(i === 0 ? name : '').padEnd(10)}${printable(line)}`);
+const said = ({ status }: ProposalObject, approve: boolean): string =>
+  status?.votes.flatMap((vote) => (vote.approve === approve ? [vote.master] : [])).join(',') || '-';
+
+export const proposalTable = (objects: readonly ProposalObject[]): readonly string[] =>
+  table([
+    ['NAME', 'KIND', 'STATE', 'YES FROM', 'NO FROM', 'REASON'],
+    ...objects.map((o) =>
+      [o.metadata.name, o.spec.change.kind, o.status?.state ?? '-', said(o, true), said(o, false), o.spec.reason].map(printable),
+    ),
+  ]);
+
+export const proposalLines = (object: ProposalObject): readonly string[] => {
+  const { metadata, spec } = object;
+  const status = object.status?.observedGeneration === metadata.generation ? object.status : undefined;
+  const { difference = [], votes = [], uncounted = [] } = status ?? {};
+  const proposal = proposalIn(object);
+  const digest = status?.state === 'open' && typeof proposal !== 'string' && proposalDigest(proposal);
+  return [
+    ...field('proposal', [metadata.name]),
+    ...field('reason', [spec.reason]),
+    ...field('text', stringify(spec.change, { lineWidth: 0 }).trimEnd().split('\n')),
+    ...field('changes', difference),
+    ...field('votes', [
+      ...votes.map(({ master, key, approve, time }) => `master ${master} (key ${key.slice(0, 8)}): ${approve ? 'yes' : 'no'}, ${time}`),
+      ...uncounted.map(({ key, message }) => `key ${key.slice(0, 8)} is not counted: ${message}`),
+    ]),
+    ...field('state', [status ? `${status.state}: ${status.message}` : 'the masters have not looked at it yet']),
+    ...field('to vote', digest ? [`kubectl symphony vote ${metadata.name} yes --keys FOLDER --digest ${digest}`] : []),
+  ];
+};

@@ -1,0 +1,76 @@
+/**
+ * Brings the votes of Proposal objects to the log, and writes back what came of them (rules G5, G7).
+ * The master that proposes does it at once, and the others a little later, in case it did not.
+ */
+import { once } from 'node:events';
+import { committeeOf } from '@scs/protocol';
+import type { ProposalSpec, ProposalStatus } from '@scs/protocol/resources/proposal.ts';
+import { isPending, proposalNames } from '@scs/protocol/rules/proposals.ts';
+import { startInformer } from '../../kube/informer.ts';
+import { scpKind } from '../../kube/kinds.ts';
+import type { KubeObject } from '../../kube/objects.ts';
+import { createWorkQueue, type Requeue } from '../../kube/work-queue.ts';
+import type { AnchoredLog } from '../log/anchored-log.ts';
+import type { MasterOptions } from '../master-options.ts';
+import { judgeProposal } from './proposal-status.ts';
+import { sameJson, sameStatus } from './same.ts';
+import { writeSpec, writeStatus } from './write-object.ts';
+
+interface ProposalObject extends KubeObject {
+  spec: ProposalSpec;
+  status?: ProposalStatus;
+}
+interface Options extends Pick<MasterOptions, 'cluster' | 'genesis' | 'genesisDigest' | 'clock' | 'logger' | 'followMs'> {
+  readonly log: AnchoredLog;
+}
+
+const FOLLOW_MS = 4_000;
+const AGAIN = { requeueAfterMs: 1_000 };
+/** Records on which it depends whether a proposal can be made. */
+const BEARING = /^(proposal|governance|version|upgrade|semantics|replacement|bond|actor|vault)\//;
+
+const reconcile = async (name: string, found: ProposalObject | undefined, o: Options): Promise<Requeue | void> => {
+  const { log, cluster, genesis, genesisDigest, clock } = o;
+  // A master that is behind would show what is over.
+  if (log.condition() !== undefined) return AGAIN;
+  const state = log.state();
+  const record = state.get('proposal', name);
+  if (record && isPending(record)) {
+    const { reason, change } = record.proposal;
+    if (found?.spec.reason !== reason || !sameJson(found.spec.change, change))
+      return void (await writeSpec(cluster, 'Proposal', name, { reason, change }));
+  }
+  if (!found) return;
+  const now = { time: clock.now(), height: log.height() + 1n };
+  const next = judgeProposal(name, found.spec, { genesis, genesisDigest, state, leaf: (key) => log.leaf(key), ...now });
+  if ('bring' in next) return (await log.propose(next.bring)).ok ? { requeueAfterMs: 0 } : AGAIN;
+  const status = { ...next.show, observedGeneration: found.metadata.generation ?? 1 };
+  if (!sameStatus(found.status, status, genesisDigest, committeeOf(genesis))) await writeStatus(cluster, 'Proposal', found, status);
+};
+
+/** Until the signal. */
+export const followProposals = async (o: Options, signal: AbortSignal): Promise<void> => {
+  const { log, cluster, clock, logger, followMs = FOLLOW_MS } = o;
+  const look = (name: string): void => void queue.addAfter(name, log.isPrimary() ? 0 : followMs * (1 + Math.random()));
+  const kind = scpKind('Proposal');
+  const objects = startInformer<ProposalObject>({ cluster, kind, clock, logger, onChange: ({ object }) => look(object.metadata.name) });
+  const queue = createWorkQueue<string>({
+    reconcile: (name) => objects.hasSynced().then(() => reconcile(name, objects.get(undefined, name), o)),
+    concurrency: 2,
+    clock,
+    logger,
+  });
+  const lookAtUndecided = (): void => {
+    for (const name of [...proposalNames(log.state(), 'open'), ...proposalNames(log.state(), 'accepted')]) look(name);
+    for (const { metadata } of objects.list()) if (!log.state().get('proposal', metadata.name)) look(metadata.name);
+  };
+  const unsubscribe = log.onDecided(({ touched }) => {
+    for (const key of touched) if (key.startsWith('proposal/')) look(key.slice('proposal/'.length));
+    if (touched.some((key) => BEARING.test(key))) lookAtUndecided();
+  });
+  lookAtUndecided();
+  await once(signal, 'abort');
+  unsubscribe();
+  await objects.stop();
+  await queue.stop(2_000);
+};

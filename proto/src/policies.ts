@@ -1,0 +1,47 @@
+/** Policy versions outside the masters (rule G1): that of the genesis, and later ones as certified. */
+import { decodeRecord, type Genesis, type Policy } from '@scs/protocol';
+import { firstPolicy, type PolicyRecord } from '@scs/protocol/proposal.ts';
+import { MastersUnavailable, type Masters } from './masters-client.ts';
+
+const READING = { timeoutMs: 8_000 } as const;
+
+/** A version never changes, so each is read once. Reading throws MastersUnavailable. */
+export class Policies {
+  readonly #known = new Map<number, Policy>();
+  readonly #masters: Pick<Masters, 'getLeaf'>;
+  #newest: PolicyRecord;
+
+  constructor(genesis: Genesis, masters: Pick<Masters, 'getLeaf'>) {
+    this.#masters = masters;
+    this.#newest = firstPolicy(genesis);
+    this.#known.set(genesis.policy.version, genesis.policy);
+  }
+
+  get newest(): PolicyRecord {
+    return this.#newest;
+  }
+  of(version: number): Policy | undefined {
+    return this.#known.get(version);
+  }
+
+  async learn(version: number): Promise<void> {
+    const leaf = this.#known.has(version) ? undefined : await this.#masters.getLeaf(`policy/${version}`, READING);
+    if (!leaf) return;
+    const record = decodeRecord('policy', leaf.value);
+    this.#known.set(version, record.policy);
+    if (version > this.#newest.policy.version) this.#newest = record;
+  }
+  async learnInForce(): Promise<void> {
+    const leaf = await this.#masters.getLeaf('meta/', READING);
+    if (leaf) await this.learn(decodeRecord('meta', leaf.value).policyVersion);
+  }
+}
+
+/** For a single look. Throws MastersUnavailable. */
+export const policyAt = async (masters: Pick<Masters, 'getLeaf'>, genesis: Genesis, version: number): Promise<Policy> => {
+  const policies = new Policies(genesis, masters);
+  await policies.learn(version);
+  const policy = policies.of(version);
+  if (!policy) throw new MastersUnavailable(`policy version ${version}`, undefined);
+  return policy;
+};

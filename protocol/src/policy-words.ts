@@ -1,0 +1,71 @@
+/** A policy in plain words, for the people whose data it is about (rules G1, G5). */
+import { formatEpsilon } from './amounts.ts';
+import type { Genesis } from './genesis.ts';
+import { imagesOf } from './policy-change.ts';
+import { usages, type Policy } from './policy.ts';
+import type { PolicyRecord } from './proposal.ts';
+
+export interface PolicySection {
+  readonly heading: string;
+  readonly sentences: readonly string[];
+}
+
+const listed = (words: readonly string[]): string => words.join(', ').replace(/, ([^,]*)$/, ' and $1');
+const moment = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+const SPANS = Object.entries({ day: 86_400_000, hour: 3_600_000, minute: 60_000, second: 1000, millisecond: 1 });
+const span = (ms: number): string => {
+  const [unit, length] = SPANS.find(([, of]) => ms % of === 0)!;
+  return ms === length ? unit : `${ms / length} ${unit}s`;
+};
+
+const uses = ({ privacy, epoch, fees }: Policy): readonly string[] => {
+  const limits = privacy.subjectLimitMicroRho;
+  const [open, closed] = [usages.filter((usage) => limits[usage] > 0n), usages.filter((usage) => limits[usage] === 0n)];
+  return [
+    "A person's data is used only for purposes to which that person has consented.",
+    'Whoever asks gets totals or a trained model, with random noise in them, and never the records.',
+    `A group that counts fewer than ${privacy.minimumResultCardinality} people, noise included, is left out of a result.`,
+    `One task may spend a privacy loss (epsilon) of at most ${formatEpsilon(privacy.maxEpsilonPerTask)}; less means more noise.`,
+    `Each person has a privacy budget (rho) for each purpose: ${listed(open.map((usage) => `${formatEpsilon(limits[usage])} for ${usage}`))}.`,
+    ...(closed.length > 0 ? [`No task may use the data for ${listed(closed)}.`] : []),
+    privacy.replenishEpochs === undefined
+      ? 'A spent budget comes back only when two of the three masters vote for it.'
+      : `A spent budget comes back every ${span(privacy.replenishEpochs * epoch.lengthMs)}, or sooner when two masters vote for it.`,
+    `${fees.shares.dividends / 100} % of each fee is set aside for the people whose data was used.`,
+  ];
+};
+
+const programs = (policy: Policy, { enclave }: Pick<Genesis, 'enclave'>): readonly string[] => [
+  'A task reads the data only in an enclave that proves, by a measurement, which program it runs.',
+  ...imagesOf(policy).map((image) => `The policy allows the program with the measurement ${image}.`),
+  "A submitter's own code runs only in a sandbox within that program, and only where the Vault allows it.",
+  ...(enclave.kind === 'simulated' ? ['The enclaves of this group are simulated: no hardware keeps out whoever runs the machine.'] : []),
+];
+
+const voters = ({ name, reason, votes }: PolicyRecord['proposals'][number]): string => {
+  const who = (approve: boolean): string =>
+    listed(votes.filter((vote) => vote.approve === approve).map(({ master, key }) => `master ${master} (key ${key.slice(0, 8)})`));
+  return `The proposal ${name} got a yes from ${who(true)}${who(false) && `, and a no from ${who(false)}`}. Its reason: "${reason}"`;
+};
+
+export const explainPolicy = (
+  { policy, epoch, time, proposals }: PolicyRecord,
+  genesis: Pick<Genesis, 'enclave'>,
+): readonly PolicySection[] => [
+  { heading: 'What may be done with the data', sentences: uses(policy) },
+  { heading: 'By which programs', sentences: programs(policy, genesis) },
+  {
+    heading: 'Since when',
+    sentences: [
+      `Version ${policy.version} of the policy came into force at ${moment(time)}, with epoch ${epoch}.`,
+      'A task stays under the version that was in force when it was admitted.',
+    ],
+  },
+  {
+    heading: 'Who voted for it',
+    sentences:
+      proposals.length > 0
+        ? [...proposals.map(voters), `All else is as in version ${policy.version - 1}.`]
+        : ['Nobody voted: the three masters, who run the group, founded it with this policy.'],
+  },
+];

@@ -1,0 +1,69 @@
+/** The Proposal resource (rules G5, G7): it carries a change and the masters' signed votes to the log. */
+import { z } from 'zod';
+import { proposalStates } from '../proposal.ts';
+import { Condition, Hex, Proof, PublicKey, Timestamp } from './common.ts';
+import type { Definition } from './definitions.ts';
+
+const text = z.string().max(1000);
+const key = PublicKey.describe("The master's durable key.");
+const approve = z.boolean().describe('Yes or no.');
+
+export const ProposalSpec = z.object({
+  reason: z.string().min(1).max(500).describe('Why the group should make the change.'),
+  change: z.object({ kind: z.string().max(40).describe('Kind of change, such as policy or catalogue.') }).meta({
+    description: 'What is to change. kubectl symphony propose --help has the fields of each kind; the masters check them.',
+    'x-kubernetes-preserve-unknown-fields': true,
+  }),
+  votes: z
+    .array(
+      z.object({
+        key,
+        approve,
+        expiry: z.int().min(0).describe('Until when the vote can be brought to the log, in milliseconds since 1970.'),
+        signature: Hex(64).describe('Over the genesis, name, reason, change and this vote.'),
+      }),
+    )
+    .max(8)
+    .optional()
+    .describe('Votes on their way to the log, as kubectl symphony vote adds them. Removing one takes nothing back.'),
+});
+export type ProposalSpec = z.infer<typeof ProposalSpec>;
+
+export const ProposalStatus = z.object({
+  observedGeneration: z.int().min(0).describe('Generation of the spec that this status is about.'),
+  state: z.enum(proposalStates).describe('Where it stands.'),
+  message: text.describe('What comes next, or why it is refused.'),
+  difference: z.array(text).max(256).describe('What it changes, a line for each thing.'),
+  tally: text.describe('The votes in short.'),
+  votes: z
+    .array(z.object({ master: z.int().min(0).max(2).describe('Its seat.'), key, approve, time: Timestamp.describe('In log time.') }))
+    .max(3)
+    .describe('The votes that count.'),
+  uncounted: z
+    .array(z.object({ key, message: text.describe('Why it does not count.') }))
+    .max(8)
+    .describe('Votes of the spec that the masters refuse.'),
+  epoch: z.int().min(0).optional().describe('First epoch in which it holds.'),
+  conditions: z.array(Condition).max(16).optional().describe('Conditions by type.'),
+  proof: Proof.optional().describe('Certificate of its record in the log, once a master has voted (N6).'),
+});
+export type ProposalStatus = z.infer<typeof ProposalStatus>;
+
+export const proposalDefinition: Definition = {
+  kind: 'Proposal',
+  plural: 'proposals',
+  shortNames: ['prop'],
+  namespaced: false,
+  description: 'A change for the whole group. It holds from the next epoch on once two of the three masters have voted for it (G5).',
+  spec: ProposalSpec,
+  status: ProposalStatus,
+  columns: [
+    { name: 'Kind', jsonPath: '.spec.change.kind', description: 'Kind of change.' },
+    { name: 'State', jsonPath: '.status.state', description: 'Where it stands.' },
+    { name: 'Votes', jsonPath: '.status.tally', description: 'The votes that count.' },
+    { name: 'Message', jsonPath: '.status.message', priority: 1, description: 'What comes next, or why it is refused.' },
+    { name: 'Age', jsonPath: '.metadata.creationTimestamp', type: 'date', description: 'Time since creation.' },
+  ],
+  selectable: ['.status.state'],
+  validations: {},
+};
