@@ -41,7 +41,7 @@ const mastersIn = async (kube: KubeAccess, namespace: string, err: Invocation['e
 };
 
 /** In the first of the namespaces that has masters. Throws CliError: why there are none in the first. */
-const findMasters = async (kube: KubeAccess, namespaces: readonly string[], err: Invocation['err']): Promise<Group> => {
+export const findMasters = async (kube: KubeAccess, namespaces: readonly string[], err: Invocation['err']): Promise<Group> => {
   const problems: CliError[] = [];
   for (const namespace of namespaces) {
     const found = await mastersIn(kube, namespace, err);

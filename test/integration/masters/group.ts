@@ -56,10 +56,10 @@ const makeGenesis = async (
   now: number,
   clockBoundMs: number,
   epochMs: number,
-  protocolVersion: number,
+  more: Partial<Genesis>,
 ): Promise<{ genesis: Genesis; tls: Map<string, TlsIdentity> }> => {
   const notBefore = new Date(now - 60_000);
-  const base = aGenesis({ protocolVersion, time: now - 1_000, policy: fastPolicy(clockBoundMs, epochMs) });
+  const base = aGenesis({ time: now - 1_000, policy: fastPolicy(clockBoundMs, epochMs), ...more });
   const authorities = new Map<string, string>();
   const tls = new Map<string, TlsIdentity>();
   const certify = async (identity: string, seed: string): Promise<void> => {
@@ -114,9 +114,9 @@ export class Group {
     this.chain.deposit(actorKey('roastery').address, parseSym('100'));
   }
 
-  static async start(name: string, epochMs = 3_600_000, protocolVersion = NEWEST_PROTOCOL): Promise<Group> {
+  static async start(name: string, epochMs = 3_600_000, protocolVersion = NEWEST_PROTOCOL, more: Partial<Genesis> = {}): Promise<Group> {
     const [plane, ports] = await Promise.all([startControlPlane({ name }), freePorts(6)]);
-    const { genesis, tls } = await makeGenesis(Date.now(), CLOCK_BOUND_MS, epochMs, protocolVersion);
+    const { genesis, tls } = await makeGenesis(Date.now(), CLOCK_BOUND_MS, epochMs, { protocolVersion, ...more });
     const group = new Group(plane, genesis, tls, ports);
     for (const definition of definitions) await group.admin.apply(customResourceDefinition(definition) as KubeObject);
     for (const namespace of ['scs-system', 'roastery'])
