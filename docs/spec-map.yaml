@@ -999,24 +999,28 @@ G1:
     task is judged for good by the version in force at its admission.
   code:
     - protocol/src/rules/context.ts#policyOf
+    - protocol/src/rules/policy-versions.ts#adoptPolicy
+    - proto/src/policies.ts#Policies
     - protocol/src/rules/governance-record.ts#recordEpoch
     - contracts/scs/sources/governance.move#record
   test:
     - protocol/src/rules/admission.test.ts
     - protocol/src/rules/governance-record.test.ts
     - contracts/scs/tests/governance_tests.move
-  missing: >-
-    The genesis file holds the only policy version, and no proposal can add one.
+    - protocol/src/rules/policy-versions.test.ts
+    - test/integration/governance.test.ts
 G2:
   says: >-
     Settlement, rewards and privacy budgets are counted by epochs. A task that is verified after the
-    end of an epoch belongs to the next one.
+    end of an epoch belongs to the next one. An epoch closes by time, by capacity or by a proposal.
   code:
+    - protocol/src/rules/epoch-end.ts#epochEnd
     - protocol/src/rules/windows.ts#tick
   test:
     - protocol/src/rules/settle.test.ts
+    - protocol/src/rules/proposals.test.ts
   missing: >-
-    An epoch closes by time alone, not by capacity or governance, and its root is not frozen.
+    A closed epoch has no root over its tasks; each of its batches has one.
 G3:
   says: >-
     Masters, enterprises and producers bond SYM. A proven offence costs a part of the stake, each
@@ -1057,15 +1061,15 @@ G5:
     Two of three masters approve a change with their durable keys, and the change takes effect at
     the end of the epoch.
   code:
+    - protocol/src/rules/proposals.ts#castVote
     - protocol/src/rules/approvals.ts#approvalFault
     - protocol/src/rules/replacement.ts#replaceMaster
   test:
     - protocol/src/rules/replacement.test.ts
     - protocol/src/rules/versions.test.ts
     - test/integration/replace.test.ts
-  missing: >-
-    Approvals are files and not objects in the cluster. Policy changes, challenges and the
-    membership of enterprises cannot be approved.
+    - protocol/src/rules/proposals.test.ts
+    - test/integration/governance.test.ts
 G6:
   says: >-
     Governance sets parameters and processes no task.

@@ -27,7 +27,7 @@ const uses = ({ privacy, epoch, fees }: Policy): readonly string[] => {
     `A group that counts fewer than ${privacy.minimumResultCardinality} people, noise included, is left out of a result.`,
     `One task may spend a privacy loss (epsilon) of at most ${formatEpsilon(privacy.maxEpsilonPerTask)}; less means more noise.`,
     `Each person has a privacy budget (rho) for each purpose: ${listed(open.map((usage) => `${formatEpsilon(limits[usage])} for ${usage}`))}.`,
-    ...(closed.length > 0 ? [`No task may use the data for ${listed(closed)}.`] : []),
+    ...(closed.length > 0 ? [`There is no budget for ${listed(closed)} use, so no total or model can be asked for it.`] : []),
     privacy.replenishEpochs === undefined
       ? 'A spent budget comes back only when two of the three masters vote for it.'
       : `A spent budget comes back every ${span(privacy.replenishEpochs * epoch.lengthMs)}, or sooner when two masters vote for it.`,

@@ -40,6 +40,7 @@ Resolves the query here, by the rules, catalogue and policy that the masters use
 Vaults will run them, the privacy it spends and the price; or the reason for which it would be rejected. Nothing is sent. What
 only the masters know is not judged: the escrow and the Vaults' offers. With --budget the cluster's public odometers say how many
 more such tasks they allow; spec.submitter's share of the epoch counts if the manifest names one.
+With a genesis file and none of --context, --kubeconfig and --budget, the policy is that of the file.
 
   -f, --file FILE       manifest of the Task; - reads standard input
 ${RESOLUTION_HELP}
