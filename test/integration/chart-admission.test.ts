@@ -226,7 +226,9 @@ describe('a master', () => {
 
   test('I1: creates a round under its own name, and only beneath the parent that the round names', async () => {
     const world = aWorldForTraining();
-    const parent = { ...world.task(world.submit(aTrainTask().named('tea'))), namespace: SUBMITTERS };
+    // The garbage collector removes a round whose owner does not exist.
+    const { metadata } = await as('roastery').create(aTask('tea', roastery));
+    const parent = { ...world.task(world.submit(aTrainTask().named('tea'))), namespace: SUBMITTERS, uid: metadata.uid! };
     const round = roundObject(parent, nextRound(parent)!, await master().user());
     const owner = round.metadata.ownerReferences![0]!;
     const owners = [{ uid: 'ab' }, { name: 'te' }, { kind: 'Slice' }].map((change) => ({ ownerReferences: [{ ...owner, ...change }] }));
