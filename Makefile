@@ -37,8 +37,9 @@ unit contracts integration e2e: node_modules ## One kind of test
 SEEDS ?= 1000
 START ?= 1
 .PHONY: simulate
-simulate: node_modules ## The masters' log under SEEDS seeds of faults and lies, from START, then every state of its model
+simulate: node_modules ## The masters' log under SEEDS seeds of faults and lies, from START, every state of its model, and the contracts beside theirs
 	@node test/simulation/main.ts --seeds $(SEEDS) --start $(START)
+	@SCS_DIFFERENTIAL_OPERATIONS=100000 vitest run --project contracts contracts/differential.test.ts
 
 .PHONY: bench
 bench: node_modules ## Figures beside their baselines, into docs/benchmarks.md

@@ -12,7 +12,7 @@ import { publishScs } from './publish.ts';
 import { committeeKeys, genesisOfModel, recoveryKeys } from './testing/certified.ts';
 import { differ, type Stage } from './testing/differential.ts';
 
-const OPERATIONS = Number(process.env['SCS_DIFFERENTIAL_OPERATIONS'] ?? 100_000);
+const OPERATIONS = Number(process.env['SCS_DIFFERENTIAL_OPERATIONS'] ?? 20_000);
 const SEED = Number(process.env['SCS_DIFFERENTIAL_SEED'] ?? 1);
 /** One sequence; then the next seed starts from new contracts' state. */
 const LENGTH = 1_000;
