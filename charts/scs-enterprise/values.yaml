@@ -48,7 +48,7 @@ slices:
     # Pods that wait for tasks, for each Vault, and for aggregators if the enterprise contributes compute. A warm pod saves a task the start of its own, and serves one task after another, each in processes of its own. 0: each task gets pods of its own.
     # @schema {type: integer, minimum: 0, maximum: 100}
     least: 1
-    # How many there may be of each when several tasks come at once. Further tasks stand in line, and get pods of their own if it does not move.
+    # How many there may be of each when several tasks come at once. Further tasks stand in line. A line that does not move in time gets more pods, which go when it has ended.
     # @schema {type: integer, minimum: 1, maximum: 100}
     most: 4
     # After so many seconds without a task, none is kept until the next one.

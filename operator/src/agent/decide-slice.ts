@@ -101,7 +101,7 @@ export const decideSlice = (input: SliceInput, now: number): SliceDecision => {
 
 /** What a Slice says while it stands in line for a warm pod. */
 export const waitingStatus = (input: SliceInput, now: number): SliceStatus => {
-  const message = 'The warm pods serve earlier tasks. The slice gets the next free one, or a pod of its own.';
+  const message = 'The warm pods serve earlier tasks or are starting. The slice gets the next free one.';
   return decision(input, now, { state: 'Pending', reason: 'WaitingForWarmPod', message }, 'keep', 0, undefined).status;
 };
 

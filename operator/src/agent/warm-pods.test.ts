@@ -124,8 +124,9 @@ test('an agent that restarts learns from the pods which task each serves', async
   expect(await restarted.take(sliceOf('u2'), never)).toBe('waiting');
 });
 
-test('as many as were in use at once; a pod that does not answer goes', async () => {
-  const { warm, pods, workers } = setUp();
+test('a line gets more pods; a pod that does not answer goes', async () => {
+  const { warm, pods, workers, time } = setUp();
+  time.now = 10_000;
   await warm.reconcile('shoppers', never);
   await warm.take(sliceOf('u1'), never);
   expect(await warm.take(sliceOf('u2'), never)).toBe('waiting');
@@ -147,21 +148,24 @@ test('an idle pod is kept for the first in line, who is told', async () => {
   expect(await warm.take(sliceOf('u1'), never)).toHaveProperty('metadata');
 });
 
-test.each([
-  ['waits in a line that moves', 8_000, 14_999, 'waiting'],
-  ['leaves a line that stands still', 0, 10_000, undefined],
-  ['leaves any line while there is time for a pod of its own', 8_000, 15_000, undefined],
-])('a task %s', async (_, movedAt, now, expected) => {
-  const { warm, time } = setUp();
+test('on a full node tasks stay in line for the pod that runs, however long it takes', async () => {
+  const { warm, time, pods } = setUp();
   await warm.reconcile('shoppers', never);
-  time.now = movedAt;
-  await warm.take(sliceOf('u1'), never);
-  time.now = now;
-  expect(await warm.take(sliceOf('u2'), never)).toBe(expected);
+  const running = await warm.take(sliceOf('u1'), never);
+  for (time.now = 0; time.now < 100_000; time.now += 10_000) {
+    expect([await warm.take(sliceOf('u2'), never), await warm.take(sliceOf('u3'), never)]).toEqual(['waiting', 'waiting']);
+    await warm.reconcile('shoppers', never);
+    for (const [name, pod] of pods) if (pod !== running) pods.set(name, { ...pod, status: { phase: 'Pending' } });
+  }
+  expect(pods.size).toBe(2);
+  await done(warm, 'u1');
+  expect(await warm.take(sliceOf('u2'), never)).toBe(running);
 });
 
-test('a task with a pod of its own holds up nobody behind it', async () => {
-  const { warm } = setUp();
+test('where no pod comes, a task gets one of its own, and holds up nobody behind it', async () => {
+  const { warm, time } = setUp();
+  expect(await warm.take(sliceOf('u1'), never)).toBe('waiting');
+  time.now = 15_000;
   expect(await warm.take(sliceOf('u1'), never)).toBeUndefined();
   await warm.reconcile('shoppers', never);
   expect(await warm.take(sliceOf('u2'), never)).toHaveProperty('metadata');
@@ -181,6 +185,6 @@ test('M1: a pod made from other images, or for another genesis, gets no task', a
   for (const changed of [{ genesisFileDigest: 'another' }, { config: { ...config, images: { ...config.images, executor: 'e2' } } }]) {
     const after = new WarmPods({ ...context, ...changed });
     await after.find(sliceOf('u1'), never);
-    expect(await after.take(sliceOf('u1'), never)).toBeUndefined();
+    expect(await after.take(sliceOf('u1'), never)).toBe('waiting');
   }
 });

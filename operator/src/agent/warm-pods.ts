@@ -10,7 +10,7 @@ import * as kinds from '../kube/kinds.ts';
 import type { OwnerReference, Pod } from '../kube/objects.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import type { AgentConfig } from './config.ts';
-import { decidePool } from './decide-pool.ts';
+import { decidePool, poolSize } from './decide-pool.ts';
 import { isOver } from './decide-slice.ts';
 import type { InLine } from './warm-line.ts';
 import { isWarmFor, templateOf, warmPod } from './warm-objects.ts';
@@ -38,7 +38,7 @@ export interface WarmContext {
   readonly vaults: () => readonly Vault[];
   /** The tasks that need a pod of a Vault or, without one, an aggregator. */
   readonly line: (vault: string | undefined) => readonly InLine[];
-  /** How long after its dispatch a task may wait in a line that moves, and still have time for a pod of its own. */
+  /** How long after its dispatch a task may wait in line, and still have time for a pod that has yet to start. */
   readonly patienceMs: number;
   /** Told when a pod is idle for that task. */
   readonly onTurn: (task: string) => void;
@@ -52,20 +52,22 @@ const SERVE_MS = 5_000;
 const LEAVE_MS = 10_000;
 const LOOK_AGAIN_MS = 60_000;
 const AFTER_FAILURE_MS = 30_000;
-/** A line in which nobody got a pod for so long is given up: its pods serve long tasks. */
-const STANDS_STILL_MS = 10_000;
-/** How long it counts that several tasks came at once. */
+const WHILE_TASKS_WAIT_MS = 2_000;
+/** Where no warm pod runs for so long, a task gets a pod of its own, whose Slice then says what hinders it. */
+const STARTS_WITHIN_MS = 60_000;
+/** How long a pool that has grown keeps its size. */
 const LATELY_MS = 10 * 60_000;
 
 interface Demand {
   readonly tasks: Set<string>;
-  /** Those of `tasks` that left the line for a pod of their own. */
+  /** Those of `tasks` that have a pod of their own. */
   readonly cold: Set<string>;
   /** When a task last got a warm pod. */
   movedAt: number;
   lastTaskAt: number;
-  atOnce: number;
-  atOnceAt: number;
+  size: number;
+  /** When all pods were last in use. */
+  neededAt: number;
   notBefore: number;
 }
 const isReady = (pod: Pod): boolean => pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
@@ -76,6 +78,7 @@ export class WarmPods {
   readonly #serving = new Map<string, string>();
   readonly #workers = new Map<string, WorkerPort>();
   readonly #demands = new Map<string | undefined, Demand>();
+  readonly #templates = new Map<string | undefined, string | undefined>();
   /** Made or removed by us, while the watch does not show it yet. */
   readonly #made = new Map<string, Pod>();
   readonly #removed = new Set<string>();
@@ -90,10 +93,10 @@ export class WarmPods {
     return pods.find(({ metadata }) => this.#serving.get(metadata.name) === taskUid);
   }
 
-  /** Gives the slice to an idle pod when it is its turn. It is `waiting` while that is near; undefined means a pod of its own. */
+  /** Gives the slice to an idle pod when it is its turn. Undefined means a pod of its own: no warm one runs, or is about to. */
   async take(slice: Slice, signal: AbortSignal): Promise<Pod | 'waiting' | undefined> {
     const { vault, taskUid } = slice.spec;
-    const { now, patienceMs } = this.#context;
+    const { now, patienceMs, config } = this.#context;
     const demand = this.#begin(vault, taskUid);
     for (const pod of this.#podsOf(vault)) await this.#learn(pod, signal);
     const pod = this.#turns(vault).get(taskUid);
@@ -102,9 +105,11 @@ export class WarmPods {
       demand.movedAt = now();
       if ((await this.#ask(pod, taskUid, signal)) === taskUid) return pod;
     }
-    const since = this.#context.line(vault).find(({ task }) => task === taskUid)?.since ?? -Infinity;
-    const moves = now() - Math.max(demand.movedAt, since) < STANDS_STILL_MS;
-    if (moves && now() - since < patienceMs && this.#fit(vault).length > 0) return 'waiting';
+    const since = this.#context.line(vault).find(({ task }) => task === taskUid)?.since;
+    if (since !== undefined && config.warm.least > 0) {
+      const oneStarts = this.#isOpen(vault) && now() >= demand.notBefore && now() - since < Math.min(patienceMs, STARTS_WITHIN_MS);
+      if (oneStarts || this.#fit(vault).length > 0) return 'waiting';
+    }
     this.passOver(slice);
     return undefined;
   }
@@ -141,7 +146,7 @@ export class WarmPods {
     for (const pod of pods) await this.#learn(pod, signal);
     for (const task of this.#turns(vault).keys()) this.#context.onTurn(task);
     const [template, demand] = [this.#template(vault), this.#demandOf(vault)];
-    if (now() - demand.atOnceAt > LATELY_MS) this.#count(demand, demand.tasks.size);
+    this.#resize(vault);
     const states = pods.map((pod) => ({
       name: pod.metadata.name,
       task: this.#serving.get(pod.metadata.name),
@@ -158,7 +163,7 @@ export class WarmPods {
       this.#made.set(made.metadata.name, made);
     }
     this.#forget();
-    return { requeueAfterMs: LOOK_AGAIN_MS };
+    return { requeueAfterMs: this.#unserved(vault).length > 0 ? WHILE_TASKS_WAIT_MS : LOOK_AGAIN_MS };
   }
 
   /** The task that a pod serves, as far as it is known. */
@@ -174,15 +179,26 @@ export class WarmPods {
   /** The idle pods, each by the task whose turn it is. */
   #turns(vault: string | undefined): ReadonlyMap<string, Pod> {
     const idle = this.#fit(vault).filter(({ metadata }) => this.#serving.get(metadata.name) === '');
+    const next = idle.length > 0 ? this.#unserved(vault).slice(0, idle.length) : [];
+    return new Map(next.map(({ task }, i) => [task, idle[i]!]));
+  }
+  /** Those in line that have no pod yet. */
+  #unserved(vault: string | undefined): InLine[] {
     const served = new Set(this.#podsOf(vault).map(({ metadata }) => this.#serving.get(metadata.name)));
     const { cold } = this.#demandOf(vault);
-    const turns = new Map<string, Pod>();
-    for (const { task } of this.#context.line(vault)) {
-      const pod = idle[turns.size];
-      if (!pod) break;
-      if (!served.has(task) && !cold.has(task)) turns.set(task, pod);
+    return this.#context.line(vault).filter(({ task }) => !served.has(task) && !cold.has(task));
+  }
+  #resize(vault: string | undefined): void {
+    const { now, patienceMs, config } = this.#context;
+    const [demand, line] = [this.#demandOf(vault), this.#unserved(vault)];
+    if (demand.tasks.size >= demand.size) demand.neededAt = now();
+    if (now() - demand.neededAt > LATELY_MS) demand.size = demand.tasks.size;
+    const [first] = line;
+    if (!first) demand.size = Math.min(demand.size, config.warm.most);
+    else if (this.#turns(vault).size === 0) {
+      const times = { waitedMs: now() - first.since, stillMs: now() - Math.max(demand.movedAt, first.since), patienceMs };
+      demand.size = poolSize(demand.size, { ...times, waiting: line.length, ready: this.#fit(vault).length }, config.warm.most);
     }
-    return turns;
   }
   #podsOf(vault: string | undefined): Pod[] {
     const shown = new Map(this.#context.pods().map((pod) => [pod.metadata.name, pod]));
@@ -206,7 +222,8 @@ export class WarmPods {
     return warmPod({ vault, config, enterprise, simulated, genesisFileDigest, owner, mark });
   }
   #template(vault: string | undefined): string | undefined {
-    return templateOf(this.#make(vault, this.#context.owner, ''));
+    if (!this.#templates.has(vault)) this.#templates.set(vault, templateOf(this.#make(vault, this.#context.owner, '')));
+    return this.#templates.get(vault);
   }
   #isOpen(vault: string | undefined): boolean {
     if (vault === undefined) return this.#context.aggregates;
@@ -257,22 +274,18 @@ export class WarmPods {
       cold: new Set(),
       movedAt: now,
       lastTaskAt: now,
-      atOnce: 0,
-      atOnceAt: now,
+      size: 0,
+      neededAt: now,
       notBefore: 0,
     };
     this.#demands.set(vault, demand);
     return demand;
-  }
-  #count(demand: Demand, atOnce: number): void {
-    [demand.atOnce, demand.atOnceAt] = [atOnce, this.#context.now()];
   }
   #begin(vault: string | undefined, task: string): Demand {
     const demand = this.#demandOf(vault);
     if (demand.tasks.has(task)) return demand;
     demand.tasks.add(task);
     demand.lastTaskAt = this.#context.now();
-    if (demand.tasks.size >= demand.atOnce) this.#count(demand, demand.tasks.size);
     this.#context.onChange(vault);
     return demand;
   }

@@ -39,7 +39,8 @@ export class TaskStreams {
     this.#clock = clock;
     log.onDecided(({ touched }) => {
       const uids = touched.filter((key) => key.startsWith('task/')).map((key) => key.slice('task/'.length));
-      if (uids.length > 0) setImmediate(() => this.#changed(uids));
+      // Agents give their pods to the tasks of one block in this order, so none hears of a later one first.
+      if (uids.length > 0) setImmediate(() => this.#changed(uids.toSorted()));
     });
   }
 
