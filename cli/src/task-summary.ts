@@ -113,7 +113,8 @@ const stepLines = (conditions: Conditions, live: boolean): string[] => {
     return step === next ? `${name}  ${live ? 'waiting' : 'failed '}  ${step.message}` : `${name}  -`;
   });
 };
-const resultLines = (task: string, { configMap, provisional }: NonNullable<TaskSummary['result']>): string[] => {
+const resultLines = (task: string, { configMap, provisional, invalid }: NonNullable<TaskSummary['result']>): string[] => {
+  if (invalid) return [`ConfigMap ${configMap}, invalid: a challenge was confirmed`];
   const [namespace, name] = task.split('/');
   return [
     `ConfigMap ${configMap}${provisional ? ', provisional' : ''}`,

@@ -37,7 +37,7 @@ test('a full environment is read, with defaults', () => {
 });
 
 test.each([
-  ['SCS_ROLE', 'review'],
+  ['SCS_ROLE', 'judge'],
   ['SCS_TASK', '../x'],
   ['SCS_SUBJECT', `0x${'ab'.repeat(32)}`],
   ['SCS_MASTERS', 'a:1,b:2'],

@@ -12,7 +12,7 @@ const hostPort = z.string().regex(HOST_PORT);
 const path = z.string().regex(/^\/[^\0]{0,400}$/);
 const Environment = z
   .object({
-    SCS_ROLE: z.enum(['slice', 'aggregator']),
+    SCS_ROLE: z.enum(['slice', 'aggregator', 'review']),
     SCS_TASK: z
       .string()
       .regex(/^[0-9a-f-]{1,64}$/)
@@ -45,7 +45,7 @@ const Environment = z
   .refine((e) => (e.SCS_TASK === undefined) !== (e.SCS_WARM_LISTEN === undefined), 'SCS_TASK, or SCS_WARM_LISTEN for a warm pod, is needed')
   .refine((e) => e.SCS_ROLE === 'aggregator' || e.SCS_VAULT_ADDRESS !== undefined, 'a slice needs SCS_VAULT_ADDRESS')
   .refine(
-    (e) => (e.SCS_ROLE === 'slice') === e.SCS_SUBJECT.includes('/'),
+    (e) => (e.SCS_ROLE !== 'aggregator') === e.SCS_SUBJECT.includes('/'),
     'SCS_SUBJECT is a Vault for a slice, an address for an aggregator',
   );
 export type Environment = z.infer<typeof Environment>;

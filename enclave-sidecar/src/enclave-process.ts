@@ -12,6 +12,7 @@ import { chooseTee, readGenesis, readTls, type Environment } from './config.ts';
 import { startHealth, unwatched } from './health.ts';
 import { generateKeys } from './keys.ts';
 import { serveExecutor } from './local-server.ts';
+import { runReview } from './review.ts';
 import { requireMemory } from './scratch.ts';
 import type { Ending, Session } from './session.ts';
 import { runSlice } from './slice.ts';
@@ -42,7 +43,7 @@ const prepareSlice = async (environment: Environment): Promise<Prepared> => {
         environment.SCS_VAULT_ADDRESS ?? '',
         clientCredentials(tls, authoritiesFor(session.genesis, tls), enterpriseIdentity(enterprise)),
       );
-    const ending = await runSlice({
+    const ending = await (session.role === 'review' ? runReview : runSlice)({
       ...session,
       desk,
       connectVault,
@@ -56,7 +57,7 @@ const prepareSlice = async (environment: Environment): Promise<Prepared> => {
   return { run, [Symbol.asyncDispose]: () => server.close() };
 };
 const prepare = (environment: Environment): Promise<Prepared> =>
-  environment.SCS_ROLE === 'slice'
+  environment.SCS_ROLE !== 'aggregator'
     ? prepareSlice(environment)
     : Promise.resolve({ run: runAggregator, [Symbol.asyncDispose]: () => Promise.resolve() });
 

@@ -22,7 +22,7 @@ const modelBefore = async (session: Session, keys: ModelKeys, wanted: AbortSigna
     const sealed = decodeRecord('model', value);
     return sealedModelDigest(sealed) === round.from ? sealed : undefined;
   };
-  const sealed = await readLeaf(session, `model/${round.of}`, current, wanted);
+  const sealed = await readLeaf(session, `model/${session.role === 'review' ? session.task : round.of}`, current, wanted);
   return sealed && openModel(sealed, round, keys);
 };
 

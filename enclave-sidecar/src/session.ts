@@ -14,7 +14,7 @@ import type { TaskView } from './task-view.ts';
 export type Phase =
   'starting' | 'attesting' | 'opening' | 'running' | 'releasing' | 'delivering' | 'collecting' | 'submitting' | 'waiting' | 'ended';
 export interface Session {
-  readonly role: 'slice' | 'aggregator';
+  readonly role: 'slice' | 'aggregator' | 'review';
   readonly task: string;
   /** `namespace/name` of the Vault, or the enterprise's address. */
   readonly subject: string;
@@ -142,13 +142,13 @@ const knowsUs =
   };
 
 /** Attests this enclave and has the masters decide its keys. */
-export const becomeReady = async (session: Session): Promise<{ readonly decided: Decided; readonly attestation: Attestation }> => {
+export const becomeReady = async (session: Session, shows = knowsUs(session)): Promise<{ readonly decided: Decided; readonly attestation: Attestation }> => {
   session.enter('attesting');
   const { task, role, subject, keys } = session;
   const attestation = await attestWithRetry(session);
   const statement: EnclaveReady = { task, role, subject, signKey: keys.signKey, sealKey: keys.sealKey, attestation };
   const signature = keys.sign('enclave.ready', session.genesisDigest, statement);
-  const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, knowsUs(session));
+  const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, shows);
   session.log.info({ decided, kind: attestation.kind }, 'enclave keys submitted');
   return { decided, attestation };
 };

@@ -99,7 +99,7 @@ const endingNow = ({ signal, view }: Session): Ending => {
   return view.latest && hasEnded(view.latest) ? 'TaskEnded' : 'Replaced';
 };
 
-const expectedSlice = (session: Session, record: TaskRecord): ExpectedSlice => {
+export const expectedSlice = (session: Session, record: TaskRecord): ExpectedSlice => {
   const { task, subject: vault, genesisDigest } = session;
   if (!record.envelope || !record.plan) throw new EnclaveFault('TaskUnfit', 'The certified task has no envelope or plan.');
   return { task, vault, envelope: record.envelope, plan: record.plan, genesisDigest };
@@ -109,7 +109,7 @@ const expectedSlice = (session: Session, record: TaskRecord): ExpectedSlice => {
  * Opens the slice at its Vault; undefined when the task no longer needs it. Throws EnclaveFault
  * after too many refusals.
  */
-const openWithRetry = async (
+export const openWithRetry = async (
   session: SliceSession,
   vault: VaultPort,
   expected: ExpectedSlice,
@@ -125,6 +125,7 @@ const openWithRetry = async (
       const refused = error instanceof EnclaveFault ? error : refusalOf(error, expected.vault);
       session.log.warn({ code: refused?.code ?? errorCode(error), vault: expected.vault }, 'the slice could not be opened; trying again');
       if (refused && !MAY_PASS.has(refused.code) && ++refusals > PATIENCE) throw refused;
+      if (refused?.code === 'InputsGone') throw refused;
       await backOff(failures, session, ended);
     }
   }
@@ -170,7 +171,7 @@ interface Counted {
  * Lets the executor count; undefined when nobody needs the result. Throws EnclaveFault with the
  * executor's code when it fails.
  */
-const count = async (
+export const count = async (
   session: SliceSession,
   expected: ExpectedSlice,
   opened: Extract<OpenedSlice, { kind: 'snapshot' }>,
@@ -199,7 +200,7 @@ const count = async (
   return result;
 };
 
-const noised = (input: SnapshotInput, cells: readonly bigint[]): SliceOutput => {
+export const noised = (input: SnapshotInput, cells: readonly bigint[]): SliceOutput => {
   const seed = fromHex(input.noiseSeed);
   const output = { cells: noiseOutput(seed, cells, input.plan), nonce: outputNonce(input.noiseSeed) };
   seed.fill(0);
@@ -207,7 +208,7 @@ const noised = (input: SnapshotInput, cells: readonly bigint[]): SliceOutput => 
 };
 
 /** The audience or the features, for the Vault alone (T1); undefined where the plan keeps neither. */
-const kept = ({ plan, noiseSeed }: SnapshotInput, { audience, features = new Uint8Array() }: Counted): KeptAudience | undefined => {
+export const kept = ({ plan, noiseSeed }: SnapshotInput, { audience, features = new Uint8Array() }: Counted): KeptAudience | undefined => {
   const who = { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
   return featuresToKeep(plan) ? { ...who, features: Buffer.from(features).toString('base64') } : plan.audience && who;
 };

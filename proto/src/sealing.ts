@@ -22,7 +22,7 @@ class Hkdf extends HkdfSha256 {
 const suite = new CipherSuite({ kem: new DhkemX25519HkdfSha256(), kdf: new Hkdf(), aead: new Aes256Gcm() });
 
 /** What a sealed thing is for: the HPKE `info`. One a use, so that nothing sealed for one opens as another. */
-export type SealPurpose = 'slice-input' | 'slice-release' | 'slice-output' | 'task-result';
+export type SealPurpose = 'slice-input' | 'slice-release' | 'slice-output' | 'task-result' | 'disclosure';
 export interface SealKeyPair {
   /** Hex of 32 bytes each. */
   readonly publicKey: string;
@@ -103,6 +103,27 @@ export const seal = async (publicKey: string, purpose: SealPurpose, plaintext: U
 /** Throws SealError unless `sealed` is what was sealed to this key, for this purpose, with this `aad`. */
 export const open = async (privateKey: string, purpose: SealPurpose, sealed: Sealed, aad?: Uint8Array): Promise<Uint8Array> =>
   (await openContext(privateKey, purpose, sealed.enc)).open(sealed.ciphertext, aad);
+
+/** The secret of this one message. It opens no other, and tells nothing of the private key. Throws SealError. */
+export const messageSecret = async (privateKey: string, { enc }: Sealed): Promise<Uint8Array> => {
+  try {
+    return new Uint8Array(await suite.kem.decap({ recipientKey: await privateKeyOf(privateKey), enc: owned(enc) }));
+  } catch (error) {
+    throw new SealError(error);
+  }
+};
+/** As `open`, for whoever has the `messageSecret` and no private key. */
+export const openBySecret = async (secret: Uint8Array, purpose: SealPurpose, { enc, ciphertext }: Sealed, aad: Uint8Array): Promise<Uint8Array> => {
+  const kem = Object.assign(new DhkemX25519HkdfSha256(), { decap: () => Promise.resolve(owned(secret)) });
+  const told = new CipherSuite({ kem, kdf: new Hkdf(), aead: new Aes256Gcm() });
+  // The library asks for a key, which only `decap` would read.
+  const recipient = { recipientKey: await kem.generateKeyPair(), enc: owned(enc), info: infoOf(purpose) };
+  try {
+    return new Uint8Array(await told.open(recipient, owned(ciphertext), owned(aad)));
+  } catch (error) {
+    throw new SealError(error);
+  }
+};
 
 const ENC_BYTES = 32;
 /** `enc` and ciphertext in one blob, as stored and named by digest. */

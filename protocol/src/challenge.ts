@@ -33,8 +33,11 @@ export const Review = z.strictObject({
   stage: z.enum(['waiting', 'running', 'overdue', 'ended']),
   /** Log time at which the stage ends. */
   deadline: z.int().min(0),
-  /** The enclave that replays the slice now, and the seal keys of those before it. */
+  /** The enclave that replays the slice now. */
   enclave: z.strictObject({ signKey: PublicKey, sealKey: PublicKey, attestation: Attestation }).exactOptional(),
+  /** The policy and the log time by which its attestation holds. */
+  judged: z.strictObject({ policyVersion: z.int().min(1), time: z.int().min(0) }).exactOptional(),
+  /** Seal keys of the enclaves before it. */
   formerEnclaves: z.array(PublicKey).exactOptional(),
   finding: Finding.exactOptional(),
 });

@@ -34,3 +34,11 @@ export const fileClass = (length: number): number => {
   while (step * 16 <= length) step *= 2;
   return Math.max(SMALLEST_FILE, roundUp(length, step));
 };
+
+const SMALLEST_MS = 32;
+/** The class of a duration: at most an eighth later, from a quarter of a second on. */
+export const timeClass = (ms: number): number => {
+  let step = SMALLEST_MS;
+  while (step * 16 <= ms) step *= 2;
+  return Math.max(SMALLEST_MS, Math.ceil(ms / step) * step);
+};

@@ -60,6 +60,8 @@ export const SliceInput = z.discriminatedUnion('kind', [
     eligibleBytes: z.int().min(1).max(MAX_SLICE_BYTES),
     /** X25519 key of the Vault process that `Release` seals to. */
     vaultSealKey: digestHex,
+    /** For a review: the evidence of the run that is replayed (H3). */
+    released: SignedSliceEvidence.exactOptional(),
     modelKey,
   }),
   /** B3 stored an output before: it is sent again, never computed again (B6). */

@@ -85,7 +85,7 @@ const strictApply = async (object: Rendered) => {
   return api.send('PATCH', `${await pathOf(object)}?${query}`, object, 'application/apply-patch+yaml');
 };
 
-const own = ['tasks', 'vaults', 'slices'].flatMap((plural) => [`${plural}.${scp}`, `${plural}.${scp}/status`]);
+const own = ['tasks', 'challenges', 'vaults', 'slices'].flatMap((plural) => [`${plural}.${scp}`, `${plural}.${scp}/status`]);
 const builtIn = [
   'pods',
   'pods/exec',
@@ -121,6 +121,8 @@ describe('N10: rights', () => {
       [
         ['get', 'list', 'watch', 'create', 'delete'].map((verb) => `${verb} tasks.${scp}`),
         ['get', 'update', 'patch'].map((verb) => `${verb} tasks.${scp}/status`),
+        ['get', 'list', 'watch', 'create'].map((verb) => `${verb} challenges.${scp}`),
+        ['get', 'update', 'patch'].map((verb) => `${verb} challenges.${scp}/status`),
         ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'].map((verb) => `${verb} configmaps`),
         ['create', 'update', 'patch'].map((verb) => `${verb} events.events.k8s.io`),
       ]
@@ -209,6 +211,7 @@ describe('N10: rights', () => {
     expect(passed).toEqual(
       [
         ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'].map((verb) => `${verb} tasks.${scp} ${SUBMITTERS}`),
+        ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'].map((verb) => `${verb} challenges.${scp} ${SUBMITTERS}`),
         ['get', 'list', 'watch'].map((verb) => `${verb} configmaps ${SUBMITTERS}`),
         ['get', 'list', 'watch'].map((verb) => `${verb} events ${SUBMITTERS}`),
       ].flat(),
@@ -258,7 +261,7 @@ describe('removal', () => {
       if (status !== 404) left.push(`${object.kind} ${object.metadata.name}`);
     }
     const definitions = rendered.filter((object) => object.kind === 'CustomResourceDefinition');
-    expect(definitions).toHaveLength(11);
+    expect(definitions).toHaveLength(12);
     expect(left.toSorted()).toEqual(definitions.map((object) => `CustomResourceDefinition ${object.metadata.name}`).toSorted());
     expect(await installed.cluster.get({ kind: scpKind('Vault'), namespace: 'alder', name: 'shoppers' })).toBeDefined();
   });

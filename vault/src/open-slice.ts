@@ -23,7 +23,7 @@ import {
 import { fileClass } from '@scs/protocol/size-class.ts';
 import { sealContext } from '@scs/proto';
 import { certifiedEnvelope, certifiedTask } from './certified.ts';
-import { enclaveRefusal } from './enclave-check.ts';
+import { enclaveRefusal, reviewerRefusal } from './enclave-check.ts';
 import { taskRefusal } from './judge.ts';
 import { modelKeyOf, noiseSeed } from './noise-seed.ts';
 import { refusal, type Refusal } from './refusal.ts';
@@ -74,6 +74,7 @@ export const openSlice = async (task: string, sealKey: string, context: ReleaseC
   const { store, masters } = context;
   const record = await certifiedTask(masters, task);
   if (!record) return no(refusal('TaskUnknown', 'no certified task of that name asks this Vault'));
+  if (record.state === 'challenged') return openForReview(record, sealKey, context);
   await context.policies?.learn(record.policyVersion);
   const unfit = enclaveRefusal(record, sealKey, context, store.vault);
   if (unfit) return no(unfit);
@@ -90,6 +91,21 @@ export const openSlice = async (task: string, sealKey: string, context: ReleaseC
   if (!reservation) return no(refusal('NotReserved', 'this Vault holds no reservation for the task'));
   context.pace?.begin(`release/${task}`);
   return { ok: true, parts: sealSnapshot(record, reservation, { sealKey, held }, context) };
+};
+
+/** H5: the very inputs of the released output, whoever has revoked since. Nothing is reserved or charged. */
+const openForReview = async (record: TaskRecord, sealKey: string, context: ReleaseContext): Promise<OpenedSlice> => {
+  const { store } = context;
+  const unfit = await reviewerRefusal(record, sealKey, context, store.vault);
+  if (unfit) return no(unfit);
+  const [reservation, stored] = [await store.reservation(record.uid), await store.output(record.uid)];
+  if (!reservation || !stored || reservation.snapshot === 0n) return no(refusal('InputsGone', "this Vault has lost the task's snapshot"));
+  const mismatch = await envelopeRefusal(record, reservation, context);
+  if (mismatch) return no(mismatch);
+  if (stored.envelope !== record.envelope) return no(refusal('EnvelopeMismatch', 'the released output is of another envelope'));
+  await store.noteReview(reservation);
+  const released = SignedSliceEvidence.parse(decodeCanonical(stored.evidence));
+  return { ok: true, parts: sealSnapshot(record, reservation, { sealKey, held: '', released }, context) };
 };
 
 /** B6: sent again, once its release is decided; never computed again. */
@@ -121,7 +137,7 @@ const noFiles = async function* (): AsyncGenerator<Uint8Array, void> {
 const sealSnapshot = async function* (
   record: TaskRecord,
   reservation: Reservation,
-  { sealKey, held }: { readonly sealKey: string; readonly held: string },
+  { sealKey, held, released }: { readonly sealKey: string; readonly held: string; readonly released?: SignedSliceEvidence },
   { store }: ReleaseContext,
 ): AsyncGenerator<SealedPart, void> {
   const eligible = join(store.folders.scratch, `${randomUUID()}.parquet`);
@@ -145,6 +161,7 @@ const sealSnapshot = async function* (
       consent: { commitment: commitments.consent, nonce: reservation.consentNonce, receipt: hex(reservation.receipt) },
       eligibleBytes: (await stat(eligible)).size,
       vaultSealKey: store.keys.sealKey,
+      ...(released && { released }),
       ...modelKeyOf(store.keys.noiseKey, record.spec),
     };
     const files = async function* (): AsyncGenerator<Uint8Array, void> {

@@ -2,20 +2,14 @@
  * When a Vault speaks (rule B4): how long an answer or a release took tells of how much was there. So it goes out at the end of its
  * time class, of eight a power of two: neighbouring data are in the same one but for the rare case at its edge.
  */
+import { timeClass } from '@scs/protocol/size-class.ts';
+
 export interface PaceClock {
   /** Milliseconds of a clock that only goes on. */
   now(): number;
   sleep(ms: number): Promise<void>;
 }
-const SMALLEST_MS = 32;
 const MOST = 10_000;
-
-/** At most an eighth later, from a quarter of a second on. */
-export const timeClass = (ms: number): number => {
-  let step = SMALLEST_MS;
-  while (step * 16 <= ms) step *= 2;
-  return Math.max(SMALLEST_MS, Math.ceil(ms / step) * step);
-};
 
 export class Pace {
   readonly #clock: PaceClock;

@@ -25,7 +25,11 @@ rules:
     # delete: ttlSecondsAfterFinished (T7); create: rounds of a training (I1), and the dry-run probe of the admission policy.
     verbs: [get, list, watch, create, delete]
   - apiGroups: [scp.symphony.foundation]
-    resources: [tasks/status]
+    resources: [challenges]
+    # create: those that the masters open themselves (T3).
+    verbs: [get, list, watch, create]
+  - apiGroups: [scp.symphony.foundation]
+    resources: [tasks/status, challenges/status]
     verbs: [get, update, patch]
   - apiGroups: [""]
     resources: [configmaps]
@@ -44,7 +48,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   - apiGroups: [scp.symphony.foundation]
-    resources: [tasks]
+    resources: [tasks, challenges]
     verbs: [get, list, watch, create, patch, update, delete]
   - apiGroups: [""]
     resources: [configmaps]

@@ -2,6 +2,7 @@ import type { Command } from '../command.ts';
 import { account } from './account.ts';
 import { agentAppoint } from './agent.ts';
 import { approve, decide } from './approve.ts';
+import { challenge } from './challenge.ts';
 import { deposit, fund, withdraw } from './escrow.ts';
 import { explainPolicyCommand } from './explain-policy.ts';
 import { genesisBuild, genesisShow } from './genesis.ts';
@@ -45,6 +46,7 @@ export const commands: readonly Command[] = [
   status,
   result,
   verify,
+  challenge,
   programNew,
   programTest,
   replay,

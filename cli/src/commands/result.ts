@@ -1,5 +1,5 @@
 /** `result`: opens the sealed result with the submitter's key, and keeps it in a file. */
-import { blobDigest, type TaskResult } from '@scs/protocol';
+import { blobDigest, explain, type TaskResult } from '@scs/protocol';
 import type { Command, Invocation } from '../command.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { readSeed } from '../keys/key-folder.ts';
@@ -72,8 +72,9 @@ ${KUBE_HELP}`,
       throw new CliError('ResultMismatch', 'The sealed result is not the one that the status names. See kubectl symphony verify.');
     const opened = await openResult(bundle.sealed, await readSeed(keys, 'result.key'), envelopeDigest);
     const record = readableRecord(bundle.task.value);
+    if (record?.rejection) throw new CliError(record.rejection.code, explain(record.rejection));
     const problem = record?.masked && (numbersProblem(record, opened) ?? shapeProblem(record, opened));
-    if (problem) throw new CliError('ResultMismatch', `The aggregator's proof fails: ${problem}. See kubectl symphony verify.`);
+    if (problem) throw new CliError('ResultMismatch', `The aggregator's proof fails: ${problem}. Object at once: kubectl symphony challenge --help.`);
     if (task.spec.train || format === 'model' || format === 'onnx') showModel(invocation, format, proof, opened);
     else if (format === 'json') invocation.out(resultJson(opened));
     else for (const line of [...resultLines(opened), ...suppressionNote(proof, opened)]) invocation.out(line);

@@ -24,6 +24,7 @@ import { envelopeOf } from '@scs/protocol/rules/dispatch.ts';
 import { withoutModule } from '@scs/protocol/rules/modules.ts';
 import { resolveTerms } from '@scs/protocol/rules/resolve-terms.ts';
 import { wasDispatched } from '@scs/protocol/task-stages.ts';
+import { explain } from '@scs/protocol/rejection.ts';
 import { check, type Check } from './check.ts';
 import { differs, first, partOf, same, type Subject } from './subject.ts';
 
@@ -69,7 +70,8 @@ export const history = ({ task, record, bundle }: Subject): Check =>
     'recomputation',
     'the states follow each other as the rules allow, from an admission before the signature expired',
     () => {
-      const { history: entries, state } = record();
+      const { history: entries, state, rejection } = record();
+      if (rejection?.code === 'ChallengeConfirmed') return explain(rejection);
       const expiry = instantMs(task.spec.authorization?.expiry ?? '');
       const [admitted, last] = [entries[0]!, entries.at(-1)!];
       const broken = entries.find((entry, i) => {

@@ -3,6 +3,7 @@
  * lost) another takes its place: the Vault hands out what it stored, so nothing is computed or charged twice (B6).
  */
 import type { Slice, SliceStatus, TaskRecord } from '@scs/protocol';
+import { runningReview } from '@scs/protocol/challenge.ts';
 import { setCondition, type Condition } from '../kube/conditions.ts';
 import type { Pod } from '../kube/objects.ts';
 import { anyEnd, podTrouble } from './pod-trouble.ts';
@@ -46,7 +47,7 @@ export const decideSlice = (input: SliceInput, now: number): SliceDecision => {
       undefined,
     );
   // Of each part there is one Slice, with one name: copies of it would run enclaves that push each other out.
-  if (slice.metadata.name !== sliceName(record, slice.spec.role === 'aggregator' ? undefined : slice.spec.vault))
+  if (slice.metadata.name !== sliceName(record, slice.spec.role === 'aggregator' ? undefined : slice.spec.vault, slice.spec.role))
     return decision(
       input,
       now,
@@ -105,8 +106,12 @@ export const waitingStatus = (input: SliceInput, now: number): SliceStatus => {
   return decision(input, now, { state: 'Pending', reason: 'WaitingForWarmPod', message }, 'keep', 0, undefined).status;
 };
 
+const reviewOf = ({ metadata, spec }: Slice, record: TaskRecord | undefined) =>
+  record && runningReview(record, `${metadata.namespace}/${spec.vault}`);
+
 /** A slice is wanted while its task is dispatched and the Vault's part, or the aggregation, is still this enterprise's. */
 const isWanted = ({ slice, enterprise }: SliceInput, record: TaskRecord): boolean => {
+  if (slice.spec.role === 'review') return reviewOf(slice, record) !== undefined;
   if (record.state !== 'dispatched' || record.uid !== slice.spec.taskUid) return false;
   if (slice.spec.role === 'aggregator') return record.aggregators?.[record.aggregator ?? 0] === enterprise;
   const part = record.parts.find((p) => p.vault === `${slice.metadata.namespace}/${slice.spec.vault}`);
@@ -126,9 +131,10 @@ const runningState = ({ slice, record }: SliceInput, pod: Pod): Finding => {
   if (trouble) return { state: 'Pending', ...trouble };
   if (pod.status?.phase !== 'Running') return { state: 'Pending', reason: 'PodStarting', message: 'The pod is starting.' };
   const part = record?.parts.find((p) => p.vault === `${slice.metadata.namespace}/${slice.spec.vault}`);
-  if (part?.state === 'released')
+  const review = reviewOf(slice, record);
+  if (part?.state === 'released' && !review)
     return { state: 'Released', reason: 'OutputReleased', message: 'The output was released and is sealed to the aggregator.' };
-  const enclave = slice.spec.role === 'aggregator' ? record?.aggregatorEnclave : part?.enclave;
+  const enclave = slice.spec.role === 'aggregator' ? record?.aggregatorEnclave : (review ?? part)?.enclave;
   return enclave
     ? { state: 'Running', reason: 'EnclaveReady', message: 'The enclave is attested and works.' }
     : { state: 'Attesting', reason: 'WaitingForAttestation', message: 'The masters have not decided the attestation yet.' };

@@ -37,9 +37,9 @@ export const partName = (vault: string | undefined): string => {
 };
 
 /** Deterministic, so that a retry finds its own; short enough for a pod's name with its attempt. Without a Vault: the aggregator's. */
-export const sliceName = (record: Pick<TaskRecord, 'name' | 'uid'>, vault: string | undefined): string =>
-  `${record.name
-    .slice(0, 28)
+export const sliceName = (record: Pick<TaskRecord, 'name' | 'uid'>, vault: string | undefined, role?: SliceSpec['role']): string =>
+  `${role === 'review' ? 'review-' : ''}${record.name
+    .slice(0, role === 'review' ? 21 : 28)
     .replace(/[-.]+$/, '')
     .replaceAll('.', '-')}-${record.uid.slice(0, 8)}-${partName(vault)}`.replace(/-+$/, '');
 
@@ -64,7 +64,7 @@ export const sliceObject = (
   apiVersion: API_VERSION,
   kind: 'Slice',
   metadata: {
-    name: sliceName(record, vault),
+    name: sliceName(record, vault, role),
     namespace,
     labels: { [TASK_LABEL]: record.uid, 'app.kubernetes.io/managed-by': 'scs-agent', 'app.kubernetes.io/part-of': 'symphony' },
     ownerReferences: [{ ...owner, controller: false, blockOwnerDeletion: false }],
@@ -119,7 +119,7 @@ export const slicePodSpec = (part: Part, config: AgentConfig, enterprise: string
     securityContext: podSecurity()!,
     affinity: teeAffinity(),
     ...(config.runtimeClass && { runtimeClassName: config.runtimeClass }),
-    ...(part.role === 'slice'
+    ...(part.role !== 'aggregator'
       ? { initContainers: [{ ...sidecar, restartPolicy: 'Always' }], containers: [executorContainer(part, config)] }
       : { containers: [sidecar] }),
     volumes: [
@@ -159,7 +159,7 @@ const sidecarContainer = (
     ...commonEnv(config.masters),
     { name: 'SCS_ROLE', value: role },
     task === undefined ? { name: 'SCS_WARM_LISTEN', value: `0.0.0.0:${WORKER_PORT}` } : { name: 'SCS_TASK', value: task },
-    { name: 'SCS_SUBJECT', value: role === 'slice' ? `${namespace}/${vault}` : enterprise },
+    { name: 'SCS_SUBJECT', value: role !== 'aggregator' ? `${namespace}/${vault}` : enterprise },
     ...(vault ? [{ name: 'SCS_VAULT_ADDRESS', value: vaultAddress(namespace, vault) }] : []),
     ...(simulated ? [{ name: 'SCS_CHIP', value: '/etc/scs/chip/chip.json' }] : []),
     { name: 'SCS_SCRATCH', value: '/scratch' },

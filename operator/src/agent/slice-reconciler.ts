@@ -1,5 +1,6 @@
 /** Tasks to Slices, Slices to pods: gather -> decide -> act (rules N10, M1). */
 import type { Slice, TaskRecord } from '@scs/protocol';
+import { runningReview } from '@scs/protocol/challenge.ts';
 import type { Cluster } from '../kube/client.ts';
 import { isApiError } from '../kube/errors.ts';
 import type { EventRecorder } from '../kube/events.ts';
@@ -33,13 +34,14 @@ const RECHECK_MS = 15_000;
 const FIRST_BACKOFF_MS = 1_000;
 const MAX_BACKOFF_MS = 30_000;
 
-/** Makes the Slices that a certified, dispatched task asks of this enterprise. */
+/** Makes the Slices that a certified task, dispatched or challenged, asks of this enterprise. */
 export const reconcileTask = async (
   { cluster, config, enterprise, owner, slices }: SliceContext,
   record: TaskRecord,
   signal: AbortSignal,
 ): Promise<void> => {
-  if (record.state !== 'dispatched' || !record.envelope) return;
+  if ((record.state !== 'dispatched' && record.state !== 'challenged') || !record.envelope) return;
+  const role = record.state === 'challenged' ? 'review' : 'slice';
   const existing = new Set(
     slices()
       .filter((s) => s.spec.taskUid === record.uid)
@@ -47,11 +49,12 @@ export const reconcileTask = async (
   );
   const ours = record.parts
     .filter((p) => p.vault.startsWith(`${config.namespace}/`) && ['reserved', 'ready', 'released'].includes(p.state))
+    .filter((p) => role === 'slice' || runningReview(record, p.vault))
     .map((p) => p.vault.slice(config.namespace.length + 1));
   for (const vault of ours)
-    if (!existing.has(sliceName(record, vault)))
-      await cluster.apply(sliceObject(config.namespace, record, 'slice', vault, owner), { signal });
-  if (record.aggregators?.[record.aggregator ?? 0] === enterprise && !existing.has(sliceName(record, undefined)))
+    if (!existing.has(sliceName(record, vault, role)))
+      await cluster.apply(sliceObject(config.namespace, record, role, vault, owner), { signal });
+  if (role === 'slice' && record.aggregators?.[record.aggregator ?? 0] === enterprise && !existing.has(sliceName(record, undefined)))
     await cluster.apply(sliceObject(config.namespace, record, 'aggregator', undefined, owner), { signal });
 };
 
@@ -75,8 +78,10 @@ export class SliceReconciler {
     const { cluster, tasks, enterprise, now, config, simulated, warm } = this.#context;
     if (slice.metadata.deletionTimestamp) return {};
     const uid = slice.metadata.uid!;
+    // A review always gets a new pod (H3).
+    const isReview = slice.spec.role === 'review';
     const pods = this.#context.pods().filter((p) => p.metadata.labels?.[SLICE_LABEL] === slice.metadata.name && ownerUid(p) === uid);
-    const pod = pods.toSorted((a, b) => attemptOf(b) - attemptOf(a))[0] ?? (await warm.find(slice, signal));
+    const pod = pods.toSorted((a, b) => attemptOf(b) - attemptOf(a))[0] ?? (isReview ? undefined : await warm.find(slice, signal));
     const task = await tasks.find(slice.spec.taskUid, signal);
     const input = {
       slice,
@@ -92,7 +97,7 @@ export class SliceReconciler {
     if (decision.pod === 'create' && (await this.#lives(slice, decision.attempt - 1, signal))) return { requeueAfterMs: FIRST_BACKOFF_MS };
     if (decision.pod === 'create') {
       // What failed once in a warm pod is tried in one of its own, where the pod tells why it fails again.
-      const taken = decision.attempt === 1 ? await warm.take(slice, signal) : undefined;
+      const taken = decision.attempt === 1 && !isReview ? await warm.take(slice, signal) : undefined;
       if (taken === 'waiting') return { requeueAfterMs: (await this.#news.tell(slice, waitingStatus(input, now()))) ?? NEWS_MS };
       this.#begin(uid, decision.attempt);
       if (taken) return { requeueAfterMs: NEWS_MS };

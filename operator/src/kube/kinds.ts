@@ -50,6 +50,7 @@ export const scpVersion = 'v1alpha1';
 const scpKinds = {
   Task: inNamespace(scpGroup, scpVersion, 'tasks', 'Task'),
   Vault: inNamespace(scpGroup, scpVersion, 'vaults', 'Vault'),
+  Challenge: inNamespace(scpGroup, scpVersion, 'challenges', 'Challenge'),
   Slice: inNamespace(scpGroup, scpVersion, 'slices', 'Slice'),
   Proposal: inCluster(scpGroup, scpVersion, 'proposals', 'Proposal'),
   PolicyVersion: inCluster(scpGroup, scpVersion, 'policyversions', 'PolicyVersion'),

@@ -49,6 +49,7 @@ const answerTo = async (world: World, command: Command, sight: Sight, change: Pa
     return task && objectOf(task);
   };
   const witness = createWitness({
+    checkSum: () => Promise.resolve('ProofHolds'),
     genesis: world.genesis,
     tasks: {
       byUid: (uid) => sight.tasks.filter((t) => t.uid === uid).map(objectOf)[0],

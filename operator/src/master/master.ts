@@ -7,6 +7,7 @@ import { authoritiesOf } from '@scs/proto/tls.ts';
 import type { Health } from '../kube/health.ts';
 import { keepAnnounced } from './announce-version.ts';
 import { connectPeer } from './api/peers.ts';
+import { ChallengeReconciler } from './challenges/reconciler.ts';
 import { consequencesOf, type Consequences } from './consequences.ts';
 import { linksOf } from './links.ts';
 import { openDoors } from './listen.ts';
@@ -56,6 +57,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
   });
   log.start();
   projector.start();
+  const challenges = new ChallengeReconciler({ ...o, log, rules, tasks, blobs });
   const stopping = new AbortController();
   const { signal } = stopping;
   const loops = Promise.all([
@@ -73,7 +75,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
       stopping.abort();
       await log.stop();
       await Promise.all([doors.peers.stop(), doors.public.stop()]);
-      await Promise.all([projector.stop(), objects.stop(), loops]);
+      await Promise.all([projector.stop(), challenges.stop(), objects.stop(), loops]);
       await events.stop(); // last, because all other parts record events
       for (const peer of peers) peer.close();
       disk.close();

@@ -22,6 +22,8 @@ export interface WitnessOptions {
   readonly mayAdmit: () => boolean;
   /** Has, or fetches from another master, the blob of that name; false when nobody has it. */
   readonly hasBlob: (task: string, name: string) => Promise<boolean>;
+  /** What this master finds of the task's challenged sum; undefined when it can't tell. */
+  readonly checkSum: (state: State, task: string) => Promise<CommandOf<'review.checked'>['finding'] | undefined>;
   readonly rules: Rules;
   /** Commands that wait here for a block: evidence among them speaks against a tick that would expire its task. */
   readonly pending: () => readonly Command[];
@@ -101,6 +103,11 @@ export const createWitness = (o: WitnessOptions): Witness => {
       ? undefined
       : { code: 'ResultMissing', message: 'the sealed result is not stored with the masters; put it first, then submit the evidence' };
 
+  const checked = async ({ task, finding }: CommandOf<'review.checked'>, before: State): Promise<Finding> => {
+    const own = await o.checkSum(before, task);
+    return own === finding ? undefined : { code: 'FindingDiffers', message: `this master finds ${own ?? 'nothing'} of the sum of task ${task}` };
+  };
+
   /** T5: a voter who holds evidence refuses the tick that would expire its task. */
   const expired = (block: Block, before: State, after: State): Finding => {
     for (const command of o.pending()) {
@@ -128,7 +135,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
       case 'tick':
         return expired(block, before, after);
       case 'review.checked':
-        return { code: 'NotTaken', message: 'this master has not checked the sum' };
+        return checked(command, before);
       case 'counter.admit':
         return { code: 'NotTaken', message: 'masters have no counters: old logs alone hold this command' };
       case 'budget.replenish':

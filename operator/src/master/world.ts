@@ -3,6 +3,7 @@ import { policyInForce } from '@scs/protocol/rules/context.ts';
 import { informerMetrics } from '../kube/metrics.ts';
 import { AdmissionProbe } from './admission-probe.ts';
 import type { Blobs } from './api/blobs.ts';
+import { checkSum } from './challenges/check-sum.ts';
 import type { AnchoredLog } from './log/anchored-log.ts';
 import type { Rules } from './log/rules-port.ts';
 import type { Witness } from './log/log.ts';
@@ -72,6 +73,7 @@ export const watchWorld = (o: WorldOptions): World => {
     chain,
     mayAdmit: () => probe.notAdmitting() === undefined,
     hasBlob: async (task, name) => (await o.blobs().find(task, name)) !== undefined,
+    checkSum: (state, task) => checkSum({ ...o, blobs: o.blobs() }, state, task),
     pending: () => log().pending(),
   });
   void objects.hasSynced().then(

@@ -39,3 +39,25 @@ export const ChallengeStatus = z
   .partial();
 export type ChallengeStatus = z.infer<typeof ChallengeStatus>;
 export type Challenge = Resource<ChallengeSpec, ChallengeStatus>;
+
+export const challengeDefinition = {
+  kind: 'Challenge',
+  plural: 'challenges',
+  shortNames: ['chl'],
+  namespaced: true,
+  description: 'A signed objection to a verified result, against a bond. kubectl symphony challenge writes it. The status is what the masters certified.',
+  spec: z.object(ChallengeSpec.shape),
+  status: ChallengeStatus,
+  columns: [
+    { name: 'Task', jsonPath: '.spec.task', description: 'The challenged task.' },
+    { name: 'Target', jsonPath: '.spec.target', description: 'slice, round, aggregation or result.' },
+    { name: 'Vault', jsonPath: '.spec.vault', priority: 1, description: 'Vault of the slice.' },
+    { name: 'State', jsonPath: '.status.state', description: 'Where it stands.' },
+    { name: 'Reason', jsonPath: '.status.reason', description: 'The finding, once there is one.' },
+    { name: 'SYM', jsonPath: '.status.bond', description: 'Amount of the bond.' },
+    { name: 'Bond', jsonPath: '.status.bondState', description: 'Where the bond is.' },
+    { name: 'Age', jsonPath: '.metadata.creationTimestamp', type: 'date', description: 'Time since creation.' },
+  ],
+  selectable: ['.spec.task', '.status.state'],
+  validations: { spec: [{ rule: 'self == oldSelf', message: 'spec is immutable: create another Challenge' }] },
+} as const;

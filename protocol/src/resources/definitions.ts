@@ -20,6 +20,7 @@ import { proposalDefinition } from './proposal.ts';
 import { SliceSpec, SliceStatus } from './slice.ts';
 import { TaskSpec, TaskStatus } from './task.ts';
 import { VaultSpec, VaultStatus } from './vault.ts';
+import { challengeDefinition } from './challenge.ts';
 
 /** A cross-field rule in CEL. `message` is what a user reads who breaks it. */
 export interface Validation {
@@ -264,7 +265,7 @@ export const Slice: Definition = {
   spec: SliceSpec,
   status: SliceStatus,
   columns: [
-    { name: 'Role', jsonPath: '.spec.role', description: 'slice or aggregator.' },
+    { name: 'Role', jsonPath: '.spec.role', description: 'slice, aggregator or review.' },
     { name: 'Task', jsonPath: '.spec.taskName', description: 'Name of the task.' },
     { name: 'Vault', jsonPath: '.spec.vault', description: 'Vault that it reads.' },
     state,
@@ -278,7 +279,7 @@ export const Slice: Definition = {
     '': [nameAtMost(63)],
     spec: [
       immutable('spec', 'it follows from a certified command'),
-      { rule: "(self.role == 'slice') == has(self.vault)", message: 'a slice names its Vault, an aggregator names none' },
+      { rule: "(self.role != 'aggregator') == has(self.vault)", message: 'a slice names its Vault, an aggregator names none' },
     ],
   },
 };
@@ -449,6 +450,7 @@ export const definitions: readonly Definition[] = [
   Vault,
   Slice,
   proposalDefinition,
+  challengeDefinition,
   PolicyVersion,
   Epoch,
   Settlement,

@@ -157,6 +157,7 @@ export const TaskStatus = z.object({
       configMap: z.string().max(253).describe('ConfigMap beside the task that holds the sealed result.'),
       digest: DigestHex.describe('Digest of the sealed result.'),
       provisional: z.boolean().describe('True until its challenge window has ended (T8).'),
+      invalid: z.boolean().optional().describe('True once a challenge of it was confirmed (T8).'),
     })
     .optional()
     .describe('The result, sealed to spec.resultKey (M5).'),
@@ -179,7 +180,7 @@ export const TaskStatus = z.object({
         reason: z.string().max(64).optional().describe('Why, as a stable PascalCase code.'),
       }),
     )
-    .max(32)
+    .max(2048)
     .optional()
     .describe('Each transition.'),
   conditions: z.array(Condition).max(16).optional().describe('Conditions by type.'),

@@ -41,11 +41,11 @@ const replacementFault = (
   if (former.includes(next.sealKey)) return fault('EnclaveReplaced', `a later enclave of ${next.subject} is decided`);
   return restarts < MAX_ENCLAVES ? undefined : fault('TooManyEnclaves', `${next.subject} restarted more than ${MAX_ENCLAVES} times`);
 };
-const proofFault = (task: TaskRecord, { statement, signature }: Ready, ctx: RuleContext): Fault | undefined => {
+const proofFault = (task: TaskRecord, { statement, signature }: Ready, ctx: RuleContext, period = periodOf(task)): Fault | undefined => {
   if (!statementFits(statement.signKey, 'enclave.ready', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `the enclave of ${statement.subject} did not sign its keys`);
   const policy = policyOf(ctx, task.policyVersion);
-  const bad = attestationFault(statement.attestation, identityOf(statement, ctx.genesisDigest), ctx.genesis, policy, periodOf(task));
+  const bad = attestationFault(statement.attestation, identityOf(statement, ctx.genesisDigest), ctx.genesis, policy, period);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 
@@ -99,9 +99,12 @@ const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: Rule
   if (!part || !review) return fault('TooLate', `no review of ${subject} runs`);
   const [current, former] = [review.enclave && { ...statement, ...review.enclave }, review.formerEnclaves ?? []];
   const used = [...retire(part.formerEnclaves ?? [], part.enclave), ...former];
-  const found = replacementFault(current, used, former.length, statement) ?? proofFault(task, command, ctx);
-  if (found) return found;
-  saveReview(draft, task, { ...review, enclave: { signKey, sealKey, attestation }, formerEnclaves: [...retire(former, current)] });
+  // The enterprise may have moved to a newer release, which only the policy in force lists.
+  const faultUnder = (policyVersion: number) => proofFault({ ...task, policyVersion }, command, ctx, { from: ctx.time, until: ctx.time });
+  const policyVersion = [task.policyVersion, draft.must('meta').policyVersion].find((version) => !faultUnder(version));
+  const found = replacementFault(current, used, former.length, statement);
+  if (found || policyVersion === undefined) return found ?? faultUnder(task.policyVersion);
+  saveReview(draft, task, { ...review, judged: { policyVersion, time: ctx.time }, enclave: { signKey, sealKey, attestation }, formerEnclaves: [...retire(former, current)] });
   return undefined;
 };
 

@@ -3,6 +3,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
 import { decodeRecord, type VaultOffer } from '@scs/protocol';
+import { runningReview } from '@scs/protocol/challenge.ts';
 import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
@@ -16,6 +17,7 @@ import { runAggregator } from '@scs/enclave-sidecar/aggregator.ts';
 import { simulatedTee } from '@scs/enclave-sidecar/attest.ts';
 import { generateKeys } from '@scs/enclave-sidecar/keys.ts';
 import { serveExecutor } from '@scs/enclave-sidecar/local-server.ts';
+import { runReview } from '@scs/enclave-sidecar/review.ts';
 import type { Session } from '@scs/enclave-sidecar/session.ts';
 import { runSlice, type SliceSession } from '@scs/enclave-sidecar/slice.ts';
 import { followTask } from '@scs/enclave-sidecar/task-view.ts';
@@ -29,7 +31,7 @@ import type { VaultStore } from '@scs/vault/store/vault-store.ts';
 import { manifestOf } from '@scs/vault/testing/a-group.ts';
 import type { Group } from './group.ts';
 
-const runPod = async (session: Session, folder: string, connectVault: SliceSession['connectVault']): Promise<void> => {
+const runPod = async (session: Session, folder: string, connectVault: SliceSession['connectVault'], run: typeof runSlice): Promise<void> => {
   const scratch = await mkdtemp(join(folder, 'slice-'));
   const [desk, socket, over] = [new WorkDesk(1), join(scratch, 'sock'), new AbortController()];
   const local = await serveExecutor(desk, socket);
@@ -43,7 +45,7 @@ const runPod = async (session: Session, folder: string, connectVault: SliceSessi
     program: digestOf('executor'),
   });
   try {
-    await runSlice({ ...session, desk, connectVault, scratch, warm: new WarmSnapshot(scratch), executorMemoryBytes: 200_000_000n });
+    await run({ ...session, desk, connectVault, scratch, warm: new WarmSnapshot(scratch), executorMemoryBytes: 200_000_000n });
   } finally {
     over.abort();
     await local.close();
@@ -58,6 +60,7 @@ export const serveEnterprise = async (
   store: VaultStore,
   domains: VaultOffer['domains'],
   failed: (fault: unknown) => void,
+  slice = runSlice,
   measurement = MEASUREMENT,
 ): Promise<() => Promise<void>> => {
   const { genesis, genesisDigest } = group;
@@ -89,8 +92,8 @@ export const serveEnterprise = async (
     const tee = simulatedTee(genesis, chipOf(name), measurement);
     const session = { ...shared, role, genesisDigest, view, tee, keys: await generateKeys(), enter: () => undefined };
     const work =
-      role === 'slice'
-        ? runPod({ ...session, subject: vault }, store.folders.scratch, connectVault)
+      role !== 'aggregator'
+        ? runPod({ ...session, subject: vault }, store.folders.scratch, connectVault, role === 'review' ? runReview : slice)
         : runAggregator({ ...session, subject: address });
     await work.catch((fault: unknown) => stop.signal.aborted || failed(fault));
     over.abort();
@@ -100,7 +103,8 @@ export const serveEnterprise = async (
   const start = (role: Session['role'], task: string) => enclaves.has(role + task) || enclaves.set(role + task, runEnclave(role, task));
   const agent = async (): Promise<void> => {
     for await (const leaf of masters.watchTasks({ signal: stop.signal })) {
-      const { uid, state, parts, aggregators, aggregator = 0 } = decodeRecord('task', leaf.value);
+      const { uid, state, parts, aggregators, aggregator = 0, ...rest } = decodeRecord('task', leaf.value);
+      if (runningReview(rest, vault)) start('review', uid);
       if (state !== 'dispatched') continue;
       if (parts.some((part) => part.vault === vault)) start('slice', uid);
       if (aggregators?.[aggregator] === address) start('aggregator', uid);

@@ -356,6 +356,13 @@ export class VaultStore {
       ),
     );
   }
+  /** C4: the snapshot goes to an enclave once more. */
+  async noteReview({ task, submitter }: Reservation): Promise<void> {
+    await this.#writer.keeping('review', async (sql) => {
+      await noteAccess(sql, { time: this.#now(), what: 'opened', task, by: submitter });
+      return false;
+    });
+  }
   readSnapshot(snapshot: Snapshot): AsyncGenerator<Uint8Array, void> {
     return openSnapshot(snapshot, this.folders.sealed);
   }

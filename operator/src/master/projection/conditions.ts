@@ -56,7 +56,7 @@ export const waitsFor = (record: TaskRecord): Reason => {
     case 'awaiting_settlement':
       return waitingForSettlement(record);
     case 'challenged':
-      return { reason: 'UnderReview', message: 'A challenge is under review.' };
+      return { reason: 'UnderReview', message: 'A challenge is under review. See kubectl get challenges.' };
     case 'completed':
     case 'rejected':
     case 'timed_out':

@@ -43,9 +43,10 @@ const suppressionOf = ({ minimumResultCardinality, overlapBound }: Plan): TaskSt
 
 /** A parent shows the result of its last verified round, which is final once all rounds are settled. */
 const resultOf = (record: TaskRecord): TaskStatus['result'] => {
+  if (isParent(record) && record.rejection) return undefined;
   const of = isParent(record) ? finalRound(record) : record;
   const provisional = isParent(record) ? record.state !== 'completed' : record.readyAt === undefined;
-  return of?.sealedResult === undefined ? undefined : { configMap: resultName(of.name), digest: of.sealedResult, provisional };
+  return of?.sealedResult === undefined ? undefined : { configMap: resultName(of.name), digest: of.sealedResult, provisional, ...(record.rejection && { invalid: true }) };
 };
 /** A parent that has ended its rounds shows what they cost together. */
 const withRounds = (record: TaskRecord): TaskRecord =>

@@ -1,0 +1,24 @@
+/** The submitter checks the proof of a sum first. Only a false result is disclosed, and only if asked. */
+import type { Genesis } from '@scs/protocol';
+import { wasDispatched } from '@scs/protocol/task-stages.ts';
+import { checkResult, discloseTo } from '@scs/proto/disclosure.ts';
+import { messageSecret, SealError, unpackSealed } from '@scs/proto/sealing.ts';
+import { CliError } from '../errors.ts';
+import { readSeed } from '../keys/key-folder.ts';
+import type { Proof } from '../proof.ts';
+import { readableRecord } from '../verify/task-record.ts';
+
+/** One entry for each master; undefined if the result gives no cause. Throws CliError. */
+export const disclosureOf = async ({ bundle }: Proof, keys: string, genesis: Genesis, isAllowed: boolean): Promise<string[] | undefined> => {
+  const task = readableRecord(bundle.task.value);
+  if (!task?.masked || !wasDispatched(task)) throw new CliError('NotReplayable', 'The task ran before version 3 of the protocol, and its sum has no proof.');
+  const secret = await messageSecret(await readSeed(keys, 'result.key'), unpackSealed(bundle.sealed)).catch((cause: unknown) => {
+    if (cause instanceof SealError) return new Uint8Array();
+    throw cause;
+  });
+  const finding = await checkResult(task, bundle.sealed, secret);
+  if (finding === 'ProofHolds') return undefined;
+  if (finding === 'DisclosureUnfit') throw new CliError('ResultKeyWrong', 'The result does not open with this key, so it can not be shown to the masters.');
+  if (!isAllowed) throw new CliError('DisclosureMissing', "The aggregator's proof fails. The masters must read this one result to confirm that: allow it with --disclose.");
+  return Promise.all(genesis.masters.map(({ publicKey }) => discloseTo(publicKey, task, secret)));
+};

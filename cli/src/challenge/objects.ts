@@ -1,0 +1,38 @@
+/** Challenge objects at the API server. */
+import { CustomObjectsApi } from '@kubernetes/client-node';
+import { z } from 'zod';
+import { GROUP, VERSION } from '@scs/protocol';
+import { ChallengeStatus, type Challenge } from '@scs/protocol/resources/challenge.ts';
+import { hasClosed } from '@scs/protocol/rules/challenge-life.ts';
+import { sleep } from '@scs/proto/program/clock.ts';
+import type { Invocation } from '../command.ts';
+import { CliError } from '../errors.ts';
+import { asking, kubeConfig } from '../kube.ts';
+
+const Shown = z.object({ status: ChallengeStatus });
+const LOOK_MS = 250;
+/** After so many looks without news, a line says what is waited for. */
+const QUIET_LOOKS = 60;
+
+/** Creates it, and prints each step until it has opened or, with `toEnd`, closed. Throws CliError when it is refused. */
+export const presentChallenge = async (invocation: Invocation, body: Challenge, toEnd: boolean): Promise<void> => {
+  const { out, err, signal } = invocation;
+  const { name, namespace = '' } = body.metadata;
+  const objects = kubeConfig(invocation).makeApiClient(CustomObjectsApi);
+  const kind = { group: GROUP, version: VERSION, plural: 'challenges', namespace };
+  const ask = (call: () => Promise<unknown>) => asking(signal, true)(`challenge ${namespace}/${name}`, call);
+  await ask(() => objects.createNamespacedCustomObject({ ...kind, body, fieldManager: 'kubectl-symphony' }));
+  out(`challenge/${name} created`);
+  for (let told = 0, quiet = 1; ; quiet++) {
+    const history = Shown.safeParse(await ask(() => objects.getNamespacedCustomObject({ ...kind, name }))).data?.status.history ?? [];
+    for (const { state, reason, message } of history.slice(told)) {
+      if (state === 'refused') throw new CliError(reason, `${message} No bond was taken.`);
+      out(`${state.padEnd(24)}${message}`);
+      if (hasClosed(state)) return;
+      [told, quiet] = [told + 1, 1];
+    }
+    if (told > 0 && !toEnd) return;
+    if (quiet % QUIET_LOOKS === 0) err(`Still ${history.at(-1)?.state ?? 'waiting for the masters'}. The challenge goes on if you stop this command.`);
+    await sleep(LOOK_MS, signal);
+  }
+};

@@ -1,0 +1,118 @@
+/**
+ * Brings Challenge objects into the log, checks challenged sums, and shows what was decided (rules
+ * H1, H3). It has a queue of its own, so no number of challenges delays the status of a Task.
+ */
+import { API_VERSION, Command, committeeOf } from '@scs/protocol';
+import { AGGREGATION, challengeId, runningReview } from '@scs/protocol/challenge.ts';
+import type { ChallengeStatus } from '@scs/protocol/resources/challenge.ts';
+import { isApiError } from '../../kube/errors.ts';
+import { startInformer, type Informer } from '../../kube/informer.ts';
+import { scpKind } from '../../kube/kinds.ts';
+import type { KubeObject } from '../../kube/objects.ts';
+import { createWorkQueue, type Requeue, type WorkQueue } from '../../kube/work-queue.ts';
+import type { Log } from '../log/log.ts';
+import type { Rules } from '../log/rules-port.ts';
+import type { MasterOptions } from '../master-options.ts';
+import { sameStatus } from '../projection/same.ts';
+import { writeStatus } from '../projection/write-object.ts';
+import type { TaskIndex } from '../task-index.ts';
+import { checkSum, type SumChecker } from './check-sum.ts';
+import { challengeStatus } from './status.ts';
+
+interface Ports extends SumChecker, Pick<MasterOptions, 'cluster' | 'namespaces' | 'genesis' | 'genesisDigest' | 'clock' | 'logger' | 'followMs'> {
+  readonly log: Log;
+  readonly rules: Rules;
+  readonly tasks: Pick<TaskIndex, 'counts'>;
+}
+type ChallengeObject = KubeObject & { readonly spec?: object; readonly status?: ChallengeStatus };
+/** By namespace and name of an object, by the id of a record, and by the uid of a task. */
+type Key = `${'present' | 'show' | 'create' | 'sum'}/${string}`;
+
+const AGAIN = { requeueAfterMs: 500 };
+const FOLLOW_MS = 4_000;
+
+export class ChallengeReconciler {
+  readonly #o: Ports;
+  readonly #queue: WorkQueue<Key>;
+  readonly #informers: ReadonlyMap<string, Informer<ChallengeObject>>;
+  readonly #unsubscribe: () => void;
+
+  constructor(ports: Ports) {
+    const { cluster, clock, logger, log, namespaces, tasks } = ports;
+    this.#o = ports;
+    this.#queue = createWorkQueue<Key>({ reconcile: (key) => this.#reconcile(key), concurrency: 16, clock, logger });
+    const onChange = ({ object: { metadata } }: { object: ChallengeObject }): void => {
+      this.#queue.add(`present/${metadata.namespace}/${metadata.name}`);
+      this.#inTurn(`show/${metadata.namespace}/${metadata.name}`);
+    };
+    const shared = { cluster, kind: scpKind('Challenge'), clock, logger, onChange };
+    this.#informers = new Map(namespaces.map((namespace) => [namespace, startInformer<ChallengeObject>({ ...shared, namespace })]));
+    for (const uid of tasks.counts().get('challenged') ?? []) this.#decided(`task/${uid}`);
+    this.#unsubscribe = log.onDecided(({ touched }) => touched.forEach((key) => this.#decided(key)));
+  }
+
+  async stop(): Promise<void> {
+    this.#unsubscribe();
+    await Promise.all([...this.#informers.values()].map((informer) => informer.stop()));
+    await this.#queue.stop(2_000);
+  }
+
+  /** The master that proposes acts at once. The others look later, and mostly find it done. */
+  #inTurn(key: Key): void {
+    this.#queue.addAfter(key, this.#o.log.isPrimary() ? 0 : (this.#o.followMs ?? FOLLOW_MS));
+  }
+  #decided(key: string): void {
+    const [kind, name = ''] = key.split('/');
+    if (kind === 'task' && this.#o.tasks.counts().get('challenged')?.has(name)) this.#inTurn(`sum/${name}`);
+    if (kind !== 'challenge') return;
+    const record = this.#o.log.state().must('challenge', name);
+    if (record.spec.challenger === undefined) this.#inTurn(`create/${name}`);
+    this.#inTurn(`show/${record.namespace}/${record.name}`);
+  }
+
+  async #reconcile(key: Key): Promise<Requeue | void> {
+    const [verb, first = '', second = ''] = key.split('/');
+    if (verb === 'sum') return this.#checkSum(first);
+    if (verb === 'create') return this.#create(first);
+    const object = this.#informers.get(first)?.get(first, second);
+    if (!object) return undefined;
+    const found = this.#judge(object);
+    if ('type' in found) return verb === 'present' && !(await this.#o.log.propose(found)).ok ? AGAIN : undefined;
+    const { cluster, genesis, genesisDigest } = this.#o;
+    if (verb === 'show' && !sameStatus(object.status, found, genesisDigest, committeeOf(genesis))) await writeStatus(cluster, 'Challenge', object, found);
+    return undefined;
+  }
+
+  /** The object's status, or the command that is still to be decided. */
+  #judge({ metadata: { namespace, name, creationTimestamp }, spec }: ChallengeObject): ChallengeStatus | Command {
+    const { log, rules } = this.#o;
+    const refused = (reason: string, why: string): ChallengeStatus => {
+      const step = { state: 'refused', reason, message: `The masters do not take it: ${why}.` } as const;
+      return challengeStatus({ history: [{ ...step, time: Date.parse(creationTimestamp ?? '') || 0 }] });
+    };
+    const { data: command, error } = Command.safeParse({ type: 'challenge.open', namespace, name, spec });
+    if (command?.type !== 'challenge.open') return refused('SpecInvalid', `${error?.issues[0]?.path.join('.')} is not one line of printable text`);
+    const id = challengeId(command);
+    const record = log.state().get('challenge', id);
+    if (record) return challengeStatus(record, log.leaf(`challenge/${id}`));
+    const tried = rules.apply(log.state(), command, { time: log.time(), height: log.height() + 1n });
+    return tried.ok || tried.fault.code === 'NotDue' ? command : refused(tried.fault.code, tried.fault.message);
+  }
+
+  async #checkSum(uid: string): Promise<Requeue | void> {
+    const { log } = this.#o;
+    if (!runningReview(log.state().must('task', uid), AGGREGATION)) return undefined;
+    const finding = await checkSum(this.#o, log.state(), uid);
+    return finding && (await log.propose({ type: 'review.checked', task: uid, finding })).ok ? undefined : { requeueAfterMs: FOLLOW_MS };
+  }
+
+  /** A challenge that the masters opened gets its object beside the Task. */
+  async #create(id: string): Promise<void> {
+    const { namespace, name, spec } = this.#o.log.state().must('challenge', id);
+    try {
+      await this.#o.cluster.create<ChallengeObject>({ apiVersion: API_VERSION, kind: 'Challenge', metadata: { namespace, name }, spec });
+    } catch (thrown) {
+      if (!isApiError(thrown, 'AlreadyExists', 'NotFound', 'Forbidden')) throw thrown;
+    }
+  }
+}

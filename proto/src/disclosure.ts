@@ -1,0 +1,57 @@
+/**
+ * How a submitter shows the masters one false result, and nothing else (rules H3, M5; ADR 0044). It
+ * seals that message's own HPKE secret to each master. Its result key stays with it, and the log
+ * holds ciphertexts alone.
+ */
+import { hash } from 'node:crypto';
+import { decodeTaskResult, envelopeAad, fromHex, hex, type TaskResult } from '@scs/protocol';
+import type { proofFindings } from '@scs/protocol/challenge.ts';
+import { releasedSum } from '@scs/protocol/sums/public-check.ts';
+import { resultOpens } from '@scs/protocol/sums/shown.ts';
+import type { DispatchedTask } from '@scs/protocol/task-stages.ts';
+import { open, openBySecret, packSealed, seal, SealError, unpackSealed } from './sealing.ts';
+
+export type ProofFinding = (typeof proofFindings)[number];
+
+const P = 2n ** 255n - 19n;
+const power = (base: bigint, exponent: bigint): bigint =>
+  exponent === 0n ? 1n : (power((base * base) % P, exponent >> 1n) * (exponent & 1n ? base : 1n)) % P;
+
+/** The X25519 key of an Ed25519 key: u = (1 + y) / (1 - y), by RFC 7748, section 4.1. */
+const sealKeyOf = (publicKey: string): string => {
+  const y = BigInt.asUintN(255, BigInt(`0x${hex(fromHex(publicKey).toReversed())}`));
+  const u = ((1n + y) * power(2n * P + 1n - y, P - 2n)) % P;
+  return hex(fromHex(u.toString(16).padStart(64, '0')).toReversed());
+};
+/** The secret scalar of an Ed25519 seed (RFC 8032, section 5.1.5). X25519 clamps it alike. */
+const sealPrivateKeyOf = (seed: string): string => hash('sha512', fromHex(seed), 'hex').slice(0, 64);
+
+/** `secret` is the `messageSecret` of the sealed result, and `master` a durable public key. */
+export const discloseTo = async (master: string, { envelope }: DispatchedTask, secret: Uint8Array): Promise<string> =>
+  hex(packSealed(await seal(sealKeyOf(master), 'disclosure', secret, envelopeAad(envelope))));
+
+const resultIn = (plain: Uint8Array): TaskResult | undefined => {
+  try {
+    return decodeTaskResult(plain);
+  } catch {
+    return undefined; // The aggregator sealed something else.
+  }
+};
+const unfit = (error: unknown): undefined => {
+  if (!(error instanceof SealError)) throw error;
+};
+
+/** Whether the sealed result shows, under the plan's labels, the sum of what the Vaults released. */
+export const checkResult = async (task: DispatchedTask, sealed: Uint8Array, secret: Uint8Array): Promise<ProofFinding> => {
+  const plain = await openBySecret(secret, 'task-result', unpackSealed(sealed), envelopeAad(task.envelope)).catch(unfit);
+  if (!plain) return 'DisclosureUnfit';
+  const [result, commitment, { cells }] = [resultIn(plain), releasedSum(task), task.plan.group];
+  const isLabelled = result?.cells.length === cells.length && cells.every(({ label }, i) => result.cells[i]?.label === label);
+  return isLabelled && commitment && resultOpens(result, task.plan, commitment) ? 'ProofHolds' : 'ProofFails';
+};
+
+/** The same for the master with that durable seed. */
+export const checkDisclosed = async (task: DispatchedTask, sealed: Uint8Array, disclosure: string, seed: string): Promise<ProofFinding> => {
+  const secret = await open(sealPrivateKeyOf(seed), 'disclosure', unpackSealed(fromHex(disclosure)), envelopeAad(task.envelope)).catch(unfit);
+  return secret ? checkResult(task, sealed, secret) : 'DisclosureUnfit';
+};

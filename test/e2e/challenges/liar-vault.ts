@@ -1,0 +1,12 @@
+/** A Vault that gives no review the inputs of the task `withheld-by-NAMESPACE`. For tests: takes the place of its `open-slice.ts`. */
+import { certifiedTask } from '../../../vault/src/certified.ts';
+import { openSlice as honest } from '../../../vault/src/open-slice.ts';
+
+export * from '../../../vault/src/open-slice.ts';
+
+export const openSlice: typeof honest = async (task, sealKey, context, held) => {
+  const record = await certifiedTask(context.masters, task);
+  return record?.state === 'challenged' && record.name === `withheld-by-${context.store.vault.split('/')[0]}`
+    ? { ok: false, refusal: { code: 'InputsGone', message: 'they were mislaid' } }
+    : honest(task, sealKey, context, held);
+};
