@@ -178,7 +178,8 @@ T2:
 T3:
   says: >-
     A task leaves this path only where the table of transitions allows it: to `rejected`, to
-    `timed_out`, or to `challenged` and back.
+    `timed_out`, or to `challenged` and back. Signed evidence that contradicts what was decided
+    opens a challenge by the masters.
   code:
     - protocol/src/rules/lifecycle.ts#transitions
     - protocol/src/rules/windows.ts#tick
@@ -186,9 +187,7 @@ T3:
     - protocol/src/rules/lifecycle.test.ts
     - protocol/src/rules/stages.test.ts
     - protocol/src/rules/properties.test.ts
-  missing: >-
-    No command opens a challenge. Evidence that fails verification is refused as a command and opens
-    none.
+    - protocol/src/rules/challenges.test.ts
 T4:
   says: >-
     A task that is completed, rejected or timed out stays so. Deleting a Task cancels it: no further
@@ -236,14 +235,14 @@ T7:
 T8:
   says: >-
     The submitter gets the sealed result as soon as the command that fixes the charge is decided.
-    Until the challenge window ends, the result is marked as provisional.
+    Until the challenge window ends, the result is marked as provisional. A confirmed challenge
+    marks it as invalid.
   code:
     - protocol/src/rules/aggregation.ts#aggregateEvidence
     - operator/src/master/projection/result-files.ts#resultFiles
   test:
     - protocol/src/rules/apply.test.ts
-  missing: >-
-    No confirmed challenge marks a result as invalid.
+    - protocol/src/rules/challenges.test.ts
 
 E1:
   says: >-
@@ -724,6 +723,7 @@ M4:
 M5:
   says: >-
     The result is sealed to the submitter's key. Nobody else can read it, the masters included.
+    To prove it false, the submitter may disclose one result to them (H3).
   code:
     - proto/src/sealing.ts#seal
     - cli/src/open-result.ts#openResult
@@ -768,32 +768,51 @@ H1:
   says: >-
     A challenge is opened and reviewed, and then confirmed or not. A confirmed challenge ends with a
     recorded penalty.
-  pending: >-
-    Challenges have their states and windows, and no commands.
+  code:
+    - protocol/src/rules/challenge-life.ts#moveChallenge
+    - operator/src/master/challenges/status.ts#challengeStatus
+  test:
+    - protocol/src/rules/challenges.test.ts
+    - test/integration/challenges.test.ts
 H2:
   says: >-
     Anyone may challenge a verified result, or one part of it, until the task's challenge window
     ends.
-  pending: >-
-    Challenges have their states and windows, and no commands.
+  code:
+    - protocol/src/rules/challenge-opening.ts#openChallenge
+  test:
+    - protocol/src/rules/challenges.test.ts
+    - test/integration/challenges.test.ts
 H3:
   says: >-
     A review repeats the disputed step in a fresh enclave, or checks the proof again, and two
     masters decide. Only a step that repeats to the same bytes can cost anybody their stake.
-  pending: >-
-    Challenges have their states and windows, and no commands.
+  code:
+    - enclave-sidecar/src/review.ts#runReview
+    - proto/src/disclosure.ts#checkResult
+    - protocol/src/rules/verdicts.ts#concludeChallenge
+  test:
+    - protocol/src/rules/challenges.test.ts
+    - proto/src/disclosure.test.ts
+    - test/integration/challenges.test.ts
 H4:
   says: >-
     A challenger bonds SYM. The bond comes back with a share of the penalty if the challenge is
     confirmed, goes to the treasury if it is not, and is returned if nobody decides in time.
-  pending: >-
-    Challenges have their states and windows, and no commands.
+  code:
+    - protocol/src/rules/challenge-bonds.ts#forfeitBond
+  test:
+    - protocol/src/rules/challenges.test.ts
 H5:
   says: >-
     The inputs of a slice stay sealed until its challenge window ends. A party that cannot open its
     own commitment in time is at fault.
-  pending: >-
-    Challenges have their states and windows, and no commands.
+  code:
+    - protocol/src/rules/reviews.ts#passReviewDeadlines
+    - vault/src/open-slice.ts#openSlice
+  test:
+    - protocol/src/rules/challenges.test.ts
+    - test/integration/challenges.test.ts
 
 P1:
   says: >-
@@ -1036,7 +1055,7 @@ G3:
     - protocol/src/rules/offences.test.ts
     - operator/src/master/api/accuse.test.ts
   missing: >-
-    Neither absence nor a confirmed challenge brings a penalty.
+    Absence from a task brings no penalty. Only absence from a review does.
 G4:
   says: >-
     Two masters' votes for one block are its certificate. A master votes once at each height, for

@@ -26,7 +26,7 @@ interface Stage {
   readonly stop: () => void;
 }
 /** With `attach`, the demo that already runs; else a demo's cluster made anew. */
-const stageOf = async (attach: boolean): Promise<Stage> => {
+export const stageOf = async (attach: boolean): Promise<Stage> => {
   if (!attach) {
     const scene = await setUp('bench', undefined, demoScript);
     return { kubeconfig: scene.kubeconfig, submitter: scene.as.roastery, group: scene.group, stop: scene.stop };

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { interrupt } from '../cluster/interrupt.ts';
 import { stopCommands } from '../cluster/run.ts';
 import { chain } from './chain.ts';
+import { challenges, review } from './challenges.ts';
 import { agreement } from './agreement.ts';
 import { compute } from './compute/benchmark.ts';
 import { devnet } from './devnet.ts';
@@ -29,13 +30,15 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
   sums         ten outputs committed, masked, added and proven, beside Flower's SecAgg+
   training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
+  challenges   what a thousand open challenges cost other tasks, beside none
+  review       a challenge of the demo's query to its verdict (starts the embedded cluster anew)
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   chain        batches by tasks and escrows, trees of claims, claims a second
 
 Without names: all, in this order.
   --quick      small sizes, to see that it works; docs/benchmarks.md stays as it is
-  --attach     latency: on the demo that runs already, instead of a cluster made anew
+  --attach     latency, review: on the demo that runs already, instead of a cluster made anew
   --tasks N,M  throughput: these numbers of tasks instead of 100,1000
   --records N,M  vault: these numbers of records instead of 1000000,10000000
   --no-write   print only
@@ -68,6 +71,8 @@ const main = async (): Promise<void> => {
     compute: () => compute(values.quick),
     sums: () => sums(values.quick),
     training: () => training(values.quick),
+    challenges: () => challenges(values.quick),
+    review: () => review(values.quick, values.attach),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
     chain: () => chain(values.quick),

@@ -132,3 +132,15 @@ test('M1: no two Vaults of a task share a Slice, nor one with the aggregator', (
 test('a missing setting is named', () => expect(() => readConfig({ SCS_NAMESPACE: 'alder' })).toThrow(/SCS_MASTERS/));
 test('the label that finds a slice by its pod', () =>
   expect(slicePod(slice(), 2, config, enterprise, false).metadata.labels?.[SLICE_LABEL]).toBe('coffee-u1-shoppers'));
+
+test.each([
+  ['waiting', 'delete'],
+  ['running', 'create'],
+  ['overdue', 'create'],
+  ['ended', 'delete'],
+] as const)('H3: a review that is %s and has lost its pod: %s', (stage, pod) => {
+  const challenged = { ...record('challenged', 'released'), reviews: [{ challenge: '', step: 'alder/shoppers', enterprise, stage, deadline: 0 }] };
+  const of = slice('slice', 1);
+  const review: Slice = { ...of, metadata: { ...of.metadata, name: 'review-coffee-u1-shoppers' }, spec: { ...of.spec, role: 'review' } };
+  expect(decideSlice({ slice: review, record: challenged, enterprise, pod: undefined, notBefore: 0 }, 0).pod).toBe(pod);
+});

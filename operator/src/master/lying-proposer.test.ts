@@ -23,6 +23,7 @@ import { rulesOf } from './rules.ts';
 import { simulatedChain, type SimulatedChain } from './settlement/testing/simulated-chain.ts';
 import type { SeenTask, TaskObject } from './task-objects.ts';
 import { createWitness } from './witness.ts';
+import { challenge } from '@scs/protocol/testing/challenges.ts';
 
 const LIAR = 1;
 const committee: Committee = { generation: 0n, keys: [0, 1, 2].map((i) => masterKey(i).publicKey) };
@@ -341,4 +342,12 @@ describe('the block itself', () => {
     ['another height', { height: 2n ** 40n }, 'HeightMismatch'],
     ['a time far ahead (T5)', { time: GENESIS_TIME + 3_600_000 }, 'TimeOutOfBound'],
   ])('%s', async (_what, change, answer) => expect(await honest(change)).toBe(answer));
+});
+
+test('H3: a master signs no finding of a sum but its own', async () => {
+  const world = World.ready();
+  const { uid: task } = world.runTo(world.submit(aTask()), 'awaiting_settlement');
+  challenge(world, task, { target: 'aggregation', disclosure: ['00', '01', '02'] });
+  expect(await answerTo(world, { type: 'review.checked', task, finding: 'ProofFails' }, sightOf(world))).toBe('FindingDiffers');
+  expect(await answerTo(world, { type: 'review.checked', task, finding: 'ProofHolds' }, sightOf(world))).toBe('taken');
 });

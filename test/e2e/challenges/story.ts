@@ -1,0 +1,115 @@
+/** Three programs that lie are found, proven and punished. They run at every enterprise, and each lies in the task named after its lie. */
+import { beforeAll, expect, test } from 'vitest';
+import type { ShownAccount } from '@scs/cli/money/account-view.ts';
+import { imageSpec } from '../../../images/specs.ts';
+import { buildImage } from '../../cluster/images.ts';
+import { enterprises, type Enterprise } from '../../demo/data.ts';
+import { example, followToEnd, submit, type Scene } from '../../demo/scenario.ts';
+import { installEnterprise, until } from '../../demo/system.ts';
+import { script } from '../sovereignty/script.ts';
+
+const MINUTES = 60_000;
+const HERE = 'test/e2e/challenges';
+
+const lyingImages = async (measurement: string) =>
+  Promise.all([
+    buildImage({
+      ...(await imageSpec('scs-enclave-sidecar')),
+      ref: 'scs.local/scs-enclave-sidecar-liar:test',
+      environment: { SCS_TEST_MEASUREMENT: measurement },
+      instead: {
+        'enclave-sidecar/src/attest.ts': `${HERE}/liar-attest.ts`,
+        'enclave-sidecar/src/slice.ts': `${HERE}/liar-slice.ts`,
+        'enclave-sidecar/src/masked-sum.ts': `${HERE}/liar-sum.ts`,
+      },
+    }),
+    buildImage({ ...(await imageSpec('scs-vault')), ref: 'scs.local/scs-vault-liar:test', instead: { 'vault/src/open-slice.ts': `${HERE}/liar-vault.ts` } }),
+  ]);
+
+export const challengeStory = (scene: () => Scene<unknown>): void => {
+  const onChain = (identity: string, ...args: readonly string[]) =>
+    scene().group.symphony(...args, '--keys', scene().group.keys(identity), '--chain-url', `${scene().chainUrl}/v1`);
+  const account = async (identity: string) => JSON.parse(await onChain(identity, 'account', '-o', 'json')) as ShownAccount;
+  const stakeOf = async (name: Enterprise) => (await account(`enterprise-${name}`)).stakes[0]!;
+  const bonded = () => Promise.all(enterprises.map(async (name) => Number((await stakeOf(name)).bonded)));
+  /** Percent of each enterprise's stake that is gone. */
+  const lostSince = async (before: readonly number[]) =>
+    Object.fromEntries((await bonded()).map((now, i) => [enterprises[i]!, Math.round(100 * (1 - now / before[i]!))]));
+
+  const ask = async (name: string): Promise<void> => {
+    const manifest = example('retail/coffee-in-singapore.yaml', (spec) => void (spec.privacy.epsilon = '0.1'));
+    expect((await submit(scene(), name, manifest)).stderr).toBe('');
+  };
+  const challenge = async (by: 'roastery' | 'stranger', task: string, ...args: readonly string[]): Promise<string> => {
+    const { group, as } = scene();
+    const words = ['challenge', `task/${task}`, '-n', 'roastery', '--reason', 'It looks wrong.', '--keys', group.keys(`submitter-${by}`)];
+    const { code, stdout, stderr } = await group.symphonyAs(as[by], ...words, ...args);
+    expect(code, stderr).toBe(0);
+    return stdout;
+  };
+  const invalid = async (task: string) => {
+    const { status } = await followToEnd(scene(), task, MINUTES);
+    expect(status).toMatchObject({ state: 'rejected', reason: 'ChallengeConfirmed', fee: { charged: '0', locked: '0' }, result: { invalid: true } });
+    return status!;
+  };
+  const untilListed = (line: RegExp) => {
+    const list = () => scene().kubectl('get', 'challenges', '-n', 'roastery');
+    return until(`a challenge like ${line}`, 3 * MINUTES, async () => line.exec(await list()) ?? undefined, list);
+  };
+
+  beforeAll(async () => {
+    const { group, cluster, kubeconfig, kubectl, images } = scene();
+    const [sidecar, vault] = await lyingImages(group.genesis.policy.enclave.measurements[0]!);
+    await cluster.load([sidecar, vault]);
+    const turn = async (name: Enterprise): Promise<void> => {
+      await installEnterprise(kubeconfig, group, { ...images, sidecar: sidecar.ref, vault: vault.ref }, name, script.enterpriseValues);
+      await onChain(`enterprise-${name}`, 'stake', '100');
+      const shown = 'jsonpath={.spec.containers[0].image} {.status.containerStatuses[0].ready}';
+      await until(`the Vault of ${name} to run the lying image`, 3 * MINUTES, async () => {
+        const { stdout } = await kubectl.attempt('get', 'pod', '-n', name, 'vault-shoppers-0', '-o', shown);
+        return stdout === `${vault.ref} true` || undefined;
+      });
+    };
+    await Promise.all(enterprises.map(turn));
+  }, 10 * MINUTES);
+
+  let aggregator: Enterprise;
+  test('H3: an aggregator that swaps a part fails its proof, and a challenger of an honest slice loses the bond', async () => {
+    const [before, { escrow }] = [await bonded(), await account('submitter-stranger')];
+    await ask('swap-quietly');
+    const unfounded = challenge('stranger', 'swap-quietly', '--vault', 'alder/shoppers');
+    // The first verdict would end the task before the other challenge has opened.
+    await untilListed(/swap-quietly +slice/);
+    expect(await challenge('roastery', 'swap-quietly', '--target', 'aggregation', '--disclose')).toMatch(/^confirmed +The result is not the sum/m);
+    expect(await unfounded).toMatch(/^not_confirmed .* byte for byte/m);
+    const status = await invalid('swap-quietly');
+    aggregator = enterprises.find((name) => scene().group.addressOf(`enterprise-${name}`) === status.aggregator)!;
+    expect(await lostSince(before)).toEqual({ alder: 0, birch: 0, cedar: 0, [aggregator]: 30 });
+    const [, bond] = await untilListed(/ReplayMatches +([\d.]+) +taken/);
+    expect(Number(escrow) - Number((await account('submitter-stranger')).escrow)).toBeCloseTo(Number(bond));
+  });
+
+  test('H3, H4, H5: a slice that lies by one and a Vault that withholds its inputs pay, and the challenger gets a fifth', async () => {
+    const [liar, withholder] = enterprises.filter((name) => name !== aggregator) as [Enterprise, Enterprise];
+    const [before, stranger] = [await bonded(), await account('submitter-stranger')];
+    for (const [task, args, finding] of [
+      [`lie-by-${liar}`, [], `The replay of ${liar}/shoppers gives another output`],
+      [`withheld-by-${withholder}`, ['--vault', `${withholder}/shoppers`], `did not get the committed inputs of ${withholder}/shoppers`],
+    ] as const) {
+      await ask(task);
+      expect(await challenge('stranger', task, ...args)).toContain(finding);
+      await invalid(task);
+    }
+    expect(await lostSince(before)).toEqual({ [aggregator]: 0, [liar]: 30, [withholder]: 1 });
+    const taken = (await bonded()).reduce((sum, now, i) => sum + before[i]! - now, 0);
+    const { claimable, escrow } = await account('submitter-stranger');
+    expect([Number(claimable) - Number(stranger.claimable), escrow]).toEqual([expect.closeTo(taken / 5), stranger.escrow]);
+  });
+
+  test('T3, G3: evidence of another sum opens a challenge by itself, and the repeat climbs', async () => {
+    const before = await bonded();
+    await ask('swap-openly');
+    await untilListed(/offence-\d+ +swap-openly +aggregation +penalty_recorded +EvidenceContradicts/);
+    expect(Object.values(await lostSince(before)).filter(Boolean)).toEqual([30]);
+  });
+};
