@@ -49,8 +49,9 @@ export const apiserverFlags = (options: ApiserverOptions): string[] => [
     'service-cluster-ip-range': serviceRange,
     'authorization-mode': options.nodes ? 'Node,RBAC' : 'RBAC',
     'allow-privileged': true,
-    // Kubernetes 1.34 and 1.35 have it, but don't serve it unless told.
-    'feature-gates': 'MutatingAdmissionPolicy=true',
+    // Kubernetes 1.34 and 1.35 have the first, but don't serve it unless told. This etcd can't stream
+    // lists, and with the second every watch that names no resource version would fail.
+    'feature-gates': 'MutatingAdmissionPolicy=true,WatchList=false',
     'runtime-config': 'admissionregistration.k8s.io/v1beta1=true',
     profiling: false,
   }),
