@@ -9,7 +9,7 @@ import type { CanonicalAttribute, Catalogue, Domain, QueryAttribute } from './ca
 import type { Actor } from './genesis.ts';
 import type { Attestation } from './attestation.ts';
 import type { VaultOffer, EnclaveReady } from './commands.ts';
-import { decodeCanonical, decodeOwn, encodeCanonical } from './encoding/canonical.ts';
+import { decodeOwn, encodeCanonical } from './encoding/canonical.ts';
 import { fromHex } from './encoding/bytes.ts';
 import { MerkleMap } from './merkle.ts';
 import type { LeafKind } from './leaf-kinds.ts';
@@ -364,5 +364,4 @@ const cached = (bytes: Uint8Array): unknown => {
 };
 
 /** A record out of a certified leaf's hex value. The caller has checked the leaf. */
-export const decodeRecord = <K extends RecordKind>(_kind: K, valueHex: string): Records[K] =>
-  decodeCanonical(fromHex(valueHex)) as Records[K];
+export const decodeRecord = <K extends RecordKind>(_kind: K, valueHex: string): Records[K] => decodeOwn(fromHex(valueHex)) as Records[K];

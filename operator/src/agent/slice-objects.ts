@@ -170,7 +170,7 @@ const sidecarContainer = (
   terminationMessagePolicy: 'File',
   resources: { requests: { cpu: '20m', memory: '96Mi' }, limits: { memory: '512Mi' } },
   livenessProbe: httpProbe('/livez', { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6, initialDelaySeconds: 5 }),
-  ...(task === undefined && { readinessProbe: httpProbe('/readyz', { periodSeconds: 10, timeoutSeconds: 5 }) }),
+  ...(task === undefined && { readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }) }),
   volumeMounts: [
     GENESIS_MOUNT,
     TLS_MOUNT,

@@ -98,7 +98,7 @@ export class SliceReconciler {
     if (decision.pod === 'create') {
       // What failed once in a warm pod is tried in one of its own, where the pod tells why it fails again.
       const taken = decision.attempt === 1 && !isReview ? await warm.take(slice, signal) : undefined;
-      if (taken === 'waiting') return { requeueAfterMs: (await this.#news.tell(slice, waitingStatus(input, now()))) ?? NEWS_MS };
+      if (taken === 'waiting') return { requeueAfterMs: (await this.#news.tell(slice, waitingStatus(input, now()))) ?? RECHECK_MS };
       this.#begin(uid, decision.attempt);
       if (taken) return { requeueAfterMs: NEWS_MS };
       await this.#create(slicePod(slice, decision.attempt, config, enterprise, simulated), signal);

@@ -58,3 +58,13 @@ test('T6: trouble is said at once, with one event', async () => {
   await news.tell(slice({ reason: 'Unschedulable', message: 'no node' }), { reason: 'Unschedulable', message: 'none of two nodes' });
   expect([seen.written, seen.events]).toEqual([['Unschedulable', 'Unschedulable'], ['Unschedulable']]);
 });
+
+test('among many slices a step must last longer to be written', async () => {
+  const { seen, news } = setUp();
+  const many = Array.from({ length: 20 }, (_, i) => ({ ...slice(), metadata: { ...slice().metadata, uid: `u${i}` } }));
+  for (seen.now of [0, 19_999]) for (const one of many) await news.tell(one, { reason: 'EnclaveReady' });
+  expect(seen.written).toEqual([]);
+  seen.now = 20_000;
+  await news.tell(many[0]!, { reason: 'EnclaveReady' });
+  expect(seen.written).toEqual(['EnclaveReady']);
+});

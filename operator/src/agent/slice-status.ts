@@ -15,6 +15,8 @@ export interface StatusContext {
 }
 /** How long a slice stands somewhere before that is worth a write. */
 export const NEWS_MS = 3_000;
+/** With many slices each step takes longer, and writing it down would make it longer still. */
+const CROWDED = { eachMs: 1_000, mostMs: 60_000 };
 /** Where nobody needs to look. */
 const ORDINARY: ReadonlySet<string> = new Set([
   'WaitingForWarmPod',
@@ -46,7 +48,8 @@ export class SliceNews {
     const known = this.#waiting.get(uid);
     const since = known?.word === word ? known.since : now;
     this.#waiting.set(uid, { word, since });
-    if (ordinary && now - since < NEWS_MS) return since + NEWS_MS - now;
+    const dueAt = since + Math.max(NEWS_MS, Math.min(CROWDED.mostMs, this.#waiting.size * CROWDED.eachMs));
+    if (ordinary && now < dueAt) return dueAt - now;
     await this.#write(slice, status);
     if (!ordinary && slice.status?.reason !== status.reason) this.#record(slice, status);
     return this.forget(uid);

@@ -1,5 +1,5 @@
 import { type Backoff, backoffMs } from '@scs/proto/program/backoff.ts';
-import { type Clock, monotonic, realClock } from '@scs/proto/program/clock.ts';
+import { type Clock, monotonic, realClock, WOKEN } from '@scs/proto/program/clock.ts';
 import { type Logger, errorFields } from '@scs/proto/program/logger.ts';
 
 /** What a reconcile may ask for; nothing means: until something changes. */
@@ -86,7 +86,7 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
     if (open && earlier !== undefined && earlier.dueAt <= dueAt) return true;
     if (earlier === undefined && !fits()) return false;
     if (!open) return false;
-    earlier?.cancel.abort();
+    earlier?.cancel.abort(WOKEN);
     const cancel = new AbortController();
     delayed.set(key, { dueAt, cancel });
     void clock.sleep(ms, cancel.signal).then(() => {

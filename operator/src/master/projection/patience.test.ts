@@ -66,3 +66,14 @@ test('N6: both that follow find their share of what a primary never shows', () =
   }
   expect(Math.min(...followers.map(({ mended }) => mended))).toBeGreaterThan(40);
 });
+
+test.each([
+  [16, 0],
+  [26, 3_000],
+  [1_000, 30_000],
+])('N6: with %i things owed, a step is put off for %i ms, and twice that by those that follow', (owed, ms) => {
+  const { patience } = begin();
+  for (let i = 0; i < owed; i++) patience.decided(`task/${i}`);
+  expect([patience.putOffMs('task/0', true), patience.putOffMs('task/0', false)]).toEqual([ms, 2 * ms]);
+  expect(patience.putOffMs('task/altered-by-hand', true)).toBe(0);
+});

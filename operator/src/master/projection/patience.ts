@@ -9,6 +9,8 @@ import { type Clock, monotonic } from '@scs/proto/program/clock.ts';
 
 /** In patiences, from the first decision that isn't shown. */
 const MOST = 4;
+/** When much is owed, a step that nobody awaits is left for so long, so that the next one is written with it. */
+const CROWDED = { from: 16, eachMs: 300, mostMs: 30_000 };
 
 export class Patience {
   readonly #clock: Clock;
@@ -29,6 +31,12 @@ export class Patience {
   /** It shows what was decided, whoever did it. */
   shown(key: string): void {
     if (this.#owed.delete(key)) this.#workedAt = monotonic(this.#clock);
+  }
+
+  /** Milliseconds for which a step that nobody awaits is still put off. Those that follow put it off twice as long. */
+  putOffMs(key: string, isPrimary: boolean): number {
+    const ms = Math.min(CROWDED.mostMs, (this.#owed.size - CROWDED.from) * CROWDED.eachMs) * (isPrimary ? 1 : 2);
+    return Math.max(0, (this.#owed.get(key) ?? -Infinity) + ms - monotonic(this.#clock));
   }
 
   /** Whether it is left to the primary for now. */

@@ -122,10 +122,13 @@ export class Projector {
   }
   #addTask(uid: string): void {
     this.#patrol.delete(`task/${uid}`);
+    this.#queue.addAfter(`task/${uid}`, this.#delay(this.#isAwaited(uid) ? 0 : STEPS_MS));
+  }
+  /** Whether the task's start, its result or its end is to be shown. */
+  #isAwaited(uid: string): boolean {
     const record = this.#o.log.state().get('task', uid);
     const shown = this.#o.tasks().byUid(uid)?.status;
-    const awaited = !record || !shown?.state || isTerminal(record.state) || (record.sealedResult !== undefined && !shown.result);
-    this.#queue.addAfter(`task/${uid}`, this.#delay(awaited ? 0 : STEPS_MS));
+    return !record || !shown?.state || isTerminal(record.state) || (record.sealedResult !== undefined && !shown.result);
   }
   /** Whether its proof carries the record as it was decided last. */
   #shows({ status }: TaskObject, key: Key): boolean {
@@ -170,6 +173,8 @@ export class Projector {
 
   async #reconcile(key: Key): Promise<Requeue | void> {
     if (key === 'patrol') return this.#patrolTurn();
+    const putOffMs = key.startsWith('task/') ? this.#patience.putOffMs(key, this.#o.log.isPrimary()) : 0;
+    if (putOffMs > 0 && !this.#isAwaited(key.slice('task/'.length))) return { requeueAfterMs: putOffMs };
     if (!this.#o.log.isPrimary() && this.#patience.leaves(key)) return { requeueAfterMs: this.#delay(0) };
     const again = await this.#look(key);
     this.#patience.shown(key);
