@@ -42,6 +42,8 @@ export const identify = (name: string, pid: number): ProcessRecord => ({ name, p
 const plainEnvironment = (): NodeJS.ProcessEnv => ({
   PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`,
   HOME: process.env['HOME'] ?? '/',
+  // Kubernetes' programs collect their garbage half as often: processor time is scarcer here than memory.
+  GOGC: '200',
 });
 
 /**

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import * as kinds from '@scs/operator/kube/kinds.ts';
+import type { KubeObject, Pod } from '@scs/operator/kube/objects.ts';
 import type { Task, TaskState, TaskStatus } from '@scs/protocol';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../cluster/progress.ts';
@@ -10,6 +12,7 @@ import { buildImages, embeddedCluster, namedCluster, type ClusterUnderTest } fro
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
 import { demoFiles, makeGroup, type Group, type GroupFiles } from './group.ts';
+import { lookWith } from './look.ts';
 import {
   diagnose,
   installEnterprise,
@@ -183,10 +186,10 @@ export const submit = async (scene: Stage, name: string, manifest: TaskManifest,
 export const signedManifest = async (scene: Stage, name: string, manifest: TaskManifest, keys: Submitter = 'roastery'): Promise<string> =>
   scene.group.symphony('sign', '-f', await manifestFile(scene, name, manifest), '--keys', scene.group.keys(`submitter-${keys}`));
 
-export const taskOf = async ({ kubectl }: Pick<System, 'kubectl'>, name: string, namespace = 'roastery'): Promise<Task | undefined> => {
-  const { code, stdout } = await kubectl.attempt('get', 'task', '-n', namespace, name, '-o', 'json');
-  return code === 0 ? (JSON.parse(stdout) as Task) : undefined;
-};
+export const taskOf = ({ kubectl }: Pick<System, 'kubectl'>, name: string, namespace = 'roastery'): Promise<Task | undefined> =>
+  lookWith(kubectl)
+    .get<Task & KubeObject>({ kind: kinds.scpKind('Task'), namespace, name })
+    .catch(() => undefined); // the API server may be busy
 
 /** Waits until a task has been in `state`, or has ended. */
 export const followTo = (scene: Pick<System, 'kubectl'>, name: string, state: TaskState, timeoutMs: number): Promise<Task> =>
@@ -223,16 +226,11 @@ export interface PodSeen {
 }
 /** Pods of slices that exist now. */
 export const slicePods = async ({ kubectl }: System): Promise<PodSeen[]> => {
-  const list = JSON.parse(await kubectl('get', 'pods', '-A', '-l', 'app.kubernetes.io/name=scs-slice', '-o', 'json')) as {
-    items: {
-      metadata: { namespace: string; name: string; labels: Record<string, string> };
-      spec: { containers: { name: string }[]; initContainers?: { name: string }[] };
-    }[];
-  };
-  return list.items.map(({ metadata, spec }) => ({
-    namespace: metadata.namespace,
+  const { items } = await lookWith(kubectl).list<Pod>(kinds.Pod, { labelSelector: 'app.kubernetes.io/name=scs-slice' });
+  return items.map(({ metadata, spec }) => ({
+    namespace: metadata.namespace ?? '',
     name: metadata.name,
-    role: metadata.labels['app.kubernetes.io/component'] ?? '',
-    containers: [...(spec.initContainers ?? []), ...spec.containers].map((c) => c.name),
+    role: metadata.labels?.['app.kubernetes.io/component'] ?? '',
+    containers: [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map((c) => c.name),
   }));
 };

@@ -4,6 +4,8 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
+import * as kinds from '@scs/operator/kube/kinds.ts';
+import type { Pod } from '@scs/operator/kube/objects.ts';
 import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { checkInterrupt } from '../cluster/interrupt.ts';
@@ -12,6 +14,7 @@ import { publishScs } from '../../contracts/publish.ts';
 import { DOMAIN, enterprises, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
 import { gasAddresses, identities, type Group } from './group.ts';
+import { lookWith } from './look.ts';
 
 export const SYSTEM = 'scs';
 export const submitterNamespaces = identities.submitters;
@@ -220,8 +223,10 @@ export const waitForPod = (kubectl: Kubectl, namespace: string, pod: string, tim
     `pod ${namespace}/${pod} to run`,
     timeoutMs,
     async () => {
-      const { stdout } = await kubectl.attempt('get', 'pod', '-n', namespace, pod, '-o', 'jsonpath={.status.containerStatuses[0].started}');
-      return stdout === 'true' ? stdout : undefined;
+      const found = await lookWith(kubectl)
+        .get<Pod>({ kind: kinds.Pod, namespace, name: pod })
+        .catch(() => undefined); // the API server may be busy
+      return found?.status?.containerStatuses?.[0]?.started ? pod : undefined;
     },
     async () => {
       const pods = await kubectl.attempt('get', 'pods', '-n', namespace, '--no-headers');
@@ -235,15 +240,12 @@ export const waitForPod = (kubectl: Kubectl, namespace: string, pod: string, tim
  * wait for ever when a StatefulSet makes the next pod of that name at once.
  */
 export const deletePods = async (kubectl: Kubectl, namespace: string, ...which: readonly string[]): Promise<void> => {
-  const uids = async (...of: readonly string[]): Promise<string[]> => {
-    const list = await kubectl('get', 'pods', '-n', namespace, ...of, '--ignore-not-found', '-o', 'go-template', '--template', UIDS);
-    return list.split(' ').filter(Boolean);
-  };
-  const before = await uids(...which);
+  const uids = await kubectl('get', 'pods', '-n', namespace, ...which, '--ignore-not-found', '-o', 'go-template', '--template', UIDS);
+  const before = uids.split(' ').filter(Boolean);
   await kubectl('delete', 'pods', '-n', namespace, ...which, '--ignore-not-found', '--wait=false');
   await until(`the pods ${which.join(' ')} of ${namespace} to be gone`, 300_000, async () => {
-    const now = await uids();
-    return before.some((uid) => now.includes(uid)) ? undefined : true;
+    const { items } = await lookWith(kubectl).list<Pod>(kinds.Pod, { namespace });
+    return items.some(({ metadata }) => before.includes(metadata.uid ?? '')) ? undefined : true;
   });
 };
 /** One pod comes by itself, several as a list. */

@@ -186,10 +186,9 @@ const handsOver = async (name: string): Promise<void> => {
 describe('A2: with warm pods', () => {
   const names = async (): Promise<string[]> => (await slicePods(scene)).map(({ namespace, name }) => `${namespace}/${name}`).toSorted();
   const install = async (values: readonly string[]): Promise<void> => {
-    for (const enterprise of enterprises) {
-      await installEnterprise(scene.kubeconfig, scene.group, scene.images, enterprise, values);
+    for (const enterprise of enterprises) await installEnterprise(scene.kubeconfig, scene.group, scene.images, enterprise, values);
+    for (const enterprise of enterprises)
       await scene.kubectl('rollout', 'status', '-n', enterprise, 'deployment/scs-agent', '--timeout=300s');
-    }
   };
   /** One of each Vault, and an aggregator. */
   const ready = (): Promise<string[]> =>
@@ -251,26 +250,21 @@ describe('kill any pod in the middle of a task: its result comes all the same', 
   };
 
   test.each([
-    ['slice in alder', 'dispatched'],
-    ['aggregator in any', 'dispatched'],
-    ['vault-shoppers in birch', 'dispatched'],
-    ['vault-shoppers in alder', 'resolving'],
-    ['scs-agent in cedar', 'dispatched'],
-    ['scs-master-0 in scs', 'dispatched'],
-    ['scs-master-1 in scs', 'accepted'],
-    ['scs-master-2 in scs', 'awaiting_settlement'],
-    ['scs-devnet in scs', 'dispatched'],
-    ['scs-devnet in scs', 'awaiting_settlement'],
-  ] as const)('%s, when the task is %s', async (what, state) => {
-    const name = `kill-${what.replace(/ in .*/, '').replace(/[^a-z0-9]/g, '')}-${state.replace('_', '-')}`;
+    ['kill-slice', { 'scs-master-1 in scs': 'accepted', 'slice in alder': 'dispatched', 'scs-devnet in scs': 'awaiting_settlement' }],
+    [
+      'kill-aggregator',
+      { 'vault-shoppers in alder': 'resolving', 'aggregator in any': 'dispatched', 'scs-master-2 in scs': 'awaiting_settlement' },
+    ],
+    ['kill-enterprises', { 'vault-shoppers in birch': 'dispatched', 'scs-agent in cedar': 'dispatched' }],
+    ['kill-system', { 'scs-master-0 in scs': 'dispatched', 'scs-devnet in scs': 'dispatched' }],
+  ] as const)('%s, each when the task is in this state: %j', async (name, kills) => {
     const { stderr } = await submit(scene, name, small());
     expect(stderr).toBe('');
-    await until(`task ${name} to be ${state}`, 5 * MINUTES, async () => {
-      const task = await taskOf(scene, name);
-      return task?.status?.history?.some((h) => h.state === state) ? true : undefined;
-    });
-    const pod = await until(`a pod of ${what}`, 5 * MINUTES, () => podOf(what, name));
-    await scene.kubectl('delete', 'pod', '-n', pod.namespace, pod.name, '--grace-period=0', '--force', '--ignore-not-found');
+    for (const [what, state] of Object.entries(kills)) {
+      await followTo(scene, name, state, 5 * MINUTES);
+      const pod = await until(`a pod of ${what}`, 5 * MINUTES, () => podOf(what, name));
+      await scene.kubectl('delete', 'pod', '-n', pod.namespace, pod.name, '--grace-period=0', '--force', '--ignore-not-found');
+    }
     await handsOver(name);
     // One of three may fail, not two.
     await mastersReady(scene);
@@ -363,7 +357,7 @@ describe('what goes wrong with pods and nodes: said, and mended', () => {
     await submit(scene, 'uninstalled', small());
     await until('a slice pod', 5 * MINUTES, async () => (await slicePods(scene)).find((p) => p.name.startsWith('uninstalled')));
     await uninstall(scene.kubeconfig, 'scs', SYSTEM);
-    for (const namespace of ['alder', 'birch', 'cedar']) await uninstall(scene.kubeconfig, 'scs-enterprise', namespace);
+    await Promise.all(enterprises.map((namespace) => uninstall(scene.kubeconfig, 'scs-enterprise', namespace)));
     await until('no slice pod and no Slice', 5 * MINUTES, async () => {
       const slices = await scene.kubectl('get', 'slices', '-A', '-o', 'name');
       return slices.trim() === '' && (await slicePods(scene)).length === 0 ? true : undefined;

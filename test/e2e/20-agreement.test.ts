@@ -1,18 +1,20 @@
 /**
  * The masters' agreement on a real cluster during a steady stream of tasks (rules N1, N2, N6-N9, G4, X1, X4): they are killed, cut off,
- * robbed of a disk and of the chain, one lies, all are upgraded, one is replaced, all are recovered. After each no task is lost, `verify` and `replay` hold; in the end every task
- * was paid once.
+ * robbed of a disk and of the chain, one lies, all are upgraded, one is replaced, all are recovered. After each a task gets its result.
+ * In the end every task is proven by `verify` and was paid once, and each master's log replays.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { formatSym, parseSym, type Task } from '@scs/protocol';
 import { down } from '../cluster/cluster.ts';
 import type { Image } from '../cluster/images.ts';
 import type { Group } from '../demo/group.ts';
 import { demoScript, ESCROW, setUp, type Scene } from '../demo/scenario.ts';
-import { diagnose, installMasters, SYSTEM } from '../demo/system.ts';
+import { diagnose, SYSTEM } from '../demo/system.ts';
+import { untilChainAnswers, upgradeChart } from './agreement/chart.ts';
 import { liarImage, nextImage } from './agreement/images.ts';
 import { indexes, Masters, type Row } from './agreement/masters.ts';
-import { allowTimeTravel, recover, untilChainAnswers } from './agreement/recover.ts';
+import { recover } from './agreement/recover.ts';
 import { handOver, upgradeEnterprises, upgradeMasters } from './agreement/replace-master.ts';
 import { TaskStream } from './agreement/task-stream.ts';
 
@@ -26,9 +28,11 @@ let stream: TaskStream;
 let images: { readonly liar: Image; readonly next: Image };
 
 beforeAll(async () => {
-  // A replacement takes effect at the end of an epoch; and each scene waits for a task to settle.
+  // A replacement takes effect at the end of an epoch, and a task's windows outlast the minute without a chain.
   const genesis = demoScript.files.genesis
-    .replace('epoch: { length: 10m }', 'epoch: { length: 30s }')
+    .replace('epoch: { length: 10m }', 'epoch: { length: 20s }')
+    .replace('answer: 60s', 'answer: 180s')
+    .replace('aggregatorReplace: 60s', 'aggregatorReplace: 150s')
     .replace('maxDelay: 6s', 'maxDelay: 1s');
   const files = { ...demoScript.files, genesis };
   scene = await setUp('e2e', undefined, { ...demoScript, files });
@@ -48,26 +52,18 @@ afterAll(async () => {
 }, 5 * MINUTES);
 
 const asRoastery = (...args: readonly string[]) =>
-  scene.group.trySymphony([...args, '--keys', scene.group.keys('submitter-roastery'), '--chain-url', `${scene.chainUrl}/v1`], {
-    KUBECONFIG: scene.as.roastery,
-  });
+  scene.group.symphony(...args, '--keys', scene.group.keys('submitter-roastery'), '--chain-url', `${scene.chainUrl}/v1`);
 
-let looks = 0;
-/** The group is whole again, a task from after the fault is through and proven, and a master's log, of each in turn, gives the certified state. */
+/** The group is whole again, and a task from after the fault has its result. */
 const whole = async (): Promise<readonly Row[]> => {
   const { rows } = await masters.allFine();
-  const task = await stream.answered();
-  looks += 1;
-  expect(await masters.replayed(looks % 3)).toMatch(REPLAYED);
-  await stream.completed(task);
-  await proven(task);
+  await stream.answered();
   return rows;
 };
 const REPLAYED = /^ok +\d+ blocks/m;
 /** By the genesis file of now. */
 const proven = async (task: string): Promise<void> => {
-  const { code, stdout, stderr } = await asRoastery('verify', `task/${task}`, '-n', 'roastery');
-  expect([code, stderr]).toEqual([0, '']);
+  const stdout = await asRoastery('verify', `task/${task}`, '-n', 'roastery', '--kubeconfig', scene.as.roastery);
   expect(stdout).toMatch(/^ok +chain /m);
   expect(stdout).not.toMatch(/FAIL/);
 };
@@ -117,18 +113,23 @@ stage('all three are killed at once, and one is cut off when they are back: they
   expect(await whole()).toHaveLength(3);
 });
 
-stage('the disk of one is lost while the chain is away: nothing is decided, nothing is lost, and it is told everything', async () => {
-  const chain = (replicas: number) => scene.kubectl('scale', '-n', SYSTEM, 'statefulset/scs-devnet', `--replicas=${replicas}`);
-  await chain(0);
-  await masters.untilShown('ChainAway', ({ rows }) => (rows.every(({ condition }) => condition === 'ChainAway') ? true : undefined));
-  await masters.scale(2, 0);
-  await masters.gone(2);
-  await scene.kubectl('delete', 'pvc', '-n', SYSTEM, 'data-scs-master-2-0', '--timeout=300s');
-  await masters.scale(2, 1);
-  await chain(1);
-  await untilChainAnswers(scene);
-  expect(await whole()).toHaveLength(3);
-});
+stage(
+  'the disk of one is lost while the chain is away for a minute: nothing is decided, nothing is lost, and it is told everything',
+  async () => {
+    await scene.kubectl('scale', '-n', SYSTEM, 'statefulset/scs-devnet', '--replicas=0');
+    // The length of the fault: it outlasts the signatures of every block that was on its way.
+    const aMinute = sleep(MINUTES);
+    await masters.untilShown('ChainAway', ({ rows }) => (rows.every(({ condition }) => condition === 'ChainAway') ? true : undefined));
+    await masters.scale(2, 0);
+    await masters.gone(2);
+    await scene.kubectl('delete', 'pvc', '-n', SYSTEM, 'data-scs-master-2-0', '--timeout=300s');
+    await masters.scale(2, 1);
+    await aMinute;
+    await upgradeChart(scene, scene.group, scene.images.master);
+    await untilChainAnswers(scene);
+    expect(await whole()).toHaveLength(3);
+  },
+);
 
 stage('N1, G4: one lies, signs everything and votes twice; the others go on, hold the proof, and bring it to the chain', async () => {
   const liar = 1;
@@ -142,8 +143,7 @@ stage('N1, G4: one lies, signs everything and votes twice; the others go on, hol
 });
 
 stage('X4: an upgrade, one master after the other: the group never loses its two', async () => {
-  // the scene before set an image past Helm
-  await installMasters(scene.kubeconfig, scene.group, { ...scene.images, master: images.next.ref }, ['--force-conflicts']);
+  await upgradeChart(scene, scene.group, images.next.ref);
   for (const index of indexes) {
     const { rows } = await masters.allFine();
     await masters.restart([index]);
@@ -165,16 +165,13 @@ stage("G5, P5: another durable key takes a master's seat, by the runbook; each t
   const next = await handOver(place);
   await upgradeMasters(place, next);
   goOnWith(next);
-  await masters.allFine();
-  await stream.answered(); // the enterprises' programs learn the next committee from the masters
-  await upgradeEnterprises(scene, next);
+  // The enterprises' programs learn the next committee from the masters. Their charts follow in the next scene.
   expect(await whole()).toHaveLength(3);
   await proven(stream.submitted[0]!);
 });
 
 stage('N9: recovered by offline keys, by the runbook, the group goes on in another generation', async () => {
   const place = { scene, masters, image: images.next.ref };
-  await allowTimeTravel(place);
   const next = await recover(place);
   goOnWith(next);
   await upgradeEnterprises(scene, next);
@@ -187,13 +184,14 @@ stage(
   async () => {
     await stream.finish();
     for (const master of indexes) expect(await masters.replayed(master)).toMatch(REPLAYED);
+    for (const task of stream.submitted) await proven(task);
     const { items } = JSON.parse(await scene.kubectl('get', 'tasks', '-n', 'roastery', '-o', 'json')) as { items: Task[] };
     expect(items.map((task) => task.metadata.name).toSorted()).toEqual(stream.submitted.toSorted());
     expect(items.filter((task) => task.status?.state !== 'completed')).toEqual([]);
     const charges = items.map((task) => task.status?.fee?.charged ?? '');
     expect(new Set(charges).size).toBe(1);
     const paid = charges.reduce((sum, charge) => sum + parseSym(charge), 0n);
-    const { stdout } = await asRoastery('account', '-o', 'json');
+    const stdout = await asRoastery('account', '-o', 'json');
     const left = parseSym(ESCROW) + parseSym(MORE_ESCROW) - paid;
     expect((JSON.parse(stdout) as { escrow: string }).escrow).toBe(formatSym(left));
   },

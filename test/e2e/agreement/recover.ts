@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { advanceTime } from '../../../contracts/devnet/testing/devnet.ts';
 import type { Group } from '../../demo/group.ts';
 import type { Scene } from '../../demo/scenario.ts';
-import { installMasters, SYSTEM, until, waitForPod } from '../../demo/system.ts';
+import { SYSTEM, waitForPod } from '../../demo/system.ts';
+import { upgradeChart } from './chart.ts';
 import { indexes, type Masters } from './masters.ts';
 
 interface Place {
@@ -13,30 +14,10 @@ interface Place {
   /** Image that the masters run. */
   readonly image: string;
 }
-/** So that nobody waits for three times the escrow delay. */
-const TIME_TRAVEL = ['--set', 'devnet.timeTravel=true'];
-
-/** A port-forward to the chain begins anew when its pod does. */
-export const untilChainAnswers = async ({ chainUrl }: Pick<Scene, 'chainUrl'>): Promise<void> => {
-  const answers = (): Promise<boolean> =>
-    fetch(`${chainUrl}/v1`).then(
-      (reply) => reply.ok,
-      () => false,
-    );
-  await until('the chain to answer', 120_000, async () => (await answers()) || undefined);
-};
-
-/** The chart lets the chain's clock be moved, which restarts the chain. */
-export const allowTimeTravel = async ({ scene, image }: Place): Promise<void> => {
-  const { kubectl, kubeconfig, group, images } = scene;
-  await installMasters(kubeconfig, group, { ...images, master: image }, TIME_TRAVEL);
-  await kubectl('rollout', 'status', '-n', SYSTEM, 'statefulset/scs-devnet', '--timeout=300s');
-  await untilChainAnswers(scene);
-};
 
 /** Resolves with the group as the next genesis file says it is; the enterprises' charts come after. */
 export const recover = async ({ scene, masters, image }: Place): Promise<Group> => {
-  const { group, chainUrl, kubeconfig, images } = scene;
+  const { group, chainUrl } = scene;
   const file = (name: string): string => join(group.folder, name);
   const chain = ['--chain-url', `${chainUrl}/v1`];
   const publisher = ['--keys', group.keys('publisher')];
@@ -57,8 +38,7 @@ export const recover = async ({ scene, masters, image }: Place): Promise<Group> 
   const second = ['--second-url', `${chainUrl.replace('127.0.0.1', 'localhost')}/v1`];
   await group.symphony('recover', 'finish', '-f', file('recovery.json'), '--out', file('genesis-2.bin'), ...second, ...chain);
   const next = group.withGenesis(file('genesis-2.bin'));
-  // they were scaled past Helm
-  await installMasters(kubeconfig, next, { ...images, master: image }, [...TIME_TRAVEL, '--force-conflicts']);
+  await upgradeChart(scene, next, image);
   for (const i of indexes) await waitForPod(scene.kubectl, SYSTEM, masters.podOf(i));
   return next;
 };

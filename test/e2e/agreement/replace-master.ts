@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { publicFile, type Group } from '../../demo/group.ts';
 import type { Scene } from '../../demo/scenario.ts';
 import { enterprises } from '../../demo/data.ts';
-import { faucet, installEnterprise, installMasters, SYSTEM } from '../../demo/system.ts';
+import { faucet, installEnterprise, SYSTEM } from '../../demo/system.ts';
 import { approve, publicPorts } from '../governance.ts';
+import { upgradeChart } from './chart.ts';
 import { indexes, type Masters } from './masters.ts';
 
 const MINUTES = 60_000;
@@ -51,7 +52,7 @@ const newKeys = (group: Group, seat: number): string => join(group.folder, 'new'
 export const upgradeMasters = async ({ scene, masters, seat, image }: Place, next: Group): Promise<void> => {
   await scene.kubectl('delete', 'pvc', '-n', SYSTEM, `data-scs-master-${seat}-0`, '--wait=false');
   await scene.kubectl.applyText(await next.symphony('keygen', 'secrets', newKeys(next, seat), '-n', SYSTEM));
-  await installMasters(scene.kubeconfig, next, { ...scene.images, master: image });
+  await upgradeChart(scene, next, image);
   await masters.restart(indexes);
 };
 /** The end of step 7. */

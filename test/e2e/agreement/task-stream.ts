@@ -83,9 +83,6 @@ export class TaskStream {
     await this.#until(() => ANSWERED.has(this.#states.get(name) ?? ''));
     return name;
   }
-  completed(name: string): Promise<void> {
-    return this.#until(() => this.#states.get(name) === 'completed');
-  }
   /** Submits no more, and waits until each has ended. */
   async finish(): Promise<void> {
     this.#stopping = true;

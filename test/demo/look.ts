@@ -1,0 +1,17 @@
+/** Reads objects for whoever looks again and again. Starting kubectl for each look would take a third of a core from the cluster. */
+import { KubeConfig } from '@kubernetes/client-node';
+import { createCluster, type Cluster } from '@scs/operator/kube/client.ts';
+
+type Reader = Pick<Cluster, 'get' | 'list'>;
+const readers = new WeakMap<object, Reader>();
+
+/** As the user of that kubectl. */
+export const lookWith = (kubectl: { readonly kubeconfig: string }): Reader => {
+  const known = readers.get(kubectl);
+  if (known) return known;
+  const config = new KubeConfig();
+  config.loadFromFile(kubectl.kubeconfig);
+  const reader = createCluster(config, { fieldManager: 'scs-demo' });
+  readers.set(kubectl, reader);
+  return reader;
+};
