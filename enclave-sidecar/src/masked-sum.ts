@@ -6,7 +6,7 @@
  * A fixed set has its sum after the check. If a member fails, the aggregator reports it to the
  * masters, who certify another set or end the task.
  */
-import { decodeCanonical, outputLength, sliceBlobName, sliceOutputAad, type SlicePayload, type TaskRecord } from '@scs/protocol';
+import { decodeCanonical, outputLength, sliceBlobName, sliceOutputAad, State, type SlicePayload, type TaskRecord } from '@scs/protocol';
 import { sliceFault } from '@scs/protocol/rules/aggregation.ts';
 import { canSpare, isClosed, maskingMs, maskTerms } from '@scs/protocol/rules/mask-set.ts';
 import { addMasked, unlockedShare, unmask, type Added, type Addend } from '@scs/protocol/sums/adding.ts';
@@ -131,7 +131,9 @@ const findingOf = (added: Exclude<Added, { kind: 'added' }>, { members }: MaskSe
 const addUp = async (summing: Summing, payloads: readonly MaskedLetter['payload'][]): Promise<Added | undefined> => {
   const { session, record, set } = summing;
   const parts = survivingParts(record);
-  const context = { genesis: session.genesis, genesisDigest: session.genesisDigest, time: 0, height: 0n };
+  // Of the masters' state, the rule reads the task's policy alone.
+  const genesis = { ...session.genesis, policy: taskPolicy(session) };
+  const context = { genesis, genesisDigest: session.genesisDigest, state: new State(), time: 0, height: 0n };
   const unproven = parts.flatMap((part, i) => (sliceFault(record, part, payloads[i]?.evidence, context) ? [i] : []));
   if (unproven.length > 0) return { kind: 'misfit', members: unproven };
   const addends = parts.map(({ release }, i) => ({ output: release.outputCommitment, masked: payloads[i]!.masked }));
