@@ -1,0 +1,115 @@
+/** Where a page has text, at any angle. The network marks the core of each line (Liao et al. 2020, Differentiable Binarization). */
+import type { Models } from './models.ts';
+import { cut, sumOf, type Box, type Picture } from './picture.ts';
+
+/** In pixels as the network sees them. A first look is coarse; text that is lower than SMALL in it gets a closer one. */
+const [FIRST_AREA, MOST_AREA, NARROWEST, SMALL, CLEAR] = [600_000, 6_000_000, 448, 13, 20];
+/** A long page is looked at in tiles that overlap, which bounds the memory. */
+const [TILE, OVERLAP] = [1152, 32];
+const [WITHIN_TEXT, LIKELY_TEXT, FEWEST_POINTS] = [0.3, 0.55, 12];
+
+const textMap = async (models: Models, picture: Picture): Promise<Float32Array> => {
+  const map = new Float32Array(picture.grey.length);
+  const spans = (side: number) =>
+    Array.from({ length: Math.ceil(side / TILE) }, (_, i) => {
+      const from = Math.max(0, i * TILE - OVERLAP);
+      return { from, size: Math.min(side, (i + 1) * TILE + OVERLAP) - from, skip: i * TILE - from };
+    });
+  for (const down of spans(picture.height))
+    for (const across of spans(picture.width)) {
+      const [width, height] = [across.size, down.size];
+      const tile = await models.detection(
+        cut(picture, { x: across.from + width / 2, y: down.from + height / 2, width, height, angle: 0 }, width, height),
+      );
+      for (let y = down.skip; y < height; y++)
+        map.set(tile.subarray(y * width + across.skip, (y + 1) * width), (down.from + y) * picture.width + across.from + across.skip);
+    }
+  return map;
+};
+
+/** Connected points, each as its index in the map. It empties the map. */
+const coresOf = (map: Float32Array, width: number): readonly (readonly number[])[] => {
+  const cores: number[][] = [];
+  for (let start = 0; start < map.length; start++) {
+    if (map[start]! <= WITHIN_TEXT) continue;
+    const points: number[] = [];
+    let likely = 0;
+    const take = (point: number): void => {
+      if ((map[point] ?? 0) <= WITHIN_TEXT) return;
+      likely += map[point]!;
+      map[point] = 0;
+      points.push(point);
+    };
+    take(start);
+    for (const point of points) {
+      if (point % width > 0) take(point - 1);
+      if (point % width < width - 1) take(point + 1);
+      take(point - width);
+      take(point + width);
+    }
+    if (points.length >= FEWEST_POINTS && likely / points.length >= LIKELY_TEXT) cores.push(points);
+  }
+  return cores;
+};
+
+const rangeOf = (values: readonly number[]): readonly [middle: number, size: number] => {
+  const [least, most] = [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
+  return [(least + most) / 2, most - least + 1];
+};
+
+const boxesOf = (map: Float32Array, width: number): readonly Box[] => {
+  const [xOf, yOf] = [(point: number) => (point % width) + 0.5, (point: number) => Math.floor(point / width) + 0.5];
+  // The second moments of a core give cosine and sine of twice its angle, the larger the longer it is.
+  const cores = coresOf(map, width).map((points) => {
+    const [x, y] = [sumOf(points, xOf) / points.length, sumOf(points, yOf) / points.length];
+    const [xx, yy] = [sumOf(points, (p) => (xOf(p) - x) ** 2), sumOf(points, (p) => (yOf(p) - y) ** 2)];
+    const [cos, sin] = [xx - yy, 2 * sumOf(points, (p) => (xOf(p) - x) * (yOf(p) - y))];
+    return { points, twice: Math.atan2(sin, cos), weight: Math.cbrt(Math.hypot(cos, sin)), long: Math.hypot(cos, sin) > 0.8 * (xx + yy) };
+  });
+  const page =
+    Math.atan2(
+      sumOf(cores, (c) => Math.sin(c.twice) * c.weight),
+      sumOf(cores, (c) => Math.cos(c.twice) * c.weight),
+    ) / 2;
+  return cores.map(({ points, twice, long }) => {
+    // A long line keeps its own angle, because paper bends.
+    const off = Math.atan(Math.tan(twice / 2 - page));
+    const angle = long && Math.abs(off) < 0.3 ? page + off : page;
+    const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
+    const [u, along] = rangeOf(points.map((p) => xOf(p) * cos + yOf(p) * sin));
+    const [v, across] = rangeOf(points.map((p) => yOf(p) * cos - xOf(p) * sin));
+    const rim = (1.6 * along * across) / (along + across);
+    return { x: u * cos - v * sin, y: u * sin + v * cos, width: along + rim, height: across + rim, angle };
+  });
+};
+
+const look = async (models: Models, page: Picture, part: Box, wanted: number): Promise<readonly Box[]> => {
+  const scale = Math.min(wanted, Math.sqrt(MOST_AREA / (part.width * part.height)), MOST_AREA / 256 / Math.max(part.width, part.height));
+  const [width, height] = [Math.ceil((part.width * scale) / 32) * 32, Math.ceil((part.height * scale) / 32) * 32];
+  const map = await textMap(models, cut(page, { ...part, width: width / scale, height: height / scale }, width, height));
+  return boxesOf(map, width).map((box) => ({
+    x: part.x + (box.x - width / 2) / scale,
+    y: part.y + (box.y - height / 2) / scale,
+    width: box.width / scale,
+    height: box.height / scale,
+    angle: box.angle,
+  }));
+};
+
+/** All point the same way, which may be the wrong one by half a turn. */
+export const findBoxes = async (models: Models, page: Picture): Promise<readonly Box[]> => {
+  const { width, height } = page;
+  const scale = Math.min(3, Math.max(Math.sqrt(FIRST_AREA / (width * height)), NARROWEST / Math.min(width, height)));
+  const boxes = await look(models, page, { x: width / 2, y: height / 2, width, height, angle: 0 }, scale);
+  const usual = boxes.map((box) => box.height).toSorted((a, b) => a - b)[boxes.length >> 1];
+  if (usual === undefined || usual * scale >= SMALL) return boxes;
+  const extent = (axis: 'x' | 'y', share: (angle: number) => number, side: number) =>
+    rangeOf(
+      boxes.flatMap((box) => {
+        const reach = Math.abs(share(box.angle) * box.width) / 2 + 5 * usual;
+        return [Math.max(0, box[axis] - reach), Math.min(side, box[axis] + reach)];
+      }),
+    );
+  const [[x, across], [y, down]] = [extent('x', Math.cos, width), extent('y', Math.sin, height)];
+  return look(models, page, { x, y, width: across, height: down, angle: 0 }, CLEAR / usual);
+};

@@ -1,0 +1,80 @@
+/** The day and the time of a purchase. No clock is asked, so a receipt reads the same on any day. */
+import { plain } from './entries.ts';
+import { best, field, type Field, type Row } from './rows.ts';
+
+const MONTHS = [
+  'jan|ene|gen',
+  'feb|fev',
+  'mar|mrz|mac',
+  'apr|avr|abr',
+  'may|mai|mei|mag',
+  'jun|juin|giu',
+  'jul|juil|lug',
+  'aug|aou|ago|agu|ogo',
+  'sep|set',
+  '[o0]ct|okt|ott',
+  'n[o0]v',
+  'dec|dez|dic|des|dis',
+];
+const NAMED = `(?<name>${MONTHS.join('|')})[a-z]{0,6}`;
+/** A time may follow without a space. */
+const END = String.raw`(?=\d\d?:\d\d|(?![\d/:]|[-.,]\d\d(?!:)))`;
+const YEAR = String.raw`(?<year>20[0-4]\d|199\d|[0-3]\d)${END}`;
+/** With how surely such a text is a date. */
+const FORMS = (
+  [
+    [3, String.raw`(?<!\d)(?<year>20[0-4]\d) ?[-/.年] ?(?<month>\d\d?) ?[-/.月] ?(?<day>\d\d?)${END}`],
+    [3, String.raw`(?<!\d[-/.]?)(?<one>\d\d?) ?(?<mark>[-/.]) ?(?<other>\d\d?) ?\k<mark> ?${YEAR}`],
+    [3, String.raw`(?<![a-z])${NAMED}[-/. ]*(?<day>\d\d?)(?:st|nd|rd|th)?[-/., '’"]+${YEAR}`],
+    [3, String.raw`(?<![\d:])(?<day>\d\d?)(?:st|nd|rd|th| de)?[-/. ']*${NAMED}(?: de)?[-/., '’]*${YEAR}`],
+    [0, String.raw`(?<one>\d\d?)/(?<other>\d\d?)/(?<year>20[0-4]\d|[0-3]\d)`],
+    [0, String.raw`(?<!\d)(?<one>\d\d)[-/., ]{1,2}(?<other>\d\d)[-/., ']{1,2}(?<year>20[0-4]\d)${END}`],
+    [-1, String.raw`\b(?<year>20[0-4]\d)(?<month>\d\d)(?<day>\d\d)\b`],
+  ] as const
+).map(([weight, source]) => ({ weight, pattern: new RegExp(source, 'g') }));
+const TIME = /(?<![\d:])([01]?\d|2[0-3]):([0-5]\d)(?::[0-5]\d)?(?!\d) *(?:([ap])\.?m?\b)?/i;
+const CALLED = /\bdat[eau]|tarikh|tanggal|fecha|日期/;
+const ANOTHER_DAY = /\bexp|valid|until|before|\bdue\b|since|return|thru|through|\bends?\b|effective|gultig/;
+
+const dayOf = (year: number, month: number, day: number): string | undefined => {
+  const date = new Date(Date.UTC(year < 100 ? 2000 + year : year, month - 1, day));
+  return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? date.toISOString().slice(0, 10) : undefined;
+};
+
+const timeIn = ({ text, confidence }: Row): Field<string> | undefined => {
+  const [, hour, minute, half] = TIME.exec(text) ?? [];
+  if (hour === undefined) return undefined;
+  const hours = half === undefined || Number(hour) > 12 ? Number(hour) : (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0);
+  return field(`${String(hours).padStart(2, '0')}:${minute}`, confidence * 0.9);
+};
+
+/** Only the country tells what 03/04 means. Where the currency leaves that open, so does the confidence. */
+export const dateOf = (rows: readonly Row[], currency: Field<string> | undefined): { date?: Field<string>; time?: Field<string> } => {
+  const says = (words: RegExp): boolean => rows.some(({ text }) => words.test(text));
+  const known = currency !== undefined && currency.confidence >= 80;
+  const monthFirst = known
+    ? ['USD', 'CAD', 'PHP'].includes(currency.value)
+    : (currency ? currency.value === 'USD' : says(/\btax\b/i)) && !says(/\b(gst|vat)\b/i);
+  const found = rows.flatMap((row, at) => {
+    const text = plain(row.text);
+    const context = Number(CALLED.test(text)) * 2 + Number(TIME.test(text)) * 1.5 - Number(ANOTHER_DAY.test(text)) * 4;
+    return FORMS.flatMap(({ weight, pattern }) =>
+      [...text.matchAll(pattern)].flatMap(({ groups }) => {
+        const { year, name, month, day, one, other, mark } = groups!;
+        const named = name === undefined ? month : MONTHS.findIndex((names) => new RegExp(names).test(name)) + 1;
+        const ways = [dayOf(Number(year), Number(named ?? other), Number(day ?? one)), dayOf(Number(year), Number(one), Number(other))];
+        const [value, rival] = new Set((monthFirst && mark !== '.' ? ways.toReversed() : ways).filter((way) => way !== undefined));
+        const open = rival !== undefined && mark !== '.' && (!known || currency.value === 'CAD');
+        const score = weight + context + (year!.length === 4 ? 0.5 : 0);
+        return value === undefined
+          ? []
+          : [{ value, at, score, confidence: row.confidence * (open || score < 3 ? 0.7 : rival ? 0.9 : 0.98) }];
+      }),
+    );
+  });
+  const first = best(found);
+  const near = first ? [rows[first.at], rows[first.at + 1], rows[first.at - 1]] : [];
+  const time = [...near, ...rows].map((row) => row && timeIn(row)).find(Boolean);
+  const disputed = first && found.some(({ value, score, at }) => value !== first.value && at !== first.at && score >= first.score - 0.5);
+  return { ...(first && { date: field(first.value, first.confidence * (disputed ? 0.75 : 1)) }), ...(time && { time }) };
+};

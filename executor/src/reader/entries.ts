@@ -1,0 +1,83 @@
+/** A row as a till means it: its amounts, and what its words call them. */
+import type { Row } from './rows.ts';
+
+/** The first that fits counts. A language is added here. */
+const WORDS = [
+  [
+    'aside',
+    /\bsav(ed|ings?)\b|points?\b|suggest|(total|no\.?|number)( of)? ?(qty|quant|items?\b|units)|items? (sold|count)|(card|remaining|previous|new|avail\w*) bal|taxable|supplies/,
+  ],
+  ['change', /\bchange|\bchg due|\bcg\b|\bbaki\b|kembali|ruckgeld|zuruck|\brendu\b|cambio|\bresto\b|troco|找零|釣/],
+  ['total', /(total|amount|amt)\b.*\b(inc|with|after)|\b(rounded|rnd) ?total|total.*rounded/],
+  ['subtotal', /\bs[ua]b\W{0,2}t(o|t|l)|\bsbtl|\bexcl|total.*before|zwischensumme|sous.total|total h\.?t|\bnetto\b|小[计計]/],
+  ['discount', /\bdisc|\bdsc\b|coupon|voucher|\bpromo|rebate|rabatt|remise|descuento|sconto|diskon|优惠|値引/],
+  ['rounding', /\bround(ing| ?off|ed)|\badj|\brnd\b|pembulatan/],
+  ['tax', /(?<![a-z])((sales|state)?tax(es)?|[cs]?gst|vat|sst|hst|pst|tva|iva|btw|mwst|ust|ppn|pb1|pajak)(?![a-z])|税/],
+  ['fee', /\b(tip|gratuity|service|svc|srv|serv|surcharge|delivery|shipping)\b/],
+  ['paid', /tender|received|total paid|\btend\b|gegeben|預/],
+  ['due', /gra?nd ?t|payable|\bdue\b|to pay|\bnett? ?(total|amo?u?n?t)|zu zahlen|a payer|a pagar|\bttc\b|实付|应付/],
+  [
+    'total',
+    /t ?[o0] ?[t1il] ?a ?a?[l1i]|\b(tota|otal|totl?|ttl|tl|bal|balance|amount|amt|jumlah|summe|gesamt\w*|betrag|montant|importe)\b|[合总總] ?[计計]/,
+  ],
+  [
+    'paid',
+    /\b(cash|visa|master(card)?|amex|discover|paid|payment|debit|credit|eft(pos)?|nets|tunai|bayar|karte\w*|especes|efectivo|tarjeta|contanti)\b|^\W*(card|carte|bar|cb)\W*$|[现現]金/,
+  ],
+] as const;
+export type Role = (typeof WORDS)[number][0];
+
+export interface Entry extends Row {
+  /** The text without amounts. */
+  readonly label: string;
+  readonly role: Role | undefined;
+  /** In cents, from left to right. */
+  readonly amounts: readonly number[];
+}
+
+const amount = (number: string): RegExp =>
+  new RegExp(`(?<!\\d[.,/:-]?)(?<before>(?<!-)-(?:[$€£¥]|RM|Rp)?)?${number}(?![\\d/:]| ?%|[.,]\\d)(?<after>-(?![-\\d]))?`, 'g');
+/** Print and camera confuse point and comma, so the number of digits after the mark decides. */
+const WITH_CENTS = amount(
+  String.raw`(?<whole>\d{1,3}(?:[.,']\d{2,3}){0,2}[.,']\d{3}|\d{1,3} \d{3}(?=,)|\d{1,7}|(?<![\w.]))(?: ?\. ?|, ?)(?<cents>\d\d)`,
+);
+const IN_THOUSANDS = amount(String.raw`(?<whole>\d{1,3}(?:[.,] ?\d{3}){1,3}|(?<=(?:[¥₩]|  )-?)\d{1,6}(?=\D?$))`);
+const PLAIN = amount(String.raw`(?<![\w#])(?<whole>\d{1,3}(?:,\d{3}){1,2}|\d{1,6})(?=\D?$)`);
+
+/** In lower case and without accents. */
+export const plain = (text: string): string => text.normalize('NFD').replaceAll(/\p{M}/gu, '').toLowerCase();
+export const hasWord = (text: string): boolean =>
+  /\p{L}{3}|\p{sc=Han}/u.test(text.replaceAll(/\b(EUR|USD|SGD|MYR|CHF|GBP|ZRL|pcs|each|unit)\b/gi, ''));
+
+/** All amounts of a receipt are written in one way. */
+const patternOf = (rows: readonly Row[]): RegExp => {
+  const count = (pattern: RegExp): number => rows.filter(({ text }) => text.search(pattern) >= 0).length;
+  if (count(/\d[.,]\d{3}\D?$|[¥₩]\d+$|\d円/) > count(WITH_CENTS)) return IN_THOUSANDS;
+  return count(WITH_CENTS) > 0 ? WITH_CENTS : PLAIN;
+};
+
+export const entriesOf = (rows: readonly Row[]): readonly Entry[] => {
+  const pattern = patternOf(rows);
+  const entries = rows.map((row): Entry => {
+    const label = row.text.replaceAll(pattern, ' ').replaceAll(/ +/g, ' ').trim();
+    const amounts = [...row.text.matchAll(pattern)].map(({ groups }) => {
+      const { before, whole = '', cents = 0, after } = groups!;
+      const value = Number(whole.replaceAll(/\D/g, '')) * 100 + Number(cents);
+      return (before ?? after) ? 0 - value : value;
+    });
+    return { ...row, label, amounts, role: WORDS.find(([, words]) => words.test(plain(label)))?.[0] };
+  });
+  // An amount may stand a little above or below its label.
+  const loose = new Set(entries.filter(({ label, amounts }) => amounts.length === 1 && !hasWord(label)));
+  const taken = new Set<Entry>();
+  const joined = entries.map((entry, i) => {
+    if (entry.role === undefined || entry.amounts.length > 0) return entry;
+    const [near] = [entries[i + 1], entries[i - 1]]
+      .filter((other): other is Entry => other !== undefined && loose.has(other) && !taken.has(other))
+      .toSorted((a, b) => Math.abs(a.y - entry.y) - Math.abs(b.y - entry.y));
+    if (!near) return entry;
+    taken.add(near);
+    return { ...entry, amounts: near.amounts };
+  });
+  return joined.filter((entry) => !taken.has(entry));
+};

@@ -1,0 +1,73 @@
+/** What was bought: the rows with an amount above the first sum. A name, a quantity and a discount may have rows of their own. */
+import { READING_LIMITS } from '@scs/protocol/reading.ts';
+import { hasWord, type Entry } from './entries.ts';
+import { sumOf } from './picture.ts';
+
+export interface Item {
+  name: string;
+  quantity: number;
+  cents: number;
+  /** From 0 to 1. */
+  readonly confidence: number;
+}
+
+const NO_ITEM = /^\W*(price|description|items?|qty|tel|phone|date|time|table|reg(ular)? price|carried|brought)\b|\d:\d\d/i;
+const TIMES = /(?:^|\s)(\d{1,3}) *(?:[x×@*]|pcs?|stk)(?!\p{L})|(?:^|\s)[x×] ?(\d{1,3})(?:\s|$)/iu;
+
+const nameOf = (label: string): string =>
+  label
+    .replace(TIMES, ' ')
+    .replaceAll(/\b(RM|Rp|EUR|CHF|SR|ZRL?)\b|S?\$|[@€£¥*]|\b\d{6,}\w?\b/g, ' ')
+    .replaceAll(/ +/g, ' ')
+    .trim()
+    .replace(/^\d{1,2} /, '')
+    .replace(/( [!-~]){1,4}$/, '')
+    .slice(0, READING_LIMITS.name)
+    .toWellFormed();
+
+const quantityOf = ({ label, amounts }: Entry): number => {
+  const times = TIMES.exec(label);
+  const numbers = (label.match(/\b\d{1,3}\b/g) ?? []).map(Number);
+  const proven = numbers.find((count) => amounts.slice(0, -1).some((each) => each * count === amounts.at(-1)));
+  return Math.max(1, proven ?? Number(times?.[1] ?? times?.[2] ?? /^\d{1,2} /.exec(label)?.[0] ?? 1));
+};
+
+export const itemsOf = (entries: readonly Entry[]): readonly Item[] => {
+  const items: Item[] = [];
+  const ofItems = (): number => sumOf(items, ({ cents }) => cents);
+  const sums = entries.filter(({ role }) => role === 'subtotal' || role === 'total' || role === 'due').flatMap(({ amounts }) => amounts);
+  let [above, announced] = ['', 1];
+  for (const [i, entry] of entries.entries()) {
+    const { label, role, amounts, confidence } = entry;
+    const [cents, last, name, quantity] = [amounts.at(-1), items.at(-1), nameOf(label), quantityOf(entry)];
+    if (cents === undefined) {
+      if (role !== undefined || NO_ITEM.test(label)) above = '';
+      else if (hasWord(name) && last?.name === '') last.name = name;
+      else if (hasWord(name)) above = name;
+      continue;
+    }
+    // A toothpaste may be called Total, too.
+    const bought =
+      role === undefined ||
+      (role === 'total' &&
+        /^\p{L}+ .*total/iu.test(name) &&
+        cents !== ofItems() &&
+        !sums.includes(ofItems()) &&
+        entries[i + 1]?.role === undefined &&
+        sums.some((sum) => sum > cents + ofItems()));
+    const each = amounts.length === 1 && !hasWord(name) && TIMES.test(label) && above === '';
+    if (role === 'discount' || cents < 0) {
+      if (last && Math.abs(cents) <= last.cents && !sums.includes(ofItems())) last.cents -= Math.abs(cents);
+    } else if (!bought) {
+      if (last && role !== 'aside') break;
+    } else if (each) {
+      if (last?.cents === cents * quantity) last.quantity = quantity;
+      else if (entries[i + 1]?.amounts.at(-1) === cents * quantity) announced = quantity;
+    } else if (cents > 0 && !NO_ITEM.test(label)) {
+      items.push({ name: hasWord(name) ? name : above, quantity: Math.max(quantity, announced), cents, confidence });
+      announced = 1;
+    }
+    above = '';
+  }
+  return items.filter(({ name }) => name !== '').slice(0, READING_LIMITS.items);
+};

@@ -1,0 +1,68 @@
+/** The lines of text in a file, whichever way up its pages are. */
+import { findBoxes } from './boxes.ts';
+import type { Models } from './models.ts';
+import { pagesOf } from './pages.ts';
+import { cut, sumOf, type Box, type Picture } from './picture.ts';
+import { Unreadable } from './unreadable.ts';
+
+export interface Line extends Box {
+  readonly text: string;
+  /** From 0 to 1. */
+  readonly confidence: number;
+}
+
+/** Pixels of a line as the networks take it. */
+const [HIGH, WIDEST] = [48, 3200];
+/** The length of a file's lines, each counted in its own height, bounds the work: a usual receipt has 300. */
+const MOST_TEXT = 15_000;
+const lengthOf = (box: Box): number => Math.max(1, box.width / box.height);
+
+/** The likeliest character of each step, without repeats (greedy decoding of CTC). */
+const spell = (scores: Float32Array, alphabet: readonly string[]): Pick<Line, 'text' | 'confidence'> => {
+  let [text, sum, count, last] = ['', 0, 0, 0];
+  for (let start = 0; start < scores.length; start += alphabet.length) {
+    let best = 0;
+    for (let i = 1; i < alphabet.length && scores[start + best]! <= 0.5; i++) if (scores[start + i]! > scores[start + best]!) best = i;
+    if (best !== 0 && best !== last) [text, sum, count] = [text + alphabet[best]!, sum + scores[start + best]!, count + 1];
+    last = best;
+  }
+  return { text: text.normalize('NFKC').trim(), confidence: count === 0 ? 0 : sum / count };
+};
+
+const recognise = async (models: Models, page: Picture, boxes: readonly Box[]): Promise<readonly Line[]> => {
+  const lines: Line[] = [];
+  for (const box of boxes) {
+    const strip = cut(page, box, Math.min(WIDEST, Math.max(16, Math.round((HIGH * box.width) / box.height))), HIGH);
+    lines.push({ ...box, ...spell(await models.recognition(strip), models.alphabet) });
+  }
+  return lines.filter(({ confidence }) => confidence >= 0.5);
+};
+
+const turned = (box: Box): Box => ({ ...box, angle: box.angle + Math.PI });
+
+/** The longest lines vote. Where they don't agree, they are read both ways. */
+const isUpright = async (models: Models, page: Picture, boxes: readonly Box[]): Promise<boolean> => {
+  const voters = boxes
+    .toSorted((a, b) => b.width - a.width)
+    .slice(0, 12)
+    .map((box) => ({ ...box, width: Math.min(box.width, 5 * box.height) }));
+  let upright = 0;
+  for (const box of voters) upright += (await models.direction(cut(page, box, 4 * HIGH, HIGH)))[0]! / voters.length;
+  if (Math.abs(upright - 0.5) > 0.25) return upright > 0.5;
+  const clarity = async (some: readonly Box[]) =>
+    sumOf(await recognise(models, page, some), (line) => line.text.length * line.confidence ** 4);
+  return (await clarity(voters)) >= (await clarity(voters.map(turned)));
+};
+
+/** Page by page. Throws Unreadable. */
+export const linesOf = async (models: Models, file: Buffer): Promise<readonly (readonly Line[])[]> => {
+  const pages: (readonly Line[])[] = [];
+  let length = 0;
+  for await (const page of pagesOf(file)) {
+    const boxes = await findBoxes(models, page);
+    length += sumOf(boxes, lengthOf);
+    if (length > MOST_TEXT) throw new Unreadable('size', 'The file has far more text than a receipt. Send the pages of the receipt alone.');
+    pages.push(await recognise(models, page, (await isUpright(models, page, boxes)) ? boxes : boxes.map(turned)));
+  }
+  return pages;
+};

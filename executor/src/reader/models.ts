@@ -1,0 +1,78 @@
+/** PaddleOCR's three networks on ONNX Runtime, with one thread (docs/adr/0042). */
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isMainThread } from 'node:worker_threads';
+import type { Picture } from './picture.ts';
+
+/** The checksums are part of the program, so whoever knows the program knows its weights. */
+export const MODEL_FILES = {
+  detection: { name: 'PP-OCRv6_det_small.onnx', sha256: '090f04abcd9d9a7498bc4ebf677e4cb9bdce1fe4197ddb7e529f1ef44e1ff94f' },
+  direction: { name: 'ch_ppocr_mobile_v2.0_cls_mobile.onnx', sha256: 'e47acedf663230f8863ff1ab0e64dd2d82b838fceb5957146dab185a89d6215c' },
+  recognition: { name: 'PP-OCRv6_rec_small.onnx', sha256: '6f327246b50388f3c176ae304bd95767ea6dc0c9ae92153ef8cbe210b3c14884' },
+} as const;
+
+type Network = (picture: Picture) => Promise<Float32Array>;
+export interface Models {
+  /** For each pixel, how likely it lies within text. The sides are multiples of 32. */
+  readonly detection: Network;
+  /** Of a line of 192 by 48 pixels: how likely it is upright, and how likely upside down. */
+  readonly direction: Network;
+  /** Of a line 48 pixels high: for each step from left to right, how likely each character of `alphabet` is. */
+  readonly recognition: Network;
+  /** The first stands for no character. */
+  readonly alphabet: readonly string[];
+}
+
+/** It is the metadata `character` at the end of the file: a protobuf string, after its length. */
+const alphabetOf = (model: Buffer): readonly string[] => {
+  const key = '\n\tcharacter\x12';
+  let [at, length] = [model.lastIndexOf(key) + key.length, 0];
+  for (let shift = 0, more = true; more; shift += 7) {
+    length |= (model[at]! & 127) << shift;
+    more = model[at++]! > 127;
+  }
+  return [
+    '',
+    ...model
+      .toString('utf8', at, at + length)
+      .replace(/\n$/, '')
+      .split('\n'),
+    ' ',
+  ];
+};
+
+/** Throws where a file is missing or is another. */
+export const loadModels = async (folder: string): Promise<Models> => {
+  const weights = (kind: keyof typeof MODEL_FILES): Buffer => {
+    const { name, sha256 } = MODEL_FILES[kind];
+    const bytes = readFileSync(join(folder, name));
+    if (hash('sha256', bytes) !== sha256) throw new Error(`${join(folder, name)} is not the model with the SHA-256 ${sha256}`);
+    return bytes;
+  };
+  const [detection, direction, recognition] = [weights('detection'), weights('direction'), weights('recognition')];
+  // The runtime reports to its maker unless it finds this variable as it loads. It does not see a worker's variables.
+  if (!isMainThread) throw new Error('the reader runs in the main thread of its process');
+  process.env['ORT_DISABLE_TELEMETRY'] = '1';
+  const { InferenceSession, Tensor } = await import('onnxruntime-node');
+  const network = async (bytes: Buffer): Promise<Network> => {
+    const session = await InferenceSession.create(bytes, {
+      intraOpNumThreads: 1,
+      interOpNumThreads: 1,
+      enableMemPattern: false,
+      logSeverityLevel: 3,
+    });
+    return async ({ width, height, grey }) => {
+      const colours = new Float32Array(3 * grey.length);
+      for (let i = 0; i < grey.length; i++) colours[i] = colours[i + grey.length] = colours[i + 2 * grey.length] = grey[i]! / 127.5 - 1;
+      const outputs = await session.run({ [session.inputNames[0]!]: new Tensor('float32', colours, [1, 3, height, width]) });
+      return outputs[session.outputNames[0]!]!.data as Float32Array;
+    };
+  };
+  return {
+    detection: await network(detection),
+    direction: await network(direction),
+    recognition: await network(recognition),
+    alphabet: alphabetOf(recognition),
+  };
+};

@@ -1,0 +1,50 @@
+/** Grey pixels, and parts of them at another size and angle. */
+
+export interface Picture {
+  readonly width: number;
+  readonly height: number;
+  /** Row after row; 0 is black. */
+  readonly grey: Uint8Array;
+}
+/** A rectangle by its middle. Its width runs along `angle`, in radians clockwise. */
+export interface Box {
+  readonly x: number;
+  readonly y: number;
+  readonly width: number;
+  readonly height: number;
+  readonly angle: number;
+}
+
+/** Between pixels, and beyond the edges as at the edge. */
+export const greyAt = ({ width, height, grey }: Picture, atX: number, atY: number): number => {
+  const x = Math.min(Math.max(atX - 0.5, 0), width - 1);
+  const y = Math.min(Math.max(atY - 0.5, 0), height - 1);
+  const right = x - Math.floor(x);
+  const down = y - Math.floor(y);
+  const above = Math.floor(y) * width + Math.floor(x);
+  const below = down > 0 ? above + width : above;
+  const next = right > 0 ? 1 : 0;
+  return (
+    (grey[above]! * (1 - right) + grey[above + next]! * right) * (1 - down) +
+    (grey[below]! * (1 - right) + grey[below + next]! * right) * down
+  );
+};
+
+/** What lies in the box, as a picture of this size. A pixel that stands for many is their mean, so that thin strokes stay. */
+export const cut = (picture: Picture, box: Box, width: number, height: number): Picture => {
+  const samples = Math.min(4, Math.max(1, Math.round(box.height / height)));
+  const [cos, sin] = [Math.cos(box.angle), Math.sin(box.angle)];
+  const sums = new Float32Array(width * height);
+  for (let row = 0; row < height * samples; row++) {
+    const v = ((row + 0.5) / samples / height - 0.5) * box.height;
+    const start = Math.floor(row / samples) * width;
+    for (let column = 0; column < width * samples; column++) {
+      const u = ((column + 0.5) / samples / width - 0.5) * box.width;
+      sums[start + Math.floor(column / samples)]! +=
+        greyAt(picture, box.x + u * cos - v * sin, box.y + u * sin + v * cos) / (samples * samples);
+    }
+  }
+  return { width, height, grey: new Uint8Array(sums) };
+};
+
+export const sumOf = <T>(all: readonly T[], of: (one: T) => number): number => all.reduce((sum, one) => sum + of(one), 0);

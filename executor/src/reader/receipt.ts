@@ -1,0 +1,60 @@
+/** From lines of text to a receipt's fields, or to the finding that they are no receipt. Pure, and the same for any engine's lines. */
+import { READING_LIMITS, type Reading, type ReadReceipt } from '@scs/protocol/reading.ts';
+import { currencyOf } from './currency.ts';
+import { dateOf } from './date.ts';
+import { entriesOf, type Entry } from './entries.ts';
+import { itemsOf } from './items.ts';
+import type { Line } from './lines.ts';
+import { merchantOf } from './merchant.ts';
+import { sumOf } from './picture.ts';
+import { field, rowsOf } from './rows.ts';
+import { taxOf, totalOf } from './total.ts';
+
+const isSum = ({ role, amounts }: Entry): boolean => amounts.length > 0 && (role === 'total' || role === 'due' || role === 'subtotal');
+
+/** A table of taxes at the end repeats the sums without tax. */
+const aboveTaxTable = (entries: readonly Entry[]): readonly Entry[] => {
+  const at = entries.findIndex(({ text }) => /(gst|tax|sst|vat) *(summary|analysis)|netto.*brutto|brutto.*netto/i.test(text));
+  return at > 0 && entries.slice(0, at).some(isSum) ? entries.slice(0, at) : entries;
+};
+
+export const readingOf = (format: ReadReceipt['format'], pages: readonly (readonly Line[])[]): Reading => {
+  const byPage = pages.map(rowsOf);
+  const rows = byPage.flat();
+  const text = rows.map((row) => row.text).join('\n');
+  const document = { format, pages: pages.length, text: text.slice(0, READING_LIMITS.text).toWellFormed() };
+  const none = (message: string): Reading => ({ kind: 'no_receipt', ...document, message });
+  if (rows.length === 0) return none('No text was found. If this is a receipt, take the picture again, closer and in good light.');
+
+  const entries = aboveTaxTable(entriesOf(rows));
+  const items = itemsOf(entries);
+  const ofItems = sumOf(items, ({ cents }) => cents);
+  const [total, currency, merchant] = [totalOf(entries, ofItems), currencyOf(text), merchantOf(entries)];
+  const when = dateOf(rows, currency);
+  // A menu has prices and a letter has a date. A receipt also has the short rows of a till.
+  const ofTill = entries.filter(({ role, amounts, label }) => role !== undefined && amounts.length > 0 && label.length < 40).length;
+  if (!total || ofTill === 0 || ofTill + Number(items.length > 0) + Number(when.date !== undefined) < 2)
+    return none('This does not look like a receipt: no total was found. If it is one, take a picture that shows all of it.');
+  const sums = entries.filter(isSum).map(({ amounts }) => amounts.at(-1)!);
+  if (sums.includes(-total.value) && !sums.includes(total.value))
+    return none('The total is below zero, so this is a refund and no purchase.');
+  const totals = byPage
+    .filter((page) => dateOf(page, currency).date)
+    .map((page) => aboveTaxTable(entriesOf(page)))
+    .filter((page) => page.some(({ role, amounts }) => (role === 'total' || role === 'due') && amounts.length > 0));
+  if (new Set(totals.map((page) => totalOf(page, 0)?.value)).size > 1)
+    return none('Several pages have a date and a total of their own. Save each receipt as a file of its own.');
+
+  const tax = taxOf(entries, total.value, ofItems);
+  const complete = [...sums, total.value, total.value - (tax?.value ?? 0)].includes(ofItems);
+  return {
+    kind: 'receipt',
+    ...document,
+    ...(merchant && { merchant }),
+    ...when,
+    ...(currency && { currency }),
+    total,
+    ...(tax && { tax }),
+    items: items.map((item) => ({ ...item, confidence: field(item, item.confidence * (complete ? 0.95 : 0.7)).confidence })),
+  };
+};

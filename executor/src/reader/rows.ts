@@ -1,0 +1,68 @@
+/** Lines that stand side by side on the paper make a row, also where the paper lies askew or bends. */
+import type { Line } from './lines.ts';
+import { sumOf } from './picture.ts';
+
+export interface Row {
+  /** Two spaces part its lines. */
+  readonly text: string;
+  readonly confidence: number;
+  readonly y: number;
+  readonly height: number;
+}
+
+/** The page is turned upright, and each line moves to the page's middle along the slope of the long lines around it. */
+const levelled = (lines: readonly Line[]): readonly Line[] => {
+  const page = Math.atan2(
+    sumOf(lines, (l) => Math.sin(l.angle) * l.width),
+    sumOf(lines, (l) => Math.cos(l.angle) * l.width),
+  );
+  const [cos, sin] = [Math.cos(page), Math.sin(page)];
+  const upright = lines.map((l) => ({ ...l, x: l.x * cos + l.y * sin, y: l.y * cos - l.x * sin, angle: l.angle - page }));
+  const middle = sumOf(upright, ({ x }) => x) / upright.length;
+  return upright.map((line) => {
+    const weight = (other: Line): number => (other.width / other.height) ** 2 / (1 + ((other.y - line.y) / (4 * line.height)) ** 2) ** 2;
+    const slope = sumOf(upright, (other) => Math.tan(other.angle) * weight(other)) / sumOf(upright, weight);
+    return { ...line, y: line.y - slope * (line.x - middle) };
+  });
+};
+
+/** In heights of a line. */
+const apart = (a: Line, b: Line): number => (2 * Math.abs(a.y - b.y)) / (a.height + b.height);
+const beside = (a: Line, b: Line): boolean =>
+  apart(a, b) < 0.55 && (a.width + b.width) / 2 - Math.abs(a.x - b.x) < 0.6 * Math.min(a.width, b.width);
+
+/** From top to bottom. Lines that are most nearly level join first, and no line joins one above it. */
+export const rowsOf = (page: readonly Line[]): readonly Row[] => {
+  const lines = levelled(page);
+  const rowOf = new Map(lines.map((line) => [line, [line]]));
+  const pairs = lines.flatMap((a, i) => lines.filter((b, j) => j > i && beside(a, b)).map((b) => [a, b] as const));
+  for (const [a, b] of pairs.toSorted((p, q) => apart(...p) - apart(...q))) {
+    const [one, other] = [rowOf.get(a)!, rowOf.get(b)!];
+    if (one === other || !one.every((mine) => other.every((theirs) => beside(mine, theirs)))) continue;
+    one.push(...other);
+    for (const line of other) rowOf.set(line, one);
+  }
+  return [...new Set(rowOf.values())]
+    .map((parts) => ({
+      text: parts
+        .toSorted((a, b) => a.x - b.x)
+        .map(({ text }) => text)
+        .join('  '),
+      confidence: sumOf(parts, (part) => part.confidence * part.width) / sumOf(parts, (part) => part.width),
+      y: sumOf(parts, ({ y }) => y) / parts.length,
+      height: sumOf(parts, ({ height }) => height) / parts.length,
+    }))
+    .toSorted((a, b) => a.y - b.y);
+};
+
+export interface Field<T> {
+  readonly value: T;
+  /** In percent. */
+  readonly confidence: number;
+}
+export const field = <T>(value: T, share: number): Field<T> => ({
+  value,
+  confidence: Math.round(100 * Math.min(0.99, Math.max(0, share))),
+});
+export const best = <T extends { readonly score: number }>(all: readonly T[]): T | undefined =>
+  all.toSorted((a, b) => b.score - a.score)[0];
