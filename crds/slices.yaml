@@ -29,7 +29,7 @@ spec:
         - name: Role
           type: string
           jsonPath: .spec.role
-          description: slice or aggregator.
+          description: slice, aggregator or review.
         - name: Task
           type: string
           jsonPath: .spec.taskName
@@ -104,7 +104,9 @@ spec:
                   enum:
                     - slice
                     - aggregator
-                  description: slice reads a Vault; aggregator sums the outputs of all slices (M2).
+                    - review
+                  description: slice reads a Vault; aggregator sums the outputs of all slices (M2); review runs a challenged slice again
+                    (H3).
                 vault:
                   description: Name of the Vault in this namespace; absent for an aggregator.
                   type: string
@@ -130,7 +132,7 @@ spec:
                 - rule: self == oldSelf
                   message: "spec is immutable: it follows from a certified command"
                   reason: FieldValueForbidden
-                - rule: (self.role == 'slice') == has(self.vault)
+                - rule: (self.role != 'aggregator') == has(self.vault)
                   message: a slice names its Vault, an aggregator names none
             status:
               description: What is so, as far as certified.

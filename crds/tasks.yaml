@@ -1325,6 +1325,9 @@ spec:
                     provisional:
                       type: boolean
                       description: True until its challenge window has ended (T8).
+                    invalid:
+                      description: True once a challenge of it was confirmed (T8).
+                      type: boolean
                   required:
                     - configMap
                     - digest
@@ -1361,7 +1364,7 @@ spec:
                   format: date-time
                 history:
                   description: Each transition.
-                  maxItems: 32
+                  maxItems: 2048
                   type: array
                   items:
                     type: object

@@ -6,7 +6,14 @@
  *
  * No output leaves, not even for the Vault. So a review spends no privacy budget.
  */
-import { audienceCommitment, outputCommitment, sliceEvidenceDigest, type SliceEvidence, type SnapshotInput, type TaskRecord } from '@scs/protocol';
+import {
+  audienceCommitment,
+  outputCommitment,
+  sliceEvidenceDigest,
+  type SliceEvidence,
+  type SnapshotInput,
+  type TaskRecord,
+} from '@scs/protocol';
 import { runningReview, type ReplayReport } from '@scs/protocol/challenge.ts';
 import { timeClass } from '@scs/protocol/size-class.ts';
 import type { ReleasedPart } from '@scs/protocol/task-stages.ts';

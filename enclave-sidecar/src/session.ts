@@ -142,7 +142,10 @@ const knowsUs =
   };
 
 /** Attests this enclave and has the masters decide its keys. */
-export const becomeReady = async (session: Session, shows = knowsUs(session)): Promise<{ readonly decided: Decided; readonly attestation: Attestation }> => {
+export const becomeReady = async (
+  session: Session,
+  shows = knowsUs(session),
+): Promise<{ readonly decided: Decided; readonly attestation: Attestation }> => {
   session.enter('attesting');
   const { task, role, subject, keys } = session;
   const attestation = await attestWithRetry(session);

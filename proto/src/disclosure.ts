@@ -52,6 +52,8 @@ export const checkResult = async (task: DispatchedTask, sealed: Uint8Array, secr
 
 /** The same for the master with that durable seed. */
 export const checkDisclosed = async (task: DispatchedTask, sealed: Uint8Array, disclosure: string, seed: string): Promise<ProofFinding> => {
-  const secret = await open(sealPrivateKeyOf(seed), 'disclosure', unpackSealed(fromHex(disclosure)), envelopeAad(task.envelope)).catch(unfit);
+  const secret = await open(sealPrivateKeyOf(seed), 'disclosure', unpackSealed(fromHex(disclosure)), envelopeAad(task.envelope)).catch(
+    unfit,
+  );
   return secret ? checkResult(task, sealed, secret) : 'DisclosureUnfit';
 };

@@ -113,7 +113,12 @@ export const messageSecret = async (privateKey: string, { enc }: Sealed): Promis
   }
 };
 /** As `open`, for whoever has the `messageSecret` and no private key. */
-export const openBySecret = async (secret: Uint8Array, purpose: SealPurpose, { enc, ciphertext }: Sealed, aad: Uint8Array): Promise<Uint8Array> => {
+export const openBySecret = async (
+  secret: Uint8Array,
+  purpose: SealPurpose,
+  { enc, ciphertext }: Sealed,
+  aad: Uint8Array,
+): Promise<Uint8Array> => {
   const kem = Object.assign(new DhkemX25519HkdfSha256(), { decap: () => Promise.resolve(owned(secret)) });
   const told = new CipherSuite({ kem, kdf: new Hkdf(), aead: new Aes256Gcm() });
   // The library asks for a key, which only `decap` would read.

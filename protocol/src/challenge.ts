@@ -53,7 +53,11 @@ export interface NamedChallenge {
   readonly spec: ChallengeSpec;
 }
 /** What the challenger signs. */
-export const challengeTerms = ({ namespace, name, spec: { signature: _, ...spec } }: NamedChallenge): NamedChallenge => ({ namespace, name, spec });
+export const challengeTerms = ({ namespace, name, spec: { signature: _, ...spec } }: NamedChallenge): NamedChallenge => ({
+  namespace,
+  name,
+  spec,
+});
 /** A challenge is known by what was signed, so presenting it again changes nothing. */
 export const challengeId = (challenge: NamedChallenge): string => digest('challenge', encodeCanonical(challengeTerms(challenge)));
 

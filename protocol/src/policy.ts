@@ -79,7 +79,9 @@ export const Policy = z.strictObject({
   }),
   windows: Windows,
   /** H4: the bond as a part of the task's charge, and the challenger's part of a penalty. */
-  challenges: z.strictObject({ bondBasisPoints: z.int().min(100).max(1_000_000), shareBasisPoints: basisPoints.max(5_000) }).exactOptional(),
+  challenges: z
+    .strictObject({ bondBasisPoints: z.int().min(100).max(1_000_000), shareBasisPoints: basisPoints.max(5_000) })
+    .exactOptional(),
   settlement: z.strictObject({
     /** A batch is cut at this many tasks, or this long after its first. */
     maxTasks: z.int().min(1).max(10_000),
@@ -118,7 +120,18 @@ export const Policy = z.strictObject({
         /** The least `tcbEvaluationDataNumber` of Intel's collateral. */
         minimumEvaluation: z.int().min(0).exactOptional(),
         /** Intel's ratings that count beside UpToDate. */
-        tolerate: z.array(z.enum(['SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded', 'OutOfDate', 'OutOfDateConfigurationNeeded'])).max(5).exactOptional(),
+        tolerate: z
+          .array(
+            z.enum([
+              'SWHardeningNeeded',
+              'ConfigurationNeeded',
+              'ConfigurationAndSWHardeningNeeded',
+              'OutOfDate',
+              'OutOfDateConfigurationNeeded',
+            ]),
+          )
+          .max(5)
+          .exactOptional(),
       })
       .exactOptional(),
     /** HOST_DATA values (agent policy and image digests, A2), hex of 32 bytes. Hardware needs a listed one; without a list the simulated enclave's is zero. */

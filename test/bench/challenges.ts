@@ -14,11 +14,16 @@ import { processorMs } from './machine.ts';
 import type { Report } from './report.ts';
 
 const TASKS = 30;
-const verified = (world: World, name: string): string => world.runTo(world.submit(aTask().named(name).epsilon('0.02')), 'awaiting_settlement').uid;
+const verified = (world: World, name: string): string =>
+  world.runTo(world.submit(aTask().named(name).epsilon('0.02')), 'awaiting_settlement').uid;
 
 /** Runs other tasks to their end. Gives their log time, and a function that times their blocks once more. */
 const otherTasks = (world: World, name: string) => {
-  const { state: from, time, blocks: { length } } = world;
+  const {
+    state: from,
+    time,
+    blocks: { length },
+  } = world;
   const uids = Array.from({ length: TASKS }, (_, i) => verified(world, `${name}-${i}`));
   world.settle();
   assert(uids.every((uid) => world.task(uid).state === 'completed'));
@@ -55,11 +60,19 @@ export const challenges = (quick: boolean): Promise<Report> => {
   const [aloneMs, besideMs] = [median(runs.map(([ms]) => ms)), median(runs.map(([, ms]) => ms))];
   const rows = [
     ['0', '0', `${digits(aloneMs)} ms`, '1', seconds(alone.batchedMs)],
-    [digits(ids.length, 4), `${states.filter((state) => state === 'reviewing').length}`, `${digits(besideMs)} ms`, times(besideMs, aloneMs), seconds(beside.batchedMs)],
+    [
+      digits(ids.length, 4),
+      `${states.filter((state) => state === 'reviewing').length}`,
+      `${digits(besideMs)} ms`,
+      times(besideMs, aloneMs),
+      seconds(beside.batchedMs),
+    ],
   ];
   return Promise.resolve({
     name: 'challenges',
-    work: [`${TASKS} tasks over three Vaults go from admission to settlement, in the rules alone. Their blocks are applied five times more, with each state root. The figure is the median processor time.`],
+    work: [
+      `${TASKS} tasks over three Vaults go from admission to settlement, in the rules alone. Their blocks are applied five times more, with each state root. The figure is the median processor time.`,
+    ],
     tables: [{ head: ['open challenges', 'reviews that run', 'another task', 'times', 'log time to its batch'], rows }],
   });
 };
@@ -68,7 +81,11 @@ export const review = async (quick: boolean, attach: boolean): Promise<Report> =
   const { group, submitter, kubeconfig, stop } = await stageOf(attach);
   const kubectl = await kubectlOf(kubeconfig);
   const once = async (name: string): Promise<number> => {
-    await submit({ group, as: { roastery: submitter, stranger: '' } }, name, campaign((spec) => void (spec.privacy.epsilon = '0.02')));
+    await submit(
+      { group, as: { roastery: submitter, stranger: '' } },
+      name,
+      campaign((spec) => void (spec.privacy.epsilon = '0.02')),
+    );
     await followTo({ kubectl }, name, 'awaiting_settlement', 300_000);
     const start = Date.now();
     const as = ['--keys', group.keys('submitter-roastery'), '--kubeconfig', submitter, '-n', 'roastery'];
@@ -77,11 +94,19 @@ export const review = async (quick: boolean, attach: boolean): Promise<Report> =
   };
   try {
     const runs: number[] = [];
-    while (runs.length < (quick ? 1 : 3)) runs.push(await step(`review ${runs.length + 1}`, () => once(`review-${Date.now().toString(36)}`)));
+    while (runs.length < (quick ? 1 : 3))
+      runs.push(await step(`review ${runs.length + 1}`, () => once(`review-${Date.now().toString(36)}`)));
     return {
       name: 'review',
-      work: [`The embedded cluster with the demo's system and data. The whole result of the campaign's query is challenged ${runs.length} times. The time runs from the command until it prints the verdict.`],
-      tables: [{ head: ['review', 'median', 'least', 'most'], rows: [['three slices in new pods', ...[median(runs), Math.min(...runs), Math.max(...runs)].map(seconds)]] }],
+      work: [
+        `The embedded cluster with the demo's system and data. The whole result of the campaign's query is challenged ${runs.length} times. The time runs from the command until it prints the verdict.`,
+      ],
+      tables: [
+        {
+          head: ['review', 'median', 'least', 'most'],
+          rows: [['three slices in new pods', ...[median(runs), Math.min(...runs), Math.max(...runs)].map(seconds)]],
+        },
+      ],
     };
   } finally {
     stop();

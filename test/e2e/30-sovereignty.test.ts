@@ -13,6 +13,7 @@ import { down } from '../cluster/cluster.ts';
 import type { Enterprise } from '../demo/data.ts';
 import { example, followTo, followToEnd, manifestFile, setUp, slicePods, submit, type Scene, type TaskManifest } from '../demo/scenario.ts';
 import { diagnose, importFile, installEnterprise, SYSTEM, until } from '../demo/system.ts';
+import { challengeStory } from './challenges/story.ts';
 import { approve, publicPorts } from './governance.ts';
 import { activationKey, activations, ask, startCoupons, type Request } from './sovereignty/coupons.ts';
 import { NAMED, RECEIPTS, trueAudience, trueSpending, type People } from './sovereignty/people.ts';
@@ -286,3 +287,6 @@ test('everything settles; no subject in logs, status or events', async () => {
     );
   expect(await kubectl('get', 'tasks,vaults,slices,events', '-A', '-o', 'json')).not.toMatch(/"(ann|bea|cem|(alder|birch|cedar)-\d+)"/);
 });
+
+// It comes last, because it leaves lying images and slashed stakes behind.
+describe('challenges', () => challengeStory(() => scene));

@@ -67,7 +67,9 @@ beforeAll(async () => {
     secrets: { 'actor.key': seed, 'result.key': result.privateKey },
   });
   await writeFile(at('genesis.bin'), encodeGenesis(group.genesis));
-  const purchases = HOUSEHOLDS.flatMap((subject, i) => ['COFFEE', 'TEAS'].slice(0, 1 + (i % 2)).map((commodity) => ({ ...bought(subject), commodity })));
+  const purchases = HOUSEHOLDS.flatMap((subject, i) =>
+    ['COFFEE', 'TEAS'].slice(0, 1 + (i % 2)).map((commodity) => ({ ...bought(subject), commodity })),
+  );
   const consents = HOUSEHOLDS.map((subject) => ({ ...granted(subject), usage: 'training' as const }));
   for (const name of enterprises) {
     const store = await openStore(at(name), { vault: `${name}/shoppers` });
@@ -87,10 +89,17 @@ test('H3, H5: honest work replays after an erasure, at no cost in privacy, and t
   const alder = stores.get('alder')!;
   await alder.erase('h0');
   const before = await spent(alder);
-  expect(await closed(manifest)).toMatchObject({ state: 'closed_without_penalty', reason: 'ReplayMatches', bondState: expect.stringMatching(/forfeited|taken/) });
+  expect(await closed(manifest)).toMatchObject({
+    state: 'closed_without_penalty',
+    reason: 'ReplayMatches',
+    bondState: expect.stringMatching(/forfeited|taken/),
+  });
   expect(await spent(alder)).toEqual(before);
   await expect(challenge('honest', '--target', 'aggregation', '--disclose')).rejects.toThrow('Nothing was sent');
-  expect(await closed({ ...manifest, metadata: { ...manifest.metadata, name: 'copied' } })).toMatchObject({ state: 'refused', reason: 'SignatureInvalid' });
+  expect(await closed({ ...manifest, metadata: { ...manifest.metadata, name: 'copied' } })).toMatchObject({
+    state: 'refused',
+    reason: 'SignatureInvalid',
+  });
 });
 
 test('H2: a round replays from the model that it started with', async () => {
@@ -100,7 +109,9 @@ test('H2: a round replays from the model that it started with', async () => {
 
 test('H1, T8: a slice that lies by one is found, and the result is invalid', async () => {
   await submit('lie-by-birch');
-  expect(await challenge('lie-by-birch')).toMatch(/opened .*\nreviewing .*\nconfirmed +The replay of birch\/shoppers gives another .*\napproved +Enterprise birch loses 30% of its stake. The bond .*\npenalty_recorded /);
+  expect(await challenge('lie-by-birch')).toMatch(
+    /opened .*\nreviewing .*\nconfirmed +The replay of birch\/shoppers gives another .*\napproved +Enterprise birch loses 30% of its stake. The bond .*\npenalty_recorded /,
+  );
   await until('the Task shows it', async () => (await plugin('status', 'task/lie-by-birch')).includes(', invalid'));
   await expect(plugin('result', 'task/lie-by-birch')).rejects.toThrow('ChallengeConfirmed');
   await expect(plugin('verify', 'task/lie-by-birch')).rejects.toThrow('no valid result');

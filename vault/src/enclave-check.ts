@@ -30,7 +30,12 @@ export const reviewerRefusal = async (record: TaskRecord, sealKey: string, judge
   return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
 };
 
-const attestationRefusal = (enclave: EnclaveRecord, record: TaskRecord, judge: Judge, period: ReturnType<typeof periodOf>): Refusal | undefined => {
+const attestationRefusal = (
+  enclave: EnclaveRecord,
+  record: TaskRecord,
+  judge: Judge,
+  period: ReturnType<typeof periodOf>,
+): Refusal | undefined => {
   const { genesis, genesisDigest, manifest } = judge;
   const { attestation } = enclave;
   if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');

@@ -9,16 +9,27 @@ import type { Proof } from '../proof.ts';
 import { readableRecord } from '../verify/task-record.ts';
 
 /** One entry for each master; undefined if the result gives no cause. Throws CliError. */
-export const disclosureOf = async ({ bundle }: Proof, keys: string, genesis: Genesis, isAllowed: boolean): Promise<string[] | undefined> => {
+export const disclosureOf = async (
+  { bundle }: Proof,
+  keys: string,
+  genesis: Genesis,
+  isAllowed: boolean,
+): Promise<string[] | undefined> => {
   const task = readableRecord(bundle.task.value);
-  if (!task?.masked || !wasDispatched(task)) throw new CliError('NotReplayable', 'The task ran before version 3 of the protocol, and its sum has no proof.');
+  if (!task?.masked || !wasDispatched(task))
+    throw new CliError('NotReplayable', 'The task ran before version 3 of the protocol, and its sum has no proof.');
   const secret = await messageSecret(await readSeed(keys, 'result.key'), unpackSealed(bundle.sealed)).catch((cause: unknown) => {
     if (cause instanceof SealError) return new Uint8Array();
     throw cause;
   });
   const finding = await checkResult(task, bundle.sealed, secret);
   if (finding === 'ProofHolds') return undefined;
-  if (finding === 'DisclosureUnfit') throw new CliError('ResultKeyWrong', 'The result does not open with this key, so it can not be shown to the masters.');
-  if (!isAllowed) throw new CliError('DisclosureMissing', "The aggregator's proof fails. The masters must read this one result to confirm that: allow it with --disclose.");
+  if (finding === 'DisclosureUnfit')
+    throw new CliError('ResultKeyWrong', 'The result does not open with this key, so it can not be shown to the masters.');
+  if (!isAllowed)
+    throw new CliError(
+      'DisclosureMissing',
+      "The aggregator's proof fails. The masters must read this one result to confirm that: allow it with --disclose.",
+    );
   return Promise.all(genesis.masters.map(({ publicKey }) => discloseTo(publicKey, task, secret)));
 };

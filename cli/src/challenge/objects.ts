@@ -32,7 +32,8 @@ export const presentChallenge = async (invocation: Invocation, body: Challenge, 
       [told, quiet] = [told + 1, 1];
     }
     if (told > 0 && !toEnd) return;
-    if (quiet % QUIET_LOOKS === 0) err(`Still ${history.at(-1)?.state ?? 'waiting for the masters'}. The challenge goes on if you stop this command.`);
+    if (quiet % QUIET_LOOKS === 0)
+      err(`Still ${history.at(-1)?.state ?? 'waiting for the masters'}. The challenge goes on if you stop this command.`);
     await sleep(LOOK_MS, signal);
   }
 };

@@ -27,7 +27,13 @@ const askedOf = ({ text, required }: Invocation) => {
   const [vault, round, maxBond] = [text('vault'), text('round'), text('max-bond')];
   const target = text('target') ?? (vault ? 'slice' : round ? 'round' : 'result');
   const reason = required('reason').replaceAll(/\s+/g, ' ').trim();
-  const { data, error } = Asked.safeParse({ target, reason, ...(vault && { vault }), ...(round && { round: Number(round) }), ...(maxBond && { maxBond }) });
+  const { data, error } = Asked.safeParse({
+    target,
+    reason,
+    ...(vault && { vault }),
+    ...(round && { round: Number(round) }),
+    ...(maxBond && { maxBond }),
+  });
   if (!data) throw new UsageError(USAGE[String(error.issues[0]?.path[0])] ?? error.message);
   if ((target === 'slice') !== (vault !== undefined)) throw new UsageError('--target slice and --vault NAMESPACE/NAME go together.');
   return data;
@@ -57,7 +63,10 @@ const disclosureFor = async (invocation: Invocation, kube: KubeAccess, task: Tas
   const proof = await proofOf({ ...invocation, positionals: [holder] })(() => kube);
   const disclosure = await disclosureOf(proof, keys, genesis, invocation.flag('disclose'));
   if (!disclosure && target === 'aggregation')
-    throw new CliError('ProofHolds', 'The result is the sum of what the Vaults released, so this challenge would cost its bond. Nothing was sent.');
+    throw new CliError(
+      'ProofHolds',
+      'The result is the sum of what the Vaults released, so this challenge would cost its bond. Nothing was sent.',
+    );
   return disclosure && { disclosure };
 };
 
@@ -109,7 +118,8 @@ ${KUBE_HELP}`,
     const metadata = { namespace: kube.namespace, name: invocation.text('name') ?? `${name}-${nonce.slice(0, 5)}` };
     const signature = signStatement(seed, 'challenge.open', genesisDigest(genesis), challengeTerms({ ...metadata, spec }));
     const signed = { apiVersion: API_VERSION, kind: 'Challenge', metadata, spec: { ...spec, signature } };
-    if (invocation.flag('dry-run')) invocation.out(stringify(signed, { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', lineWidth: 0 }).trimEnd());
+    if (invocation.flag('dry-run'))
+      invocation.out(stringify(signed, { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', lineWidth: 0 }).trimEnd());
     else await presentChallenge(invocation, signed, !invocation.flag('no-wait'));
   },
 };

@@ -139,7 +139,10 @@ test.each([
   ['overdue', 'create'],
   ['ended', 'delete'],
 ] as const)('H3: a review that is %s and has lost its pod: %s', (stage, pod) => {
-  const challenged = { ...record('challenged', 'released'), reviews: [{ challenge: '', step: 'alder/shoppers', enterprise, stage, deadline: 0 }] };
+  const challenged = {
+    ...record('challenged', 'released'),
+    reviews: [{ challenge: '', step: 'alder/shoppers', enterprise, stage, deadline: 0 }],
+  };
   const of = slice('slice', 1);
   const review: Slice = { ...of, metadata: { ...of.metadata, name: 'review-coffee-u1-shoppers' }, spec: { ...of.spec, role: 'review' } };
   expect(decideSlice({ slice: review, record: challenged, enterprise, pod: undefined, notBefore: 0 }, 0).pod).toBe(pod);

@@ -3,19 +3,48 @@ import { z } from 'zod';
 import { Address, Condition, Decimal, Hex, Proof, Timestamp, type Resource } from './common.ts';
 
 export const challengeTargets = ['slice', 'round', 'aggregation', 'result'] as const;
-export const challengeStates = ['refused', 'opened', 'reviewing', 'confirmed', 'not_confirmed', 'approved', 'penalty_recorded', 'closed_without_penalty'] as const;
+export const challengeStates = [
+  'refused',
+  'opened',
+  'reviewing',
+  'confirmed',
+  'not_confirmed',
+  'approved',
+  'penalty_recorded',
+  'closed_without_penalty',
+] as const;
 export type ChallengeState = (typeof challengeStates)[number];
 
 export const ChallengeSpec = z.strictObject({
-  task: z.string().regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/).max(253).describe('Name of the Task.'),
-  taskUid: z.string().regex(/^[0-9a-f-]{1,64}$/).max(64).describe('Uid of the Task.'),
-  target: z.enum(challengeTargets).describe("What is doubted: one Vault's slice, a round of a training, the aggregation, or the whole result."),
-  vault: z.string().regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/).max(127).exactOptional().describe('The Vault of the slice, as namespace/name.'),
+  task: z
+    .string()
+    .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
+    .max(253)
+    .describe('Name of the Task.'),
+  taskUid: z
+    .string()
+    .regex(/^[0-9a-f-]{1,64}$/)
+    .max(64)
+    .describe('Uid of the Task.'),
+  target: z
+    .enum(challengeTargets)
+    .describe("What is doubted: one Vault's slice, a round of a training, the aggregation, or the whole result."),
+  vault: z
+    .string()
+    .regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/)
+    .max(127)
+    .exactOptional()
+    .describe('The Vault of the slice, as namespace/name.'),
   round: z.int().min(1).max(1000).exactOptional().describe('Number of the round of a training. Default: the last verified one.'),
   reason: z.string().min(1).max(500).describe('Why the challenger doubts it. All members can read this.'),
   challenger: Address.exactOptional().describe('Actor whose escrow holds the bond. Absent where the masters opened the challenge.'),
   maxBond: Decimal.exactOptional().describe('The most SYM that the challenger is willing to bond.'),
-  disclosure: z.array(Hex(80)).min(3).max(3).exactOptional().describe('The key of this one result, sealed to each master, so that they can check its proof.'),
+  disclosure: z
+    .array(Hex(80))
+    .min(3)
+    .max(3)
+    .exactOptional()
+    .describe('The key of this one result, sealed to each master, so that they can check its proof.'),
   nonce: Hex(16).exactOptional().describe('Tells this challenge from an earlier one with the same words.'),
   signature: Hex(64).exactOptional().describe("The challenger's signature over namespace, name and the other fields."),
 });
@@ -31,7 +60,10 @@ export const ChallengeStatus = z
     ...step,
     bond: Decimal.describe('The bond in SYM.'),
     bondState: z.enum(['locked', 'returned', 'forfeited', 'taken']).describe('A forfeited bond is taken when its batch is on the chain.'),
-    history: z.array(z.object({ ...step, time: Timestamp.describe('When, in log time.') })).max(8).describe('Each step so far.'),
+    history: z
+      .array(z.object({ ...step, time: Timestamp.describe('When, in log time.') }))
+      .max(8)
+      .describe('Each step so far.'),
     observedGeneration: z.int().min(0).describe('Generation of the spec that this status is about.'),
     conditions: z.array(Condition).max(16).describe('Closed is True once nothing more follows.'),
     proof: Proof.describe("The masters' certified entry of the challenge."),
@@ -45,7 +77,8 @@ export const challengeDefinition = {
   plural: 'challenges',
   shortNames: ['chl'],
   namespaced: true,
-  description: 'A signed objection to a verified result, against a bond. kubectl symphony challenge writes it. The status is what the masters certified.',
+  description:
+    'A signed objection to a verified result, against a bond. kubectl symphony challenge writes it. The status is what the masters certified.',
   spec: z.object(ChallengeSpec.shape),
   status: ChallengeStatus,
   columns: [

@@ -6,7 +6,9 @@ export const SliceSpec = z.object({
   taskUid: z.string().min(1).max(64).describe('Uid of the task.'),
   taskName: z.string().min(1).max(253).describe('Name of the task, for people.'),
   taskNamespace: z.string().min(1).max(63).describe('Namespace of the task, for people.'),
-  role: z.enum(['slice', 'aggregator', 'review']).describe('slice reads a Vault; aggregator sums the outputs of all slices (M2); review runs a challenged slice again (H3).'),
+  role: z
+    .enum(['slice', 'aggregator', 'review'])
+    .describe('slice reads a Vault; aggregator sums the outputs of all slices (M2); review runs a challenged slice again (H3).'),
   vault: z.string().max(253).optional().describe('Name of the Vault in this namespace; absent for an aggregator.'),
   envelopeDigest: DigestHex.describe('Digest of the certified task envelope (E2).'),
   deadline: Timestamp.describe('Until when its output is paid, in log time (M4).'),

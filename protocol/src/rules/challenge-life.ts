@@ -25,7 +25,12 @@ const transitions: Readonly<Record<ChallengeState, readonly ChallengeState[]>> =
 export const hasClosed = (state: ChallengeState): boolean => transitions[state].length === 0;
 
 /** Writes the record with its first step, and returns its id. */
-export const beginChallenge = (draft: Draft, challenge: NamedChallenge & Pick<ChallengeRecord, 'bond'>, step: ChallengeStep, { time }: RuleContext): string => {
+export const beginChallenge = (
+  draft: Draft,
+  challenge: NamedChallenge & Pick<ChallengeRecord, 'bond'>,
+  step: ChallengeStep,
+  { time }: RuleContext,
+): string => {
   const id = challengeId(challenge);
   draft.put('challenge', id, { ...challenge, id, state: step.state, history: [{ ...step, time }] });
   return id;

@@ -41,10 +41,14 @@ const taskOf = (state: Readable, { task: name, taskUid, target, round }: Challen
 
 const inWindow = (task: TaskRecord, now: number): DispatchedTask | Refusal => {
   const { name, state } = task;
-  if (!wasDispatched(task) || task.evidence === undefined) return no('NoResult', `Task ${name} is ${state} and has no verified result to challenge.`);
+  if (!wasDispatched(task) || task.evidence === undefined)
+    return no('NoResult', `Task ${name} is ${state} and has no verified result to challenge.`);
   if (state === 'rejected') return no('AlreadyChallenged', `The result of task ${name} has been found invalid already.`);
-  if (task.readyAt !== undefined || now >= (task.windowEnd ?? task.deadline)) return no('WindowClosed', `The challenge window of task ${name} has ended, and its result is final.`);
-  return isReplayable(task) ? task : no('NotReplayable', 'Only queries, computations and rounds that ran under version 3 of the protocol replay byte for byte.');
+  if (task.readyAt !== undefined || now >= (task.windowEnd ?? task.deadline))
+    return no('WindowClosed', `The challenge window of task ${name} has ended, and its result is final.`);
+  return isReplayable(task)
+    ? task
+    : no('NotReplayable', 'Only queries, computations and rounds that ran under version 3 of the protocol replay byte for byte.');
 };
 
 const stepsOf = (task: DispatchedTask, { target, vault, disclosure, challenger }: ChallengeSpec): readonly Doubted[] | Refusal => {
@@ -57,7 +61,12 @@ const stepsOf = (task: DispatchedTask, { target, vault, disclosure, challenger }
   if (vault !== undefined) return no('TargetUnknown', `A Vault goes with the target slice, not with ${target}.`);
   const sum = disclosure && challenger === task.spec.submitter ? [{ step: AGGREGATION, enterprise: aggregatorOf(task) }] : [];
   if (target !== 'aggregation') return [...slices, ...sum];
-  return sum.length > 0 ? sum : no('DisclosureMissing', 'The masters have checked all that is public of this sum. The rest of its proof is in the sealed result, which only the submitter can disclose to them.');
+  return sum.length > 0
+    ? sum
+    : no(
+        'DisclosureMissing',
+        'The masters have checked all that is public of this sum. The rest of its proof is in the sealed result, which only the submitter can disclose to them.',
+      );
 };
 
 /** A step is reviewed once, and nobody earns a share of their own penalty. */
@@ -65,19 +74,33 @@ const leftToReview = (task: TaskRecord, steps: readonly Doubted[], own: readonly
   const ofOthers = steps.filter(({ enterprise }) => !own.includes(enterprise));
   if (ofOthers.length === 0) return no('OwnWork', 'Neither the enterprise that did the work nor its affiliates may challenge it.');
   const left = ofOthers.filter(({ step }) => !task.reviews?.some((review) => review.step === step));
-  return left.length > 0 ? left : no('AlreadyChallenged', `Another challenge covers that part of task ${task.name}. Each part is reviewed once.`);
+  return left.length > 0
+    ? left
+    : no('AlreadyChallenged', `Another challenge covers that part of task ${task.name}. Each part is reviewed once.`);
 };
 
 const bondFor = (state: Readable, task: TaskRecord, account: string, { maxBond }: ChallengeSpec, ctx: RuleContext): bigint | Refusal => {
   const policy = policyOf(ctx, task.policyVersion);
   const bond = ((task.charge ?? 0n) * BigInt(challengePolicy(policy).bondBasisPoints)) / 10_000n || 1n;
-  if (maxBond !== undefined && bond > parseSym(maxBond)) return no('BondAboveMaximum', `The bond is ${formatSym(bond)} SYM, above maxBond ${maxBond}.`);
+  if (maxBond !== undefined && bond > parseSym(maxBond))
+    return no('BondAboveMaximum', `The bond is ${formatSym(bond)} SYM, above maxBond ${maxBond}.`);
   const escrow = state.get('escrow', account);
   const free = escrow ? freeOf(escrow) : 0n;
-  return bond <= free ? bond : no('BondMissing', `The bond is ${formatSym(bond)} SYM, and the escrow has ${formatSym(free)} SYM free. Fund it: kubectl symphony fund.`);
+  return bond <= free
+    ? bond
+    : no(
+        'BondMissing',
+        `The bond is ${formatSym(bond)} SYM, and the escrow has ${formatSym(free)} SYM free. Fund it: kubectl symphony fund.`,
+      );
 };
 
-const accept = (draft: Draft, { namespace, name, spec }: Open, account: string, found: TaskRecord, ctx: RuleContext): Refusal | undefined => {
+const accept = (
+  draft: Draft,
+  { namespace, name, spec }: Open,
+  account: string,
+  found: TaskRecord,
+  ctx: RuleContext,
+): Refusal | undefined => {
   const task = inWindow(found, ctx.time);
   if ('reason' in task) return task;
   const named = stepsOf(task, spec);
@@ -97,7 +120,8 @@ export const openChallenge = (draft: Draft, command: Open, ctx: RuleContext): Fa
   if (!isSince(draft, THIRD_PROTOCOL)) return tooEarly('a challenge', THIRD_PROTOCOL);
   const { namespace, name, spec } = command;
   const { challenger, signature } = spec;
-  if (challenger === undefined || signature === undefined) return fault('SignatureInvalid', 'the challenge is not signed; kubectl symphony challenge --dry-run writes a signed one');
+  if (challenger === undefined || signature === undefined)
+    return fault('SignatureInvalid', 'the challenge is not signed; kubectl symphony challenge --dry-run writes a signed one');
   const actor = draft.get('actor', challenger);
   if (actor?.state !== 'active') return fault('ActorUnknown', `no active actor is registered at ${challenger}`);
   if (!statementFits(actor.publicKey, 'challenge.open', ctx.genesisDigest, challengeTerms(command), signature))

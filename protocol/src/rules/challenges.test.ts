@@ -19,7 +19,8 @@ const SLICE = { target: 'slice', vault: VAULT } as const;
 const SUM: Partial<ChallengeSpec> = { target: 'aggregation', disclosure: ['00', '01', '02'] };
 const { executionMs, challengeMs } = aGenesis().policy.windows;
 
-const verified = (world: World, name = 'coffee'): string => world.runTo(world.submit(aTask().named(name).epsilon('0.1')), 'awaiting_settlement').uid;
+const verified = (world: World, name = 'coffee'): string =>
+  world.runTo(world.submit(aTask().named(name).epsilon('0.1')), 'awaiting_settlement').uid;
 const scene = (world = World.ready()) => ({ world, uid: verified(world) });
 const under = (world: World, prefix: string) => [...world.state.map.keys()].filter((key) => key.startsWith(prefix)).toSorted();
 const slashes = (world: World) => under(world, 'slash/').map((key) => decodeSlash(world.state.map.get(key)!));
@@ -37,9 +38,17 @@ describe('a confirmed challenge', () => {
     for (const vault of vaultNames) replay(world, uid, vault, vault === VAULT ? 'ReplayDiffers' : 'ReplayMatches');
     expect(world.state.must('challenge', id).state).toBe('approved');
     world.settle();
-    expect(steps(world, id)).toEqual(['opened BondLocked', 'reviewing Replaying', 'confirmed ReplayDiffers', 'approved PenaltyDecided', 'penalty_recorded PenaltyOnChain']);
+    expect(steps(world, id)).toEqual([
+      'opened BondLocked',
+      'reviewing Replaying',
+      'confirmed ReplayDiffers',
+      'approved PenaltyDecided',
+      'penalty_recorded PenaltyOnChain',
+    ]);
     expect(world.task(uid)).toMatchObject({ state: 'rejected', charge: 0n, rejection: { code: 'ChallengeConfirmed' } });
-    expect(slashes(world)).toMatchObject([{ offender: world.address('alder'), offence: 'confirmed_challenge', challenger: world.address('stranger'), share: 2000n }]);
+    expect(slashes(world)).toMatchObject([
+      { offender: world.address('alder'), offence: 'confirmed_challenge', challenger: world.address('stranger'), share: 2000n },
+    ]);
     expect([escrow(world), escrow(world, 'stranger')]).toMatchObject([UNTOUCHED, UNTOUCHED]);
     expect(odometers()).toEqual(before);
   });
@@ -74,7 +83,9 @@ describe('a confirmed challenge', () => {
   test.each([2, 3])('H2: of a round fails its training, with %i of 3 rounds verified', (done) => {
     const world = aWorldForTraining();
     const parent = world.submit(aTrainTask());
-    const rounds = [1, 2, 3].map((number) => world.runTo(world.submit(roundCommand(world, parent)), number <= done ? 'awaiting_settlement' : 'dispatched').uid);
+    const rounds = [1, 2, 3].map(
+      (number) => world.runTo(world.submit(roundCommand(world, parent)), number <= done ? 'awaiting_settlement' : 'dispatched').uid,
+    );
     challenge(world, parent, { target: 'round', round: 2 });
     expect(world.state.must('model', rounds[1]).model).toBe(btoa(rounds[0]!));
     for (const vault of vaultNames) replay(world, rounds[1]!, vault, vault === VAULT ? 'ReplayDiffers' : 'ReplayMatches');
@@ -114,7 +125,10 @@ describe('the bond', () => {
     expect(world.task(uid)).toMatchObject({ state: 'awaiting_settlement', deadline });
     world.settle();
     expect(steps(world, id).slice(2)).toEqual(['not_confirmed ReplayMatches', 'closed_without_penalty BondForfeited']);
-    expect(decodeBatch(world.state.map.get(batchKey(1n))!)).toMatchObject({ debits: [{ account: world.address('stranger'), amount: charge }], treasury: charge });
+    expect(decodeBatch(world.state.map.get(batchKey(1n))!)).toMatchObject({
+      debits: [{ account: world.address('stranger'), amount: charge }],
+      treasury: charge,
+    });
     expect(escrow(world, 'stranger')).toMatchObject({ balance: parseSym('100') - charge!, locked: 0n });
     expect(world.task(uid).state).toBe('completed');
     expect(slashes(world)).toEqual([]);
@@ -216,7 +230,11 @@ describe('a review', () => {
       replay(world, uid, VAULT, 'ReplayMatches');
     }
     world.settle();
-    expect(steps(world, ids[2]!).slice(1)).toEqual(['reviewing NoEnclaveFree', 'not_confirmed ReviewLapsed', 'closed_without_penalty BondReturned']);
+    expect(steps(world, ids[2]!).slice(1)).toEqual([
+      'reviewing NoEnclaveFree',
+      'not_confirmed ReviewLapsed',
+      'closed_without_penalty BondReturned',
+    ]);
     expect(uids.map((uid) => world.task(uid).state)).toEqual(['completed', 'completed', 'completed']);
     expect([...slashes(world), ...under(world, 'queue/')]).toEqual([]);
   });

@@ -59,8 +59,10 @@ const contradictingAggregate = (
   const released = task.parts.flatMap(({ vault, release }) =>
     release && survivors.includes(vault) ? [{ vault, outputCommitment: release.outputCommitment }] : [],
   );
-  const addsUp = !task.masked || !evidence.sum || evidence.sum.commitment === addPoints(released.map(({ outputCommitment }) => outputCommitment));
-  if (addsUp && equalBytes(encodeCanonical(evidence.inputs), encodeCanonical(released))) return unproven('its inputs are the released outputs');
+  const addsUp =
+    !task.masked || !evidence.sum || evidence.sum.commitment === addPoints(released.map(({ outputCommitment }) => outputCommitment));
+  if (addsUp && equalBytes(encodeCanonical(evidence.inputs), encodeCanonical(released)))
+    return unproven('its inputs are the released outputs');
   if (!statementFits(enclave.signKey, 'aggregate.evidence', genesisDigest, evidence, signature))
     return unproven('its enclave did not sign it');
   return { offender: enclave.subject, name: `${task.uid}/aggregate/${enclave.signKey}` };
@@ -98,7 +100,12 @@ const challengeByMasters = (draft: Draft, proof: OffenceProof, { number, text }:
       ? ({ target: 'slice', vault: proof.receipt.vault, reason: 'The Vault signed two outputs for one slice.' } as const)
       : ({ target: 'aggregation', reason: 'The aggregator signed other parts than the Vaults released.' } as const);
   const challenge = { namespace, name: `offence-${number}`, spec: { task: name, taskUid: uid, ...doubted } };
-  const id = beginChallenge(draft, challenge, { state: 'opened', reason: 'EvidenceInvalid', message: "Evidence failed the masters' check." }, ctx);
+  const id = beginChallenge(
+    draft,
+    challenge,
+    { state: 'opened', reason: 'EvidenceInvalid', message: "Evidence failed the masters' check." },
+    ctx,
+  );
   moveChallenge(draft, id, { state: 'reviewing', reason: 'CheckingProof', message: 'Each master checks the signed statement.' }, ctx);
   moveChallenge(draft, id, { state: 'confirmed', reason: 'EvidenceContradicts', message: doubted.reason }, ctx);
   approvePenalty(draft, id, number, text, ctx);
@@ -110,7 +117,13 @@ export const reportOffence = (draft: Draft, { proof }: Report, ctx: RuleContext)
   if ('code' in found) return found;
   const { offender, name } = found;
   if (draft.get('offence', name)) return fault('AlreadyDecided', `the penalty for ${name} is decided`);
-  const sentence = penalize(draft, { offender, offence: 'invalid_evidence', case: digest('offence', encodeCanonical(proof)), challenger: NOBODY, share: 0n });
+  const sentence = penalize(draft, {
+    offender,
+    offence: 'invalid_evidence',
+    case: digest('offence', encodeCanonical(proof)),
+    challenger: NOBODY,
+    share: 0n,
+  });
   draft.put('offence', name, { offender, number: sentence.number });
   if (isSince(draft, THIRD_PROTOCOL)) challengeByMasters(draft, proof, sentence, ctx);
   return undefined;

@@ -12,7 +12,11 @@ import { endReview } from './reviews.ts';
 
 type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
 
-export const sliceReplayed = (draft: Draft, { statement, signature }: CommandOf<'review.replayed'>, ctx: RuleContext): Fault | undefined => {
+export const sliceReplayed = (
+  draft: Draft,
+  { statement, signature }: CommandOf<'review.replayed'>,
+  ctx: RuleContext,
+): Fault | undefined => {
   const { task: uid, vault, finding } = statement;
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);

@@ -49,7 +49,8 @@ const gravest = (reviews: readonly Review[]) => {
 const punish = (draft: Draft, task: TaskRecord, id: string, offender: string, offence: Offence, ctx: RuleContext): Sentence => {
   const name = offence === 'liveness' ? `unshown/${offender}` : `${task.uid}/review/${offender}`;
   const known = draft.get('offence', name);
-  if (known && (known.height ?? 0n) >= task.history[0]!.height) return { number: known.number, text: `Penalty ${known.number} covers this fault too.` };
+  if (known && (known.height ?? 0n) >= task.history[0]!.height)
+    return { number: known.number, text: `Penalty ${known.number} covers this fault too.` };
   const share = BigInt(challengePolicy(policyOf(ctx, task.policyVersion)).shareBasisPoints);
   const sentence = penalize(draft, { offender, offence, case: id, challenger: draft.must('challenge', id).bond!.account, share });
   draft.put('offence', name, { offender, number: sentence.number, height: ctx.height });
@@ -74,7 +75,10 @@ export const concludeChallenge = (draft: Draft, task: TaskRecord, id: string, ct
   if (weight === 'unfounded') forfeitBond(draft, id, ctx.time);
   else unlockBond(draft, id, 'returned');
   if (isOffence(weight)) return confirm(draft, task, id, reviews, ctx);
-  const bond = weight === 'unfounded' ? { reason: 'BondForfeited', message: 'The bond goes to the treasury.' } : { reason: 'BondReturned', message: 'The bond is returned.' };
+  const bond =
+    weight === 'unfounded'
+      ? { reason: 'BondForfeited', message: 'The bond goes to the treasury.' }
+      : { reason: 'BondReturned', message: 'The bond is returned.' };
   return moveChallenge(draft, id, { state: 'closed_without_penalty', ...bond }, ctx);
 };
 

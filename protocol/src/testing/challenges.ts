@@ -12,7 +12,12 @@ type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
 const FRESH = 100;
 
 /** Of the whole result, unless `changes` say otherwise. */
-export const challengeCommand = (world: World, uid: string, changes: Partial<ChallengeSpec> = {}, by = 'roastery'): CommandOf<'challenge.open'> => {
+export const challengeCommand = (
+  world: World,
+  uid: string,
+  changes: Partial<ChallengeSpec> = {},
+  by = 'roastery',
+): CommandOf<'challenge.open'> => {
   const { namespace, name } = world.task(uid);
   const { address, seed } = actorKey(by);
   const spec: ChallengeSpec = { task: name, taskUid: uid, target: 'result', reason: 'It looks wrong.', challenger: address, ...changes };

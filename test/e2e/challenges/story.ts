@@ -23,7 +23,11 @@ const lyingImages = async (measurement: string) =>
         'enclave-sidecar/src/masked-sum.ts': `${HERE}/liar-sum.ts`,
       },
     }),
-    buildImage({ ...(await imageSpec('scs-vault')), ref: 'scs.local/scs-vault-liar:test', instead: { 'vault/src/open-slice.ts': `${HERE}/liar-vault.ts` } }),
+    buildImage({
+      ...(await imageSpec('scs-vault')),
+      ref: 'scs.local/scs-vault-liar:test',
+      instead: { 'vault/src/open-slice.ts': `${HERE}/liar-vault.ts` },
+    }),
   ]);
 
 export const challengeStory = (scene: () => Scene<unknown>): void => {
@@ -49,7 +53,12 @@ export const challengeStory = (scene: () => Scene<unknown>): void => {
   };
   const invalid = async (task: string) => {
     const { status } = await followToEnd(scene(), task, MINUTES);
-    expect(status).toMatchObject({ state: 'rejected', reason: 'ChallengeConfirmed', fee: { charged: '0', locked: '0' }, result: { invalid: true } });
+    expect(status).toMatchObject({
+      state: 'rejected',
+      reason: 'ChallengeConfirmed',
+      fee: { charged: '0', locked: '0' },
+      result: { invalid: true },
+    });
     return status!;
   };
   const untilListed = (line: RegExp) => {
@@ -74,36 +83,35 @@ export const challengeStory = (scene: () => Scene<unknown>): void => {
   }, 10 * MINUTES);
 
   let aggregator: Enterprise;
-  test('H3: an aggregator that swaps a part fails its proof, and a challenger of an honest slice loses the bond', async () => {
-    const [before, { escrow }] = [await bonded(), await account('submitter-stranger')];
+  test('H3: an aggregator that swaps a part fails its proof', async () => {
+    const before = await bonded();
     await ask('swap-quietly');
-    const unfounded = challenge('stranger', 'swap-quietly', '--vault', 'alder/shoppers');
-    // The first verdict would end the task before the other challenge has opened.
-    await untilListed(/swap-quietly +slice/);
-    expect(await challenge('roastery', 'swap-quietly', '--target', 'aggregation', '--disclose')).toMatch(/^confirmed +The result is not the sum/m);
-    expect(await unfounded).toMatch(/^not_confirmed .* byte for byte/m);
+    expect(await challenge('roastery', 'swap-quietly', '--target', 'aggregation', '--disclose')).toMatch(
+      /^confirmed +The result is not the sum/m,
+    );
     const status = await invalid('swap-quietly');
     aggregator = enterprises.find((name) => scene().group.addressOf(`enterprise-${name}`) === status.aggregator)!;
     expect(await lostSince(before)).toEqual({ alder: 0, birch: 0, cedar: 0, [aggregator]: 30 });
-    const [, bond] = await untilListed(/ReplayMatches +([\d.]+) +taken/);
-    expect(Number(escrow) - Number((await account('submitter-stranger')).escrow)).toBeCloseTo(Number(bond));
   });
 
-  test('H3, H4, H5: a slice that lies by one and a Vault that withholds its inputs pay, and the challenger gets a fifth', async () => {
+  test('H3, H4, H5: a slice that lies by one and a Vault that withholds its inputs pay the challenger; an honest slice costs the bond', async () => {
     const [liar, withholder] = enterprises.filter((name) => name !== aggregator) as [Enterprise, Enterprise];
     const [before, stranger] = [await bonded(), await account('submitter-stranger')];
-    for (const [task, args, finding] of [
-      [`lie-by-${liar}`, [], `The replay of ${liar}/shoppers gives another output`],
-      [`withheld-by-${withholder}`, ['--vault', `${withholder}/shoppers`], `did not get the committed inputs of ${withholder}/shoppers`],
-    ] as const) {
-      await ask(task);
-      expect(await challenge('stranger', task, ...args)).toContain(finding);
-      await invalid(task);
-    }
+    const [lied, withheld] = [`lie-by-${liar}`, `withheld-by-${withholder}`];
+    const ofSlice = (task: string, name: Enterprise) => challenge('stranger', task, '--vault', `${name}/shoppers`);
+    await ask(lied);
+    const [founded, unfounded] = await Promise.all([ofSlice(lied, liar), ofSlice(lied, withholder)]);
+    expect(founded).toContain(`The replay of ${liar}/shoppers gives another output`);
+    expect(unfounded).toMatch(/^not_confirmed .* byte for byte/m);
+    await ask(withheld);
+    expect(await ofSlice(withheld, withholder)).toContain(`did not get the committed inputs of ${withholder}/shoppers`);
+    await Promise.all([lied, withheld].map(invalid));
+    const [, bond] = await untilListed(/ReplayMatches +([\d.]+) +taken/);
     expect(await lostSince(before)).toEqual({ [aggregator]: 0, [liar]: 30, [withholder]: 1 });
     const taken = (await bonded()).reduce((sum, now, i) => sum + before[i]! - now, 0);
     const { claimable, escrow } = await account('submitter-stranger');
-    expect([Number(claimable) - Number(stranger.claimable), escrow]).toEqual([expect.closeTo(taken / 5), stranger.escrow]);
+    expect(Number(claimable) - Number(stranger.claimable)).toBeCloseTo(taken / 5);
+    expect(Number(stranger.escrow) - Number(escrow)).toBeCloseTo(Number(bond));
   });
 
   test('T3, G3: evidence of another sum opens a challenge by itself, and the repeat climbs', async () => {

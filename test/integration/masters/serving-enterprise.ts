@@ -31,7 +31,12 @@ import type { VaultStore } from '@scs/vault/store/vault-store.ts';
 import { manifestOf } from '@scs/vault/testing/a-group.ts';
 import type { Group } from './group.ts';
 
-const runPod = async (session: Session, folder: string, connectVault: SliceSession['connectVault'], run: typeof runSlice): Promise<void> => {
+const runPod = async (
+  session: Session,
+  folder: string,
+  connectVault: SliceSession['connectVault'],
+  run: typeof runSlice,
+): Promise<void> => {
   const scratch = await mkdtemp(join(folder, 'slice-'));
   const [desk, socket, over] = [new WorkDesk(1), join(scratch, 'sock'), new AbortController()];
   const local = await serveExecutor(desk, socket);

@@ -19,7 +19,8 @@ import type { TaskIndex } from '../task-index.ts';
 import { checkSum, type SumChecker } from './check-sum.ts';
 import { challengeStatus } from './status.ts';
 
-interface Ports extends SumChecker, Pick<MasterOptions, 'cluster' | 'namespaces' | 'genesis' | 'genesisDigest' | 'clock' | 'logger' | 'followMs'> {
+interface Ports
+  extends SumChecker, Pick<MasterOptions, 'cluster' | 'namespaces' | 'genesis' | 'genesisDigest' | 'clock' | 'logger' | 'followMs'> {
   readonly log: Log;
   readonly rules: Rules;
   readonly tasks: Pick<TaskIndex, 'counts'>;
@@ -79,7 +80,8 @@ export class ChallengeReconciler {
     const found = this.#judge(object);
     if ('type' in found) return verb === 'present' && !(await this.#o.log.propose(found)).ok ? AGAIN : undefined;
     const { cluster, genesis, genesisDigest } = this.#o;
-    if (verb === 'show' && !sameStatus(object.status, found, genesisDigest, committeeOf(genesis))) await writeStatus(cluster, 'Challenge', object, found);
+    if (verb === 'show' && !sameStatus(object.status, found, genesisDigest, committeeOf(genesis)))
+      await writeStatus(cluster, 'Challenge', object, found);
     return undefined;
   }
 
@@ -91,7 +93,8 @@ export class ChallengeReconciler {
       return challengeStatus({ history: [{ ...step, time: Date.parse(creationTimestamp ?? '') || 0 }] });
     };
     const { data: command, error } = Command.safeParse({ type: 'challenge.open', namespace, name, spec });
-    if (command?.type !== 'challenge.open') return refused('SpecInvalid', `${error?.issues[0]?.path.join('.')} is not one line of printable text`);
+    if (command?.type !== 'challenge.open')
+      return refused('SpecInvalid', `${error?.issues[0]?.path.join('.')} is not one line of printable text`);
     const id = challengeId(command);
     const record = log.state().get('challenge', id);
     if (record) return challengeStatus(record, log.leaf(`challenge/${id}`));

@@ -37,7 +37,13 @@ const batchObject = ({ state }: Sources, record: SettlementRecord): Wanted | und
   const batch = decodeBatch(bytes);
   const sums = settlementSums(batch);
   return {
-    spec: { kind: 'batch', number: Number(record.number), epoch: record.epoch, taskCount: Number(batch.taskCount), tasksRoot: batch.tasksRoot },
+    spec: {
+      kind: 'batch',
+      number: Number(record.number),
+      epoch: record.epoch,
+      taskCount: Number(batch.taskCount),
+      tasksRoot: batch.tasksRoot,
+    },
     status: {
       observedGeneration: 1,
       state: record.state,

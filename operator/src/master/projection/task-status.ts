@@ -46,7 +46,9 @@ const resultOf = (record: TaskRecord): TaskStatus['result'] => {
   if (isParent(record) && record.rejection) return undefined;
   const of = isParent(record) ? finalRound(record) : record;
   const provisional = isParent(record) ? record.state !== 'completed' : record.readyAt === undefined;
-  return of?.sealedResult === undefined ? undefined : { configMap: resultName(of.name), digest: of.sealedResult, provisional, ...(record.rejection && { invalid: true }) };
+  return of?.sealedResult === undefined
+    ? undefined
+    : { configMap: resultName(of.name), digest: of.sealedResult, provisional, ...(record.rejection && { invalid: true }) };
 };
 /** A parent that has ended its rounds shows what they cost together. */
 const withRounds = (record: TaskRecord): TaskRecord =>
