@@ -68,7 +68,8 @@ const review = async (session: SliceSession, record: TaskRecord): Promise<void> 
   const { decided } = await becomeReady(session, (now) => runningReview(now, vault)?.enclave?.sealKey === keys.sealKey);
   if (decided !== 'decided') return;
   const began = monotonic(clock);
-  const finding = await replay(session, record).finally(() => session.warm.drop());
+  const finding = await replay(session, record);
+  await session.warm.drop();
   // B4: the time that a replay takes is public, so it is rounded up as that of a release is.
   const tookMs = monotonic(clock) - began;
   await clock.sleep(timeClass(tookMs) - tookMs, signal);

@@ -53,7 +53,7 @@ export interface NamedChallenge {
   readonly spec: ChallengeSpec;
 }
 /** What the challenger signs. */
-export const challengeTerms = ({ namespace, name, spec: { signature: _, ...spec } }: NamedChallenge): NamedChallenge => ({
+export const challengeTerms = ({ namespace, name, spec: { signature: _signature, ...spec } }: NamedChallenge): NamedChallenge => ({
   namespace,
   name,
   spec,

@@ -289,4 +289,6 @@ test('everything settles; no subject in logs, status or events', async () => {
 });
 
 // It comes last, because it leaves lying images and slashed stakes behind.
-describe('challenges', () => challengeStory(() => scene));
+describe('challenges', () => {
+  challengeStory(() => scene);
+});
