@@ -12,10 +12,11 @@
  *   key --subject <s> --key <Ed25519 public key, hex> [--remove]   lets a key sign for a subject over HTTPS, or no longer
  *
  * `--subject -` takes the subject's name from the first line of the input: arguments of `kubectl exec` stand in the API server's audit log.
+ * `--bytes <n>` refuses a file of another size. `kubectl symphony vault` runs these commands for people.
  * All but serve talk to the serving process beside them, over its local socket; see docs for the environment.
  */
 import { open } from 'node:fs/promises';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { parseArgs } from 'node:util';
 import { leaveWord } from '@scs/proto/program/last-words.ts';
 import { errorCode } from '@scs/proto/program/logger.ts';
@@ -23,6 +24,7 @@ import { actFor, activateFrom, importFrom, keepUp } from './admin/client.ts';
 import { firstLine } from './admin/first-line.ts';
 import { runDocuments } from './admin/run-documents.ts';
 import type { Outcome } from './admin/outcome.ts';
+import { wholeInput } from './admin/whole-input.ts';
 import { ConfigError, readConfig, readEnvironment } from './config.ts';
 import { lastWords } from './last-words.ts';
 
@@ -48,6 +50,7 @@ const options = {
   task: { type: 'string' },
   message: { type: 'string' },
   name: { type: 'string' },
+  bytes: { type: 'string' },
   record: { type: 'string' },
   document: { type: 'string' },
   remove: { type: 'boolean', default: false },
@@ -77,6 +80,7 @@ const run = async (args: readonly string[]): Promise<number> => {
   const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
   let input: Readable = process.stdin;
   if (values.subject === '-') ({ line: values.subject, rest: input } = await firstLine(process.stdin));
+  if (values.bytes !== undefined) input = Readable.from(wholeInput(input, values.bytes), { objectMode: false });
   const data = dataFolder();
   switch (positionals[0] ?? 'serve') {
     case 'serve':
@@ -106,8 +110,11 @@ const run = async (args: readonly string[]): Promise<number> => {
       return finish(await activateFrom(data, { task: values.task, message: values.message }, say));
     case 'consent':
       return finish(await actFor(data, 'consent', { subject: values.subject, usage: values.usage, state: values.state }));
-    case 'erase':
-      return finish(await actFor(data, 'erase', { subject: values.subject }));
+    case 'erase': {
+      const outcome = await actFor(data, 'erase', { subject: values.subject });
+      if (outcome.ok) say("The subject's records, documents, consents and keys are erased. Spent budget stays spent.");
+      return finish(outcome);
+    }
     case 'key':
       return finish(await actFor(data, 'key', { subject: values.subject, publicKey: values.key, remove: values.remove }));
     case 'document':

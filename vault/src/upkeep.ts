@@ -63,9 +63,11 @@ export class Upkeep {
   }
 
   /** Returns its id. Throws BackupError, KeyError and StoreError. */
-  async backup(): Promise<string> {
+  async backup(onBegun?: () => void): Promise<string> {
     const { store, keeper, place, manifest, now, log, onDone } = this.#options;
-    if (!place || !manifest.backup) throw new RangeError('spec.backup is not set');
+    if (!place || !manifest.backup)
+      throw new BackupError('BackupNotConfigured', 'the manifest has no spec.backup: name a bucket or a volume claim there');
+    onBegun?.();
     const id = await makeBackup(store, keeper, place, now());
     await prune(place, manifest.backup.keep, id);
     this.#troubles.delete('backup');

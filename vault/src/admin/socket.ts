@@ -76,8 +76,7 @@ const answer = async ({ store, upkeep, activation }: Behind, request: http.Incom
     case 'POST /consents':
       return importFile(store, 'consents', request, url, say);
     case 'POST /backup':
-      say('copying the Vault');
-      say(await upkeep.backup());
+      say(await upkeep.backup(() => say('copying the Vault')));
       return { ok: true };
     case 'POST /backups':
       for (const id of await upkeep.backups()) say(id);

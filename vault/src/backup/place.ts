@@ -8,7 +8,9 @@ import { CloudError } from '../cloud/cloud-error.ts';
 import { PART_BYTES, type S3Bucket } from '../cloud/s3.ts';
 
 /** BackupUnavailable passes. BackupRefused: credentials or rights of the bucket. */
-export class BackupError extends CodedError<'BackupUnavailable' | 'BackupRefused' | 'BackupMissing' | 'BackupDamaged'> {}
+export class BackupError extends CodedError<
+  'BackupUnavailable' | 'BackupRefused' | 'BackupMissing' | 'BackupDamaged' | 'BackupNotConfigured'
+> {}
 
 /** Every verb throws BackupError. */
 export interface BackupPlace {
