@@ -1,6 +1,7 @@
 /** One subcommand: its words, its help, its options (node:util parseArgs) and what it does. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
 import { UsageError } from './errors.ts';
+import { nearestWord } from './suggestion.ts';
 
 export type Options = NonNullable<ParseArgsConfig['options']>;
 /** What a command knows of the process around it; tests give their own. */
@@ -14,6 +15,10 @@ export interface Surroundings {
   readonly signal: AbortSignal;
   /** All of standard input. */
   readonly input: () => Promise<string>;
+  /** Standard input as it comes; absent where it is a terminal. */
+  readonly piped?: () => AsyncIterable<Uint8Array>;
+  /** Asks the person at the terminal; absent where there is none. */
+  readonly ask?: (question: string) => Promise<string>;
 }
 export interface Invocation extends Omit<Surroundings, 'environment'> {
   readonly positionals: readonly string[];
@@ -72,6 +77,9 @@ const parsedArgs = (command: Command, args: readonly string[]) => {
     return parseArgs({ args: [...args], options: command.options, allowPositionals: true, strict: true });
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
+    const unknown = /^Unknown option '--([^']+)'/.exec(cause.message)?.[1];
+    const meant = unknown && nearestWord(unknown, Object.keys(command.options));
+    if (meant) return wrong(command, `Unknown option '--${unknown}'. Did you mean --${meant}?`);
     return wrong(command, `${cause.message.split('. To specify')[0]!.replace(/\.?\n.*$/s, '')}.`);
   }
 };

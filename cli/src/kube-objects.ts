@@ -35,6 +35,10 @@ export const odometersFrom = (object: unknown): readonly Odometer[] | undefined 
   return parsed.data.status?.odometers;
 };
 
+export type Place = NonNullable<z.infer<typeof DomainStatus>['places']>[number];
+const DomainPlaces = z.object({ status: DomainStatus.pick({ places: true }) });
+export const placesFrom = (object: unknown): readonly Place[] => DomainPlaces.safeParse(object).data?.status.places ?? [];
+
 const ListObject = z.looseObject({
   metadata: z.looseObject({ continue: z.string().optional() }).default({}),
   items: z.array(z.unknown()),

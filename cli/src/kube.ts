@@ -8,10 +8,12 @@ import {
   eventsFrom,
   filesOf,
   odometersFrom,
+  placesFrom,
   secretOf,
   settlementFrom,
   taskFrom,
   tasksFrom,
+  type Place,
   type SettlementObject,
   type TaskEvent,
 } from './kube-objects.ts';
@@ -32,7 +34,7 @@ const REQUEST_MS = 30_000;
 /** A pod that stands still takes connections and never answers. */
 const POD_MS = 5_000;
 const PAGE = 500;
-const MAX_TASKS = 10_000;
+export const MAX_TASKS = 10_000;
 
 export interface KubeAccess {
   readonly namespace: string;
@@ -40,6 +42,8 @@ export interface KubeAccess {
   task(name: string, namespace?: string): Promise<Task>;
   /** Into the namespace that the task names, with the name of the user who asks (N5). */
   createTask(task: Task, dryRun: boolean): Promise<Task>;
+  /** That very object, and no later one of its name. */
+  deleteTask(task: Task): Promise<void>;
   /** data and binaryData (as bytes) together; undefined when it doesn't exist. */
   configMap(namespace: string, name: string): Promise<Readonly<Record<string, Uint8Array>> | undefined>;
   /** As bytes; undefined when it doesn't exist. */
@@ -48,6 +52,10 @@ export interface KubeAccess {
   settlement(name: string): Promise<SettlementObject | undefined>;
   /** Public odometers of a domain (B4), as the masters show them; undefined when they show none. Unchecked beyond their form. */
   odometers(domain: string): Promise<readonly Odometer[] | undefined>;
+  /** The Vaults of a domain, as the masters show them. */
+  places(domain: string): Promise<readonly Place[]>;
+  /** The last event of a deleted task, while the API server keeps it. */
+  cancellation(name: string): Promise<TaskEvent | undefined>;
   /** What a pod answers to a GET, by the API server's proxy; undefined when there is no such pod. */
   fromPod(of: string, pod: string, port: number, path: string): Promise<string | undefined>;
   /** What was said of the task, oldest first. */
@@ -88,6 +96,10 @@ export const connect = (invocation: Invocation): KubeAccess => {
         throw cause instanceof CliError ? notCreated(cause, of, task.metadata.name) : cause;
       });
     },
+    deleteTask: async ({ metadata: { name, namespace: of = namespace, uid = '' } }) => {
+      const request = { ...tasks, namespace: of, name, body: { preconditions: { uid } } };
+      await ifThere(ask(`task ${of}/${name}`, () => objects.deleteNamespacedCustomObject(request)));
+    },
     configMap: async (of, name) => {
       const found = await ifThere(ask(`ConfigMap ${of}/${name}`, () => core.readNamespacedConfigMap({ namespace: of, name })));
       return found && filesOf(found);
@@ -109,6 +121,13 @@ export const connect = (invocation: Invocation): KubeAccess => {
       const kind = { group: GROUP, version: VERSION, plural: 'domains', name: domain };
       const found = await ifThere(ask(`Domain ${domain}`, () => objects.getClusterCustomObject(kind)));
       return found === undefined ? undefined : odometersFrom(found);
+    },
+    places: async (name) =>
+      placesFrom(await ask(`Domain ${name}`, () => objects.getClusterCustomObject({ ...tasks, plural: 'domains', name }))),
+    cancellation: async (name) => {
+      const about = { namespace, fieldSelector: `involvedObject.kind=Task,involvedObject.name=${name}`, limit: PAGE };
+      const events = eventsFrom(await ask(`the events of ${namespace}`, () => core.listNamespacedEvent(about)));
+      return events.slice(-1).find(({ reason }) => reason === 'Cancelled');
     },
     events: async ({ metadata }) => {
       const of = metadata.namespace ?? namespace;

@@ -1,7 +1,9 @@
 #!/usr/bin/env node
 /** kubectl-symphony: the plugin. `kubectl symphony help` lists the commands. */
 import { Console } from 'node:console';
+import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
+import { isatty } from 'node:tty';
 import { UsageError } from './errors.ts';
 import { run } from './run.ts';
 import { decodeText } from './text-file.ts';
@@ -19,6 +21,13 @@ console.info = () => undefined;
 const abort = new AbortController();
 process.once('SIGINT', () => abort.abort());
 process.once('SIGTERM', () => abort.abort());
+/** Ctrl-C and Ctrl-D give the empty answer. */
+const ask = async (question: string): Promise<string> => {
+  using terminal = createInterface({ input: process.stdin, output: process.stderr, prompt: question });
+  terminal.prompt();
+  for await (const answer of terminal) return answer;
+  return '';
+};
 const exitCode = await run(process.argv.slice(2), {
   out: (line) => void process.stdout.write(`${line}\n`),
   outBytes: (bytes) => {
@@ -30,6 +39,7 @@ const exitCode = await run(process.argv.slice(2), {
   now: () => new Date(),
   signal: abort.signal,
   input: async () => decodeText(await buffer(process.stdin), 'standard input'),
+  ...(isatty(0) ? { ask } : { piped: () => process.stdin }),
 });
 
 // A call that was cut off may still hold its socket: an interrupted process doesn't wait for it.

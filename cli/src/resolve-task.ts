@@ -43,6 +43,7 @@ export interface ResolvedTask {
   readonly plan: Plan;
   readonly digest: string;
   readonly semanticVersion: string;
+  readonly policy: Policy;
   readonly policyVersion: number;
   readonly warnings: readonly string[];
   /** Of a training. */
@@ -50,6 +51,8 @@ export interface ResolvedTask {
   readonly suppression: Suppression;
   /** The upper quote: of the Vaults named, or from the fewest and smallest to the most and largest that could be asked. */
   readonly quotes: readonly Quote[];
+  /** Where the cluster shows the Vaults that would be asked. */
+  readonly price?: { readonly amount: bigint; readonly vaults: readonly string[] } | undefined;
   readonly maxFee: bigint;
   /** All that a subject may lose of the usage until replenishment, and what that means at the policy's delta (B1, B7). */
   readonly limit: { readonly microRho: bigint; readonly epsilon?: bigint; readonly deltaExponent?: number };
@@ -96,6 +99,7 @@ export const resolveTask = (
     plan,
     digest: planDigest(plan),
     semanticVersion: semanticVersion(catalogue),
+    policy,
     policyVersion: policy.version,
     warnings: [...warnings, ...(forecast ? forecastWarnings(forecast, plan.epsilon) : [])],
     ...(forecast && { forecast }),
@@ -184,7 +188,7 @@ const returnText = ({ replenishment }: ResolvedTask): string =>
 
 const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
 export const resolvedLines = (resolved: ResolvedTask): string[] => {
-  const { plan, digest, semanticVersion: version, policyVersion, warnings, suppression, quotes, maxFee, limit } = resolved;
+  const { plan, digest, semanticVersion: version, policyVersion, warnings, suppression, quotes, price, maxFee, limit } = resolved;
   return [
     line('plan', digest),
     line('semantic version', version),
@@ -218,8 +222,10 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
       `cells whose noisy count is below ${plan.minimumResultCardinality * plan.overlapBound} (${plan.minimumResultCardinality} times overlap bound ${plan.overlapBound})`,
     ),
     ...(resolved.forecast ? [line('quality', forecastText(resolved.forecast, quotes.at(-1)!.over))] : []),
-    ...quotes.map(({ over, amount }) => line('price at most', `${formatSym(amount)} SYM for ${over}`)),
-    line('maxFee', `${formatSym(maxFee)} SYM${quotes.some((q) => q.amount > maxFee) ? ': may be too low' : ''}`),
+    ...(price
+      ? [line('price', `${formatSym(price.amount)} SYM if ${listed(price.vaults)} deliver`)]
+      : quotes.map(({ over, amount }) => line('price at most', `${formatSym(amount)} SYM for ${over}`))),
+    line('maxFee', `${formatSym(maxFee)} SYM${(price ? [price] : quotes).some((q) => q.amount > maxFee) ? ': may be too low' : ''}`),
     ...(suppression.why === undefined ? [] : [line('note', suppression.why)]),
     ...warnings.map((warning) => line('warning', warning)),
   ];
@@ -227,12 +233,13 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
 
 /** Amounts in SYM, epsilon as a decimal. */
 export const resolvedJson = (resolved: ResolvedTask, budget?: object): string => {
-  const { plan, quotes, maxFee, limit, ...rest } = resolved;
+  const { plan, policy: _, quotes, price, maxFee, limit, ...rest } = resolved;
   return JSON.stringify(
     {
       ...rest,
       plan: { ...plan, epsilon: formatEpsilon(plan.epsilon), microRho: Number(plan.microRho) },
       quotes: quotes.map(({ over, amount }) => ({ over, amount: formatSym(amount) })),
+      ...(price && { price: { ...price, amount: formatSym(price.amount) } }),
       maxFee: formatSym(maxFee),
       limit: { ...limit, microRho: String(limit.microRho), ...(limit.epsilon !== undefined && { epsilon: formatEpsilon(limit.epsilon) }) },
       ...(budget && { budget }),

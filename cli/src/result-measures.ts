@@ -1,5 +1,6 @@
 /** Sums, means and quantiles of a result in the terminal, below its counts. Pure. */
-import { epsilonShare, histogramVariance, measureScale, type PlanMeasure, type TaskResult } from '@scs/protocol';
+import { epsilonShare, histogramVariance, measureScale, type Catalogue, type PlanMeasure, type TaskResult } from '@scs/protocol';
+import { attributeWords, type AttributeWords } from '@scs/protocol/attribute-words.ts';
 import { noiseHalfWidth } from './interval.ts';
 
 /** 97.5 % quantile of the normal distribution. */
@@ -27,6 +28,11 @@ const rankText = ({ numerator, denominator }: { readonly numerator: number; read
   `0.${String(numerator).padStart(String(denominator).length - 1, '0')}`;
 export const measureName = (measure: PlanMeasure): string =>
   measure.kind === 'quantile' ? `quantile ${rankText(measure.rank)} of ${measure.column}` : `${measure.kind} of ${measure.column}`;
+
+export const measureWords = ({ column }: PlanMeasure, catalogue: Catalogue | undefined): AttributeWords | undefined => {
+  const attribute = catalogue?.canonicalAttributes.find(({ name }) => name === column);
+  return attribute && attributeWords(attribute);
+};
 
 /** What is shown of a measure in a cell that is not suppressed. */
 export interface Shown {
@@ -86,16 +92,17 @@ const noiseOf = (measure: PlanMeasure, result: TaskResult): string => {
   return `each subject's total clipped to ${measure.low}..${measure.high}`;
 };
 
-export const measureLines = (result: TaskResult): string[] =>
+export const measureLines = (result: TaskResult, catalogue?: Catalogue): string[] =>
   (result.measures ?? []).flatMap((measure, place) => {
+    const words = measureWords(measure, catalogue);
     const rows = result.cells.map((cell) => {
       if (cell.count === undefined) return [cell.label, 'suppressed', ''];
       const shown = shownValue(result, cell, place);
-      return [cell.label, shown.value, rangeOf(shown)];
+      return [cell.label, words?.unit ? `${shown.value} ${words.unit}` : shown.value, rangeOf(shown)];
     });
     const widths = [0, 1].map((i) => Math.max(5, ...rows.map((row) => row[i]!.length)));
     return [
-      `${measureName(measure)}: ${noiseOf(measure, result)}`,
+      `${words ? `${words.label}, ` : ''}${measureName(measure)}: ${noiseOf(measure, result)}`,
       ...rows.map(([label, value, range]) => `${label!.padEnd(widths[0]!)}  ${value!.padStart(widths[1]!)}  ${range!}`.trimEnd()),
     ];
   });

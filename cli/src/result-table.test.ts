@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { TaskResult } from '@scs/protocol';
 import { ratio } from './result-measures.ts';
+import { resultCsv } from './result-csv.ts';
 import { resultJson, resultLines } from './result-table.ts';
 
 const result = (cells: TaskResult['cells'], changes: Partial<TaskResult> = {}): TaskResult => ({
@@ -161,3 +162,22 @@ test.each`
   ${0n}   | ${8n} | ${'0.00'}
   ${700n} | ${7n} | ${'100.00'}
 `('$a / $b is $text', ({ a, b, text }: { a: bigint; b: bigint; text: string }) => expect(ratio(a, b)).toBe(text));
+
+const cents = { name: 'purchase.cents', domain: 'retail', type: 'integer', state: 'active', directlyQueryable: false } as const;
+const catalogue = { domains: [], queryAttributes: [], canonicalAttributes: [{ ...cents, description: 'Price paid, in cents.' }] };
+const spending = result([{ label: 'young, "single"', count: 400n, values: [1_000_000n] }, { label: '=1+1' }], {
+  measures: [{ kind: 'mean', column: 'purchase.cents', low: 0, high: 5_000 }],
+});
+test("a mean carries its attribute's label and unit", () => {
+  expect(resultLines(spending, catalogue).join('\n')).toMatch(/^Price paid, mean of purchase.cents: .*\n.* 2500.00 cents /m);
+  expect(JSON.parse(resultJson(spending, catalogue)).cells[0].measures).toMatchObject([{ label: 'Price paid', unit: 'cents' }]);
+});
+test('CSV has a row for each number, and no label becomes a formula', () => {
+  expect(resultCsv(spending, catalogue)).toMatchInlineSnapshot(`
+    "cell,measure,unit,value,low,high,suppressed
+    "young, ""single""",count,subjects,400,380,420,false
+    "young, ""single""",mean of purchase.cents,cents,2500.00,2144.35,2893.09,false
+    '=1+1,count,subjects,,,,true
+    '=1+1,mean of purchase.cents,cents,,,,true"
+  `);
+});

@@ -1,6 +1,6 @@
 /** A result in the terminal: table, 95 % interval, bars. Pure. */
-import { epsilonShare, formatEpsilon, type TaskResult } from '@scs/protocol';
-import { countHalfWidth, measureLines, measureName, shownValue } from './result-measures.ts';
+import { epsilonShare, formatEpsilon, type Catalogue, type TaskResult } from '@scs/protocol';
+import { countHalfWidth, measureLines, measureName, measureWords, shownValue } from './result-measures.ts';
 import { vectorJson, vectorLines } from './result-vector.ts';
 
 const BAR = 40;
@@ -16,7 +16,7 @@ const bar = (value: number, top: number): string => {
 const atLeastZero = (value: number): number => Math.max(0, value);
 
 /** A noisy count may be negative, a number of people never is: the interval is cut at zero, the count is shown as it is. */
-export const resultLines = (result: TaskResult): string[] => {
+export const resultLines = (result: TaskResult, catalogue?: Catalogue): string[] => {
   const width = countHalfWidth(result);
   const labelWidth = Math.max(5, ...result.cells.map((c) => c.label.length));
   const top = Math.max(1, ...result.cells.map((c) => Number(c.count ?? 0n)));
@@ -32,26 +32,30 @@ export const resultLines = (result: TaskResult): string[] => {
     row('cell', 'count', '95 % interval', ''),
     ...rows,
     `Noise: ${vaults} discrete Laplace at epsilon ${formatEpsilon(epsilonShare(result))}; together within +-${width} in 95 of 100 cases. ${LIFTED}`,
-    ...measureLines(result),
+    ...measureLines(result, catalogue),
     ...vectorLines(result),
   ];
 };
 
-const cellJson = (result: TaskResult, cell: TaskResult['cells'][number]): object => {
+const cellJson = (result: TaskResult, cell: TaskResult['cells'][number], catalogue: Catalogue | undefined): object => {
   const { label, count } = cell;
   if (count === undefined) return { label, suppressed: true };
-  const measures = (result.measures ?? []).map((measure, place) => ({ measure: measureName(measure), ...shownValue(result, cell, place) }));
+  const measures = (result.measures ?? []).map((measure, place) => ({
+    measure: measureName(measure),
+    ...measureWords(measure, catalogue),
+    ...shownValue(result, cell, place),
+  }));
   return { label, count: Number(count), ...(measures.length > 0 && { measures }) };
 };
 
-export const resultJson = (result: TaskResult): string =>
+export const resultJson = (result: TaskResult, catalogue?: Catalogue): string =>
   JSON.stringify(
     {
       envelope: result.envelope,
       vaults: result.vaults,
       epsilon: formatEpsilon(result.epsilon),
       halfWidth95: countHalfWidth(result),
-      cells: result.cells.map((cell) => cellJson(result, cell)),
+      cells: result.cells.map((cell) => cellJson(result, cell, catalogue)),
       vector: vectorJson(result),
     },
     null,

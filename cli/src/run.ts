@@ -2,8 +2,9 @@
 import { commands } from './commands/index.ts';
 import { invoke, type Command, type Surroundings } from './command.ts';
 import { CliError, UsageError } from './errors.ts';
+import { nearestCommand } from './suggestion.ts';
 
-const overview = (of: readonly Command[] = commands): string =>
+const overview = (of: readonly Command[]): string =>
   [
     'kubectl symphony: submit tasks to the Symphony Core System, open and verify their results.',
     '',
@@ -30,7 +31,7 @@ export const run = async (args: readonly string[], around: Surroundings): Promis
   const out = (line: string) => around.out(printable(line));
   const err = (line: string) => around.err(printable(line));
   if (args.length === 0 || HELP.has(args[0]!)) return help(args.slice(1), out, err);
-  const command = find(args);
+  const command = find(args[0] === '--version' ? ['version'] : args);
   if (!command)
     return asksForHelp(args)
       ? help(
@@ -60,7 +61,14 @@ const help = (words: readonly string[], out: (line: string) => void, err: (line:
   return 0;
 };
 const unknown = (args: readonly string[], err: (line: string) => void): number => {
-  err(`There is no command "${args.slice(0, 2).join(' ')}".\n\n${overview()}`);
+  const meant = nearestCommand(
+    args,
+    commands.map(({ words }) => words),
+  );
+  const group = commands.filter(({ words }) => words[0] === args[0]);
+  const choices = group.length > 0 ? `\n\n${overview(group)}` : ' kubectl symphony help lists them all.';
+  const typed = args.slice(0, group.length > 0 ? 2 : 1).join(' ');
+  err(`There is no command "${typed}".${meant ? ` Did you mean "kubectl symphony ${meant}"?` : choices}`);
   return 2;
 };
 const failed = (cause: unknown, err: (line: string) => void): number => {

@@ -30,7 +30,7 @@ test.each([
   ],
   ['an unknown field', 'coffee: { beans: arabica }\n\ncolour: brown\n', /Unrecognized key: "colour"\n {2}→ line 3$/],
   ['a text that should be a number', 'coffee: { beans: arabica, grams: "5" }', /received string: write it without quotes/],
-  ['a missing field', 'coffee: {}', /received undefined: it is missing\n {2}→ at coffee\.beans, line 1$/],
+  ['a missing field', 'coffee: {}', /This field is missing: give a \w+\n {2}→ at coffee\.beans, line 1$/],
   ['a no-break space', '# order\ncoffee:\u00a0\n  beans: arabica\n', /Line 2 has a character that only looks like a space/],
   ['nothing at all', '# nothing\n', /^order\.yaml is not valid: it is empty\.$/],
 ])('%s: said with its line', (_what, text, message) => expect(() => read(text)).toThrow(message));

@@ -82,7 +82,6 @@ export const within = (places: Places, part: string): Places => ({
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/expected string, received (number|boolean)$/, ': put it in quotes'],
   [/expected (number|int|boolean), received string$/, ': write it without quotes'],
-  [/received undefined$/, ': it is missing'],
 ];
 /** What to do, where zod's own words leave it open. */
 const adviceOn = (issue: z.core.$ZodIssue, places: Places): string => {
@@ -106,9 +105,23 @@ const sentenceOn = (issue: z.core.$ZodIssue, places: Places | undefined): string
   return where.length === 0 ? what : `${what}\n  → ${where.join(', ')}`;
 };
 
+const KINDS: Readonly<Record<string, string>> = {
+  string: 'a text',
+  object: 'its fields',
+  record: 'its fields',
+  array: 'a list',
+  boolean: 'true or false',
+};
+/** In place of zod's "received undefined". */
+const missing: z.core.$ZodErrorMap = (issue) => {
+  if (issue.input !== undefined) return undefined;
+  if (issue.code === 'invalid_value') return `This field is missing: give ${issue.values.map(String).join(' or ')}`;
+  return `This field is missing${issue.code === 'invalid_type' ? `: give ${KINDS[issue.expected] ?? `a ${issue.expected}`}` : ''}`;
+};
+
 /** Throws CliError with `code` that names each field at fault, and its line where `places` knows it. */
 export const checked = <S extends z.ZodType>(schema: S, value: unknown, what: string, code: string, places?: Places): z.infer<S> => {
-  const parsed = schema.safeParse(value);
+  const parsed = schema.safeParse(value, { error: missing });
   if (parsed.success) return parsed.data;
   throw new CliError(code, `${what} is not valid:\n${parsed.error.issues.map((issue) => sentenceOn(issue, places)).join('\n')}`);
 };

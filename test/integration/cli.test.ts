@@ -103,6 +103,24 @@ describe('submit', () => {
     expect(again.code).toBe(1);
     expect(again.err).toMatch(/^task roastery\/coffee-by-age exists already, .* --save FILE\. \(AlreadyExists\)$/);
   });
+  test.each([
+    ['free', '0', 0, 'It replaces a task of that name that failed (BudgetExhausted) and cost nothing.'],
+    ['paid', '2', 1, '(AlreadyExists)'],
+  ])('the name of a rejected task that was %s', async (name, charged, code, sentence) => {
+    const submit = (...more: string[]) => scs(['submit', '-f', example, '--name', name, ...more]);
+    await submit();
+    const first = (await found(name))!;
+    const isThere = async () => (await found(name))?.metadata.uid === first.metadata.uid;
+    await writeStatus(cluster, 'Task', first, {
+      state: 'rejected',
+      reason: 'BudgetExhausted',
+      fee: { maximum: '10', locked: charged, charged },
+    });
+    expect([(await submit('--dry-run')).code, await isThere()]).toEqual([code, true]);
+    const again = await submit();
+    expect([again.code, again.out + again.err, await isThere()]).toEqual([code, expect.stringContaining(sentence), code === 1]);
+    expect((await onChain('account', '-n', 'roastery')).out).toContain(`locked       ${charged} SYM of the escrow`);
+  });
   test('a dry run is checked by the API server and creates nothing', async () => {
     const { code, out } = await scs(['submit', '-f', example, '--name', 'dry', '--dry-run', '--wait']);
     expect([code, out]).toEqual([0, `task/dry would be submitted to roastery, at most 10 SYM\n${WHY}`]);

@@ -22,6 +22,7 @@ import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { removeGoneVaults } from '@scs/operator/agent/gone-vaults.ts';
 import { ConfigMap, scpKind } from '@scs/operator/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/kube/objects.ts';
+import { symphony } from '../../cli/src/testing/cli.ts';
 import { Enterprise } from './masters/enterprise.ts';
 import { Group, until } from './masters/group.ts';
 
@@ -277,5 +278,9 @@ test('T4: deleting the Task cancels it', async () => {
   await until('the log has cancelled it', () => {
     const master = group.masters.find((m) => m?.log.isPrimary());
     return master?.log.state().get('task', uid)?.rejection?.code === 'Cancelled' ? true : undefined;
+  });
+  await until('status says what it cost', async () => {
+    const { err } = await symphony(['status', 'task/gone', '-n', 'roastery', '--kubeconfig', group.plane.kubeconfig]);
+    return err.includes('was deleted before its end, and cost 0 SYM of at most 10.') ? true : undefined;
   });
 });

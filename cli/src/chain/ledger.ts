@@ -16,7 +16,7 @@ import {
   type UserTransactionResponse,
 } from '@aptos-labs/ts-sdk';
 import { firstVersion } from '@scs/proto/first-version.ts';
-import { fromHex, type Genesis } from '@scs/protocol';
+import { fromHex } from '@scs/protocol';
 import { CliError } from '../errors.ts';
 import { happeningsOf, type Happening } from './happenings.ts';
 import { chainRefusal, isOutOfGas, noGas, refusalOfStatus } from './refusal.ts';
@@ -61,12 +61,13 @@ const quietConfig = (fullnode: string): AptosConfig => Object.assign(new AptosCo
 export class Ledger {
   readonly #aptos: Aptos;
   readonly #contract: string;
-  readonly #chainId: number;
+  readonly #chainId: number | undefined;
   readonly #signal: AbortSignal | undefined;
-  constructor(url: string, genesis: Genesis, signal?: AbortSignal) {
+  /** Takes a genesis, or the contracts' address alone. */
+  constructor(url: string, { chain }: { readonly chain: { readonly contract: string; readonly chainId?: number } }, signal?: AbortSignal) {
     this.#aptos = new Aptos(quietConfig(url));
-    this.#contract = genesis.chain.contract;
-    this.#chainId = genesis.chain.chainId;
+    this.#contract = chain.contract;
+    this.#chainId = chain.chainId;
     this.#signal = signal;
   }
 
@@ -77,7 +78,7 @@ export class Ledger {
   /** Latest version. Throws CliError when the node can't be reached or serves another chain than the genesis names. */
   async check(): Promise<LedgerPoint> {
     const { chain_id: chainId, ledger_version, ledger_timestamp } = await this.#ask('the ledger', () => this.#info());
-    if (chainId !== this.#chainId)
+    if (this.#chainId !== undefined && chainId !== this.#chainId)
       throw new CliError(
         'WrongChain',
         `The node serves chain ${chainId}; the genesis names chain ${this.#chainId}. Give another --chain-url.`,

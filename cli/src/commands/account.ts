@@ -1,29 +1,39 @@
 /** `account`: SYM of one key or address, wherever it lies (rules K2, K8). */
 import { connect } from '../kube.ts';
-import type { Command } from '../command.ts';
+import type { Command, Invocation } from '../command.ts';
 import { UsageError } from '../errors.ts';
-import { accountLines, readAccount } from '../money/account-view.ts';
-import { MONEY_HELP, moneyOptions, openChain, openMoney, printerOf } from '../money/money.ts';
+import { ifAtHand, namesCluster } from '../if-at-hand.ts';
+import { accountLines, readAccount, type ShownAccount } from '../money/account-view.ts';
+import { lockedBy, lockedText, type Locked } from '../money/locked.ts';
+import { MONEY_HELP, moneyOptions, openLedger, openMoney, printerOf } from '../money/money.ts';
+
+const onChain = async (invocation: Invocation): Promise<ShownAccount> => {
+  const [address] = invocation.positionals;
+  if (address === undefined) {
+    const { ledger, wallet } = await openMoney(invocation);
+    return readAccount(ledger, wallet.address);
+  }
+  if (!/^0x[0-9a-f]{64}$/.test(address)) throw new UsageError(`${address} is not an address: 0x and 64 hex digits.`);
+  return readAccount((await openLedger(invocation, () => connect(invocation))).ledger, address);
+};
 
 export const account: Command = {
   words: ['account'],
-  summary: 'show balance, escrow, debts, stakes and what can be claimed',
+  summary: 'show balance, escrow, locks, debts, stakes and what can be claimed',
   help: `kubectl symphony account [ADDRESS]
 
-Without ADDRESS the wallet's own. Looking needs no secret key.
+Without ADDRESS the wallet's own. Looking needs no secret key. The chain does not know what tasks have locked of the escrow:
+that is added up from the tasks of one namespace, where -n, --context, --kubeconfig or $KUBECONFIG names a cluster.
 
 ${MONEY_HELP}`,
   options: moneyOptions,
   arguments: 1,
   run: async (invocation) => {
-    const print = printerOf(invocation, accountLines);
-    const [address] = invocation.positionals;
-    if (address === undefined) {
-      const { ledger, wallet } = await openMoney(invocation);
-      return print(await readAccount(ledger, wallet.address));
-    }
-    if (!/^0x[0-9a-f]{64}$/.test(address)) throw new UsageError(`${address} is not an address: 0x and 64 hex digits.`);
-    const { ledger } = await openChain(invocation, () => connect(invocation));
-    return print(await readAccount(ledger, address));
+    const print = printerOf<ShownAccount & { locked: Locked | undefined }>(invocation, (of) => accountLines(of, lockedText(of.locked)));
+    const shown = await onChain(invocation);
+    const locked = namesCluster(invocation)
+      ? await ifAtHand(invocation, async (kube) => lockedBy(await kube.tasks(kube.namespace), shown.account, kube.namespace))
+      : undefined;
+    print({ ...shown, locked });
   },
 };

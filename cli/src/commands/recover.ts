@@ -8,7 +8,7 @@ import { readSeed } from '../keys/key-folder.ts';
 import { readText } from '../text-file.ts';
 import { readMasterFolder } from '../keys/master-folder.ts';
 import { connect, KUBE_HELP, kubeOptions } from '../kube.ts';
-import { CHAIN_HELP, chainOptions, chainUrlOf, openChain, printerOf, table } from '../money/money.ts';
+import { CHAIN_HELP, chainOptions, chainUrlOf, openChain, openLedger, printerOf, table } from '../money/money.ts';
 import { transact, TRANSACTION_HELP, transactionOptions } from '../money/transact.ts';
 import { keysOf, keysOptions } from '../options.ts';
 import { Ledger } from '../chain/ledger.ts';
@@ -113,7 +113,7 @@ ${TRANSACTION_HELP}`,
   options: { ...transactionOptions, ...fileOption },
   run: async (invocation) => {
     const { link } = await fileOf(invocation);
-    return transact(invocation, ({ found }) => Promise.resolve([openCall(found.genesis, link)]));
+    return transact(invocation, async ({ genesis }) => [openCall(await genesis(), link)]);
   },
 };
 
@@ -130,8 +130,8 @@ ${TRANSACTION_HELP}`,
   options: { ...transactionOptions, log: { type: 'string' } },
   run: async (invocation) => {
     const last = await lastLine(invocation.required('log'));
-    return transact(invocation, async ({ found, ledger }) => [
-      cancelCall(certificateOfLine(last, found.genesis), await recoveryStatus(ledger)),
+    return transact(invocation, async ({ genesis, ledger }) => [
+      cancelCall(certificateOfLine(last, await genesis()), await recoveryStatus(ledger)),
     ]);
   },
 };
@@ -169,7 +169,7 @@ ${CHAIN_HELP}`,
         ],
       ]),
     );
-    const { ledger } = await openChain(invocation, () => connect(invocation));
+    const { ledger } = await openLedger(invocation, () => connect(invocation));
     const { generation, highest, pending } = await recoveryStatus(ledger);
     const shown = pending && {
       generation: `${pending.generation}`,

@@ -1,7 +1,9 @@
 /** `result`: opens the sealed result with the submitter's key, and keeps it in a file. */
-import { blobDigest, explain, type TaskResult } from '@scs/protocol';
+import { blobDigest, explain, type Catalogue, type TaskResult } from '@scs/protocol';
 import type { Command, Invocation } from '../command.ts';
 import { CliError, UsageError } from '../errors.ts';
+import { GENESIS_HELP, genesisOptions } from '../genesis-file.ts';
+import { genesisIfAtHand, namesGenesis } from '../if-at-hand.ts';
 import { readSeed } from '../keys/key-folder.ts';
 import { connect, KUBE_HELP, kubeOptions } from '../kube.ts';
 import { suppressionOf } from '../minimum.ts';
@@ -9,6 +11,7 @@ import { showModel } from '../model/show.ts';
 import { openResult } from '../open-result.ts';
 import { formatOf, keysIfGiven, keysOf, keysOptions } from '../options.ts';
 import { proofOf, savedOption, SAVED_HELP, type Proof } from '../proof.ts';
+import { resultCsv } from '../result-csv.ts';
 import { resultJson, resultLines } from '../result-table.ts';
 import { saveResult } from '../saved-result.ts';
 import { numbersProblem } from '../verify/sum.ts';
@@ -30,6 +33,12 @@ const suppressionNote = ({ task, bundle }: Proof, { cells }: TaskResult): readon
   return why === undefined ? [] : [why];
 };
 
+/** For the labels and units of measures. A saved result asks no cluster. */
+const catalogueFor = async (invocation: Invocation, { measures }: TaskResult): Promise<Catalogue | undefined> =>
+  measures && (invocation.text('file') === undefined || namesGenesis(invocation))
+    ? (await genesisIfAtHand(invocation))?.catalogue
+    : undefined;
+
 export const result: Command = {
   words: ['result'],
   summary: 'open the sealed result of a task; keep it in a file',
@@ -42,12 +51,14 @@ its result with the whole proof, sealed as in the cluster. Without --keys it is 
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --save FILE           keep the result and its proof in this file
 ${SAVED_HELP}
-  -o, --output FORMAT   text or json; for a training also onnx, or model: the file that a task scores with
+  -o, --output FORMAT   text, json or csv; for a training text, json, onnx, or model: the file that a task scores with
   --shift-days N        -o model: the features' days lie so many days later
   --item NAME           -o model, of kind items: the item to score for
+${GENESIS_HELP}
 ${KUBE_HELP}`,
   options: {
     ...kubeOptions,
+    ...genesisOptions,
     ...keysOptions,
     ...savedOption,
     'shift-days': { type: 'string' },
@@ -58,7 +69,7 @@ ${KUBE_HELP}`,
   arguments: 1,
   run: async (invocation) => {
     const find = proofOf(invocation);
-    const format = formatOf(invocation, ['text', 'json', 'model', 'onnx']);
+    const format = formatOf(invocation, ['text', 'json', 'csv', 'model', 'onnx']);
     if (format !== 'model' && (invocation.text('shift-days') ?? invocation.text('item')) !== undefined)
       throw new UsageError('--shift-days and --item go with -o model.');
     const path = invocation.text('save');
@@ -74,10 +85,14 @@ ${KUBE_HELP}`,
     const record = readableRecord(bundle.task.value);
     if (record?.rejection) throw new CliError(record.rejection.code, explain(record.rejection));
     const problem = record?.masked && (numbersProblem(record, opened) ?? shapeProblem(record, opened));
-    if (problem) throw new CliError('ResultMismatch', `The aggregator's proof fails: ${problem}. Object at once: kubectl symphony challenge --help.`);
-    if (task.spec.train || format === 'model' || format === 'onnx') showModel(invocation, format, proof, opened);
-    else if (format === 'json') invocation.out(resultJson(opened));
-    else for (const line of [...resultLines(opened), ...suppressionNote(proof, opened)]) invocation.out(line);
+    if (problem)
+      throw new CliError('ResultMismatch', `The aggregator's proof fails: ${problem}. Object at once: kubectl symphony challenge --help.`);
+    if (task.spec.train && format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
+    const catalogue = await catalogueFor(invocation, opened);
+    if (format === 'csv') invocation.out(resultCsv(opened, catalogue));
+    else if (task.spec.train || format === 'model' || format === 'onnx') showModel(invocation, format, proof, opened);
+    else if (format === 'json') invocation.out(resultJson(opened, catalogue));
+    else for (const line of [...resultLines(opened, catalogue), ...suppressionNote(proof, opened)]) invocation.out(line);
     if (format === 'text' && handed.provisional) invocation.out('Provisional: the challenge window is still open.');
   },
 };

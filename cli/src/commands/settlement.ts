@@ -3,12 +3,12 @@ import type { Command, Invocation } from '../command.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { findGenesis } from '../genesis-file.ts';
 import { connect, type KubeAccess } from '../kube.ts';
-import { CHAIN_HELP, chainOptions, chainUrlOf, openChain, printerOf } from '../money/money.ts';
+import { CHAIN_HELP, chainOptions, chainUrlOf, openLedger, printerOf } from '../money/money.ts';
 import { batchNumberOf, settlementLines, shownSettlement, type SettlementSources } from '../money/settlement-view.ts';
 
 const onChain = async (invocation: Invocation, kube: () => KubeAccess, number: bigint): Promise<SettlementSources['chain']> => {
   if (!chainUrlOf(invocation)) return undefined;
-  const { ledger } = await openChain(invocation, kube);
+  const { ledger } = await openLedger(invocation, kube);
   await ledger.check();
   const batch = await ledger.batch(number);
   return batch ? { batch, transaction: await ledger.settlementTransaction(number) } : null;
@@ -43,7 +43,7 @@ ${CHAIN_HELP}`,
     const number = batchNumberOf(word);
     const print = printerOf(invocation, settlementLines);
     const kube = () => connect(invocation);
-    const { genesis } = await findGenesis(invocation, kube);
+    const genesis = invocation.flag('chain-only') ? undefined : (await findGenesis(invocation, kube)).genesis;
     const [chain, cluster] = await Promise.all([onChain(invocation, kube, number), inCluster(invocation, kube, number)]);
     if (!chain && !cluster.object)
       throw new CliError(

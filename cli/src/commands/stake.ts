@@ -53,9 +53,9 @@ ${TRANSACTION_HELP}`,
     const [text] = invocation.positionals;
     if (!text) throw new UsageError('How much? kubectl symphony stake AMOUNT, in SYM.');
     const amount = amountOf(text);
-    return transact(invocation, async ({ wallet, found }) => {
+    return transact(invocation, async ({ wallet, genesis }) => {
       const role = roleOf(invocation, wallet);
-      if (role === 'master') return [await masterCall(invocation, wallet, found.genesis, amount)];
+      if (role === 'master') return [await masterCall(invocation, wallet, await genesis(), amount)];
       return [{ name: 'staking::stake', args: [stakeRoles[role], amount] }];
     });
   },

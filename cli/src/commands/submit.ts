@@ -1,13 +1,14 @@
 /** `submit` and `sign`. */
 import type { Genesis, Task } from '@scs/protocol';
-import { sleep } from '@scs/proto/program/clock.ts';
 import type { Command, Invocation } from '../command.ts';
 import { CliError, UsageError } from '../errors.ts';
+import { follow } from '../follow-task.ts';
 import { findGenesis, GENESIS_HELP, genesisOptions } from '../genesis-file.ts';
 import { connect, KUBE_HELP, kubeOptions, type KubeAccess } from '../kube.ts';
 import { readManifestFile } from '../manifest-file.ts';
 import { keysOf, keysOptions } from '../options.ts';
 import { RESOLUTION_HELP, resolutionOptions, resolver } from '../resolution.ts';
+import { createOrReplace } from '../reuse-name.ts';
 import { signTask } from '../sign-task.ts';
 import { printYaml } from '../yaml-file.ts';
 
@@ -73,7 +74,7 @@ export const submit: Command = {
   summary: 'sign a Task manifest and apply it',
   help: `kubectl symphony submit -f task.yaml --keys FOLDER [--wait]
 
-Signs as "sign" does and creates the Task.
+Signs as "sign" does and creates the Task. It replaces a task of yours of the same name that failed and cost nothing.
 
   --wait                follow the task until it ends; exit code 1 unless it completed
   --dry-run             create nothing: say whether "resolve" would refuse the task, and let the API server check it
@@ -88,45 +89,13 @@ ${SIGN_HELP}`,
     const resolved = resolve(task.spec, genesis);
     // The masters may know a later catalogue: a task that is meant is theirs to judge.
     const { suppression, warnings = [] } = dryRun ? await resolved : ((await unlessRefused(resolved)) ?? {});
-    const { metadata, spec } = await kube.createTask(task, dryRun);
+    const { created, replaced } = await createOrReplace(kube, task, dryRun);
+    const { metadata, spec } = created;
     const done = dryRun ? 'would be submitted' : 'submitted';
     invocation.out(`task/${metadata.name} ${done} to ${metadata.namespace}, at most ${spec.maxFee} SYM`);
+    if (replaced) invocation.out(`It replaces a task of that name that failed (${replaced.status?.reason}) and cost nothing.`);
     if (suppression?.why !== undefined) invocation.out(suppression.why);
     for (const warning of warnings) invocation.out(warning);
     if (invocation.flag('wait') && !dryRun) await follow(invocation, () => kube.task(metadata.name, metadata.namespace));
   },
-};
-
-const POLL_MS = 500;
-const ENDED = new Set(['completed', 'rejected', 'timed_out']);
-
-/** What has happened so far, each under a key of its own. The rounds of a training follow its dispatch. */
-const stepsOf = ({ history = [], training }: Task['status'] = {}): (readonly [key: string, step: string])[] => {
-  const rounds = (training?.rounds ?? []).filter(({ outcome }) => outcome !== 'running');
-  return history.flatMap(({ state, reason }, i) => [
-    [String(i), reason ? `${state} (${reason})` : state] as const,
-    ...(state === 'dispatched' ? rounds.map(({ task, outcome }) => [task, `  ${task} ${outcome}`] as const) : []),
-  ]);
-};
-
-/** Prints each transition once, with the time since submission. Throws CliError when the task ends otherwise than completed. */
-const follow = async (invocation: Invocation, read: () => Promise<Task>): Promise<void> => {
-  const start = invocation.now().getTime();
-  const shown = new Set<string>();
-  while (!invocation.signal.aborted) {
-    const { status } = await read();
-    for (const [key, step] of stepsOf(status).filter(([known]) => !shown.has(known))) {
-      const elapsed = ((invocation.now().getTime() - start) / 1000).toFixed(1).padStart(6);
-      invocation.out(`${elapsed} s  ${step}`);
-      shown.add(key);
-    }
-    if (status?.state && ENDED.has(status.state)) {
-      if (status.state !== 'completed')
-        throw new CliError(status.reason ?? status.state, status.message ?? `The task ended ${status.state}.`);
-      if (status.fee?.charged) invocation.out(`charged ${status.fee.charged} SYM of at most ${status.fee.maximum}`);
-      return;
-    }
-    await sleep(POLL_MS, invocation.signal);
-  }
-  throw new CliError('Interrupted', 'Stopped watching; the task goes on.');
 };

@@ -14,6 +14,7 @@ import {
 import { firstPolicy, type PolicyRecord } from '@scs/protocol/proposal.ts';
 import type { Invocation } from '../command.ts';
 import { CliError } from '../errors.ts';
+import { isOffline } from '../if-at-hand.ts';
 import { leafOf } from '../money/settlement-view.ts';
 import { askCluster } from './objects.ts';
 
@@ -36,11 +37,6 @@ export const certifiedPolicy = async (invocation: Invocation, genesis: Genesis, 
     );
   return decodeRecord('policy', proof.value);
 };
-
-/** Whoever gives a genesis file and names no cluster works without one. */
-const isOffline = ({ text, variable, flag }: Invocation): boolean =>
-  Boolean(text('genesis') ?? variable('SCS_GENESIS')) &&
-  !(text('kubeconfig') ?? text('context') ?? variable('KUBECONFIG') ?? flag('budget'));
 
 /** For estimates: the policy in force, or that of the genesis where no cluster tells. */
 export const policyForEstimates = async (invocation: Invocation, genesis: Genesis): Promise<Policy> => {

@@ -77,11 +77,12 @@ const stakeText = ({ bonded, since, unbonding, ripensAt, offences, expelled }: S
     ...(expelled ? ['expelled'] : []),
   ].join('; ');
 
-export const accountLines = (view: ShownAccount): string[] =>
+export const accountLines = (view: ShownAccount, locked?: string): string[] =>
   table([
     ['account', view.account],
     ['balance', `${view.balance} SYM`],
     ['escrow', `${view.escrow} SYM`],
+    ...(locked === undefined ? [] : [['locked', locked]]),
     ['withdrawing', `${view.withdrawing} SYM${view.ripensAt ? `, ripe at ${view.ripensAt}, unless unused by ${view.expiresAt}` : ''}`],
     ['debt', `${view.debt} SYM`],
     ['claimable', `${view.claimable} SYM`],

@@ -1,9 +1,10 @@
 /** What all commands of money share: the chain, the wallet, the formats (rule K8). */
-import { formatSym, parseSym } from '@scs/protocol';
+import { formatSym, parseSym, type Genesis } from '@scs/protocol';
 import { Ledger } from '../chain/ledger.ts';
 import type { Invocation, Options } from '../command.ts';
-import { CliError } from '../errors.ts';
+import { CliError, UsageError } from '../errors.ts';
 import { findGenesis, GENESIS_HELP, genesisOptions, type FoundGenesis } from '../genesis-file.ts';
+import { namesGenesis } from '../if-at-hand.ts';
 import { connect, KUBE_HELP, kubeOptions, type KubeAccess } from '../kube.ts';
 import { formatOf } from '../options.ts';
 import { openWallet, WALLET_HELP, walletOptions, type Wallet } from '../wallet.ts';
@@ -13,11 +14,13 @@ export const chainOptions = {
   ...kubeOptions,
   ...genesisOptions,
   'chain-url': { type: 'string' },
+  contract: { type: 'string' },
   output: { type: 'string', short: 'o', default: 'text' },
 } as const satisfies Options;
 export const moneyOptions = { ...chainOptions, ...walletOptions } as const satisfies Options;
 
 export const CHAIN_HELP = `  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)
+  --contract ADDRESS    address of the contracts (or $SCS_CONTRACT); spares the genesis where the chain alone is asked
   -o, --output FORMAT   text, json or yaml
 ${GENESIS_HELP}
 ${KUBE_HELP}`;
@@ -31,24 +34,50 @@ export interface OpenedChain {
 export const chainUrlOf = (invocation: Invocation): string | undefined =>
   invocation.text('chain-url') ?? invocation.variable('SCS_CHAIN_URL');
 
-/** Throws CliError when no chain is named. Asks it nothing yet. */
-export const openChain = async (invocation: Invocation, kube: () => KubeAccess): Promise<OpenedChain> => {
+const requiredUrl = (invocation: Invocation): string => {
   const url = chainUrlOf(invocation);
   if (!url) throw new CliError('ChainUrlMissing', 'Which chain? Give --chain-url URL (ending in /v1) or set SCS_CHAIN_URL.');
   if (!/^https?:\/\/\S+$/.test(url))
     throw new CliError('ChainUrlInvalid', `${url} is not a URL. Give the fullnode's REST API, ending in /v1.`);
+  return url;
+};
+const contractOf = (invocation: Invocation): string | undefined => {
+  const contract = invocation.text('contract') ?? invocation.variable('SCS_CONTRACT');
+  if (contract !== undefined && !/^0x[0-9a-f]{64}$/.test(contract)) throw new UsageError('--contract takes 0x and 64 hex digits.');
+  return contract;
+};
+
+/** The chain with its genesis. Throws CliError when no chain is named. Asks it nothing yet. */
+export const openChain = async (invocation: Invocation, kube: () => KubeAccess): Promise<OpenedChain> => {
+  const [url, contract] = [requiredUrl(invocation), contractOf(invocation)];
   const found = await findGenesis(invocation, kube);
+  if (contract !== undefined && contract !== found.genesis.chain.contract)
+    throw new CliError('WrongChain', `${found.source} names the contracts at ${found.genesis.chain.contract}, not at ${contract}.`);
   return { found, ledger: new Ledger(url, found.genesis, invocation.signal) };
 };
 
-export interface OpenedMoney extends OpenedChain {
+/** The same for commands that need only the chain: with the contracts' address they ask no cluster. */
+export const openLedger = async (invocation: Invocation, kube: () => KubeAccess): Promise<{ ledger: Ledger; found?: FoundGenesis }> => {
+  if (namesGenesis(invocation)) return openChain(invocation, kube);
+  const [url, contract] = [requiredUrl(invocation), contractOf(invocation)];
+  if (contract !== undefined) return { ledger: new Ledger(url, { chain: { contract } }, invocation.signal) };
+  return openChain(invocation, kube).catch((cause: unknown) => {
+    if (!(cause instanceof CliError)) throw cause;
+    throw new CliError(cause.code, `${cause.message} With --contract ADDRESS or --genesis FILE this command needs no cluster.`);
+  });
+};
+
+export interface OpenedMoney {
+  readonly ledger: Ledger;
   readonly wallet: Wallet;
+  readonly genesis: () => Promise<Genesis>;
 }
 /** The cluster is asked only for a Secret or a genesis that no file gives. */
 export const openMoney = async (invocation: Invocation): Promise<OpenedMoney> => {
   const kube = () => connect(invocation);
   const wallet = await openWallet(invocation, kube);
-  return { wallet, ...(await openChain(invocation, kube)) };
+  const { ledger, found } = await openLedger(invocation, kube);
+  return { wallet, ledger, genesis: async () => (found ?? (await openChain(invocation, kube)).found).genesis };
 };
 
 /** Prints `value` as JSON or YAML, or the lines that `text` makes of it. Checks `-o` at once: before anything is sent. */

@@ -73,7 +73,8 @@ const certifiedTasks = (
 
 export interface SettlementSources {
   readonly number: bigint;
-  readonly genesis: Genesis;
+  /** undefined where the chain alone is asked. */
+  readonly genesis: Genesis | undefined;
   /** undefined: no chain was asked; null: it has accepted no such batch. */
   readonly chain: { readonly batch: SettledBatch; readonly transaction: { hash: string; version: string } | undefined } | null | undefined;
   readonly object: SettlementObject | undefined;
@@ -82,7 +83,7 @@ export interface SettlementSources {
 
 export const shownSettlement = (sources: SettlementSources): ShownSettlement => {
   const { number, genesis, chain, object, tasks } = sources;
-  const proof = object && certifiedTasks(object.status?.proof, number, genesis);
+  const proof = object && genesis && certifiedTasks(object.status?.proof, number, genesis);
   const inBatch = tasks.filter(
     ({ status, metadata }) => status?.settlement?.batch === Number(number) || proof?.uids.includes(metadata.uid ?? ''),
   );

@@ -1,4 +1,5 @@
 /** The plugin in this process: arguments in, exit code and both streams out. */
+import { Readable } from 'node:stream';
 import { run } from '../run.ts';
 
 export interface Ran {
@@ -11,6 +12,8 @@ export interface RunOptions {
   readonly now?: Date;
   readonly signal?: AbortSignal;
   readonly input?: string;
+  /** Makes standard input a terminal, at which this answers. */
+  readonly ask?: (question: string) => Promise<string>;
   /** Called with each line as it is printed. */
   readonly onOut?: (line: string) => void;
 }
@@ -18,7 +21,7 @@ export const NOW = new Date('2026-01-01T12:00:00Z');
 
 export const symphony = async (
   args: readonly string[],
-  { environment = {}, now = NOW, signal, input = '', onOut }: RunOptions = {},
+  { environment = {}, now = NOW, signal, input = '', ask, onOut }: RunOptions = {},
 ): Promise<Ran> => {
   const [out, err]: [string[], string[]] = [[], []];
   const code = await run(args, {
@@ -32,6 +35,7 @@ export const symphony = async (
     now: () => now,
     signal: signal ?? new AbortController().signal,
     input: () => Promise.resolve(input),
+    ...(ask ? { ask } : { piped: () => Readable.from([Buffer.from(input)]) }),
   });
   return { code, out: out.join('\n'), err: err.join('\n') };
 };

@@ -10,6 +10,7 @@ import type { Log } from '../log/log.ts';
 import { seenTask, type TaskObject, type TaskObjects } from '../task-objects.ts';
 import { withBudgetReturn } from './budget-return.ts';
 import { unadmittedCondition, type Reason } from './conditions.ts';
+import { lastWord } from './last-word.ts';
 import { evidenceFound, evidenceHeight, evidenceIn, isOurs, resultFiles, resultMap, sameFiles, type ResultMap } from './result-files.ts';
 import { RoundStarter } from './round-starter.ts';
 import { sameStatus, sameJson } from './same.ts';
@@ -63,6 +64,8 @@ export class TaskReconciler {
     if (!object || object.metadata.deletionTimestamp !== undefined) {
       this.#looked.delete(uid);
       this.#told.delete(uid);
+      const word = log.isPrimary() && lastWord(log.state().get('task', uid));
+      if (word) this.#o.events.record(word);
       return undefined;
     }
     const record = log.state().get('task', uid);

@@ -1,0 +1,31 @@
+/** Some commands say more where a cluster answers, and do their work without one. */
+import type { Genesis } from '@scs/protocol';
+import type { Invocation } from './command.ts';
+import { CliError } from './errors.ts';
+import { findGenesis } from './genesis-file.ts';
+import { connect, type KubeAccess } from './kube.ts';
+
+const PATIENCE_MS = 5_000;
+
+export const namesCluster = ({ text, variable }: Invocation): boolean =>
+  (text('namespace') ?? text('context') ?? text('kubeconfig') ?? variable('KUBECONFIG')) !== undefined;
+export const namesGenesis = ({ text, variable }: Invocation): boolean => (text('genesis') ?? variable('SCS_GENESIS')) !== undefined;
+/** Whoever gives a genesis file and names no cluster works without one. */
+export const isOffline = (invocation: Invocation): boolean =>
+  namesGenesis(invocation) && !namesCluster(invocation) && !invocation.flag('budget');
+
+/** undefined where the cluster is absent, slow, or refuses. */
+export const ifAtHand = async <T>(invocation: Invocation, ask: (kube: KubeAccess) => Promise<T>): Promise<T | undefined> => {
+  try {
+    return await ask(connect({ ...invocation, signal: AbortSignal.any([invocation.signal, AbortSignal.timeout(PATIENCE_MS)]) }));
+  } catch (cause) {
+    if (cause instanceof CliError && !invocation.signal.aborted) return undefined;
+    throw cause;
+  }
+};
+
+/** Throws CliError only where a file is named and is no genesis. */
+export const genesisIfAtHand = async (invocation: Invocation): Promise<Genesis | undefined> => {
+  if (namesGenesis(invocation)) return (await findGenesis(invocation, () => connect(invocation))).genesis;
+  return (await ifAtHand(invocation, (kube) => findGenesis(invocation, () => kube)))?.genesis;
+};

@@ -1,0 +1,22 @@
+/** What running tasks hold of an escrow (rule K2). The masters lock it in their log, so the chain does not know it. Pure. */
+import { formatSym, parseSym, type Task } from '@scs/protocol';
+
+export interface Locked {
+  /** SYM. */
+  readonly amount: string;
+  readonly namespace: string;
+  readonly tasks: number;
+}
+
+export const lockedBy = (tasks: readonly Task[], address: string, namespace: string): Locked => {
+  const locks = tasks
+    .filter(({ spec }) => spec.submitter === address)
+    .map(({ status }) => parseSym(status?.fee?.locked ?? '0'))
+    .filter((lock) => lock > 0n);
+  return { amount: formatSym(locks.reduce((sum, lock) => sum + lock, 0n)), namespace, tasks: locks.length };
+};
+
+export const lockedText = (locked: Locked | undefined): string =>
+  locked
+    ? `${locked.amount} SYM of the escrow, by ${locked.tasks} ${locked.tasks === 1 ? 'task' : 'tasks'} in namespace ${locked.namespace}`
+    : 'unknown: it takes a cluster that lists your tasks (-n NAMESPACE)';
