@@ -31,6 +31,12 @@ export class Catalogues {
     return bounds.length === 0 ? undefined : Math.max(...bounds);
   }
 
+  /** Of all known versions. */
+  attributes(): Catalogue['canonicalAttributes'] {
+    const all = [...this.#known.values()].flatMap(({ canonicalAttributes }) => canonicalAttributes);
+    return [...new Map(all.map((attribute) => [attribute.name, attribute])).values()];
+  }
+
   /** The version in force: so that new columns are there before the first import or task that needs them. Throws like `learn`. */
   async learnInForce(): Promise<void> {
     const leaf = await this.#masters.getLeaf('meta/', READING);

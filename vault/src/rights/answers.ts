@@ -1,8 +1,6 @@
 /** What the Vault answers to subjects and auditors (rules C4, B4): from the store to the API's shapes. */
 import type { z } from 'zod';
 import { dividendProofsJson, usages, type Usage } from '@scs/protocol';
-import { explainPolicy } from '@scs/protocol/policy-words.ts';
-import { firstPolicy } from '@scs/protocol/proposal.ts';
 import { lastTold } from '../same-vault.ts';
 import { odometerBy } from '../store/audit-view.ts';
 import { documentsBy } from '../store/documents.ts';
@@ -23,6 +21,7 @@ import {
   type RightsContext,
 } from './shapes.ts';
 import type { Caller } from './who.ts';
+import { wordsAnswer } from './words.ts';
 
 /** Checked by the operation's schemas. */
 export interface Asked {
@@ -33,7 +32,7 @@ export interface Asked {
 /** Records shown beside their number; the export has all. */
 const SHOWN = 100;
 
-const service = ({ store, manifest, genesis, policies }: RightsContext): z.infer<typeof Service> => {
+const service = ({ store, manifest }: RightsContext): z.infer<typeof Service> => {
   const { oidc, subjectKeys } = manifest.rights!;
   return {
     vault: store.vault,
@@ -41,7 +40,6 @@ const service = ({ store, manifest, genesis, policies }: RightsContext): z.infer
     domains: [...store.domains],
     usages: [...usages],
     subjectKeys,
-    policy: explainPolicy(policies?.newest ?? firstPolicy(genesis), genesis).flatMap(({ sentences }) => sentences),
     ...(oidc?.login && { login: oidc.login }),
   };
 };
@@ -126,6 +124,8 @@ const forSubject = async (
       };
     case 'document':
       return documentFile(context.store, subject, parameter as string);
+    case 'words':
+      return wordsAnswer(context);
     case 'uses':
       return usesAnswer(await usesBy(context.store, subject), context);
     case 'consents':

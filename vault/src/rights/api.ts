@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { usages } from '@scs/protocol';
 import { consentStates } from '@scs/protocol/rules/consent.ts';
+import { Words } from './words-api.ts';
 
 const Usage = z.enum(usages);
 const Time = z.iso.datetime();
@@ -36,8 +37,6 @@ export const Service = z
     domains: z.array(z.string()),
     usages: z.array(Usage),
     subjectKeys: z.boolean(),
-    /** The policy in force, in plain sentences. */
-    policy: z.array(z.string()),
     login: z.strictObject({ clientId: z.string(), authorizationEndpoint: z.string(), tokenEndpoint: z.string() }).optional(),
   })
   .meta({ description: 'Which Vault this is and how to sign in.' });
@@ -75,7 +74,7 @@ const Features = z
   )
   .meta({ description: 'Numbers that tasks computed of the subject, kept here for later tasks of their submitter.' });
 export const Holdings = z.strictObject({ domains: z.array(Held), documents: Documents, features: Features }).meta({
-  description: 'What is held, by domain: how many records, and the first of them; the export has all. Documents are files of their own.',
+  description: 'What is held, by domain: how many records, and the latest of them; the export has all. Documents are files of their own.',
 });
 
 export const Uses = z
@@ -201,6 +200,7 @@ export const operations = {
     reply: Service,
   }),
   held: operation({ method: 'GET', path: '/v1/held', summary: 'What is held on me', audience: 'subject', reply: Holdings }),
+  words: operation({ method: 'GET', path: '/v1/words', summary: 'Columns and policy in plain words', audience: 'subject', reply: Words }),
   uses: operation({
     method: 'GET',
     path: '/v1/uses',
@@ -297,6 +297,7 @@ export const components = {
   Problem,
   Service,
   Holdings,
+  Words,
   Uses,
   Consents,
   ConsentChange,

@@ -14,7 +14,7 @@ export interface RightsContext extends Pick<Judge, 'genesis' | 'manifest' | 'pol
   /** Where the Vault reckons dividends (K6). */
   readonly dividends?: Pick<Dividends, 'earnedBy' | 'earns'>;
   /** Where the Vault learns later catalogues than the genesis'. */
-  readonly catalogues?: Pick<Catalogues, 'boundOf'>;
+  readonly catalogues?: Pick<Catalogues, 'boundOf' | 'attributes'>;
   /** Civil time in milliseconds. */
   readonly now: () => number;
 }

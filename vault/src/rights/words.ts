@@ -1,0 +1,18 @@
+/** The catalogue and the policy in plain words, for the subjects' page (rule C4). */
+import type { z } from 'zod';
+import { attributeWords } from '@scs/protocol/attribute-words.ts';
+import { explainPolicy } from '@scs/protocol/policy-words.ts';
+import { firstPolicy } from '@scs/protocol/proposal.ts';
+import type { RightsContext } from './shapes.ts';
+import type { Words } from './words-api.ts';
+
+export const wordsAnswer = ({ genesis, store, catalogues, policies }: RightsContext): z.infer<typeof Words> => {
+  const held = new Set([...store.held.values()].flat().map(({ name }) => name));
+  const sections = explainPolicy(policies?.newest ?? firstPolicy(genesis), genesis);
+  return {
+    attributes: (catalogues?.attributes() ?? genesis.catalogue.canonicalAttributes)
+      .filter(({ name }) => held.has(name))
+      .map((attribute) => ({ name: attribute.name, type: attribute.type, ...attributeWords(attribute) })),
+    policy: sections.map(({ heading, sentences }) => ({ heading, sentences: [...sentences] })),
+  };
+};
