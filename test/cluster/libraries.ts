@@ -19,7 +19,7 @@ export const librariesOf = async (binaries: readonly string[]): Promise<Entry[]>
   for (const binary of binaries) {
     const printed = (await attempt('ldd', [binary])).stdout;
     for (const library of librariesIn(printed)) {
-      if (dirname(library) === dirname(binary)) continue;
+      if (dirname(library) === dirname(binary) || binaries.includes(realpathSync(library))) continue;
       found.add(library);
       if (!library.includes('/libc.so')) continue;
       for (const name of nameService) if (existsSync(`${dirname(library)}/${name}`)) found.add(`${dirname(library)}/${name}`);

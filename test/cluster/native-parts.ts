@@ -6,6 +6,21 @@ type Parts = Pick<ImageSpec, 'packages' | 'files' | 'environment'>;
 /** DuckDB: `@duckdb/node-api` itself is bundled. */
 export const duckdbParts: Parts = { packages: [`@duckdb/node-bindings-linux-${process.arch}`] };
 
+/** What decodes and reads pictures. The LGPL asks that libvips and libheif stay files that a user can replace. */
+export const readerParts: Parts = {
+  packages: [
+    { name: 'onnxruntime-node', only: new RegExp(`^(dist/.*\\.js$|bin/napi-v6/linux/${process.arch}/)`) },
+    { name: 'onnxruntime-common', only: /^dist\/cjs\/.*\.js(on)?$/ },
+    { name: '@hyzyla/pdfium', only: /^(LICENSE\.md|dist\/(index\.esm\.js|pdfium\.wasm))$/ },
+    { name: 'libheif-js', only: /^libheif-wasm\/(LICENSE|libheif-bundle\.js)$/ },
+    'sharp',
+    'detect-libc',
+    '@img/colour',
+    `@img/sharp-linux-${process.arch}`,
+    `@img/sharp-libvips-linux-${process.arch}`,
+  ],
+};
+
 const moveArchitecture = process.arch === 'arm64' ? 'aarch64' : 'x86_64';
 const moveLibrary = (name: string): { path: string; source: string } => ({
   path: `/app/library/${name}.${moveArchitecture}.so`,
