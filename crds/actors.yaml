@@ -50,6 +50,7 @@ spec:
       selectableFields:
         - jsonPath: .spec.role
         - jsonPath: .status.state
+        - jsonPath: .spec.address
       schema:
         openAPIV3Schema:
           type: object
@@ -279,11 +280,20 @@ spec:
                     - head
                     - votes
                 state:
-                  description: A suspended actor has no task admitted and serves none (N3).
+                  description: Only an active actor has tasks admitted, and gets new ones to serve (N3).
                   type: string
                   enum:
+                    - applied
                     - active
+                    - leaving
+                    - left
                     - suspended
+                statements:
+                  description: How often it has registered or left; its next statement has one more as its number.
+                  type: integer
+                  minimum: 0
+                  maximum: 9007199254740991
+                  format: int64
                 bonded:
                   description: SYM bonded as an enterprise, as last read from the chain (N3, G3).
                   type: string

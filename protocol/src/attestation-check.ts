@@ -3,7 +3,7 @@
  * the genesis and the policy: every master, Vault and verifier runs it by itself and comes to the same answer.
  */
 import { counterReportData, reportData, type Attestation, type CounterIdentity, type EnclaveIdentity } from './attestation.ts';
-import type { Genesis } from './genesis.ts';
+import type { Actor, Genesis } from './genesis.ts';
 import type { Guest, Period } from './hardware/guest.ts';
 import { snpGuest } from './hardware/snp-guest.ts';
 import { tdxGuest } from './hardware/tdx-guest.ts';
@@ -23,6 +23,7 @@ interface Claim {
   /** What report_data must be, hex, and whose chip it must be: an enterprise's or its Vault's; undefined where none is registered. */
   readonly expected: string;
   readonly owner?: string;
+  readonly member?: Actor | undefined;
   readonly genesis: Genesis;
   readonly policy: Policy;
   readonly period: Period | undefined;
@@ -62,14 +63,16 @@ const hostDataPinned: Check = ({ guest, policy, attestation }) => {
   const field = attestation.kind === 'tdx' ? 'MRCONFIGID' : 'HOST_DATA';
   return (listed ?? ['0'.repeat(64)]).includes(guest.hostData) ? undefined : `${field} ${guest.hostData} is not in the policy`;
 };
-const chipIsTheActors: Check = ({ guest: { chip, cloud }, owner, genesis, attestation }) => {
+const chipIsTheActors: Check = ({ guest: { chip, cloud }, owner, member, genesis, attestation }) => {
   if (chip === undefined) return 'the chip is masked';
   // A counter may run on any genuine chip: its master's signature says whose it is.
   if (owner === undefined) return cloud && 'the report is not signed by a VCEK';
-  const actor = genesis.actors.find(
-    ({ address, enterprise }) => enterprise && (address === owner || enterprise.namespace === owner.split('/')[0]),
-  );
-  const chips = actor?.enterprise?.chips;
+  const actor =
+    member ??
+    genesis.actors.find(({ address, enterprise }) => enterprise && (address === owner || enterprise.namespace === owner.split('/')[0]));
+  // The chips of an enterprise that joined later are in the state, and the masters check them (ADR 0046).
+  if (!actor) return undefined;
+  const chips = actor.enterprise?.chips;
   if (!chips) return attestation.kind === 'simulated' ? undefined : 'no chips are registered to the enterprise';
   return chips.includes(chip) ? undefined : `the ${cloud ? `cloud provider ${cloud}` : 'chip'} is not registered to the enterprise`;
 };
@@ -80,7 +83,7 @@ const checks: readonly Check[] = [isolated, bound, measured, hostDataPinned, upT
 
 /**
  * undefined when the attestation proves `identity` under `genesis` and `policy` (the version at the task's admission). `period` is
- * `periodOf` the task. Never throws.
+ * `periodOf` the task, and `member` the state's record of the enclave's enterprise. Never throws.
  */
 export const attestationFault = (
   attestation: Attestation,
@@ -88,8 +91,9 @@ export const attestationFault = (
   genesis: Genesis,
   policy: Policy,
   period?: Period,
+  member?: Actor,
 ): AttestationFault | undefined =>
-  problemOf(attestation, { expected: reportData(identity), owner: identity.subject, period }, identity.subject, genesis, policy);
+  problemOf(attestation, { expected: reportData(identity), owner: identity.subject, member, period }, identity.subject, genesis, policy);
 
 /** The same for a master's trusted counter (N2, N8), under the policy in force. Never throws. */
 export const counterAttestationFault = (
@@ -109,13 +113,23 @@ const held = new Recent<readonly unknown[]>(1024);
 
 const problemOf = (
   attestation: Attestation,
-  about: Pick<Claim, 'expected' | 'owner' | 'period'>,
+  about: Pick<Claim, 'expected' | 'owner' | 'member' | 'period'>,
   subject: string,
   genesis: Genesis,
   policy: Policy,
 ): AttestationFault | undefined => {
-  const { owner, period } = about;
-  const given = [genesis, policy, owner, period?.from, period?.until, attestation.kind, attestation.report, ...attestation.collateral];
+  const { owner, member, period } = about;
+  const given = [
+    genesis,
+    policy,
+    owner,
+    member,
+    period?.from,
+    period?.until,
+    attestation.kind,
+    attestation.report,
+    ...attestation.collateral,
+  ];
   const known = held.get(about.expected);
   if (known?.length === given.length && known.every((value, i) => value === given[i])) return undefined;
   const fault = (problem: string): AttestationFault => ({ code: 'AttestationInvalid', subject, problem });

@@ -7,6 +7,7 @@ import { Attestation, enclaveRoles } from './attestation.ts';
 import { decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';
 import { CatalogueChange } from './catalogue-change.ts';
 import { ReleaseReceipt, SignedAggregateEvidence, SignedSliceEvidence } from './evidence.ts';
+import { Departure, Registration } from './membership.ts';
 import { taskClasses, usages } from './policy.ts';
 import { Ballot } from './proposal.ts';
 import { OwnAttribute } from './resources/own-attribute.ts';
@@ -190,6 +191,8 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('vault.remove'), statement: VaultRemoval, signature }),
   /** From the third version of the protocol on. */
   z.strictObject({ type: z.literal('agent.appoint'), statement: AgentAppointment, signature }),
+  z.strictObject({ type: z.literal('actor.register'), statement: Registration, signature }),
+  z.strictObject({ type: z.literal('enterprise.leave'), statement: Departure, signature }),
   /** `user` is the Kubernetes user that the admission policy stamped; empty if none. */
   z.strictObject({ type: z.literal('task.admit'), uid, namespace: kubeName, name: kubeName, spec: TaskSpec, user: z.string().max(256) }),
   z.strictObject({ type: z.literal('task.resolve'), uid }),
@@ -210,7 +213,12 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('vault.dividends'), statement: VaultDividends, signature }),
   z.strictObject({ type: z.literal('offence.report'), proof: OffenceProof }),
   /** These three from the third version of the protocol on. */
-  z.strictObject({ type: z.literal('challenge.open'), namespace: kubeName, name: kubeName, spec: ChallengeSpec.extend({ reason: sentence }) }),
+  z.strictObject({
+    type: z.literal('challenge.open'),
+    namespace: kubeName,
+    name: kubeName,
+    spec: ChallengeSpec.extend({ reason: sentence }),
+  }),
   z.strictObject({ type: z.literal('review.replayed'), statement: ReplayReport, signature }),
   z.strictObject({ type: z.literal('review.checked'), task: uid, finding: z.enum(proofFindings) }),
   z.strictObject({ type: z.literal('counter.admit'), statement: CounterStatement, signature }),

@@ -129,6 +129,8 @@ export type StatementKind =
   | 'vault.register'
   | 'vault.remove'
   | 'agent.appoint'
+  | 'actor.register'
+  | 'enterprise.leave'
   | 'vault.answer'
   | 'slice.release'
   | 'slice.evidence'

@@ -8,6 +8,7 @@ import { Catalogue } from './catalogue.ts';
 import { decodeCanonical, encodeCanonical } from './encoding/canonical.ts';
 import { digest, type Digest } from './encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from './inflation.ts';
+import { actorStates } from './membership.ts';
 import { BUYS_BUDGET, buysBudget, Policy } from './policy.ts';
 import { THIRD_PROTOCOL } from './protocol-version.ts';
 
@@ -19,12 +20,15 @@ const authority = z.string().max(4096);
 /** The contract takes no longer delay or window (escrow.move). */
 const MAX_SECONDS = YEAR_SECONDS;
 
+/** Masters read the escrow of each from the chain. */
+export const MOST_ACTORS = 10_000;
+
 export const Actor = z.strictObject({
   address,
   publicKey,
   role: z.enum(['enterprise', 'submitter', 'producer']),
   name: z.string().min(1).max(63),
-  state: z.enum(['active', 'suspended']),
+  state: z.enum(actorStates),
   /** Kubernetes user names that may present this actor's tasks (N5). */
   kubernetesUsers: z.array(z.string().min(1).max(256)).max(16),
   /** Enterprise that the actor belongs to: it earns no credits on the actor's fees (N3). */
@@ -52,12 +56,18 @@ export const Actor = z.strictObject({
 });
 export type Actor = z.infer<typeof Actor>;
 
+const Holder = Actor.pick({ address: true, allocation: true });
 interface Allotted {
-  readonly actors: readonly { readonly allocation: bigint }[];
-  readonly chain: { readonly treasuryReserve: bigint };
+  readonly actors: readonly z.infer<typeof Holder>[];
+  readonly chain: { readonly treasuryReserve: bigint; readonly holders?: readonly z.infer<typeof Holder>[] };
 }
-const supplyAfterSchedule = ({ actors, chain }: Allotted): bigint => {
-  const supply = actors.reduce((sum, { allocation }) => sum + allocation, chain.treasuryReserve);
+/** Base units that the chain mints at its start, beside the treasury's reserve. */
+export const allocationsOf = ({ actors, chain }: Allotted): { address: string; amount: bigint }[] =>
+  [...actors, ...(chain.holders ?? [])]
+    .filter((one) => one.allocation > 0n)
+    .map((one) => ({ address: one.address, amount: one.allocation }));
+const supplyAfterSchedule = (genesis: Allotted): bigint => {
+  const supply = allocationsOf(genesis).reduce((sum, { amount }) => sum + amount, genesis.chain.treasuryReserve);
   return supply + mintedBy(supply, BigInt(INFLATION.length) * YEAR_SECONDS);
 };
 
@@ -70,7 +80,7 @@ export const Genesis = z
     masters: z.array(z.strictObject({ publicKey, tlsAuthority: authority, rewardAddress: address })).length(3),
     recoveryKeys: z.array(publicKey).length(3),
     policy: Policy,
-    actors: z.array(Actor).max(10_000),
+    actors: z.array(Actor).max(MOST_ACTORS),
     catalogue: Catalogue,
     chain: z.strictObject({
       chainId: z.int().min(1).max(255),
@@ -80,6 +90,8 @@ export const Genesis = z
         .bigint()
         .min(0n)
         .max(2n ** 63n),
+      /** Accounts that get SYM without being actors: a group that begins without members needs some. */
+      holders: z.array(Holder).min(1).max(1000).exactOptional(),
       /** A withdrawal from escrow ripens after this (K2), and expires unused after the window that follows. */
       escrowDelaySeconds: z.bigint().min(1n).max(MAX_SECONDS),
       escrowWindowSeconds: z.bigint().min(1n).max(MAX_SECONDS),

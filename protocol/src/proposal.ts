@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { CatalogueChange } from './catalogue-change.ts';
+import { Admission, Dismissal } from './membership.ts';
 import { usages, type Policy } from './policy.ts';
 import { Seat } from './seat.ts';
 
@@ -28,6 +29,8 @@ export const Change = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('replenish'), usage: z.enum(usages) }),
   z.strictObject({ kind: z.literal('protocol'), version: z.int().min(2) }),
   Seat.extend({ kind: z.literal('master'), terms: Seat.shape.terms.extend({ generation: z.int().min(1) }) }),
+  Admission,
+  Dismissal,
   z.strictObject({ kind: z.literal('closeEpoch') }),
 ]);
 export type Change = z.infer<typeof Change>;

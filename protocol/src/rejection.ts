@@ -62,8 +62,8 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   AuthorizationMissing: () => 'The task costs SYM but carries no authorization. Sign it: kubectl symphony sign -f task.yaml.',
   AuthorizationExpired: (r) => `The authorization expired at ${r.expiry}. Sign the task again.`,
   NonceReused: (r) => `The authorization's nonce ${r.nonce} was used before. Sign the task again; each signature works once.`,
-  ActorUnknown: (r) => `No actor is registered at ${r.submitter}. Check spec.submitter, or register first.`,
-  ActorNotActive: (r) => `Actor ${r.submitter} is not active. Ask governance to reinstate it.`,
+  ActorUnknown: (r) => `No actor is registered at ${r.submitter}. Check spec.submitter, or register first: kubectl symphony register.`,
+  ActorNotActive: (r) => `Actor ${r.submitter} is not active. kubectl get actors shows its state.`,
   RoleNotAllowed: (r) => `Actor ${r.submitter} is a ${r.role}; only submitters and enterprises submit tasks. Name another spec.submitter.`,
   PresenterNotAllowed: (r) =>
     `Kubernetes user ${r.user || '(none)'} may not present tasks of actor ${r.submitter}. Use one of the users registered for that actor.`,

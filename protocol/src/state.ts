@@ -262,7 +262,11 @@ export interface QueueRecord {
 /** Record kinds by key prefix; `index` entries are short lists that rules walk (rules/due-index.ts, rules/queue.ts). */
 export interface Records {
   meta: MetaRecord;
-  actor: Omit<Actor, 'agentKey'>;
+  /** `signed` is the last statement with which it registered or left. */
+  actor: Omit<Actor, 'agentKey'> & {
+    readonly formerNames?: readonly string[];
+    readonly signed?: { readonly number: number; readonly signature: string };
+  };
   /** By version, all but that of the genesis; none is ever dropped (G1). */
   policy: PolicyRecord;
   /** By name. */

@@ -4,6 +4,7 @@ import { interrupt, Interrupted } from '../cluster/interrupt.ts';
 import { step } from '../cluster/progress.ts';
 import { stopCommands } from '../cluster/run.ts';
 import { trueAnswer } from './data.ts';
+import { joinByVote, leaveInOrder, releasedBy, withFreePlace } from './joining.ts';
 import { ownQuestion } from './own-question.ts';
 import { refusals } from './refusals.ts';
 import { campaign, demoScript, followToEnd, setUp, slicePods, submit, type PodSeen, type Scene } from './scenario.ts';
@@ -61,14 +62,23 @@ const showFees = async (scene: Scene): Promise<void> => {
   }
 };
 
+const showJoining = async (scene: Scene): Promise<void> => {
+  title('A fourth enterprise applies, is voted in while a task runs, serves, and leaves');
+  const { during, after } = await joinByVote(scene, campaign(), say);
+  for (const task of [during, after]) say(`task ${task.metadata.name} was answered by ${releasedBy(task).join(', ')}`);
+  if (releasedBy(after).length !== 4) throw new Error(`expected four Vaults to answer: ${after.status?.message}`);
+  await leaveInOrder(scene, after, say);
+};
+
 const main = async (): Promise<void> => {
   const { values } = parseArgs({ options: { context: { type: 'string' } } });
   const started = Date.now();
-  const scene = await setUp('demo', values.context, demoScript);
+  const scene = await setUp('demo', values.context, { ...demoScript, files: await withFreePlace() });
   try {
     await runCampaign(scene);
     await showResult(scene);
     await showFees(scene);
+    await showJoining(scene);
     title('What is refused, and what it says');
     for (const refusal of refusals) {
       const seen = await step(refusal.what, () => refusal.show(scene));

@@ -83,7 +83,7 @@ const suppressed: Refusal = {
   },
 };
 
-/** Each Vault holds a third of 1.5 rho: four tasks of epsilon 0.5. An epoch that ends meanwhile gives all of it back, so it may take more. */
+/** Each Vault holds 0.5 rho: four tasks of epsilon 0.5. An epoch that ends meanwhile gives all of it back, so it may take more. */
 const MOST_TRIES = 12;
 const exhausted: Refusal = {
   what: 'the same query again and again: the budget ends',

@@ -18,6 +18,7 @@ import {
   installEnterprise,
   installMasters,
   loadRecords,
+  NEWCOMER,
   openSystem,
   prepareNamespaces,
   settleChain,
@@ -133,8 +134,10 @@ const openEnterprise = async <Data>(
 };
 
 const removeSystem = async (kubectl: System['kubectl']): Promise<void> => {
-  for (const namespace of [SYSTEM, ...enterprises, ...submitterNamespaces])
+  for (const namespace of [SYSTEM, ...enterprises, NEWCOMER, ...submitterNamespaces])
     await kubectl('delete', 'namespace', namespace, '--ignore-not-found', '--timeout=300s');
+  // A cluster that never had the system does not know these kinds.
+  await kubectl.attempt('delete', 'proposals.scp.symphony.foundation,registrations.scp.symphony.foundation', '--all');
 };
 
 export const mastersReady = ({ kubectl }: Pick<System, 'kubectl'>): Promise<unknown> =>

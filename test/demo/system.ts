@@ -17,6 +17,8 @@ import { gasAddresses, identities, type Group } from './group.ts';
 import { lookWith } from './look.ts';
 
 export const SYSTEM = 'scs';
+/** The enterprise that joins later. */
+export const NEWCOMER = 'dogwood';
 export const submitterNamespaces = identities.submitters;
 const TEE_LABEL = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
 const GAS = 1_000_000_000;
@@ -56,14 +58,15 @@ export const until = async <T>(
   }
 };
 
+export const namespaceObject = (name: string) => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+});
+
 /** Namespaces, submitters' rights, Secrets: what the charts expect to find. */
 export const prepareNamespaces = async (kubectl: Kubectl, group: Group): Promise<void> => {
-  const namespace = (name: string) => ({
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
-  });
-  await kubectl.apply(...[SYSTEM, ...enterprises, ...submitterNamespaces].map(namespace));
+  await kubectl.apply(...[SYSTEM, ...enterprises, ...submitterNamespaces].map(namespaceObject));
   await kubectl.apply(
     ...submitterNamespaces.map((name) => ({
       apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -78,7 +81,7 @@ export const prepareNamespaces = async (kubectl: Kubectl, group: Group): Promise
   await kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`);
 };
 
-const applySecrets = async (kubectl: Kubectl, group: Group, identity: string, namespace: string): Promise<void> => {
+export const applySecrets = async (kubectl: Kubectl, group: Group, identity: string, namespace: string): Promise<void> => {
   const manifests = await group.symphony('keygen', 'secrets', group.keys(identity), '-n', namespace);
   await kubectl.applyText(manifests);
 };
@@ -111,7 +114,7 @@ export const installEnterprise = (
   kubeconfig: string,
   group: Group,
   images: Images,
-  name: Enterprise,
+  name: Enterprise | typeof NEWCOMER,
   more: readonly string[] = [],
 ): Promise<void> =>
   helm(

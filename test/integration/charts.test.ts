@@ -137,6 +137,11 @@ describe('N10: rights', () => {
     );
   });
 
+  test('N4: masters read Registrations, and neither make nor remove one', async () => {
+    const passed = await allowedOf(api, master, attemptsOf(allVerbs, [`registrations.${scp}`], [undefined]));
+    expect(passed).toEqual(['get', 'list', 'watch'].map((verb) => `${verb} registrations.${scp}`));
+  });
+
   test('cluster-wide, masters write projections and nothing else', async () => {
     const plurals = projections.flatMap((plural) => [`${plural}.${scp}`, `${plural}.${scp}/status`]);
     const rest = ['namespaces', 'nodes', 'clusterroles.rbac.authorization.k8s.io', 'customresourcedefinitions.apiextensions.k8s.io'];
@@ -261,7 +266,7 @@ describe('removal', () => {
       if (status !== 404) left.push(`${object.kind} ${object.metadata.name}`);
     }
     const definitions = rendered.filter((object) => object.kind === 'CustomResourceDefinition');
-    expect(definitions).toHaveLength(12);
+    expect(definitions).toHaveLength(13);
     expect(left.toSorted()).toEqual(definitions.map((object) => `CustomResourceDefinition ${object.metadata.name}`).toSorted());
     expect(await installed.cluster.get({ kind: scpKind('Vault'), namespace: 'alder', name: 'shoppers' })).toBeDefined();
   });

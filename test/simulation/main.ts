@@ -1,6 +1,7 @@
-/** `make simulate`: the masters' log under faults and lies drawn by seeds, then every state of a small model of the protocol. */
+/** `make simulate`: the masters' log under faults and lies, epochs of a changing group, then every state of a small model. */
 import { parseArgs } from 'node:util';
 import { storm } from '@scs/operator/master/log/testing/storm.ts';
+import { simulateEpochs } from './epochs/run.ts';
 import { checkModel } from './model.ts';
 
 const { values } = parseArgs({ options: { seeds: { type: 'string', default: '1000' }, start: { type: 'string', default: '1' } } });
@@ -12,6 +13,12 @@ for (let seed = start; seed < start + seeds; seed += 1) {
   const stormed = await storm(seed);
   decided += stormed.decided;
   if ((seed - start + 1) % 100 === 0) console.log(`${seed - start + 1} of ${seeds} seeds, ${decided} commands decided while it stormed`);
+}
+const EPOCHS = 300;
+for (let seed = start; seed < start + Math.ceil(seeds / 100); seed += 1) {
+  process.stdout.write(`${EPOCHS} epochs of seed ${seed}: `);
+  const counts = Object.entries(simulateEpochs(seed, EPOCHS));
+  console.log(counts.map(([what, count]) => `${count} ${what}`).join(', '));
 }
 console.log('every state of the model');
 for (const liar of [false, true]) {

@@ -12,6 +12,24 @@ rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [proposals/status, policyversions/status, epochs/status, settlements/status, actors/status, domains/status, canonicalattributes/status, queryattributes/status]
     verbs: [get, update, patch]
+  # Masters neither create nor delete these: one alone can't make up an actor, or keep one out (N4).
+  - apiGroups: [scp.symphony.foundation]
+    resources: [registrations]
+    verbs: [get, list, watch]
+  - apiGroups: [scp.symphony.foundation]
+    resources: [registrations/status]
+    verbs: [get, update, patch]
+---
+# Bind this by a ClusterRoleBinding to whoever may register, apply and leave.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: scs-applicant
+  labels: {{- include "scs.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [scp.symphony.foundation]
+    resources: [registrations, proposals]
+    verbs: [get, list, watch, create]
 ---
 # In each listed submitter namespace, and nowhere else (N10).
 apiVersion: rbac.authorization.k8s.io/v1

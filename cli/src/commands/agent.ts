@@ -1,5 +1,5 @@
 /** `agent appoint`: an enterprise gives its agent a key of its own, or another one (ADR 0032). */
-import { genesisDigest, publicKeyOf, signStatement } from '@scs/protocol';
+import { addressOf, genesisDigest, publicKeyOf, signStatement } from '@scs/protocol';
 import type { Command } from '../command.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { findGenesis, GENESIS_HELP, genesisOptions } from '../genesis-file.ts';
@@ -19,6 +19,7 @@ the agent's key of before.
   --keys FOLDER         key folder of the enterprise
   --agent FOLDER        key folder of the agent (keygen agent), or its public.json
   --number N            of the appointment: one more than the last; the masters say which is next (default: 1)
+  --joined              the enterprise is not in the genesis: it was voted in later
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
   options: {
@@ -26,6 +27,7 @@ ${KUBE_HELP}`,
     ...genesisOptions,
     ...keysOptions,
     agent: { type: 'string' },
+    joined: { type: 'boolean' },
     number: { type: 'string', default: '1' },
   },
   run: async (invocation) => {
@@ -36,9 +38,10 @@ ${KUBE_HELP}`,
     if (kind !== 'agent') throw new CliError('KeyFolderKind', `${folder} is not the key folder of an agent.`);
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const seed = await readSeed(keysOf(invocation), 'actor.key');
-    const enterprise = genesis.actors.find((actor) => actor.publicKey === publicKeyOf(seed));
-    if (!enterprise?.enterprise) throw new CliError('WrongKey', 'That key is of no enterprise of this genesis.');
-    const statement = { enterprise: enterprise.address, key, number: Number(number) };
+    const founder = genesis.actors.find((actor) => actor.publicKey === publicKeyOf(seed));
+    if (!founder?.enterprise && !invocation.flag('joined'))
+      throw new CliError('WrongKey', 'Give --joined if the enterprise was voted in later. That key is of no enterprise of this genesis.');
+    const statement = { enterprise: founder?.address ?? addressOf(publicKeyOf(seed)), key, number: Number(number) };
     const signature = signStatement(seed, 'agent.appoint', genesisDigest(genesis), statement);
     invocation.out(JSON.stringify({ type: 'agent.appoint', statement, signature }, null, 2));
   },

@@ -17,6 +17,7 @@ const describe = (genesis: Genesis): string[] => [
   `max epsilon       ${formatEpsilon(genesis.policy.privacy.maxEpsilonPerTask)} a task`,
   ...genesis.masters.map((m, i) => `master ${i}          ${m.publicKey}`),
   ...genesis.actors.map((a) => `${a.role.padEnd(10)}        ${a.name}, ${a.address}, ${formatSym(a.allocation)} SYM`),
+  ...(genesis.chain.holders ?? []).map((h) => `holder            ${h.address}, ${formatSym(h.allocation)} SYM`),
 ];
 
 /** The genesis to standard output, what is odd about it to standard error. */

@@ -7,6 +7,7 @@ import { deposit, fund, withdraw } from './escrow.ts';
 import { explainPolicyCommand } from './explain-policy.ts';
 import { genesisBuild, genesisShow } from './genesis.ts';
 import { importCheck } from './import.ts';
+import { join, leave, register } from './joining.ts';
 import { keygen } from './keygen.ts';
 import { masters } from './masters.ts';
 import { programNew, programTest } from './program.ts';
@@ -31,6 +32,9 @@ export const commands: readonly Command[] = [
   keygenSecrets,
   genesisBuild,
   genesisShow,
+  register,
+  join,
+  leave,
   importCheck,
   account,
   deposit,

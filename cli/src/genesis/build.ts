@@ -164,6 +164,7 @@ export const buildGenesis = async (file: string, measurements: readonly string[]
       chainId: config.chain.chainId,
       contract: publisher.address,
       treasuryReserve: config.chain.treasuryReserve,
+      ...(config.chain.holders.length > 0 && { holders: config.chain.holders }),
       escrowDelaySeconds: wholeSeconds(config.chain.escrowDelay),
       escrowWindowSeconds: wholeSeconds(config.chain.escrowWindow),
     },

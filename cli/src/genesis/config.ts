@@ -92,6 +92,15 @@ export const GenesisConfig = z.strictObject({
     chainId: z.int().min(1).max(255),
     publisher: path,
     treasuryReserve: amount.default(0n),
+    /** Accounts that get SYM without being actors. */
+    holders: z
+      .array(
+        z.strictObject({
+          address: z.string().regex(/^0x[0-9a-f]{64}$/, 'an address is "0x" and 64 hex digits, in quotes'),
+          allocation: amount,
+        }),
+      )
+      .default([]),
     escrowDelay: windowMs,
     escrowWindow: windowMs,
   }),

@@ -36,7 +36,7 @@ export const genesisWarnings = (genesis: Genesis, now: Date): readonly string[] 
   ...refusedEnclaves(genesis),
   ...(genesis.actors.some(({ enterprise }) => enterprise?.contributesCompute)
     ? []
-    : ['No enterprise has contributesCompute: true, so nobody may aggregate, and every task will be rejected.']),
+    : ['No enterprise has contributesCompute: true, so nobody may aggregate, and every task will be rejected until one joins.']),
   ...(genesis.time > now.getTime()
     ? [`The genesis begins at ${new Date(genesis.time).toISOString()}, which is still to come: the masters decide nothing before.`]
     : []),

@@ -13,6 +13,7 @@ export const changeOptions = {
   retire: { type: 'string', multiple: true },
   replenish: { type: 'string' },
   protocol: { type: 'string' },
+  dismiss: { type: 'string' },
   'close-epoch': { type: 'boolean' },
   file: { type: 'string', short: 'f' },
 } as const satisfies Options;
@@ -21,6 +22,7 @@ export const CHANGE_HELP = `  --set NAME=VALUE      a parameter of the policy; e
   --retire HEX          a measurement that is no longer allowed. These three repeat and combine
   --replenish USAGE     spent privacy budgets of that usage come back
   --protocol VERSION    the next version of the protocol
+  --dismiss ADDRESS     that enterprise finishes its tasks and leaves
   --close-epoch         the open epoch ends as soon as this is accepted
   -f, --file FILE       any change, such as { kind: catalogue, changes: [...] }, or what replace propose wrote`;
 
@@ -63,6 +65,7 @@ export const changeOf = async (invocation: Invocation): Promise<unknown> => {
     policyChange(invocation),
     usage !== undefined && { kind: 'replenish', usage },
     version !== undefined && { kind: 'protocol', version: Number(version) },
+    invocation.text('dismiss') !== undefined && { kind: 'dismiss', enterprise: invocation.text('dismiss') },
     invocation.flag('close-epoch') && { kind: 'closeEpoch' },
     invocation.text('file') !== undefined && (await fromFile(invocation)),
   ].filter((change) => change !== false);

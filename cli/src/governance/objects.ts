@@ -72,7 +72,10 @@ export const openProposal = async (invocation: Invocation, proposal: Proposal): 
   const made = await askCluster(invocation, `proposal ${name}`, ProposalObject, (api) => api.createClusterCustomObject(request));
   const found = await judged(invocation, made);
   if (found.status.state !== 'refused') return found;
-  await askCluster(invocation, `proposal ${name}`, z.unknown(), (api) => api.deleteClusterCustomObject({ ...KIND, name }));
+  // An applicant may not delete it, and must hear the reason all the same.
+  await Promise.allSettled([
+    askCluster(invocation, `proposal ${name}`, z.unknown(), (api) => api.deleteClusterCustomObject({ ...KIND, name })),
+  ]);
   throw new CliError('ProposalRefused', `The masters refuse proposal ${name}: ${found.status.message}.`);
 };
 

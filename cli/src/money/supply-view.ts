@@ -1,5 +1,6 @@
 /** All SYM there is, part by part, and the checks of rule K9: read at one ledger version. */
 import { formatSym, type Genesis } from '@scs/protocol';
+import { allocationsOf } from '@scs/protocol/genesis.ts';
 import { whole, type Ledger, type LedgerPoint } from '../chain/ledger.ts';
 import { timeOf } from '../chain/happenings.ts';
 import { table } from './money.ts';
@@ -94,7 +95,7 @@ const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, n) =>
 
 /** K9, line by line. What accounts hold themselves is the rest: it can't be counted without asking every account. */
 export const supplyChecks = (r: SupplyReading, genesis: Genesis): ShownSupply['checks'] => {
-  const agreed = sumOf(genesis.actors.map((actor) => actor.allocation)) + genesis.chain.treasuryReserve;
+  const agreed = sumOf(allocationsOf(genesis).map(({ amount }) => amount)) + genesis.chain.treasuryReserve;
   const inContracts = sumOf(purses.map((purse) => r.held[purse]));
   const short = purses.filter((purse) => r.stored[purse] < r.held[purse]);
   const line = (name: string, holds: boolean, says: string) => ({ name, holds, says });

@@ -1,5 +1,6 @@
 /** Lines on what was asked (rules N5, N6, T2, E1, E2, S6, M4): manifest, record, history, envelope, plan, Vaults. */
 import {
+  addressOf,
   authorizationMessage,
   decodeEnvelope,
   decodeRecord,
@@ -14,6 +15,7 @@ import {
   mayMove,
   parseSym,
   semanticVersion,
+  THIRD_PROTOCOL,
   verifySignature,
   type Catalogue,
   type CertifiedLeaf,
@@ -29,12 +31,13 @@ import { check, type Check } from './check.ts';
 import { differs, first, partOf, same, type Subject } from './subject.ts';
 
 export const manifest = ({ task, genesis, digest }: Subject): Check =>
-  check('manifest', 'signature', 'an actor of the genesis signed this spec, under this name, for this group and chain', () => {
+  check('manifest', 'signature', 'the submitter signed this spec, under this name, for this group and chain', () => {
     const { authorization, submitter } = task.spec;
     if (!authorization) return 'the task carries no authorization';
     const actor = genesis.actors.find(({ address }) => address === submitter);
-    if (!actor) return 'the submitter is no actor of the genesis';
-    if (authorization.publicKey !== actor.publicKey) return "the key is not the submitter's";
+    // The address of one who registered later follows from its key.
+    if (actor ? authorization.publicKey !== actor.publicKey : addressOf(authorization.publicKey) !== submitter)
+      return "the key is not the submitter's";
     const expiryMs = instantMs(authorization.expiry);
     if (expiryMs === undefined) return 'the expiry is no time';
     const message = authorizationMessage({
@@ -46,7 +49,7 @@ export const manifest = ({ task, genesis, digest }: Subject): Check =>
       nonce: authorization.nonce,
       expiryMs: BigInt(expiryMs),
     });
-    return verifySignature(actor.publicKey, message, authorization.signature) ? undefined : 'the signature does not fit';
+    return verifySignature(authorization.publicKey, message, authorization.signature) ? undefined : 'the signature does not fit';
   });
 
 const leafProblem = ({ digest, committee }: Subject, leaf: CertifiedLeaf, key: string): string | undefined =>
@@ -179,17 +182,18 @@ export const plan = (subject: Subject): Check =>
     return differs('the plan', hex(encodePlan(resolved.value.plan)) === bytes);
   });
 
-/** That each key was registered by its enterprise rests on the certificate: the registration itself is not in the bundle. */
+/** That each key was registered by its enterprise rests on the certificate, and so does the membership of one that joined later. */
 export const vaults = ({ record, envelope: decoded, genesis }: Subject): Check =>
   check(
     'vaults',
     'recomputation',
-    'each Vault is of an enterprise of the genesis, in its namespace, and at least the quorum delivered',
+    'no Vault is in another namespace than the genesis gives its enterprise, and at least the quorum delivered',
     () => {
       const { survivors = [], parts } = record();
       const foreign = decoded().vaults.find(({ vault, enterprise }) => {
         const owner = genesis.actors.find(({ address }) => address === enterprise);
-        return owner?.enterprise?.namespace !== vault.split('/')[0];
+        const holder = genesis.actors.find((actor) => actor.enterprise?.namespace === vault.split('/')[0]);
+        return owner !== holder || (!owner && decoded().protocolVersion < THIRD_PROTOCOL);
       });
       const delivered = parts.filter((p) => p.release && !p.refusal).map((p) => p.vault);
       return first(

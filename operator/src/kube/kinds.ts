@@ -57,6 +57,7 @@ const scpKinds = {
   Epoch: inCluster(scpGroup, scpVersion, 'epochs', 'Epoch'),
   Settlement: inCluster(scpGroup, scpVersion, 'settlements', 'Settlement'),
   Actor: inCluster(scpGroup, scpVersion, 'actors', 'Actor'),
+  Registration: inCluster(scpGroup, scpVersion, 'registrations', 'Registration'),
   Domain: inCluster(scpGroup, scpVersion, 'domains', 'Domain'),
   CanonicalAttribute: inCluster(scpGroup, scpVersion, 'canonicalattributes', 'CanonicalAttribute'),
   QueryAttribute: inCluster(scpGroup, scpVersion, 'queryattributes', 'QueryAttribute'),

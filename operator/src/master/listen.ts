@@ -1,5 +1,6 @@
 /** A master's two doors: for the other masters, and for enterprises. */
-import type { Genesis } from '@scs/protocol';
+import type { Genesis, State } from '@scs/protocol';
+import { ADMITTED, enterprisesIn } from '@scs/protocol/rules/members.ts';
 import { Masters, Peers } from '@scs/proto';
 import { authoritiesOf, masterIdentity, serverCredentials, type TlsFiles } from '@scs/proto/tls.ts';
 import type { Clock } from '@scs/proto/program/clock.ts';
@@ -27,7 +28,7 @@ export const openDoors = async (
   { genesis, index, tls, listen, clock, logger }: DoorsOptions,
   api: { readonly peers: PeersApi; readonly masters: MastersApi },
 ): Promise<{ readonly peers: Serving; readonly public: Serving }> => {
-  const authorities = authoritiesOf(genesis);
+  const authorities = new Map(authoritiesOf(genesis));
   const credentials = serverCredentials(tls, authorities);
   const context = (rate: { perSecond: number; burst: number }, admits: (identity: string) => boolean): CallContext => ({
     authorities,
@@ -44,8 +45,20 @@ export const openDoors = async (
       context(RATE.enterprises, () => true),
     ),
   };
-  return {
+  const doors = {
     peers: await serve(listen.peers, credentials, authorities, CONNECTIONS.masters, [forMasters]),
     public: await serve(listen.public, credentials, authorities, CONNECTIONS.enterprises, [forEnterprises]),
   };
+  // N3: who is voted in may call from that block on, and still after it has left: its Vaults owe their subjects dividends.
+  let admitted = 0;
+  const letIn = (state: State): void => {
+    const { length } = state.get('index', ADMITTED) ?? [];
+    if (length === admitted) return;
+    admitted = length;
+    for (const [identity, pem] of authoritiesOf({ masters: [], actors: enterprisesIn(state, genesis) })) authorities.set(identity, pem);
+    doors.public.renew(serverCredentials(tls, authorities));
+  };
+  letIn(api.masters.log.state());
+  api.masters.log.onDecided(({ state }) => letIn(state));
+  return doors;
 };

@@ -58,6 +58,7 @@ const answerTo = async (world: World, command: Command, sight: Sight, change: Pa
       listed: (namespace) => namespace === 'roastery',
     },
     chain: sight.chain,
+    registration: () => Promise.resolve(undefined),
     accounts: submitters.map((name) => actorKey(name).address),
     mayAdmit: () => sight.mayAdmit ?? true,
     hasBlob: async () => sight.blobs,

@@ -14,6 +14,7 @@ import { openDoors } from './listen.ts';
 import { AnchoredLog } from './log/anchored-log.ts';
 import type { MasterOptions } from './master-options.ts';
 import { followProposals } from './projection/proposal-reconciler.ts';
+import { takeRegistrations } from './registrations.ts';
 import { rulesOf } from './rules.ts';
 import { sweep } from './sweep.ts';
 import { watchWorld, type World } from './world.ts';
@@ -48,7 +49,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
   const after: Consequences = consequencesOf({ ...o, log, peers, world });
   const { tasks, blobs, streams, projector, effects, gas, archivist, events } = after;
   log.onDecided(({ block }) => {
-    if (block.commands.some((c) => c.type === 'chain.observed')) reader.drop();
+    if (block.commands.some((c) => c.type === 'chain.observed' || c.type === 'actor.register')) reader.drop();
   });
 
   const doors = await openDoors(o, {
@@ -64,6 +65,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
     sweep({ ...o, ...after, objects, proposer }, signal),
     ...[probe, archivist, reader, effects, gas].map((part) => part.run(signal)),
     followProposals({ ...o, log }, signal),
+    takeRegistrations({ ...o, log }, signal),
     keepAnnounced({ ...o, state: () => log.state(), propose: log.propose.bind(log) }, signal),
   ]);
 

@@ -3,6 +3,7 @@
  * budgets and all else that is in the command itself the rules check; this is for what isn't.
  */
 import { isTerminal, type Block, type Command, type Genesis, type State } from '@scs/protocol';
+import { payersIn } from '@scs/protocol/rules/members.ts';
 import { isApiError } from '../kube/errors.ts';
 import type { Testimony, Witness } from './log/log.ts';
 import type { Rules } from './log/rules-port.ts';
@@ -16,7 +17,7 @@ export interface WitnessOptions {
   readonly chain: Pick<Chain, 'observe' | 'settledBatch' | 'economy'>;
   /** Whose bonds are compared. */
   readonly genesis: Pick<Genesis, 'actors' | 'masters'>;
-  /** Accounts with an escrow: all of them are compared, so that a reading can't be withheld. */
+  /** Accounts of the genesis with an escrow: they and all later ones are compared, so that a reading can't be withheld. */
   readonly accounts: readonly string[];
   /** Whether this master has seen the API server refuse a forged stamp: before that, whom a Task is from can't be known (N5). */
   readonly mayAdmit: () => boolean;
@@ -24,6 +25,8 @@ export interface WitnessOptions {
   readonly hasBlob: (task: string, name: string) => Promise<boolean>;
   /** What this master finds of the task's challenged sum; undefined when it can't tell. */
   readonly checkSum: (state: State, task: string) => Promise<CommandOf<'review.checked'>['finding'] | undefined>;
+  /** What speaks against a registration in this master's cluster. */
+  readonly registration: (command: CommandOf<'actor.register'>) => Promise<Finding>;
   readonly rules: Rules;
   /** Commands that wait here for a block: evidence among them speaks against a tick that would expire its task. */
   readonly pending: () => readonly Command[];
@@ -65,9 +68,10 @@ export const createWitness = (o: WitnessOptions): Witness => {
 
   /** What the command says, and by its silence says to be as it was, of every escrow (K2); a part says nothing by silence. */
   const escrowsRead = async ({ ledgerVersion, time, escrows, partial }: CommandOf<'chain.observed'>, before: State): Promise<Finding> => {
-    const own = await o.chain.observe(o.accounts, { ledgerVersion, timestampMs: BigInt(time) });
+    const accounts = [...o.accounts, ...payersIn(before)];
+    const own = await o.chain.observe(accounts, { ledgerVersion, timestampMs: BigInt(time) });
     const claimed = new Map(escrows.map((reading) => [reading.account, reading]));
-    for (const account of new Set([...(partial ? [] : o.accounts), ...claimed.keys()])) {
+    for (const account of new Set([...(partial ? [] : accounts), ...claimed.keys()])) {
       const [mine, said] = [own.escrows[account], claimed.get(account) ?? before.get('escrow', account)];
       if (mine?.balance !== said?.balance || mine?.withdrawing !== said?.withdrawing)
         return chainReadsOtherwise(
@@ -105,7 +109,9 @@ export const createWitness = (o: WitnessOptions): Witness => {
 
   const checked = async ({ task, finding }: CommandOf<'review.checked'>, before: State): Promise<Finding> => {
     const own = await o.checkSum(before, task);
-    return own === finding ? undefined : { code: 'FindingDiffers', message: `this master finds ${own ?? 'nothing'} of the sum of task ${task}` };
+    return own === finding
+      ? undefined
+      : { code: 'FindingDiffers', message: `this master finds ${own ?? 'nothing'} of the sum of task ${task}` };
   };
 
   /** T5: a voter who holds evidence refuses the tick that would expire its task. */
@@ -136,6 +142,8 @@ export const createWitness = (o: WitnessOptions): Witness => {
         return expired(block, before, after);
       case 'review.checked':
         return checked(command, before);
+      case 'actor.register':
+        return o.registration(command);
       case 'counter.admit':
         return { code: 'NotTaken', message: 'masters have no counters: old logs alone hold this command' };
       case 'budget.replenish':
@@ -148,6 +156,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
       case 'vault.register':
       case 'vault.remove':
       case 'agent.appoint':
+      case 'enterprise.leave':
       case 'vault.dividends':
       case 'offence.report':
       case 'vault.answer':

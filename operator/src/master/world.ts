@@ -10,6 +10,7 @@ import type { Witness } from './log/log.ts';
 import type { MasterOptions } from './master-options.ts';
 import type { Projector } from './projection/projector.ts';
 import { Proposer } from './proposer.ts';
+import { witnessRegistration } from './registrations.ts';
 import { ChainReader } from './settlement/chain-reader.ts';
 import { isFresh } from './settlement/chain-away.ts';
 import { TaskObjects } from './task-objects.ts';
@@ -74,6 +75,7 @@ export const watchWorld = (o: WorldOptions): World => {
     mayAdmit: () => probe.notAdmitting() === undefined,
     hasBlob: async (task, name) => (await o.blobs().find(task, name)) !== undefined,
     checkSum: (state, task) => checkSum({ ...o, blobs: o.blobs() }, state, task),
+    registration: (command) => witnessRegistration(command, o),
     pending: () => log().pending(),
   });
   void objects.hasSynced().then(

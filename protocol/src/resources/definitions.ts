@@ -17,6 +17,7 @@ import {
   SettlementStatus,
 } from './projections.ts';
 import { proposalDefinition } from './proposal.ts';
+import { registrationDefinition } from './registration.ts';
 import { SliceSpec, SliceStatus } from './slice.ts';
 import { TaskSpec, TaskStatus } from './task.ts';
 import { VaultSpec, VaultStatus } from './vault.ts';
@@ -372,7 +373,7 @@ export const Actor = projection(
     state,
     { name: 'Namespace', jsonPath: '.spec.enterprise.namespace', priority: 1, description: "Namespace of an enterprise's agent." },
   ],
-  ['.spec.role', '.status.state'],
+  ['.spec.role', '.status.state', '.spec.address'],
   {
     spec: [
       { rule: "has(self.enterprise) == (self.role == 'enterprise')", message: 'spec.enterprise is for enterprises, and needed there' },
@@ -455,6 +456,7 @@ export const definitions: readonly Definition[] = [
   Epoch,
   Settlement,
   Actor,
+  registrationDefinition,
   Domain,
   CanonicalAttribute,
   QueryAttribute,

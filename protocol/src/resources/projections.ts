@@ -3,6 +3,7 @@
  * the proof in `status` is what counts (N6).
  */
 import { z } from 'zod';
+import { actorStates } from '../membership.ts';
 import { attributeStates } from '../catalogue.ts';
 import { leafKinds } from '../leaf-kinds.ts';
 import { usages } from '../policy.ts';
@@ -146,7 +147,8 @@ export const ActorSpec = z.object({
 });
 export const ActorStatus = z.object({
   ...projected,
-  state: z.enum(['active', 'suspended']).optional().describe('A suspended actor has no task admitted and serves none (N3).'),
+  state: z.enum(actorStates).optional().describe('Only an active actor has tasks admitted, and gets new ones to serve (N3).'),
+  statements: ordinal.optional().describe('How often it has registered or left; its next statement has one more as its number.'),
   bonded: Decimal.optional().describe('SYM bonded as an enterprise, as last read from the chain (N3, G3).'),
   credits: Decimal.optional().describe('Data contribution credits in SYM, which offset its own fees (N3).'),
   offences: ordinal.optional().describe('Penalties decided against it; repeats climb (G3).'),

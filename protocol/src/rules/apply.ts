@@ -22,6 +22,8 @@ import { publishDividends } from './dividend-pots.ts';
 import { Draft } from './draft.ts';
 import { isOpen } from './due.ts';
 import { enclaveReady } from './enclave-ready.ts';
+import { registerActor } from './joining.ts';
+import { leave } from './leaving.ts';
 import { reportOffence } from './offences.ts';
 import { castVote } from './proposals.ts';
 import { dequeue, firstItems } from './queue.ts';
@@ -52,6 +54,8 @@ const first: Rules = {
   'vault.register': registerVault,
   'vault.remove': () => tooEarly('vault.remove', SECOND_PROTOCOL),
   'agent.appoint': appointAgent,
+  'actor.register': registerActor,
+  'enterprise.leave': leave,
   'task.admit': admit,
   'task.resolve': (draft, { uid }, ctx) => resolveTask(draft, uid, ctx),
   'task.cancel': (draft, { uid }, ctx) => cancelTask(draft, uid, ctx),

@@ -26,6 +26,8 @@ export type FaultCode =
   | 'VaultUnknown'
   | 'ActorUnknown'
   | 'EnterpriseNotActive'
+  | 'RegistrationInvalid'
+  | 'TooManyRegistrations'
   | 'NamespaceMismatch'
   | 'DomainUnknown'
   | 'DomainFull'

@@ -13,6 +13,7 @@ import { aggregatorOf, isIn, type DispatchedTask } from '../task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { saveTask } from './lifecycle.ts';
+import { enterpriseOf } from './members.ts';
 import { isClosed, withNewSet } from './mask-set.ts';
 import { runningReview } from '../challenge.ts';
 import { saveReview } from './reviews.ts';
@@ -45,7 +46,8 @@ const proofFault = (task: TaskRecord, { statement, signature }: Ready, ctx: Rule
   if (!statementFits(statement.signKey, 'enclave.ready', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `the enclave of ${statement.subject} did not sign its keys`);
   const policy = policyOf(ctx, task.policyVersion);
-  const bad = attestationFault(statement.attestation, identityOf(statement, ctx.genesisDigest), ctx.genesis, policy, period);
+  const member = enterpriseOf(ctx.state, statement.subject);
+  const bad = attestationFault(statement.attestation, identityOf(statement, ctx.genesisDigest), ctx.genesis, policy, period, member);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 
@@ -104,7 +106,12 @@ const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: Rule
   const policyVersion = [task.policyVersion, draft.must('meta').policyVersion].find((version) => !faultUnder(version));
   const found = replacementFault(current, used, former.length, statement);
   if (found || policyVersion === undefined) return found ?? faultUnder(task.policyVersion);
-  saveReview(draft, task, { ...review, judged: { policyVersion, time: ctx.time }, enclave: { signKey, sealKey, attestation }, formerEnclaves: [...retire(former, current)] });
+  saveReview(draft, task, {
+    ...review,
+    judged: { policyVersion, time: ctx.time },
+    enclave: { signKey, sealKey, attestation },
+    formerEnclaves: [...retire(former, current)],
+  });
   return undefined;
 };
 

@@ -4,6 +4,7 @@
  */
 import { formatSym } from '../amounts.ts';
 import { economyOf } from '../economy.ts';
+import { allocationsOf } from '../genesis.ts';
 import { isAmount, parameters, printSpan, valueOf } from '../policy-parameters.ts';
 import { boundsInWindow, BUYS_BUDGET, buysBudget, type Policy } from '../policy.ts';
 import { isActiveEnterprise } from './active.ts';
@@ -26,7 +27,7 @@ const stakes: Check = (policy, { state, genesis }) => {
 };
 
 const amounts: Check = (policy, { state, genesis }) => {
-  const supply = genesis.actors.reduce((sum, { allocation }) => sum + allocation, genesis.chain.treasuryReserve + economyIn(state).minted);
+  const supply = allocationsOf(genesis).reduce((sum, { amount }) => sum + amount, genesis.chain.treasuryReserve + economyIn(state).minted);
   const isAbove = (value: unknown): boolean => typeof value === 'bigint' && value > supply;
   const above = `is above all the ${formatSym(supply)} SYM that exist, so nobody could pay it`;
   return [

@@ -3,6 +3,8 @@ import type { CatalogueChange } from '../catalogue-change.ts';
 import { fromUtf8 } from '../encoding/bytes.ts';
 import { encodeCanonical } from '../encoding/canonical.ts';
 import type { Change, ChangeOf } from '../proposal.ts';
+import { admissionLines, admitEnterprise } from './joining.ts';
+import { dismissalLines, dismissEnterprise } from './leaving.ts';
 import { policyKind } from './policy-versions.ts';
 import type { Kind } from './proposal-kind.ts';
 import { stageSeat } from './replacement.ts';
@@ -31,8 +33,12 @@ const catalogueLine = (change: CatalogueChange): string => {
   }
 };
 
+const membership = ({ enterprise }: { readonly enterprise: string }): string[] => [`the membership of ${enterprise}`];
+
 const kinds: { readonly [K in Change['kind']]: Kind<ChangeOf<K>> } = {
   policy: policyKind,
+  admit: { about: membership, enact: admitEnterprise, difference: admissionLines },
+  dismiss: { about: membership, enact: dismissEnterprise, difference: dismissalLines },
   catalogue: {
     about: ({ changes }) => changes.flatMap((change) => ('why' in change ? [`whether ${change.name} may cross domains`] : [])),
     enact: (draft, { changes }, ctx) => {

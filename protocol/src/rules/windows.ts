@@ -18,6 +18,7 @@ import { earliestDue, takeDue } from './due-index.ts';
 import { handOver } from './replacement.ts';
 import { replenishDue } from './replenishment.ts';
 import { endTask } from './ending.ts';
+import { finishDepartures } from './leaving.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { closePots } from './dividend-pots.ts';
 import { recordEpoch } from './governance-record.ts';
@@ -137,6 +138,7 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   draft.put('meta', '', { ...meta, epoch: next, epochStart: ctx.time });
   adoptCatalogue(draft);
   adoptVersion(draft);
+  finishDepartures(draft, ctx);
   replenishDue(draft, meta.epoch, ctx);
   rewardNodes(draft, meta.epoch, ctx);
   closePots(draft, meta.epoch);

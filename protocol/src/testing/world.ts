@@ -15,7 +15,7 @@ import { policyInForce } from '../rules/context.ts';
 import { nextCommands, nextDue } from '../rules/due.ts';
 import { economyIn } from '../rules/economy.ts';
 import { initialState } from '../rules/genesis-state.ts';
-import { aGenesis, enterprises, submitters, vaultNames } from './genesis.ts';
+import { aGenesis, submitters, vaultNames } from './genesis.ts';
 import { actorKey, digestOf } from './keys.ts';
 import {
   aggregateCommand,
@@ -200,7 +200,7 @@ export class World {
   aggregator(uid: string): { address: string; name: string } {
     const { aggregators, aggregator } = this.task(uid);
     const address = aggregators![aggregator!]!;
-    return { address, name: enterprises.find((name) => this.address(name) === address)! };
+    return { address, name: this.state.must('actor', address).enterprise!.namespace };
   }
   aggregatorReady(uid: string, start = 0): void {
     const { address, name } = this.aggregator(uid);

@@ -77,6 +77,8 @@ export const serverStream =
 export interface Serving {
   /** `host:port` as bound. */
   readonly port: number;
+  /** For connections from now on; those that are open stay. */
+  renew(credentials: ServerCredentials): void;
   /** Ends calls after the grace. */
   stop(graceMs?: number): Promise<void>;
 }
@@ -91,10 +93,11 @@ export const serve = async (
 ): Promise<Serving> => {
   const server = new Server({ ...channelOptions, interceptors: [boundedIntake(authorities)] });
   for (const { service, methods } of services) server.addService(serviceDefinition(service), methods);
-  const injector = server.createConnectionInjector(credentials);
+  let injector = server.createConnectionInjector(credentials);
   const door = await openDoor(address, mostOfOne, (socket) => injector.injectConnection(socket));
   return {
     port: door.port,
+    renew: (next) => void (injector = server.createConnectionInjector(next)),
     stop: (graceMs = 1_000) =>
       new Promise((resolve) => {
         door.close();

@@ -6,6 +6,7 @@ import { bondedBy } from '@scs/protocol/rules/economy.ts';
 import { offeringIndex } from '@scs/protocol/rules/domain-index.ts';
 import { firstPolicy } from '@scs/protocol/proposal.ts';
 import { policyInForce, policyOf } from '@scs/protocol/rules/context.ts';
+import { actorsIn } from '@scs/protocol/rules/members.ts';
 import type { ScpKind } from '../../kube/kinds.ts';
 import { odometersOf } from './odometers.ts';
 import { proved } from './proof.ts';
@@ -115,8 +116,9 @@ const enterpriseStanding = (state: Sources['state'], address: string) => {
 };
 
 const actor = ({ genesis, state, leaf }: Sources, name: string): Wanted | undefined => {
-  const listed = genesis.actors.find((a) => actorName(a) === name);
-  const record = listed && state.get('actor', listed.address);
+  const start = `0x${name.slice(-8)}`;
+  const alike = actorsIn(state, genesis).filter((a) => a.address.startsWith(start));
+  const record = alike.map((a) => state.must('actor', a.address)).find((a) => actorName(a) === name);
   if (!record) return undefined;
   const { address, publicKey, role, enterprise, kubernetesUsers } = record;
   return {
@@ -132,6 +134,7 @@ const actor = ({ genesis, state, leaf }: Sources, name: string): Wanted | undefi
     status: {
       observedGeneration: 1,
       state: record.state,
+      ...(record.signed && { statements: record.signed.number }),
       ...(enterprise && enterpriseStanding(state, address)),
       ...proved(leaf(`actor/${address}`)),
     },
@@ -213,7 +216,7 @@ export const wantedNames = ({ genesis, state }: Sources): readonly (readonly [Cl
     ...policyNames(genesis.policy.version, state),
     ...numbers(Math.max(0, current - SHOWN.epochs + 1), current).map((n) => ['Epoch', `epoch-${n}`] as const),
     ...settlementNames(state).map((name) => ['Settlement', name] as const),
-    ...genesis.actors.map((a) => ['Actor', actorName(a)] as const),
+    ...actorsIn(state, genesis).map((a) => ['Actor', actorName(state.must('actor', a.address))] as const),
     ...catalogueNames(state),
     ...ownNames(state),
   ];
@@ -235,10 +238,7 @@ const catalogueNames = (state: State): readonly (readonly [ClusterKind, string])
 ];
 
 /** The objects that show a record of the state; those of genesis never change. */
-export const objectsOfKey = (
-  key: string,
-  { genesis, state }: Pick<Sources, 'genesis' | 'state'>,
-): readonly (readonly [ClusterKind, string])[] => {
+export const objectsOfKey = (key: string, { state }: Pick<Sources, 'state'>): readonly (readonly [ClusterKind, string])[] => {
   const slash = key.indexOf('/');
   const [kind, name] = [key.slice(0, slash), key.slice(slash + 1)];
   // S3: what Vaults said of their own attributes begins with it.
@@ -248,7 +248,9 @@ export const objectsOfKey = (
   if (kind === 'settlement') return [['Settlement', `settlement-${name}`]];
   const holder =
     kind === 'actor' || kind === 'credit' || kind === 'conduct' ? name : kind === 'bond' ? name.replace(/^enterprise\//, '') : undefined;
-  if (holder !== undefined) return genesis.actors.filter((a) => a.address === holder).map((a) => ['Actor', actorName(a)] as const);
+  const held = holder !== undefined && state.get('actor', holder);
+  // Under its former name there is an object to delete.
+  if (held) return [held.name, ...(held.formerNames ?? [])].map((called) => ['Actor', actorName({ ...held, name: called })] as const);
   if (kind === 'odometer') {
     // B1: a Vault has one account of a usage, which each of its domains shows.
     const [namespace, vault, , domain] = name.split('/');

@@ -3,6 +3,7 @@
  * old, or somebody asks for a fresh one. One reading at a time, and none more often than `soonestMs`.
  */
 import { Command, type EconomyReading, type Genesis, type State } from '@scs/protocol';
+import { payersIn } from '@scs/protocol/rules/members.ts';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import { type Logger, errorFields } from '@scs/proto/program/logger.ts';
 import { UNKNOWN_TRANSACTION } from '../witness.ts';
@@ -14,7 +15,7 @@ export interface ChainReaderOptions {
   readonly chain: Pick<Chain, 'observe' | 'settledBatch' | 'economy'>;
   /** Whose bonds are read. */
   readonly genesis: Pick<Genesis, 'actors' | 'masters'>;
-  /** Accounts with an escrow. */
+  /** Accounts of the genesis with an escrow; later ones are in the state. */
   readonly accounts: readonly string[];
   readonly state: () => State;
   /** Only who proposes needs to read. */
@@ -96,7 +97,7 @@ export class ChainReader {
     this.#asked = false;
     try {
       const settled = await this.#settled();
-      const reading = await chain.observe(accounts);
+      const reading = await chain.observe([...accounts, ...payersIn(state())]);
       const economy = await this.#economy(reading, asked);
       this.#lastReadAt = clock.now();
       this.#candidate = this.#worthTelling(state(), reading, settled, asked, economy);

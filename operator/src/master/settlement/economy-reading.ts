@@ -1,13 +1,16 @@
 /** The chain's economy between a node's figures and `chain.observed` (rules K6, K7, N3, G3): what to ask, what to tell, what to contest. */
 import { leafKinds, type EconomyReading, type Genesis, type State } from '@scs/protocol';
 import { bondedBy, economyIn } from '@scs/protocol/rules/economy.ts';
+import { actorsIn } from '@scs/protocol/rules/members.ts';
 import type { EconomyFigures, EconomyQuestion } from './chain.ts';
 
 export const economyQuestion = ({ actors, masters }: Pick<Genesis, 'actors' | 'masters'>, state: State): EconomyQuestion => {
   const { landed, next } = economyIn(state);
   const open = (kind: (typeof leafKinds)[number]) => ({ from: landed[kind] + 1n, to: next[kind] });
   return {
-    enterprises: actors.filter((a) => a.role === 'enterprise').map((a) => a.address),
+    enterprises: actorsIn(state, { actors })
+      .filter((a) => a.role === 'enterprise')
+      .map((a) => a.address),
     masters: masters.map((m) => m.publicKey),
     open: { 'node-rewards': open('node-rewards'), dividends: open('dividends'), slash: open('slash'), governance: open('governance') },
   };

@@ -1,0 +1,80 @@
+/** Actor and Registration objects at the API server (rules N3, N4). All of this throws CliError. */
+import { AuthenticationV1Api } from '@kubernetes/client-node';
+import { z } from 'zod';
+import { ActorSpec, ActorStatus, API_VERSION, GROUP, VERSION } from '@scs/protocol';
+import { registrationName, RegistrationStatus, type RegistrationSpec } from '@scs/protocol/resources/registration.ts';
+import { sleep } from '@scs/proto/program/clock.ts';
+import type { Invocation } from '../command.ts';
+import { CliError } from '../errors.ts';
+import { askCluster } from '../governance/objects.ts';
+import { kubeConfig } from '../kube.ts';
+
+const LOOK_MS = 250;
+/** Looks until a progress line, and until the command gives up. */
+const LOOKS = { quiet: 8, most: 240 };
+
+const waitFor = async <T>(invocation: Invocation, what: string, look: () => Promise<T | undefined>): Promise<T> => {
+  for (let looks = 0; looks < LOOKS.most; looks++) {
+    const found = await look();
+    if (found !== undefined) return found;
+    if (looks === LOOKS.quiet) invocation.err(`Waiting for the masters to ${what} ...`);
+    await sleep(LOOK_MS, invocation.signal);
+  }
+  throw new CliError('MastersUnavailable', `The masters did not ${what} in time. See kubectl symphony masters, and run this again.`);
+};
+
+/** For `catch`: undefined where the API server refuses with this code. */
+export const unless =
+  (code: 'NotFound' | 'AlreadyExists') =>
+  (cause: unknown): undefined => {
+    if (!(cause instanceof CliError) || cause.code !== code) throw cause;
+  };
+
+export const ownUser = async (invocation: Invocation): Promise<string> => {
+  const review = z.object({ status: z.object({ userInfo: z.object({ username: z.string() }) }) });
+  const ask = () => kubeConfig(invocation).makeApiClient(AuthenticationV1Api).createSelfSubjectReview({ body: {} });
+  return (await askCluster(invocation, 'your user name', review, ask)).status.userInfo.username;
+};
+
+export type Standing = z.infer<typeof ActorStatus>;
+const Actors = z.object({ items: z.array(z.object({ spec: ActorSpec, status: ActorStatus.optional() })) });
+
+/** What the masters show of the actor. After a change of name there are two objects for a moment. */
+export const standingOf = async (invocation: Invocation, address: string): Promise<Standing | undefined> => {
+  const request = { group: GROUP, version: VERSION, plural: 'actors', fieldSelector: `spec.address=${address}` };
+  const { items } = await askCluster(invocation, 'the actors', Actors, (api) => api.listClusterCustomObject(request));
+  return items.flatMap(({ status }) => status ?? []).toSorted((a, b) => (b.statements ?? 0) - (a.statements ?? 0))[0];
+};
+export const untilActor = (invocation: Invocation, address: string, what: string, holds: (now: Standing) => boolean): Promise<Standing> =>
+  waitFor(invocation, what, () => standingOf(invocation, address).then((now) => (now && holds(now) ? now : undefined)));
+
+const KIND = { group: GROUP, version: VERSION, plural: 'registrations' };
+export const statusOf = async (invocation: Invocation, spec: RegistrationSpec): Promise<RegistrationStatus | undefined> => {
+  const [name, object] = [registrationName(spec), z.object({ status: RegistrationStatus.optional() })];
+  const asked = askCluster(invocation, `registration ${name}`, object, (api) => api.getClusterCustomObject({ ...KIND, name }));
+  return (await asked.catch(unless('NotFound')))?.status;
+};
+
+/** Brings the statement to the masters, and waits until the Actor shows it. */
+export const declare = async (invocation: Invocation, address: string, spec: RegistrationSpec): Promise<Standing> => {
+  const name = registrationName(spec);
+  const request = { ...KIND, body: { apiVersion: API_VERSION, kind: 'Registration', metadata: { name }, spec } };
+  await askCluster(invocation, `registration ${name}`, z.unknown(), (api) => api.createClusterCustomObject(request))
+    .catch(unless('AlreadyExists'))
+    .catch((cause: unknown) => {
+      if (!(cause instanceof CliError) || cause.code !== 'Forbidden') throw cause;
+      throw new CliError(
+        cause.code,
+        "You may not create Registrations. Ask the cluster's administrator for the ClusterRole scs-applicant.",
+      );
+    });
+  const {
+    state,
+    reason = 'Refused',
+    message,
+  } = await waitFor(invocation, `look at registration ${name}`, () => statusOf(invocation, spec));
+  if (state === 'Waiting') throw new CliError(reason, `Registration ${name} waits for its turn: ${message}. Run this again later.`);
+  if (state !== 'Decided') throw new CliError(reason, `The masters refuse it: ${message}.`);
+  const { number } = spec.register ?? spec.leave!;
+  return untilActor(invocation, address, 'show the actor', ({ statements = 0 }) => statements >= number);
+};

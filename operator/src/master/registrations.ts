@@ -1,0 +1,117 @@
+/**
+ * Registration objects (rules N3, N4). Every master brings each to the log and says what became of
+ * it. None goes by a status, so that one lying master keeps nobody out.
+ */
+import { addressOf, Command, type State } from '@scs/protocol';
+import { registrationName, type RegistrationSpec, type RegistrationStatus } from '@scs/protocol/resources/registration.ts';
+import { REGISTRATION_RATE } from '@scs/protocol/rules/joining.ts';
+import { isAuthorityOf } from '@scs/proto/member-authority.ts';
+import type { Cluster } from '../kube/client.ts';
+import { startInformer } from '../kube/informer.ts';
+import { scpKind } from '../kube/kinds.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { createWorkQueue, type Requeue } from '../kube/work-queue.ts';
+import type { Log } from './log/log.ts';
+import type { MasterOptions } from './master-options.ts';
+import { writeStatus } from './projection/write-object.ts';
+
+type Register = Extract<Command, { type: 'actor.register' }>;
+type RegistrationObject = KubeObject & { readonly spec: RegistrationSpec; readonly status?: RegistrationStatus };
+type Finding = { readonly code: string; readonly message: string } | undefined;
+type Place = Pick<MasterOptions, 'namespace' | 'namespaces'>;
+
+const invalid = (message: string): Finding => ({ code: 'RegistrationInvalid', message });
+
+/** What the rules can't know of an application. */
+const applicationFinding = ({ publicKey, enterprise }: Register['statement'], { namespace, namespaces }: Place): Finding => {
+  if (!enterprise) return undefined;
+  if ([namespace, ...namespaces].includes(enterprise.namespace))
+    return invalid(`the masters have rights in namespace ${enterprise.namespace}: choose one that is yours alone`);
+  return isAuthorityOf(enterprise.tlsAuthority, addressOf(publicKey))
+    ? undefined
+    : invalid('tlsAuthority is not the certificate that kubectl symphony keygen made of this key');
+};
+
+/** Masters may not create these objects, so that one alone can't fill the group with actors. Throws ApiError. */
+export const witnessRegistration = async (command: Register, o: Place & { readonly cluster: Pick<Cluster, 'get'> }): Promise<Finding> => {
+  const { statement: register, signature } = command;
+  const name = registrationName({ register, signature });
+  const object = await o.cluster.get<RegistrationObject>({ kind: scpKind('Registration'), name }, { timeoutMs: 2_000, attempts: 2 });
+  return object?.spec.signature === signature ? applicationFinding(register, o) : invalid(`there is no Registration ${name}`);
+};
+
+/** "Not now", and how soon to ask again. */
+const AGAIN_MS: Readonly<Record<string, number>> = {
+  TooManyRegistrations: REGISTRATION_RATE.everyMs / 4,
+  Busy: 2_000,
+  Unavailable: 2_000,
+  TimedOut: 2_000,
+};
+
+/** The actor's last statement is this one, or a later one. */
+const standing = (state: State, { register, leave, signature }: RegistrationSpec): 'decided' | 'outdated' | undefined => {
+  const last = state.get('actor', register ? addressOf(register.publicKey) : leave!.enterprise)?.signed;
+  if (last?.signature === signature) return 'decided';
+  return last && last.number > (register ?? leave!).number ? 'outdated' : undefined;
+};
+
+type Options = Pick<MasterOptions, 'cluster' | 'clock' | 'logger'> & Place & { readonly log: Pick<Log, 'propose' | 'state'> };
+
+const bring = async ({ metadata, spec }: RegistrationObject, o: Options): Promise<Finding> => {
+  const { register, leave, signature } = spec;
+  const command = Command.safeParse({ type: register ? 'actor.register' : 'enterprise.leave', statement: register ?? leave, signature });
+  if (!command.success) return invalid(command.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`)[0]!);
+  if (metadata.name !== registrationName(spec)) return invalid(`metadata.name must be ${registrationName(spec)}`);
+  const found = register && applicationFinding(register, o);
+  if (found) return found;
+  const decision = await o.log.propose(command.data);
+  return decision.ok || decision.code === 'AlreadyDecided' ? undefined : decision;
+};
+
+const reconcile = async (object: RegistrationObject, o: Options): Promise<Requeue> => {
+  const stands = standing(o.log.state(), object.spec);
+  if (stands === 'outdated' && object.status) return {};
+  const found = stands === 'decided' ? undefined : await bring(object, o);
+  const requeueAfterMs = found && AGAIN_MS[found.code];
+  // This master's own trouble is no news: the other two may have decided it.
+  if (requeueAfterMs && found.code !== 'TooManyRegistrations') return { requeueAfterMs };
+  const state = !found ? 'Decided' : requeueAfterMs ? 'Waiting' : 'Refused';
+  const why = { reason: found?.code ?? 'Decided', message: found?.message ?? 'the masters have decided it' };
+  if (object.status?.state !== state || object.status.message !== why.message) {
+    const condition = {
+      type: 'Decided',
+      status: found ? 'False' : 'True',
+      ...why,
+      lastTransitionTime: new Date(o.clock.now()).toISOString(),
+    };
+    const status = { observedGeneration: object.metadata.generation ?? 1, state, ...why, conditions: [condition] };
+    await writeStatus(o.cluster, 'Registration', object, status);
+  }
+  return requeueAfterMs ? { requeueAfterMs } : {};
+};
+
+/** Masters that disagree about a status write it no more often than this. */
+const REPAIR_MS = 5_000;
+
+/** Until the signal. */
+export const takeRegistrations = async (o: Options, signal: AbortSignal): Promise<void> => {
+  const { cluster, clock, logger } = o;
+  const queue = createWorkQueue<string>({
+    concurrency: 2,
+    clock,
+    logger,
+    reconcile: async (name): Promise<Requeue> => {
+      const object = objects.get(undefined, name);
+      return object ? reconcile(object, o) : {};
+    },
+  });
+  const objects = startInformer<RegistrationObject>({
+    cluster,
+    clock,
+    logger,
+    kind: scpKind('Registration'),
+    onChange: ({ object }) => void queue.addAfter(object.metadata.name, object.status ? REPAIR_MS : 0),
+  });
+  await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+  await Promise.all([objects.stop(), queue.stop(0)]);
+};

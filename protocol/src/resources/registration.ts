@@ -1,0 +1,43 @@
+/** Registration: how a signed statement of somebody without a certificate reaches the masters (N4). */
+import { z } from 'zod';
+import { Departure, Registration } from '../membership.ts';
+import { Condition, Hex } from './common.ts';
+import type { Definition } from './definitions.ts';
+
+export const RegistrationSpec = z.object({
+  register: Registration.exactOptional().describe('Who registers, or applies as an enterprise.'),
+  leave: Departure.exactOptional().describe('The enterprise that leaves.'),
+  signature: Hex(64).describe("The actor's signature over the statement and the digest of the genesis."),
+});
+export type RegistrationSpec = z.infer<typeof RegistrationSpec>;
+
+export const RegistrationStatus = z.object({
+  observedGeneration: z.int().min(0).optional().describe('Generation of the spec that it is about.'),
+  state: z.enum(['Decided', 'Waiting', 'Refused']).optional().describe('What the masters made of it. The Actor shows what follows.'),
+  reason: z.string().max(64).optional().describe('Why it waits or was refused, as a stable code.'),
+  message: z.string().max(2048).optional().describe('The same in a sentence.'),
+  conditions: z.array(Condition).max(8).optional().describe('Decided, for kubectl wait.'),
+});
+export type RegistrationStatus = z.infer<typeof RegistrationStatus>;
+
+/** Each master looks for the object by this name before it votes. */
+export const registrationName = ({ register, signature }: RegistrationSpec): string =>
+  `${register?.name ?? 'leave'}-${signature.slice(0, 12)}`;
+
+export const registrationDefinition: Definition = {
+  kind: 'Registration',
+  plural: 'registrations',
+  shortNames: ['reg'],
+  namespaced: false,
+  description: 'What an actor has signed to register, to apply or to leave (N3, N4). kubectl symphony register, join and leave write it.',
+  spec: RegistrationSpec,
+  status: RegistrationStatus,
+  columns: [
+    { name: 'Role', jsonPath: '.spec.register.role', description: 'What the actor is.' },
+    { name: 'State', jsonPath: '.status.state', description: 'Where it stands.' },
+    { name: 'Reason', jsonPath: '.status.reason', description: 'Why, as a stable code.' },
+    { name: 'Age', jsonPath: '.metadata.creationTimestamp', type: 'date', description: 'Time since creation.' },
+  ],
+  selectable: ['.status.state'],
+  validations: { spec: [{ rule: 'has(self.register) != has(self.leave)', message: 'give either spec.register or spec.leave' }] },
+};

@@ -1,0 +1,43 @@
+/** What actors sign to register, to apply and to leave. For tests. */
+import type { Command } from '../commands.ts';
+import { signStatement } from '../evidence.ts';
+import type { Admission, Registration } from '../membership.ts';
+import { actorKey, testKey } from './keys.ts';
+import type { World } from './world.ts';
+
+type Group = Pick<World, 'state' | 'genesisDigest'>;
+type Register = Extract<Command, { type: 'actor.register' }>;
+const lastNumber = ({ state }: Group, who: string): number => state.get('actor', actorKey(who).address)?.signed?.number ?? 0;
+
+/** Of a submitter, unless `more` says otherwise. */
+export const aRegistration = (group: Group, who: string, more: Partial<Registration> = {}): Register => {
+  const { seed, publicKey } = actorKey(who);
+  const statement: Registration = {
+    number: lastNumber(group, who) + 1,
+    publicKey,
+    role: 'submitter',
+    name: who,
+    kubernetesUsers: [who],
+    ...more,
+  };
+  return { type: 'actor.register', statement, signature: signStatement(seed, 'actor.register', group.genesisDigest, statement) };
+};
+
+export const anApplication = (group: Group, who: string, terms: Partial<Registration['enterprise']> = {}, name = who): Register =>
+  aRegistration(group, who, {
+    role: 'enterprise',
+    name,
+    kubernetesUsers: [],
+    enterprise: { namespace: who, tlsAuthority: '', contributesCompute: true, agentKey: testKey(`agent of ${who}`).publicKey, ...terms },
+  });
+
+export const anAdmission = (group: Group, who: string): Admission => ({
+  kind: 'admit',
+  enterprise: actorKey(who).address,
+  application: lastNumber(group, who) || 1,
+});
+
+export const aDeparture = (group: Group, who: string, seed = actorKey(who).seed): Extract<Command, { type: 'enterprise.leave' }> => {
+  const statement = { enterprise: actorKey(who).address, number: lastNumber(group, who) + 1 };
+  return { type: 'enterprise.leave', statement, signature: signStatement(seed, 'enterprise.leave', group.genesisDigest, statement) };
+};

@@ -1,0 +1,144 @@
+/** A fourth enterprise joins by vote while a task runs: the demo tells it, and e2e asserts it. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
+import { API_VERSION, parseSym, type Task } from '@scs/protocol';
+import type { DemoData } from './data.ts';
+import { dataFolder } from './folders.ts';
+import { demoFiles, type GroupFiles } from './group.ts';
+import { followTo, followToEnd, submit, type Scene, type TaskManifest } from './scenario.ts';
+import { applySecrets, faucet, importFile, installEnterprise, namespaceObject, NEWCOMER, waitForPod } from './system.ts';
+
+export type JoiningScene = Scene<Pick<DemoData, 'records' | 'consents'>>;
+type Say = (text: string) => void;
+const STAKE = '100';
+const ENTERPRISE = `enterprise-${NEWCOMER}`;
+
+/** The demo's files with a fourth place from the start, and the same budget for each place. */
+export const withFreePlace = async (): Promise<GroupFiles> => {
+  const catalogue = join(dataFolder(), 'catalogue-of-four.yaml');
+  const text = await readFile(demoFiles.catalogue, 'utf8');
+  await writeFile(catalogue, text.replace('overlapBound: 3', 'overlapBound: 4').replace('three Vaults', 'four Vaults'));
+  return { catalogue, genesis: demoFiles.genesis.replaceAll('1500000', '2000000') };
+};
+
+export const releasedBy = ({ status }: Task): string[] =>
+  status?.vaults?.flatMap((part) => (part.state === 'released' ? [part.vault] : [])) ?? [];
+
+const plugin = async ({ group }: JoiningScene, kubeconfig: string, ...args: readonly string[]): Promise<string> => {
+  const { code, stdout, stderr } = await group.symphonyAs(kubeconfig, ...args);
+  if (code !== 0) throw new Error(`kubectl symphony ${args[0]}: ${stderr}`);
+  return stdout.trimEnd();
+};
+/** With its key, and with the rights of an applicant alone. */
+export const asNewcomer = async (scene: JoiningScene, ...args: readonly string[]): Promise<string> =>
+  plugin(
+    scene,
+    await scene.cluster.userKubeconfig(NEWCOMER),
+    ...args,
+    '--keys',
+    scene.group.keys(ENTERPRISE),
+    '--chain-url',
+    `${scene.chainUrl}/v1`,
+  );
+const asMaster = (scene: JoiningScene, master: number, ...args: readonly string[]): Promise<string> =>
+  plugin(scene, scene.kubeconfig, ...args, '--keys', scene.group.keys(`master-${master}`));
+const decide = async (scene: JoiningScene, name: string, reason: string, ...change: readonly string[]): Promise<string> => {
+  await asMaster(scene, 0, 'propose', name, '--reason', reason, ...change);
+  return asMaster(scene, 1, 'vote', name, 'yes');
+};
+
+/** The genesis gave the newcomer nothing, so the roastery sends it SYM, as any wallet would. */
+const sendStake = async ({ group, chainUrl }: JoiningScene): Promise<void> => {
+  const aptos = new Aptos(new AptosConfig({ network: Network.CUSTOM, fullnode: `${chainUrl}/v1` }));
+  const seed = await readFile(join(group.keys('submitter-roastery'), 'actor.key'), 'utf8');
+  const signer = Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(`0x${seed.trim()}`, false) });
+  const [sym] = await aptos.view<[{ inner: string }]>({ payload: { function: `${group.genesis.chain.contract}::sym::metadata` } });
+  const recipient = group.addressOf(ENTERPRISE);
+  await faucet(chainUrl, recipient);
+  const transaction = await aptos.transferFungibleAsset({
+    sender: signer,
+    fungibleAssetMetadataAddress: sym.inner,
+    recipient,
+    amount: parseSym(STAKE),
+  });
+  await aptos.waitForTransaction({ transactionHash: (await aptos.signAndSubmitTransaction({ signer, transaction })).hash });
+};
+
+const apply = async (scene: JoiningScene): Promise<string> => {
+  await sendStake(scene);
+  await scene.kubectl.apply({
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind: 'ClusterRoleBinding',
+    metadata: { name: 'scs-demo-applicants' },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'scs-applicant' },
+    subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: NEWCOMER }],
+  });
+  return asNewcomer(scene, 'join', '--agent', scene.group.keys(`agent-${NEWCOMER}`), '-n', NEWCOMER, '--compute', '--stake', STAKE);
+};
+
+const install = async ({ kubectl, kubeconfig, group, images }: JoiningScene, { spec }: TaskManifest): Promise<void> => {
+  await kubectl.apply(namespaceObject(NEWCOMER));
+  await applySecrets(kubectl, group, `agent-${NEWCOMER}`, NEWCOMER);
+  await installEnterprise(kubeconfig, group, images, NEWCOMER);
+  await kubectl.apply({
+    apiVersion: API_VERSION,
+    kind: 'Vault',
+    metadata: { name: 'shoppers', namespace: NEWCOMER },
+    spec: {
+      enterprise: group.addressOf(ENTERPRISE),
+      domains: [{ name: spec.query.domain, usages: [spec.usage], classes: ['query'] }],
+      actors: [group.addressOf('submitter-roastery')],
+      sizeBand: 1,
+      storage: { size: '1Gi' },
+    },
+  });
+};
+
+/** Its people are cedar's: each of them is now in two Vaults, under one limit. */
+const load = async ({ kubectl, data }: JoiningScene, domain: string): Promise<void> => {
+  await waitForPod(kubectl, NEWCOMER, 'vault-shoppers-0', 180_000);
+  await importFile(kubectl, NEWCOMER, data.records.cedar, ['--domain', domain]);
+  await importFile(kubectl, NEWCOMER, data.consents.cedar, ['--consents']);
+  await kubectl('wait', '-n', NEWCOMER, 'vault/shoppers', '--for=condition=Ready', '--timeout=180s');
+};
+
+const ask = async (scene: JoiningScene, name: string, question: TaskManifest): Promise<void> => {
+  const { code, stderr } = await submit(scene, name, question);
+  if (code !== 0) throw new Error(stderr);
+};
+
+/** `during` ran while the vote took effect. `after` has its result, and is not settled yet. */
+export const joinByVote = async (scene: JoiningScene, question: TaskManifest, say: Say): Promise<{ during: Task; after: Task }> => {
+  const { group } = scene;
+  await group.symphony('keygen', 'enterprise', NEWCOMER, '--simulated-root', group.keys('simulated-root'), '--out', group.keys(''));
+  await group.symphony('keygen', 'agent', '--enterprise', group.keys(ENTERPRISE), '--out', group.keys(''));
+  say(`$ kubectl symphony join, and beside it helm install scs-enterprise -n ${NEWCOMER}`);
+  await Promise.all([apply(scene).then(say), install(scene, question)]);
+
+  say('\n$ kubectl symphony vote, by masters 0 and 2, while the roastery asks a question');
+  await asMaster(scene, 0, 'vote', `admit-${NEWCOMER}-1`, 'yes');
+  await ask(scene, 'during-the-vote', question);
+  await followTo(scene, 'during-the-vote', 'resolving', 60_000);
+  say(await asMaster(scene, 2, 'vote', `admit-${NEWCOMER}-1`, 'yes'));
+  await decide(scene, `welcome-${NEWCOMER}`, 'The newcomer need not wait.', '--close-epoch');
+
+  say(`\nThe masters close the epoch. The Vault of ${NEWCOMER} starts, and loads the same people as cedar's.`);
+  await load(scene, question.spec.query.domain);
+  await ask(scene, 'after-the-vote', question);
+  const after = await followTo(scene, 'after-the-vote', 'awaiting_settlement', 300_000);
+  return { during: await followToEnd(scene, 'during-the-vote', 300_000), after };
+};
+
+/** It leaves while `task` is not settled. Resolves with that task, once the enterprise has left. */
+export const leaveInOrder = async (scene: JoiningScene, task: Task, say: Say): Promise<Task> => {
+  const { kubectl, group } = scene;
+  say(`\n$ kubectl symphony leave\n${await asNewcomer(scene, 'leave')}`);
+  const ended = await followToEnd(scene, task.metadata.name, 300_000);
+  await decide(scene, `farewell-${NEWCOMER}`, 'Its tasks have ended.', '--close-epoch');
+  const own = `--field-selector=spec.address=${group.addressOf(ENTERPRISE)}`;
+  await kubectl('wait', 'actors', own, '--for=jsonpath={.status.state}=left', '--timeout=300s');
+  say(`\n$ kubectl get actors\n${(await kubectl('get', 'actors')).trimEnd()}`);
+  await kubectl('delete', 'namespace', NEWCOMER, '--wait=false');
+  return ended;
+};

@@ -1,0 +1,127 @@
+/** N3, N4: three masters begin alone. The plugin brings a submitter, a producer and an enterprise, which serves and leaves. */
+import { X509Certificate } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { API_VERSION, encodeGenesis } from '@scs/protocol';
+import { aRegistration } from '@scs/protocol/testing/joining.ts';
+import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
+import { anOffer } from '@scs/protocol/testing/statements.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { generateSealKey } from '@scs/proto';
+import { decodeBundle } from '@scs/cli/bundle.ts';
+import { writeKeyFolder, type PublicFile } from '@scs/cli/keys/key-folder.ts';
+import { openWithFolder } from '@scs/cli/open-result.ts';
+import { readSavedResult } from '@scs/cli/saved-result.ts';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { failed } from '@scs/cli/verify/check.ts';
+import { verifyTask } from '@scs/cli/verify/verify-task.ts';
+import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
+import { Group, until } from './masters/group.ts';
+import { serveEnterprise } from './masters/serving-enterprise.ts';
+
+let group: Group;
+let folder: string;
+let kubeconfig: string;
+const stops: (() => unknown)[] = [];
+const at = (name: string): string => join(folder, name);
+
+const plugin = async (...args: string[]): Promise<string> => {
+  const around = { environment: { SCS_GENESIS: at('genesis.bin') }, now: new Date() };
+  const { code, out, err } = await symphony([...args, '--kubeconfig', kubeconfig], around);
+  if (code !== 0) throw new Error(`${out}\n${err}`);
+  return out;
+};
+const apply = (who: string, namespace = who) => plugin('join', '--keys', at(who), '--agent', at('agent'), '-n', namespace, '--compute');
+const accept = async (name: string): Promise<void> => {
+  for (const master of [0, 2]) await plugin('vote', name, 'yes', '--keys', at(`m${master}`));
+};
+const isLetIn = async (who: string, master: number): Promise<boolean> => {
+  const clients = group.clientsOf(who, master);
+  const [answer] = await Promise.allSettled([clients.public.status({}, { timeoutMs: 5_000 })]);
+  for (const client of Object.values(clients)) client.close();
+  return answer.status === 'fulfilled';
+};
+const keyFolder = (kind: PublicFile['kind'], name: string, more: Partial<PublicFile> = {}, secrets = {}): Promise<void> => {
+  const { seed, publicKey, address } = actorKey(name);
+  return writeKeyFolder(at(name), { public: { kind, name, publicKey, address, ...more }, secrets: { 'actor.key': seed, ...secrets } });
+};
+
+beforeAll(async () => {
+  const made = await aFolder();
+  folder = made.folder;
+  group = await Group.start('joining', undefined, undefined, { actors: [] });
+  stops.push(made.remove, () => group.stop());
+  await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
+  kubeconfig = group.plane.user('roastery', ['system:masters']);
+  const result = await generateSealKey();
+  const chain = group.tlsOf('alder').certificatePem;
+  const tlsAuthority = new X509Certificate(chain.slice(chain.lastIndexOf('-----BEGIN'))).toString();
+  await keyFolder('submitter', 'roastery', { resultKey: result.publicKey }, { 'result.key': result.privateKey });
+  for (const name of ['alder', 'birch']) await keyFolder('enterprise', name, { tlsAuthority });
+  await keyFolder('producer', 'ann');
+  await keyFolder('agent', 'agent');
+  for (const master of [0, 2]) {
+    await mkdir(at(`m${master}`));
+    await writeFile(at(`m${master}/durable.key`), masterKey(master).seed);
+  }
+  await writeFile(at('genesis.bin'), encodeGenesis(group.genesis));
+});
+afterAll(async () => {
+  for (const stop of stops.toReversed()) await stop();
+});
+
+test('N4: a submitter and a producer register themselves, once', async () => {
+  const said = await plugin('register', '--keys', at('roastery'));
+  expect(said).toContain('Its tasks may come from roastery');
+  expect(await plugin('register', '--keys', at('roastery'))).toBe(said);
+  await expect(plugin('register', '--keys', at('ann'), '--name', 'roastery')).rejects.toThrow('the name roastery belongs to');
+  expect(await plugin('register', '--keys', at('ann'))).toContain('ann is registered as a producer');
+});
+
+test('N4: a registration that has no object is not decided', async () => {
+  const { log } = group.masters[0]!;
+  const decision = await log.propose(aRegistration({ state: log.state(), genesisDigest: group.genesisDigest }, 'nobody'));
+  expect(decision).toMatchObject({ ok: false, code: 'RegistrationInvalid' });
+});
+
+test.each([
+  ["a submitters' namespace", 'alder', 'roastery', 'the masters have rights in namespace roastery'],
+  ['a namespace that is none', 'alder', 'Alder', 'lowercase letters'],
+  ["another key's TLS authority", 'birch', 'birch', 'tlsAuthority is not the certificate'],
+  ["a submitter's key", 'roastery', 'elsewhere', 'this needs an enterprise'],
+])('N3: an application with %s is refused', async (_, who, namespace, sentence) => {
+  await expect(apply(who, namespace)).rejects.toThrow(sentence);
+});
+
+test('N3: the masters let an enterprise in once it is voted in, and after a restart', async () => {
+  const said = await apply('alder');
+  expect(said).toContain('kubectl symphony vote admit-alder-1 yes');
+  expect(await apply('alder')).toBe(said);
+  await accept('admit-alder-1');
+  expect(await isLetIn('alder', 0)).toBe(false);
+  await plugin('propose', 'now', '--reason', 'It is time', '--close-epoch');
+  await accept('now');
+  for (const master of [0, 1, 2]) await until('alder is let in', () => isLetIn('alder', master));
+  await group.stopMaster(1);
+  await group.startMaster(1);
+  expect([await isLetIn('alder', 1), await isLetIn('birch', 1)]).toEqual([true, false]);
+});
+
+test('N3: it answers the submitter with a result that verifies, and leaves', async () => {
+  const fault = Promise.withResolvers<never>();
+  const store = await openStore(at('vault'), { vault: 'alder/shoppers' });
+  await fill(store, [bought('h1')], [granted('h1')]);
+  stops.push(() => store.close(), await serveEnterprise(group, store, anOffer(store.vault).domains, fault.reject));
+  const { resultKey: _, ...spec } = aTask().quorum(1).spec();
+  await writeFile(at('task.yaml'), JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'coffee' }, spec }));
+  await until('the task is created', () => plugin('submit', '-f', at('task.yaml'), '-n', 'roastery', '--keys', at('roastery')));
+  await Promise.race([until('a result', () => plugin('result', 'task/coffee', '-n', 'roastery', '--save', at('saved'))), fault.promise]);
+  const { task, files } = await readSavedResult(at('saved'));
+  const bundle = decodeBundle(files);
+  const opening = await openWithFolder(bundle.sealed, at('roastery'), task);
+  expect(failed(verifyTask({ task, bundle, genesis: group.genesis, chain: 'not asked', opening }))).toEqual([]);
+
+  expect(await plugin('leave', '--keys', at('alder'))).toContain('is leaving');
+  await expect(apply('alder')).rejects.toThrow('its actor is leaving');
+});
