@@ -45,6 +45,7 @@ const times: Check = ({ windows, epoch, settlement }, { genesis }) => {
       `windows.clockBound can't go below the ${printSpan(firstBound)} of the genesis: masters that miss it could never vote it up again`,
     epoch.lengthMs < least && `epoch.length of ${printSpan(epoch.lengthMs)} ${tooShort}`,
     settlement.maxEscrowAgeMs < least && `settlement.maxEscrowAge of ${printSpan(settlement.maxEscrowAgeMs)} ${tooShort}`,
+    windows.maxTaskMs < 10_000 && 'windows.maxTask must be at least 10s, the shortest deadline that a task can name',
     windows.maxTaskMs + windows.challengeMs >= escrowDelay &&
       `windows.maxTask and windows.challenge together must stay below the contract's escrow delay of ${printSpan(escrowDelay)}`,
   ];

@@ -1,0 +1,134 @@
+/**
+ * G1, G2, G5, X4: a group of version 2 votes its way to new images, version 3 and other fees. The
+ * plugin, an API server, three masters, and Vaults whose enclaves the genesis does not allow.
+ */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { API_VERSION, encodeGenesis } from '@scs/protocol';
+import { enterprises, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
+import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
+import { anOffer } from '@scs/protocol/testing/statements.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { generateSealKey } from '@scs/proto';
+import { decodeBundle } from '@scs/cli/bundle.ts';
+import { writeKeyFolder } from '@scs/cli/keys/key-folder.ts';
+import { openWithFolder } from '@scs/cli/open-result.ts';
+import { readSavedResult } from '@scs/cli/saved-result.ts';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { failed } from '@scs/cli/verify/check.ts';
+import type { VerifyInput } from '@scs/cli/verify/subject.ts';
+import { verifyTask } from '@scs/cli/verify/verify-task.ts';
+import { scpKind } from '@scs/operator/kube/kinds.ts';
+import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
+import { Group, until } from './masters/group.ts';
+import { serveEnterprise } from './masters/serving-enterprise.ts';
+
+const [NEXT_IMAGE, COMMIT] = ['ab'.repeat(48), 'c'.repeat(40)];
+
+let group: Group;
+let folder: string;
+let kubeconfig: string;
+const stops: (() => unknown)[] = [];
+const fault = Promise.withResolvers<never>();
+const at = (name: string): string => join(folder, name);
+
+const plugin = async (...args: string[]): Promise<string> => {
+  const around = { environment: { SCS_GENESIS: at('genesis.bin') }, now: new Date() };
+  const { code, out, err } = await symphony([...args, '-n', 'roastery', '--kubeconfig', kubeconfig], around);
+  if (code !== 0) throw new Error(`${out}\n${err}`);
+  return out;
+};
+const untilSaid = (words: string, ...args: string[]): Promise<string> =>
+  until(words, () => plugin(...args).then((out) => (out.includes(words) ? out : undefined)));
+const propose = (name: string, ...change: string[]) => plugin('propose', name, '--reason', 'It is time', '--keys', at('m0'), ...change);
+const vote = (name: string, verdict: string, master: number, ...more: string[]) =>
+  plugin('vote', name, verdict, '--keys', at(`m${master}`), ...more);
+const accept = (name: string, ...change: string[]) => propose(name, ...change).then(() => vote(name, 'yes', 2));
+
+const run = async (name: string): Promise<VerifyInput> => {
+  await until('the task is created', () => plugin('submit', '-f', at('task.yaml'), '--name', name, '--keys', at('keys')));
+  await Promise.race([until('a result', () => plugin('result', `task/${name}`, '--save', at(`${name}.json`))), fault.promise]);
+  const { task, files } = await readSavedResult(at(`${name}.json`));
+  const bundle = decodeBundle(files);
+  return { task, bundle, genesis: group.genesis, chain: 'not asked', opening: await openWithFolder(bundle.sealed, at('keys'), task) };
+};
+
+beforeAll(async () => {
+  const made = await aFolder();
+  folder = made.folder;
+  group = await Group.start('governance', undefined, 2);
+  stops.push(made.remove, () => group.stop());
+  const masters = await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
+  kubeconfig = group.plane.user('roastery', ['system:masters']);
+  const [{ seed, publicKey, address }, result] = [actorKey('roastery'), await generateSealKey()];
+  await writeKeyFolder(at('keys'), {
+    public: { kind: 'submitter', name: 'roastery', publicKey, address, resultKey: result.publicKey },
+    secrets: { 'actor.key': seed, 'result.key': result.privateKey },
+  });
+  for (const master of [0, 1, 2, 7]) {
+    await mkdir(at(`m${master}`));
+    await writeFile(at(`m${master}/durable.key`), masterKey(master).seed);
+  }
+  await writeFile(at('genesis.bin'), encodeGenesis(group.genesis));
+  const { resultKey: _, ...spec } = aTask().spec();
+  await writeFile(at('task.yaml'), JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'coffee' }, spec }));
+  for (const name of enterprises) {
+    const store = await openStore(at(name), { vault: `${name}/shoppers` });
+    await fill(store, [bought('h1')], [granted('h1')]);
+    stops.push(() => store.close(), await serveEnterprise(group, store, anOffer(store.vault).domains, fault.reject, undefined, NEXT_IMAGE));
+  }
+  await until('all have announced', () => masters.every(({ log }) => ['0', '1', '2'].every((i) => log.state().get('version', i))));
+});
+afterAll(async () => {
+  for (const stop of stops.toReversed()) await stop();
+});
+
+test('G5: a proposal shows its difference and its votes, and comes back when it is deleted', async () => {
+  const opened = await propose('images', '--allow', `${NEXT_IMAGE}=${COMMIT}`);
+  expect(opened).toContain(`allows measurement ${NEXT_IMAGE}, built from commit ${COMMIT}`);
+  await group.admin.delete({ kind: scpKind('Proposal'), name: 'images' });
+  await untilSaid('master 0', 'proposals', 'images');
+  await expect(vote('images', 'yes', 2, '--digest', '00')).rejects.toThrow('nothing was signed');
+  await Promise.all([vote('images', 'no', 1), vote('images', 'yes', 2, '--digest', opened.slice(-64))]);
+  expect(await plugin('proposals')).toMatch(/images +policy +accepted +0,2 +1 +It is time/);
+  await expect(vote('images', 'yes', 1)).rejects.toThrow('master 1 has voted no, and that stands');
+  await expect(vote('images', 'yes', 7)).rejects.toThrow("that key is no master's");
+});
+
+test.each([
+  [['--set', 'fees.query.bse=1'], 'the nearest is fees.query.base'],
+  [['--retire', NEXT_IMAGE], 'proposal images is accepted and decides'],
+])('G5: propose %j is refused, and its name stays free', (change, sentence) =>
+  expect(propose('wrong', ...change)).rejects.toThrow(sentence),
+);
+
+test('G7: a manifest with a change that is none gets its reason', async () => {
+  const manifest = { apiVersion: API_VERSION, kind: 'Proposal', metadata: { name: 'by-hand' } };
+  await group.admin.apply({ ...manifest, spec: { reason: 'Why not', change: { kind: 'policy', set: { 'fees.query.base': 0.5 } } } });
+  expect(await untilSaid('refused', 'proposals', 'by-hand')).toContain('must be a whole number, or stand in quotes');
+});
+
+test('X4, G2: from the next epoch on the new image serves, still under version 2', async () => {
+  await accept('close-0', '--close-epoch');
+  const words = await untilSaid('Version 2 of the policy', 'explain', 'policy');
+  expect(words).toMatch(new RegExp(`commit ${COMMIT}[^]*images got a yes from master 0 .* and master 2 .* a no from master 1`));
+  const proof = await run('second');
+  expect([proof.task.status?.policyVersion, failed(verifyTask(proof))]).toEqual([2, []]);
+});
+
+test('G1: under version 3 fees and thresholds change, and resolve, Vaults and verify follow', async () => {
+  await accept('third', '--protocol', '3');
+  await accept('close-1', '--close-epoch');
+  await untilSaid('it holds since epoch 2', 'proposals', 'third');
+  await accept('dearer', '--set', 'fees.query.base=3', '--set', 'privacy.leastMicroRhoPerTask=200000', '--retire', MEASUREMENT);
+  await accept('close-2', '--close-epoch');
+  await untilSaid('fees.query.base=3', 'explain', 'policy', '--parameters');
+  expect(await plugin('resolve', '-f', at('task.yaml'))).toMatch(/policy version +3/);
+  const proof = await run('third');
+  expect(proof.task.status).toMatchObject({ policyVersion: 3, fee: { charged: '7.25' } });
+  expect(failed(verifyTask(proof))).toEqual([]);
+  const { policy } = proof.bundle;
+  for (const wrong of [undefined, { ...policy!, value: policy!.value.replace('33', '34') }])
+    expect(failed(verifyTask({ ...proof, bundle: { ...proof.bundle, policy: wrong } }))[0]).toMatchObject({ name: 'policy' });
+});
