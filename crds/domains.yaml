@@ -288,6 +288,23 @@ spec:
                           - Away
                           - Gone
                         description: Away = does not answer; Gone = removed, or serves the domain no more.
+                      sizeBand:
+                        description: Public size band of the Vault, which the price goes by (K1).
+                        type: integer
+                        minimum: 0
+                        maximum: 9007199254740991
+                        format: int64
+                      classes:
+                        description: Classes of tasks that it offers in this domain.
+                        maxItems: 8
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - parse
+                            - query
+                            - compute
+                            - train
                       freeAfter:
                         description: Usages to be replenished before the place of one that is gone is free.
                         maxItems: 4

@@ -87,6 +87,17 @@ const when = expect.stringMatching(/^20\d\d-\d\d-\d\dT[0-9:.]+Z$/) as string;
 const gas = { units: some, price: some, fee: some };
 
 describe('account', () => {
+  test("with the contracts' address, the chain alone is enough", async () => {
+    const alone = (...args: string[]) =>
+      symphony([...args, '--chain-url', `${devnet.url}/v1`, '--contract', genesis.chain.contract, '--kubeconfig', '/no/cluster'], {
+        environment: { SCS_WALLET_KEY: actorKey('roastery').seed },
+      });
+    expect((await alone('account')).out).toMatch(/^balance +10000 SYM\n.*\nlocked +unknown/m);
+    for (const args of [['supply'], ['rewards'], ['deposit', '1', '--dry-run']])
+      expect(await alone(...args)).toMatchObject({ code: 0, err: '' });
+    expect(await refused(alone('settlement', '1', '--chain-only'))).toContain('the chain has not accepted it');
+    expect(await refused(roastery('account', '--contract', actorKey('stranger').address))).toContain('(WrongChain)');
+  });
   const roastery = as('roastery');
   const fresh = {
     account: actorKey('roastery').address,

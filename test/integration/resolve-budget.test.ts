@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { encodeGenesis } from '@scs/protocol';
+import { encodeGenesis, formatSym } from '@scs/protocol';
 import { customResourceDefinition } from '@scs/protocol/resources/crd.ts';
 import { definitions } from '@scs/protocol/resources/definitions.ts';
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -61,4 +61,12 @@ test('how many more such tasks the odometers allow', async () => {
 test('as JSON', async () => {
   const { out } = await budget('-o', 'json');
   expect(JSON.parse(out).budget).toMatchObject({ tasks: '2', shareCounted: false, vaults: [{ left: '250000' }, {}, {}] });
+});
+test('K1: the price is the one that the masters charge', async () => {
+  const other = World.ready(genesis);
+  const uid = other.submit(aTask());
+  other.runTo(uid, 'verifying');
+  const sym = formatSym(other.task(uid).charge!);
+  expect((await budget()).out).toContain(`price             ${sym} SYM if ${vaultNames.join(', ')} deliver`);
+  expect(JSON.parse((await budget('-o', 'json')).out).price).toEqual({ amount: sym, vaults: vaultNames });
 });

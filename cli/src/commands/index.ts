@@ -3,6 +3,7 @@ import { account } from './account.ts';
 import { agentAppoint } from './agent.ts';
 import { approve, decide } from './approve.ts';
 import { challenge } from './challenge.ts';
+import { completion } from './completion.ts';
 import { deposit, fund, withdraw } from './escrow.ts';
 import { explainPolicyCommand } from './explain-policy.ts';
 import { genesisBuild, genesisShow } from './genesis.ts';
@@ -10,6 +11,7 @@ import { importCheck } from './import.ts';
 import { join, leave, register } from './joining.ts';
 import { keygen } from './keygen.ts';
 import { masters } from './masters.ts';
+import { newTask } from './new.ts';
 import { programNew, programTest } from './program.ts';
 import { proposals, propose, vote } from './proposals.ts';
 import { recoverCommands } from './recover.ts';
@@ -24,7 +26,9 @@ import { stake, unstake } from './stake.ts';
 import { status } from './status.ts';
 import { signCommand, submit } from './submit.ts';
 import { supply } from './supply.ts';
+import { vaultCommands } from './vault.ts';
 import { verify } from './verify.ts';
+import { version } from './version.ts';
 
 /** In the order in which a newcomer needs them. */
 export const commands: readonly Command[] = [
@@ -44,6 +48,7 @@ export const commands: readonly Command[] = [
   unstake,
   rewards,
   claim,
+  newTask,
   resolve,
   signCommand,
   submit,
@@ -53,6 +58,7 @@ export const commands: readonly Command[] = [
   challenge,
   programNew,
   programTest,
+  ...vaultCommands,
   replay,
   masters,
   settlement,
@@ -66,4 +72,6 @@ export const commands: readonly Command[] = [
   agentAppoint,
   ...replaceCommands,
   ...recoverCommands,
+  completion(() => commands),
+  version,
 ];

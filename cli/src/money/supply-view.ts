@@ -94,13 +94,13 @@ export interface ShownSupply {
 const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, n) => sum + n, 0n);
 
 /** K9, line by line. What accounts hold themselves is the rest: it can't be counted without asking every account. */
-export const supplyChecks = (r: SupplyReading, genesis: Genesis): ShownSupply['checks'] => {
-  const agreed = sumOf(allocationsOf(genesis).map(({ amount }) => amount)) + genesis.chain.treasuryReserve;
+export const supplyChecks = (r: SupplyReading, genesis: Genesis | undefined): ShownSupply['checks'] => {
+  const agreed = genesis && sumOf(allocationsOf(genesis).map(({ amount }) => amount)) + genesis.chain.treasuryReserve;
   const inContracts = sumOf(purses.map((purse) => r.held[purse]));
   const short = purses.filter((purse) => r.stored[purse] < r.held[purse]);
   const line = (name: string, holds: boolean, says: string) => ({ name, holds, says });
   return [
-    line('genesis', r.genesis === agreed, 'the genesis supply is what the genesis file allots'),
+    ...(genesis ? [line('genesis', r.genesis === agreed, 'the genesis supply is what the genesis file allots')] : []),
     line('minted', r.total === r.genesis + r.minted, 'total = genesis + minted; nothing else ever mints or burns'),
     line('parts', inContracts <= r.total, 'escrow, staking, rewards, treasury and bootstrap pot are no more than the total'),
     line(
@@ -113,7 +113,7 @@ export const supplyChecks = (r: SupplyReading, genesis: Genesis): ShownSupply['c
   ];
 };
 
-export const shownSupply = (r: SupplyReading, genesis: Genesis): ShownSupply => {
+export const shownSupply = (r: SupplyReading, genesis: Genesis | undefined): ShownSupply => {
   const parts = Object.fromEntries(purses.map((purse) => [purse, formatSym(r.held[purse])])) as Record<Purse, string>;
   return {
     ledgerVersion: `${r.point.version}`,

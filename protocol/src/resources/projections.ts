@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { actorStates } from '../membership.ts';
 import { attributeStates } from '../catalogue.ts';
 import { leafKinds } from '../leaf-kinds.ts';
-import { usages } from '../policy.ts';
+import { taskClasses, usages } from '../policy.ts';
 import { Address, Condition, Decimal, DigestHex, Hex, Proof, PublicKey, Timestamp, type Resource } from './common.ts';
 
 const ordinal = z.int().min(0);
@@ -170,6 +170,8 @@ export const DomainStatus = z.object({
       z.object({
         vault: z.string().max(128).describe('Namespace and name of the Vault.'),
         state: z.enum(['Serving', 'Away', 'Gone']).describe('Away = does not answer; Gone = removed, or serves the domain no more.'),
+        sizeBand: ordinal.optional().describe('Public size band of the Vault, which the price goes by (K1).'),
+        classes: z.array(z.enum(taskClasses)).max(8).optional().describe('Classes of tasks that it offers in this domain.'),
         freeAfter: z
           .array(z.enum(usages))
           .max(4)

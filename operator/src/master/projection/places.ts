@@ -9,16 +9,20 @@ const MOST_NAMES = 10;
 export interface PlaceRow {
   readonly vault: string;
   readonly state: 'Serving' | 'Away' | 'Gone';
+  readonly sizeBand?: number;
+  readonly classes?: readonly string[];
   readonly freeAfter?: readonly string[];
 }
-const rowOf = (state: State, { vault, serves, lostIn }: Place): PlaceRow => {
+const rowOf = (state: State, domain: string, { vault, serves, lostIn }: Place): PlaceRow => {
   if (!serves) return { vault, state: 'Gone', ...(lostIn.length > 0 && { freeAfter: lostIn }) };
-  return { vault, state: isAway(state.must('vault', vault)) ? 'Away' : 'Serving' };
+  const offer = state.must('vault', vault);
+  const classes = offer.domains.find(({ name }) => name === domain)?.classes ?? [];
+  return { vault, state: isAway(offer) ? 'Away' : 'Serving', sizeBand: offer.sizeBand, classes };
 };
 const named = ({ vault, state }: PlaceRow): string => (state === 'Serving' ? vault : `${vault} (${state.toLowerCase()})`);
 
 export const placesOf = (state: State, domain: string) => {
-  const places = placesIn(state, domain).map((place) => rowOf(state, place));
+  const places = placesIn(state, domain).map((place) => rowOf(state, domain, place));
   const more = places.length - MOST_NAMES;
   return {
     vaults: places.length,

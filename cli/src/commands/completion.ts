@@ -1,0 +1,49 @@
+/** `completion`: the shell asks kubectl, and kubectl asks a program named kubectl_complete-symphony on the PATH. */
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import type { Command } from '../command.ts';
+import { completer, quoted } from '../completer.ts';
+import { CliError, UsageError } from '../errors.ts';
+
+const shells = new Map<string, (folder: string) => string>([
+  ['bash', (folder) => `export PATH="$PATH":${folder}\nsource <(kubectl completion bash)`],
+  [
+    'zsh',
+    (folder) =>
+      `export PATH="$PATH":${folder}\n(( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }\nsource <(kubectl completion zsh)`,
+  ],
+  ['fish', (folder) => `set -gx PATH $PATH ${folder}\nkubectl completion fish | source`],
+]);
+
+/** Several shells may start at once, so the file appears whole. */
+const install = async (folder: string, script: string): Promise<void> => {
+  const file = join(folder, 'kubectl_complete-symphony');
+  await mkdir(folder, { recursive: true });
+  await writeFile(`${file}.${process.pid}`, `${script}\n`, { mode: 0o755 });
+  await rename(`${file}.${process.pid}`, file);
+};
+
+export const completion = (commands: () => readonly Command[]): Command => ({
+  words: ['completion'],
+  summary: 'complete commands, options and names in bash, zsh or fish',
+  help: `kubectl symphony completion bash|zsh|fish
+
+Writes the program that kubectl asks for completions into $XDG_DATA_HOME/symphony-scs (default: ~/.local/share/symphony-scs),
+and prints the lines that turn it on. Bash needs the package bash-completion. Put one of these into your shell's start file:
+
+  source <(kubectl symphony completion bash)
+  source <(kubectl symphony completion zsh)
+  kubectl symphony completion fish | source`,
+  options: {},
+  arguments: 1,
+  run: async ({ positionals: [shell = ''], variable, out }) => {
+    const lines = shells.get(shell);
+    if (!lines) throw new UsageError('Which shell? Give bash, zsh or fish.');
+    const folder = join(variable('XDG_DATA_HOME') ?? join(homedir(), '.local/share'), 'symphony-scs');
+    await install(folder, completer(commands())).catch((cause: Error) => {
+      throw new CliError('FileUnwritable', `${folder} can't be written, so set XDG_DATA_HOME to another folder: ${cause.message}`);
+    });
+    out(lines(quoted(folder)));
+  },
+});

@@ -1,0 +1,21 @@
+/** `version`: which plugin this is. */
+import { NEWEST_PROTOCOL } from '@scs/protocol';
+import manifest from '../../package.json' with { type: 'json' };
+import type { Command } from '../command.ts';
+import { formatOf } from '../options.ts';
+
+export const version: Command = {
+  words: ['version'],
+  summary: 'show the version of the plugin',
+  help: `kubectl symphony version
+
+Asks no cluster. "masters" shows what the masters run.
+
+  -o, --output FORMAT   text or json`,
+  options: { output: { type: 'string', short: 'o', default: 'text' } },
+  run: async (invocation) => {
+    const shown = { version: manifest.version, newestProtocol: NEWEST_PROTOCOL, node: process.versions.node };
+    if (formatOf(invocation, ['text', 'json']) === 'json') invocation.out(JSON.stringify(shown, null, 2));
+    else invocation.out(`kubectl symphony ${shown.version}, for protocol versions 1 to ${shown.newestProtocol}, on Node ${shown.node}`);
+  },
+};

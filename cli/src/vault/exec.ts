@@ -1,0 +1,56 @@
+/** Runs the Vault's own command in its pod, through the kubectl that runs this plugin (ADR 0048). */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import type { Invocation } from '../command.ts';
+import { CliError } from '../errors.ts';
+
+export interface VaultCall {
+  readonly vault: string;
+  readonly args: readonly string[];
+  readonly input: AsyncIterable<Uint8Array> | undefined;
+  /** Reads what the Vault prints, to its end. */
+  readonly read: (output: Readable) => Promise<void>;
+}
+
+/** The options among `names` that were given, as arguments of another program. */
+export const passedOn = (invocation: Invocation, names: readonly string[]): string[] =>
+  names.flatMap((name) => {
+    const value = invocation.text(name);
+    if (value !== undefined) return [`--${name}=${value}`];
+    return invocation.flag(name) ? [`--${name}`] : [];
+  });
+
+/** kubectl's standard error holds the Vault's `Code: message` if the command ran, and kubectl's own words if it did not. */
+const failureOf = (vault: string, stderr: string): CliError => {
+  const [, code, message] = /^(?!Warning:)([A-Z]\w+): (.*?)\.?\ncommand terminated with exit code \d+$/ms.exec(stderr) ?? [];
+  if (message !== undefined && /^Unknown option|^unknown command/.test(message))
+    return new CliError('VaultTooOld', `Vault ${vault} is older than this plugin: ${message.split(/[.;]/)[0]}. Upgrade its chart.`);
+  if (code !== undefined) return new CliError(code, `Vault ${vault}: ${message}.`);
+  const said = stderr.trim().split('\n').at(-1);
+  if (stderr.includes('(NotFound)'))
+    return new CliError('NotFound', `No Vault ${vault} runs in this namespace. kubectl get vaults -n NAMESPACE lists those that do.`);
+  if (/forbidden/i.test(stderr))
+    return new CliError('Forbidden', `This needs the rights to get pods and to create pods/exec in the Vault's namespace. ${said}`);
+  return new CliError('VaultUnreachable', `Vault ${vault} did not answer; see kubectl describe vault ${vault}. kubectl says: ${said}`);
+};
+
+/** Throws CliError, with the Vault's own code where the Vault refused. */
+export const execInVault = async (invocation: Invocation, { vault, args, input, read }: VaultCall): Promise<void> => {
+  const pod = [...passedOn(invocation, ['kubeconfig', 'context', 'namespace']), `vault-${vault}-0`, '--container=vault'];
+  const child = spawn('kubectl', ['exec', ...(input ? ['--stdin'] : []), ...pod, '--', '/usr/local/bin/node', '/app/main.mjs', ...args], {
+    env: { ...process.env, PATH: invocation.variable('PATH') },
+    signal: invocation.signal,
+  });
+  const ended = once(child, 'close').catch(() => {
+    throw invocation.signal.aborted
+      ? new CliError('Interrupted', 'Interrupted. The Vault finishes what it has begun.')
+      : new CliError('KubectlMissing', 'This command runs kubectl, which is not on the PATH.');
+  });
+  // A Vault that refuses stops reading, and its refusal says more than the broken pipe.
+  void pipeline(input ?? [], child.stdin).catch(() => undefined);
+  const [stderr] = await Promise.all([text(child.stderr), read(child.stdout), ended]);
+  if (child.exitCode !== 0) throw failureOf(vault, stderr);
+};

@@ -1,0 +1,41 @@
+/** The Vault's report of one import, for a person. Pure. */
+import { z } from 'zod';
+
+const Report = z.object({
+  time: z.string(),
+  kind: z.string(),
+  domain: z.string(),
+  file: z.string(),
+  rows: z.string(),
+  stored: z.string(),
+  duplicates: z.string(),
+  unmatched: z.array(z.object({ column: z.string(), reason: z.string(), rows: z.string(), firstRow: z.string() })),
+  notes: z.array(z.string()).default([]),
+  producers: z.array(z.object({ records: z.coerce.number(), completeness: z.number() })).default([]),
+});
+/** A Vault lists at most so many producers of one file. */
+const MOST_LISTED = 100;
+
+const counted = (count: string | number, noun: string): string =>
+  `${BigInt(count).toLocaleString('en')} ${noun}${Number(count) === 1 ? '' : 's'}`;
+
+const qualityLines = (producers: z.infer<typeof Report>['producers']): string[] => {
+  const records = producers.reduce((sum, of) => sum + of.records, 0);
+  if (records === 0) return [];
+  const percent = Math.floor(producers.reduce((sum, of) => sum + of.records * of.completeness, 0) / records / 100);
+  const whose = producers.length < MOST_LISTED ? counted(producers.length, 'producer') : `the ${MOST_LISTED} largest producers`;
+  return [`held: ${counted(records, 'record')} of ${whose}, ${percent} % complete`];
+};
+
+export const importLines = (report: unknown): string[] => {
+  const { time, kind, domain, file, rows, stored, duplicates, unmatched, notes, producers } = Report.parse(report);
+  return [
+    `${time.replace(/\.\d+/, '')}  ${domain || kind}  ${file || '(standard input)'}`,
+    ...[
+      `stored: ${BigInt(stored).toLocaleString('en')} of ${counted(rows, 'row')}, ${counted(duplicates, 'duplicate')}`,
+      ...unmatched.map((of) => `not mapped: ${of.column} in ${counted(of.rows, 'row')}, first in row ${of.firstRow} (${of.reason})`),
+      ...notes.map((note) => `note: ${note}`),
+      ...qualityLines(producers),
+    ].map((line) => `  ${line}`),
+  ];
+};

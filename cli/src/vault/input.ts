@@ -1,0 +1,41 @@
+/** What a Vault's command reads: the subject's name, a file, or one after the other. */
+import { constants, createReadStream } from 'node:fs';
+import { access, stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import type { Invocation } from '../command.ts';
+import { CliError, UsageError } from '../errors.ts';
+
+export interface Sent {
+  /** Arguments that tell the Vault what comes. */
+  readonly args: readonly string[];
+  readonly open: () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+}
+
+/** The API server's audit log keeps the arguments of an exec, so the name travels as the first line of the input. */
+export const subjectSent = (invocation: Invocation): Sent => {
+  const subject = invocation.required('subject');
+  if (!/^[^\r\n]+$/.test(subject) || subject === '-') throw new UsageError("--subject takes the subject's name as the records have it.");
+  return { args: ['--subject=-'], open: () => [Buffer.from(`${subject}\n`)] };
+};
+
+/** `--file`, or standard input. A broken connection looks like the end of a file, so the Vault is told the size. */
+export const fileSent = async ({ text, piped }: Invocation): Promise<Sent> => {
+  const path = text('file') ?? '-';
+  if (path === '-') {
+    if (!piped) throw new UsageError('Which file? Give -f FILE.');
+    return { args: [], open: piped };
+  }
+  const [found] = await Promise.all([stat(path), access(path, constants.R_OK)]).catch((cause: Error) => {
+    throw new CliError('FileUnreadable', `${path} can't be read: ${cause.message}`);
+  });
+  if (found.isDirectory()) throw new CliError('FileUnreadable', `${path} is a folder. Give one file, or name the folder in spec.sources.`);
+  if (found.isFile() && found.size === 0) throw new CliError('FileUnreadable', `${path} is empty.`);
+  return {
+    args: [...(text('name') === undefined ? [`--name=${basename(path)}`] : []), ...(found.isFile() ? [`--bytes=${found.size}`] : [])],
+    open: () => createReadStream(path),
+  };
+};
+
+export async function* inTurn(sent: readonly Sent[]): AsyncGenerator<Uint8Array> {
+  for (const { open } of sent) yield* open();
+}

@@ -1,0 +1,82 @@
+/** Makes a command of the plugin from a verb of the Vault's own program. */
+import { createInterface } from 'node:readline';
+import type { Command, Invocation } from '../command.ts';
+import { UsageError } from '../errors.ts';
+import { KUBE_HELP, kubeOptions } from '../kube.ts';
+import { execInVault, passedOn, type VaultCall } from './exec.ts';
+import { inTurn, type Sent } from './input.ts';
+
+interface Reached {
+  readonly name: string;
+  /** Runs the verb with the options given. Prints the Vault's lines as they come, unless `read` takes them. */
+  readonly call: (sent?: readonly Sent[], read?: VaultCall['read']) => Promise<void>;
+  /** Runs the verb, and returns the Vault's lines. */
+  readonly lines: (sent?: readonly Sent[]) => Promise<readonly string[]>;
+}
+interface Verb {
+  readonly verb: string;
+  readonly summary: string;
+  /** What follows NAME, for each way of using it. */
+  readonly usage?: readonly string[];
+  readonly about: string;
+  /** An option without the name of a value is a flag. */
+  readonly options?: Readonly<Record<string, readonly [value: string, help: string]>>;
+  readonly run: (invocation: Invocation, vault: Reached) => Promise<void>;
+}
+
+/** Options that the plugin reads itself. The others go to the Vault as they are. */
+const OWN = new Set(['file', 'subject', 'output', 'yes']);
+const SHORT: Readonly<Record<string, string>> = { file: 'f', output: 'o' };
+
+const vaultName = (word: string | undefined): string => {
+  const name = word?.replace(/^vaults?\//, '');
+  if (!name) throw new UsageError('Which Vault? Give its NAME, as kubectl get vaults -n NAMESPACE lists it.');
+  if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name)) throw new UsageError(`${name} is not a Vault's name. Give NAME -n NAMESPACE.`);
+  return name;
+};
+
+const eachLine =
+  (take: (line: string) => void): VaultCall['read'] =>
+  async (input) => {
+    for await (const line of createInterface({ input })) take(line);
+  };
+
+const reach = (invocation: Invocation, args: readonly string[]): Reached => {
+  const name = vaultName(invocation.positionals[0]);
+  const call: Reached['call'] = (sent = [], read = eachLine(invocation.out)) =>
+    execInVault(invocation, {
+      vault: name,
+      args: [...args, ...sent.flatMap((part) => part.args)],
+      input: sent.length > 0 ? inTurn(sent) : undefined,
+      read,
+    });
+  const lines: Reached['lines'] = async (sent) => {
+    const read: string[] = [];
+    const keep = eachLine((line) => read.push(line));
+    await call(sent, keep);
+    return read;
+  };
+  return { name, call, lines };
+};
+
+export const vaultCommand = ({ verb, summary, usage = [''], about, options = {}, run }: Verb): Command => {
+  const own = Object.entries(options).map(([name, [value, help]]) => ({ name, value, help, short: SHORT[name] }));
+  const parsed = own.map(({ name, value, short }) => {
+    const option = { type: value ? 'string' : 'boolean', ...(short && { short }), ...(name === 'output' && { default: 'text' }) } as const;
+    return [name, option] as const;
+  });
+  const passed = Object.keys(options).filter((name) => !OWN.has(name));
+  return {
+    words: ['vault', verb],
+    summary,
+    help: [
+      ...usage.map((rest) => `kubectl symphony vault ${verb} NAME -n NAMESPACE ${rest}`.trimEnd()),
+      `\n${about}\n`,
+      ...own.map(({ name, value, help, short }) => `  ${`${short ? `-${short}, ` : ''}--${name} ${value}`.padEnd(21)} ${help}`),
+      KUBE_HELP.replace('the task', 'the Vault'),
+    ].join('\n'),
+    options: { ...kubeOptions, ...Object.fromEntries(parsed) },
+    arguments: 1,
+    run: (invocation) => run(invocation, reach(invocation, [verb, ...passedOn(invocation, passed)])),
+  };
+};
