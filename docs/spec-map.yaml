@@ -44,6 +44,8 @@ N3:
     - protocol/src/rules/vault-selection.ts#selectVaults
     - protocol/src/rules/registration.ts#registerVault
     - protocol/src/rules/agents.ts#appointAgent
+    - protocol/src/rules/joining.ts#admitEnterprise
+    - protocol/src/rules/leaving.ts#finishDepartures
     - protocol/src/rules/active.ts#isActiveEnterprise
     - protocol/src/rules/credits.ts#earnedCredits
   test:
@@ -53,14 +55,18 @@ N3:
     - protocol/src/rules/offences.test.ts
     - protocol/src/rules/credits.test.ts
     - protocol/src/economics-rewards.test.ts
-  missing: >-
-    No enterprise can join by a proposal: the genesis file lists them all.
+    - protocol/src/rules/joining.test.ts
+    - test/integration/joining.test.ts
 N4:
   says: >-
     People take part without running a node: producers, whose data earn, and submitters, who ask.
-    They register themselves with their own keys.
-  pending: >-
-    The genesis file lists all actors, and nobody can register later.
+    They register themselves with their own keys, at a limited rate.
+  code:
+    - protocol/src/rules/joining.ts#registerActor
+    - operator/src/master/registrations.ts#takeRegistrations
+  test:
+    - protocol/src/rules/joining.test.ts
+    - test/integration/joining.test.ts
 N5:
   says: >-
     A Task carries a signature over its whole spec by the Aptos key of its submitter, and each

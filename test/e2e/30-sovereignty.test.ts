@@ -15,6 +15,7 @@ import { example, followTo, followToEnd, manifestFile, setUp, slicePods, submit,
 import { diagnose, importFile, installEnterprise, SYSTEM, until } from '../demo/system.ts';
 import { challengeStory } from './challenges/story.ts';
 import { approve, publicPorts } from './governance.ts';
+import { joinsAndLeaves } from './joining.ts';
 import { activationKey, activations, ask, startCoupons, type Request } from './sovereignty/coupons.ts';
 import { NAMED, RECEIPTS, trueAudience, trueSpending, type People } from './sovereignty/people.ts';
 import { issuer, script } from './sovereignty/script.ts';
@@ -286,6 +287,13 @@ test('everything settles; no subject in logs, status or events', async () => {
       /"(ann|bea|cem|(alder|birch|cedar)-\d+)"/,
     );
   expect(await kubectl('get', 'tasks,vaults,slices,events', '-A', '-o', 'json')).not.toMatch(/"(ann|bea|cem|(alder|birch|cedar)-\d+)"/);
+});
+
+describe('joining', () => {
+  test('N3: a fourth enterprise is voted in while a task runs, serves, is paid, and leaves', async ({ onTestFailed }) => {
+    onTestFailed(async () => void process.stderr.write(await diagnose(scene.kubeconfig)));
+    await joinsAndLeaves(scene, coffees('marketing', '0.1'));
+  });
 });
 
 // It comes last, because it leaves lying images and slashed stakes behind.

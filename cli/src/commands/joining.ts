@@ -1,11 +1,12 @@
 /** `register`, `join` and `leave` (rules N3, N4). Each can be repeated, and then does what is missing. */
 import { genesisDigest, parseSym, signStatement, stakeRoles, type Genesis } from '@scs/protocol';
 import { economyOf } from '@scs/protocol/economy.ts';
+import { asChip } from '@scs/protocol/hardware/guest.ts';
 import { Registration } from '@scs/protocol/membership.ts';
 import { timeOf } from '../chain/happenings.ts';
 import { whole, type Ledger } from '../chain/ledger.ts';
 import type { Command, Invocation } from '../command.ts';
-import { CliError } from '../errors.ts';
+import { CliError, UsageError } from '../errors.ts';
 import { findGenesis, GENESIS_HELP, genesisOptions } from '../genesis-file.ts';
 import { getProposal, openProposal } from '../governance/objects.ts';
 import { certifiedPolicy } from '../governance/policy.ts';
@@ -86,6 +87,10 @@ ${CLUSTER_HELP}`,
   },
 };
 
+const chipOf = (id: string): string => {
+  if (/^[0-9a-f]+$/i.test(id) && [16, 32, 128].includes(id.length)) return asChip(id.toLowerCase());
+  throw new UsageError(`--chip takes 128 hex digits, or 16 for Turin and 32 for TDX, not ${id}.`);
+};
 const stakeWanted = async (invocation: Invocation, genesis: Genesis): Promise<bigint> => {
   const least = economyOf((await certifiedPolicy(invocation, genesis)).policy).stakes.enterprise;
   const given = invocation.text('stake');
@@ -132,7 +137,7 @@ ${CLUSTER_HELP}`,
     'chain-url': text,
   },
   run: async (invocation) => {
-    const [namespace, chips] = [invocation.required('namespace'), invocation.texts('chip').map((chip) => chip.toLowerCase())];
+    const [namespace, chips] = [invocation.required('namespace'), invocation.texts('chip').map(chipOf)];
     const { publicKey: agentKey } = await folderOf(invocation.required('agent'), 'agent');
     const signer = await signerOf(invocation, 'enterprise');
     const { name, address, tlsAuthority } = signer;

@@ -131,7 +131,7 @@ export class Parties {
       .quorum(this.#one([1, 2]))
       .epsilon(this.#one(['0.1', '0.2', '0.4']));
     this.policies.set(task.uid, policyInForce(world));
-    this.#open.add(world.submit(task.expiring(new Date(world.time + 600_000).toISOString())));
+    this.#open.add(world.submit(task.deadline(300).expiring(new Date(world.time + 600_000).toISOString())));
     if (this.#chance(0.05)) chain.try({ kind: 'request_withdrawal', who, amount: escrow.balance });
   }
 
@@ -141,7 +141,8 @@ export class Parties {
     if (state !== 'dispatched') return undefined;
     if (survivors) {
       world.aggregatorReady(uid);
-      return world.aggregate(uid);
+      world.aggregate(uid);
+      return world.followUp();
     }
     const vaults = world.vaultsIn(uid, 'reserved').filter(() => this.#chance(0.85));
     world.ready(uid, vaults);
