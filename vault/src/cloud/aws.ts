@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { StandardRetryStrategy, type StandardRetryStrategyOptions } from '@smithy/core/retry';
-import { CloudError } from './cloud-error.ts';
+import { BUSY, CloudError } from './cloud-error.ts';
 
 export interface Credentials {
   readonly accessKeyId: string;
@@ -51,9 +51,10 @@ class Patience extends StandardRetryStrategy {
     this.#onWait = onWait;
   }
   override async refreshRetryTokenForRetry(token: Token, failure: Failure): Promise<Token> {
-    if (failure.errorType === 'THROTTLING') this.#onWait();
+    const errorType = failure.error?.$metadata?.httpStatusCode === BUSY ? 'THROTTLING' : failure.errorType;
+    if (errorType === 'THROTTLING') this.#onWait();
     else if (token.getRetryCount() + 1 >= this.#tries) throw new Error('not asked again');
-    return super.refreshRetryTokenForRetry(token, failure);
+    return super.refreshRetryTokenForRetry(token, { ...failure, errorType });
   }
 }
 

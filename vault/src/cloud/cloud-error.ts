@@ -12,6 +12,9 @@ export interface Asked {
   readonly on: string;
 }
 
+/** S3's answer while another request for the object is under way. That one may fail, so nothing need be there. */
+export const BUSY = 409;
+
 const WRONG_CREDENTIALS: ReadonlySet<string> = new Set([
   'ExpiredToken',
   'ExpiredTokenException',
@@ -61,6 +64,7 @@ export const cloudError = (error: unknown, asked: Asked): CloudError => {
   if (status === undefined || isTransientError(error) || isServerError(error))
     return new CloudError('CloudUnavailable', `${asked.on} does not answer`, error);
   if (status === 404) return new CloudError('CloudMissing', `${asked.on} has no such object, or does not exist`, error);
-  if (status === 409 || status === 412) return new CloudError('CloudConflict', `${asked.on} has such an object already`, error);
+  if (status === BUSY) return new CloudError('CloudUnavailable', `${asked.on} is busy with another request for this object`, error);
+  if (status === 412) return new CloudError('CloudConflict', `${asked.on} has such an object already`, error);
   return new CloudError('CloudRefused', refusal(error, status, asked), error);
 };

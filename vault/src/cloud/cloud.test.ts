@@ -1,5 +1,6 @@
 /** Buckets and keys on bad days: what is waited for, what is final, and what the message tells to change. */
 import { mkdir, writeFile } from 'node:fs/promises';
+import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { KmsSource } from '../keys/kms-source.ts';
@@ -20,6 +21,12 @@ afterAll(() => moto.stop());
 beforeEach(async () => {
   day = await BadDay.before(moto.endpoint);
   waits = [];
+  // No test asks the instance's metadata address or reads a profile, whatever machine this runs on.
+  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
+  vi.stubEnv('AWS_EC2_METADATA_SERVICE_ENDPOINT', day.endpoint);
+  for (const file of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE']) vi.stubEnv(file, devNull);
+  for (const name of Object.keys(process.env).filter((one) => /^AWS_(ACCESS|SECRET|SESSION|PROFILE|CONTAINER|ROLE|WEB)/.test(one)))
+    vi.stubEnv(name, undefined);
 });
 afterEach(() => {
   day.close();
@@ -78,11 +85,25 @@ describe('a bucket', () => {
   test.each([
     [503, 'SlowDown'],
     [429, 'TooManyRequests'],
+    [409, 'ConditionalRequestConflict'],
+    [409, 'OperationAborted'],
   ])('%i %s is waited for, also where a request must not be done twice, and said', async (status, code) => {
     day.on(writing, s3Error(status, code), 5);
     await bucket().putNew(`new-${code}`, bytes('x'));
     expect(waits).toEqual(['s3', 's3', 's3', 's3', 's3']);
     await expect(bucket().putNew(`new-${code}`, bytes('y'))).rejects.toMatchObject({ code: 'CloudConflict' });
+  });
+
+  test('409 without end is no proof that the object is there', async () => {
+    day.on(writing, s3Error(409, 'ConditionalRequestConflict'));
+    await expect(bucket().putNew('contested', bytes('x'))).rejects.toMatchObject({ code: 'CloudUnavailable' });
+  });
+
+  test('a name with dots goes into the path at Amazon too, whose certificate covers no such host', async () => {
+    await moto.bucket('exports.alder.example');
+    vi.stubEnv('AWS_ENDPOINT_URL_S3', day.endpoint.replace('127.0.0.1', 'localhost'));
+    await new S3Bucket({ bucket: 'exports.alder.example', prefix: '', region: REGION }, access).putNew('a', bytes('x'));
+    expect(day.asked).toMatchObject([{ url: expect.stringMatching(/^\/exports\.alder\.example\/a/) as unknown }]);
   });
 
   test('a write that may have been done is not repeated', async () => {
@@ -159,8 +180,6 @@ describe('a KMS', () => {
 });
 
 describe('without a Secret', () => {
-  // Never asks the instance's metadata address, whatever machine this runs on.
-  beforeEach(() => vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true'));
   const { backoff } = access;
   const byRole = (): S3Bucket =>
     new S3Bucket({ bucket: 'objects', prefix: '', region: REGION, endpoint: day.endpoint }, { ...(backoff && { backoff }) });
@@ -201,6 +220,20 @@ describe('without a Secret', () => {
     await byRole().put('by-agent', [bytes('x')]);
     expect(credentialUsed()).toContain('Credential=FROMAGENT/');
     await remove();
+  });
+
+  test("the node's own role comes from its metadata service, with a token (instance profile, IMDSv2)", async () => {
+    vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'false');
+    const roles = '/latest/meta-data/iam/security-credentials/';
+    const given = { AccessKeyId: 'FROMNODE', SecretAccessKey: 's', Token: 't', Expiration: '2099-01-01T00:00:00Z' };
+    for (const [path, body] of Object.entries({ '/latest/api/token': 'session', [roles]: 'node', [`${roles}node`]: JSON.stringify(given) }))
+      day.on(
+        ({ url }) => url === path,
+        (_request, response) => void response.end(body),
+      );
+    await byRole().put('by-node', [bytes('x')]);
+    expect(credentialUsed()).toContain('Credential=FROMNODE/');
+    expect(day.asked.find(({ url }) => url === `${roles}node`)?.headers['x-aws-ec2-metadata-token']).toBe('session');
   });
 
   test('and without a role, the message says where credentials go', async () => {

@@ -28,10 +28,11 @@ export const PART_BYTES = 16 * 1024 ** 2;
  * Other stores than Amazon's have buckets in the path, and may refuse the SDK's own checksums and `Expect: 100-continue`; TLS, the
  * signature and the Vault's own digests guard the content.
  */
-const clientOf = ({ region, endpoint }: S3Place, access: CloudAccess, once: boolean): S3Client =>
+const clientOf = ({ bucket, region, endpoint }: S3Place, access: CloudAccess, once: boolean): S3Client =>
   new S3Client({
     ...clientSettings(access, { service: 's3', region, endpoint, once }),
-    forcePathStyle: endpoint !== undefined,
+    // Amazon's certificate covers one label before its own name.
+    forcePathStyle: endpoint !== undefined || bucket.includes('.'),
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     expectContinueHeader: false,

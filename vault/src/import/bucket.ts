@@ -3,11 +3,11 @@
  * long as the object is the same.
  */
 import { createHash } from 'node:crypto';
-import { open, readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { open, readdir, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import type { Source } from '@scs/protocol';
 import { ImportError } from '@scs/proto/files/import-error.ts';
-import { MAX_FILE_BYTES } from '@scs/proto/files/text.ts';
+import { bytesOf, MAX_FILE_BYTES, startOf } from '@scs/proto/files/text.ts';
 import { PART_BYTES, type S3Bucket } from '../cloud/s3.ts';
 import { FETCHED } from '../store/files.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -37,7 +37,18 @@ export const importFromBucket = async (
   if (await isKnown(store, known, etag)) return progress('done: this object was imported before, nothing changed');
   if (bytes > MAX_FILE_BYTES) throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
   const path = await fetched(store.folders.incoming, { bucket, place, name }, { bytes, etag }, progress);
-  await importRecords(store, domain, { path, format }, progress, { mapping, name });
+  // An object with `Content-Encoding: gzip` comes as it is stored. Text is unpacked while it is read; Parquet is read from its end.
+  const packed = format === 'parquet' && (await startOf(path)).startsWith('\x1f\x8b');
+  const unpacked = join(store.folders.incoming, `unpacked-${basename(path)}`);
+  try {
+    if (packed) {
+      progress('unpacking');
+      await writeFile(unpacked, bytesOf(path), { mode: 0o600 });
+    }
+    await importRecords(store, domain, { path: packed ? unpacked : path, format }, progress, { mapping, name });
+  } finally {
+    await rm(unpacked, { force: true });
+  }
   await store.database.write((sql) => sql.run('INSERT INTO source_objects VALUES ($place, $etag)', { place: known, etag }));
   await rm(path, { force: true });
 };

@@ -1,0 +1,134 @@
+/** A Vault's sources, journal and backups on a real store that is not Amazon's (rule B8). */
+import { randomBytes } from 'node:crypto';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { backups, makeBackup, prune, restore } from '@scs/vault/backup/backup.ts';
+import { BucketPlace } from '@scs/vault/backup/place.ts';
+import { PART_BYTES, S3Bucket } from '@scs/vault/cloud/s3.ts';
+import { importFromBucket } from '@scs/vault/import/bucket.ts';
+import { EntrySeal } from '@scs/vault/journal/copy.ts';
+import { S3Copy } from '@scs/vault/journal/s3-copy.ts';
+import { KeyKeeper } from '@scs/vault/keys/key-file.ts';
+import { SecretSource } from '@scs/vault/keys/secret-source.ts';
+import { aFolder, bought, DOMAIN, fill, granted, openStore, parquetOf, PRODUCER, VAULT } from '@scs/vault/testing/a-store.ts';
+import { SEAWEED_KEYS, startSeaweed } from '../cluster/seaweed.ts';
+
+const [Bucket, region] = ['vaults.alder.example', 'us-east-1'];
+let server: Awaited<ReturnType<typeof startSeaweed>>;
+let admin: S3Client;
+beforeAll(async () => {
+  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
+  server = await startSeaweed();
+  admin = new S3Client({ region, endpoint: server.endpoint, credentials: SEAWEED_KEYS, forcePathStyle: true });
+  await admin.send(new CreateBucketCommand({ Bucket }));
+});
+afterAll(() => server?.stop());
+
+const under = (prefix: string, keys = SEAWEED_KEYS): S3Bucket =>
+  new S3Bucket({ bucket: Bucket, prefix, region, endpoint: server.endpoint }, { credentials: () => Promise.resolve(keys) });
+const ownFolder = async (): Promise<string> => {
+  const { folder, remove } = await aFolder();
+  onTestFinished(remove);
+  return folder;
+};
+
+test('B8: of writers that race for one name, exactly one wins', async () => {
+  const bucket = under('race/');
+  const outcomes = await Promise.allSettled(Array.from({ length: 3 }, (_, i) => bucket.putNew('entry', Uint8Array.of(i))));
+  const [winner] = await bucket.get('entry', 1);
+  // A loser may also get no answer in time. It then asks again.
+  expect(outcomes.flatMap(({ status }, i) => (status === 'fulfilled' ? [i] : []))).toEqual([winner]);
+  await expect(bucket.putNew('entry', Uint8Array.of(9))).rejects.toMatchObject({ code: 'CloudConflict' });
+});
+
+test('an object in parts is read across their border, and not after it has changed', async () => {
+  const [bucket, content] = [under('parts/'), randomBytes(PART_BYTES + 9)];
+  await bucket.put('large', [content]);
+  const { etag } = await bucket.stat('large');
+  expect(Buffer.from(await bucket.range('large', PART_BYTES - 9, PART_BYTES + 8, etag))).toEqual(content.subarray(-18));
+  await bucket.put('large', [Uint8Array.of(1)]);
+  await expect(bucket.range('large', 0, 0, etag)).rejects.toMatchObject({ code: 'CloudConflict' });
+});
+
+test('a wrong key and a missing object are told apart', async () => {
+  await expect(under('', { ...SEAWEED_KEYS, secretAccessKey: 'wrong' }).get('a', 1)).rejects.toThrow('the credentials are wrong');
+  await expect(under('').get('a', 1)).rejects.toMatchObject({ code: 'CloudMissing' });
+});
+
+test.each([
+  ['csv', false],
+  ['csv', true],
+  ['parquet', true],
+] as const)('a source in %s is imported; Content-Encoding: gzip is %s', async (format, packed) => {
+  const store = await openStore(await ownFolder());
+  onTestFinished(() => store.close());
+  const rows = Array.from({ length: 500 }, (_, i) => `s${i},2017-03-01,coffee,25-34,${PRODUCER}\n`);
+  const select = `SELECT 's' || range AS subject, DATE '2017-03-01' AS "purchase.day", 'coffee' AS "purchase.commodity",
+    '25-34' AS "household.age", '${PRODUCER}' AS producer FROM range(500)`;
+  const content =
+    format === 'csv'
+      ? `subject,purchase.day,purchase.commodity,household.age,producer\n${rows.join('')}`
+      : await readFile(await parquetOf(store, select));
+  const name = `March + April ${packed}.${format}`;
+  await admin.send(
+    new PutObjectCommand({
+      Bucket,
+      Key: `in/${name}`,
+      ...(packed ? { Body: gzipSync(content), ContentEncoding: 'gzip' } : { Body: content }),
+    }),
+  );
+  const [said, before] = [[] as string[], await readdir(store.folders.incoming)];
+  await importFromBucket(
+    store,
+    { domain: DOMAIN, format, path: name },
+    { bucket: under('in/'), place: 'in/', name },
+    (line) => void said.push(line),
+  );
+  expect(said).toContain('storing 500 rows');
+  expect(await readdir(store.folders.incoming)).toEqual(before);
+});
+
+test('B8: a Vault whose volume is lost comes back from its backup and its journal', async () => {
+  const folder = await ownFolder();
+  await writeFile(join(folder, 'key'), 'ab'.repeat(32));
+  for (const name of ['a', 'b']) await mkdir(join(folder, name, 'data'), { recursive: true });
+  const keeperOf = (name: string) =>
+    new KeyKeeper(join(folder, name, 'data'), { preferred: new SecretSource(join(folder, 'key'), VAULT), others: [] });
+  const start = async (name: string) => {
+    const { dataKey: key, file } = await keeperOf(name).open();
+    return openStore(join(folder, name), {
+      key,
+      file,
+      journalCopy: ({ journalKey }) => new S3Copy(under('v/'), new EntrySeal(journalKey, VAULT)),
+    });
+  };
+  const asking = (task: string, ask: bigint) => ({
+    task,
+    submitter: 'x',
+    nonce: task,
+    domain: DOMAIN,
+    usage: 'marketing' as const,
+    ask,
+    limit: 100n,
+  });
+  const [place, people] = [new BucketPlace(under('v/'), 'backup/'), ['ann', 'bob']];
+
+  const lost = await start('a');
+  await fill(lost, people.map(bought), people.map(granted));
+  await makeBackup(lost, keeperOf('a'), place, Date.UTC(2026, 0, 1));
+  await prune(place, 1, await makeBackup(lost, keeperOf('a'), place, Date.UTC(2026, 0, 2)));
+  expect(await backups(place)).toHaveLength(1);
+  await lost.reserve(asking('t1', 70n));
+  await lost.erase('bob');
+  const head = await lost.journal();
+  await lost.close();
+
+  expect(await restore({ folder: join(folder, 'b', 'data'), vault: VAULT }, keeperOf('b'), place, 'latest')).toBe(true);
+  const back = await start('b');
+  onTestFinished(() => back.close());
+  expect([await back.journal(), await back.erase('bob')]).toEqual([head, false]);
+  expect(await back.reserve(asking('t2', 31n))).toMatchObject({ code: 'BudgetExhausted', left: 30n });
+});
