@@ -45,8 +45,10 @@ export const setUp = async (input: {
   genesis: Genesis;
   publisherKey: string;
   devnet: boolean;
+  /** Of a hosted node. */
+  apiKey?: string | undefined;
 }): Promise<{ contract: string; published?: string; initialized?: string }> => {
-  const { chainUrl, genesis, devnet } = input;
+  const { chainUrl, genesis, devnet, apiKey } = input;
   const publisher = Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(`0x${input.publisherKey}`) });
   const contract = publisher.accountAddress.toStringLong();
   if (contract !== genesis.chain.contract)
@@ -54,7 +56,12 @@ export const setUp = async (input: {
       `The genesis names ${genesis.chain.contract} as contract, but the key is that of ${contract}. Give the publisher's key folder.`,
     );
   const aptos = new Aptos(
-    new AptosConfig({ network: Network.CUSTOM, fullnode: chainUrl, faucet: new URL('..', `${chainUrl}/`).href.replace(/\/$/, '') }),
+    new AptosConfig({
+      network: Network.CUSTOM,
+      fullnode: chainUrl,
+      ...(apiKey && { clientConfig: { API_KEY: apiKey } }),
+      faucet: new URL('..', `${chainUrl}/`).href.replace(/\/$/, ''),
+    }),
   );
   if (devnet) await fund(aptos, genesis, publisher);
   const what = { aptos, publisher, genesis: contractGenesisOf(genesis) };
@@ -77,6 +84,7 @@ const main = async (): Promise<void> => {
     publisherKey: readFileSync(join(required(values.keys, 'keys'), 'account.key'), 'utf8').trim(),
     chainUrl: required(values['chain-url'], 'chain-url').replace(/\/$/, ''),
     devnet: values.devnet,
+    apiKey: process.env['SCS_CHAIN_API_KEY'],
   });
   console.log(`contract     ${done.contract}`);
   console.log(`published    ${done.published ?? 'was already'}`);

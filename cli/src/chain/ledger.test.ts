@@ -1,6 +1,6 @@
 /** The plugin through a default Aptos fullnode, which has no indexer (rules P2, P4). */
 import { expect, onTestFinished, test } from 'vitest';
-import { AptosFullnode } from '@scs/proto/testing/aptos-fullnode.ts';
+import { AptosFullnode, tooOften } from '@scs/proto/testing/aptos-fullnode.ts';
 import { genesisDigest } from '@scs/protocol';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { Ledger } from './ledger.ts';
@@ -16,4 +16,17 @@ test('P2: the transaction that settled a batch, unless the node has forgotten it
   node.newest += 100_000_000n;
   node.oldest = node.newest - 90_000_000n;
   expect(await ledger.settlementTransaction(1n)).toBeUndefined();
+});
+
+test('a hosted node gets the key; a short refusal is ridden out, and a long one or a wrong key is explained', async () => {
+  const genesis = aGenesis();
+  const node = new AptosFullnode({ contract: genesis.chain.contract, genesis: genesisDigest(genesis) });
+  const ledger = new Ledger(await node.start(), genesis, { variable: (name) => ({ SCS_CHAIN_API_KEY: 'a-key' })[name] });
+  onTestFinished(() => node.stop());
+  node.gateway = [tooOften()];
+  expect(await ledger.chainId()).toBe(4);
+  node.gateway = [{ status: 401, json: 'Unauthorized: API key not found' }, tooOften('120')];
+  await expect(ledger.chainId()).rejects.toThrow('wants a valid API key');
+  await expect(ledger.chainId()).rejects.toMatchObject({ code: 'ChainBusy' });
+  expect([node.asked.length, [...node.authorizations]]).toEqual([4, ['Bearer a-key']]);
 });

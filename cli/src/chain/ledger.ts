@@ -9,6 +9,7 @@ import {
   getAptosFullNode,
   isUserTransactionResponse,
   Network,
+  type Client,
   type EntryFunctionArgumentTypes,
   type InputEntryFunctionData,
   type LedgerInfo,
@@ -16,7 +17,9 @@ import {
   type UserTransactionResponse,
 } from '@aptos-labs/ts-sdk';
 import { firstVersion } from '@scs/proto/first-version.ts';
+import { rateLimit } from '@scs/proto/rate-limit.ts';
 import { fromHex } from '@scs/protocol';
+import type { Invocation } from '../command.ts';
 import { CliError } from '../errors.ts';
 import { happeningsOf, type Happening } from './happenings.ts';
 import { chainRefusal, isOutOfGas, noGas, refusalOfStatus } from './refusal.ts';
@@ -55,8 +58,19 @@ const gasLimit = ({ gas_used, max_gas_amount }: UserTransactionResponse): number
   return Number(wanted < most ? wanted : most);
 };
 
-/** Given a URL, the SDK's constructor prints a note on standard output, where the command's own answer belongs. */
-const quietConfig = (fullnode: string): AptosConfig => Object.assign(new AptosConfig({ network: Network.CUSTOM }), { fullnode });
+/** Of `ASK_MS`, so much may go to pauses that the node asks for. */
+const PATIENCE_MS = 45_000;
+type Caller = Partial<Pick<Invocation, 'signal' | 'err' | 'variable'>>;
+
+const configOf = (fullnode: string, { signal, err, variable }: Caller): AptosConfig => {
+  const key = variable?.('SCS_CHAIN_API_KEY')?.trim();
+  const config = new AptosConfig({ network: Network.CUSTOM, ...(key && { clientConfig: { API_KEY: key } }) });
+  const onWait = (seconds: number) => err?.(`The node limits how often it is asked; waiting ${seconds} s.`);
+  const [direct, limited] = [config.client, rateLimit({ patienceMs: PATIENCE_MS, signal, onWait })];
+  const client: Client = { provider: (request) => limited(() => direct.provider(request)) };
+  // Given a URL, the SDK's constructor prints a note on standard output, where the command's own answer belongs.
+  return Object.assign(config, { fullnode, client });
+};
 
 export class Ledger {
   readonly #aptos: Aptos;
@@ -64,11 +78,11 @@ export class Ledger {
   readonly #chainId: number | undefined;
   readonly #signal: AbortSignal | undefined;
   /** Takes a genesis, or the contracts' address alone. */
-  constructor(url: string, { chain }: { readonly chain: { readonly contract: string; readonly chainId?: number } }, signal?: AbortSignal) {
-    this.#aptos = new Aptos(quietConfig(url));
+  constructor(url: string, { chain }: { readonly chain: { readonly contract: string; readonly chainId?: number } }, caller: Caller = {}) {
+    this.#aptos = new Aptos(configOf(url, caller));
     this.#contract = chain.contract;
     this.#chainId = chain.chainId;
-    this.#signal = signal;
+    this.#signal = caller.signal;
   }
 
   chainId(): Promise<number> {

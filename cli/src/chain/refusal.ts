@@ -1,5 +1,6 @@
 /** What a chain refuses, as a sentence that says what to change. The code is the word of docs/contracts.md, `EscrowInsufficient`. */
 import { AptosApiError } from '@aptos-labs/ts-sdk';
+import { RateLimited } from '@scs/proto/rate-limit.ts';
 import { moveAbort } from '@scs/protocol';
 import { CliError } from '../errors.ts';
 
@@ -71,9 +72,13 @@ export const noGas = (address: string): CliError =>
 export const chainRefusal = (what: string, cause: unknown, address = ''): CliError => {
   if (cause instanceof CliError) return cause;
   const message = (cause instanceof Error ? cause.message : String(cause)).slice(0, 400);
+  if (cause instanceof RateLimited || (cause instanceof AptosApiError && cause.status === 429))
+    return new CliError(
+      'ChainBusy',
+      `The node takes no more requests for now (${what}). Wait, set SCS_CHAIN_API_KEY, or give another --chain-url.`,
+    );
   if (cause instanceof AptosApiError) {
-    if (cause.status === 429)
-      return new CliError('ChainBusy', `The node takes no more requests for now (${what}). Wait, or give another --chain-url.`);
+    if (cause.status === 401) return new CliError('ChainRefused', 'The node wants a valid API key: set SCS_CHAIN_API_KEY.');
     if (/module_not_found|LINKER_ERROR|FUNCTION_RESOLUTION_FAILURE/i.test(message))
       return new CliError('ContractMissing', 'The contracts of this genesis are not on that chain. Give another --chain-url or --genesis.');
     if (/account_not_found/i.test(message) && address) return noGas(address);

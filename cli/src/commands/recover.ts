@@ -204,7 +204,8 @@ ${CHAIN_HELP}`,
     if (second && second === chainUrlOf(invocation)) throw new UsageError('--second-url names the same node as --chain-url.');
     const { ledger, found } = await openChain(invocation, () => connect(invocation));
     const { first, links } = readGenesisFile(await readFile(path)); // readable, or openChain had refused it
-    const nodes = [ledger, ...(second ? [new Ledger(second, found.genesis, invocation.signal)] : [])];
+    // The API key is the first node's alone.
+    const nodes = [ledger, ...(second ? [new Ledger(second, found.genesis, { signal: invocation.signal, err: invocation.err })] : [])];
     for (const node of nodes) await node.check();
     const [one, other] = await Promise.all(nodes.map((node) => recoveryStatus(node)));
     const all = completed(first, links, link, sameStatus(one!, other ?? one!));

@@ -72,7 +72,7 @@ const chainFacts = async (invocation: Invocation, bundle: Bundle, task: Task, ge
   if (!url) return 'no --chain-url given';
   const number = bundle.batch && batchNumber(bundle.batch.value);
   if (number === undefined) return 'the bundle has no batch to ask the chain for';
-  const ledger = new Ledger(url, genesis, invocation.signal);
+  const ledger = new Ledger(url, genesis, invocation);
   const hash = task.status?.settlement?.transaction;
   const [chainId, digest, batch, transaction] = await Promise.all([
     ledger.chainId(),

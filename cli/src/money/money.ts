@@ -19,7 +19,7 @@ export const chainOptions = {
 } as const satisfies Options;
 export const moneyOptions = { ...chainOptions, ...walletOptions } as const satisfies Options;
 
-export const CHAIN_HELP = `  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)
+export const CHAIN_HELP = `  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL; its key in $SCS_CHAIN_API_KEY)
   --contract ADDRESS    address of the contracts (or $SCS_CONTRACT); spares the genesis where the chain alone is asked
   -o, --output FORMAT   text, json or yaml
 ${GENESIS_HELP}
@@ -53,14 +53,14 @@ export const openChain = async (invocation: Invocation, kube: () => KubeAccess):
   const found = await findGenesis(invocation, kube);
   if (contract !== undefined && contract !== found.genesis.chain.contract)
     throw new CliError('WrongChain', `${found.source} names the contracts at ${found.genesis.chain.contract}, not at ${contract}.`);
-  return { found, ledger: new Ledger(url, found.genesis, invocation.signal) };
+  return { found, ledger: new Ledger(url, found.genesis, invocation) };
 };
 
 /** The same for commands that need only the chain: with the contracts' address they ask no cluster. */
 export const openLedger = async (invocation: Invocation, kube: () => KubeAccess): Promise<{ ledger: Ledger; found?: FoundGenesis }> => {
   if (namesGenesis(invocation)) return openChain(invocation, kube);
   const [url, contract] = [requiredUrl(invocation), contractOf(invocation)];
-  if (contract !== undefined) return { ledger: new Ledger(url, { chain: { contract } }, invocation.signal) };
+  if (contract !== undefined) return { ledger: new Ledger(url, { chain: { contract } }, invocation) };
   return openChain(invocation, kube).catch((cause: unknown) => {
     if (!(cause instanceof CliError)) throw cause;
     throw new CliError(cause.code, `${cause.message} With --contract ADDRESS or --genesis FILE this command needs no cluster.`);

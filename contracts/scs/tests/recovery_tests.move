@@ -242,6 +242,7 @@ module scs::recovery_tests {
 
     #[test, expected_failure(abort_code = 8, location = scs::committee)] // E_BAD_COMMITTEE
     fun three_different_recovery_keys() {
+        timestamp::set_time_has_started_for_testing(&account::create_signer_for_test(@aptos_framework));
         let (key, keys) = (vectors::recovery_keys(), vectors::keys(0));
         let twice = vector[*vector::borrow(&key, 0), *vector::borrow(&key, 0), *vector::borrow(&key, 1)];
         genesis::initialize(&account::create_signer_for_test(@scs), vectors::genesis(), keys, twice, true, vector[], vector[], 1, 60, 60);

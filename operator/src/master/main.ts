@@ -20,7 +20,7 @@ import { twoNodes } from './log/two-nodes.ts';
 import { startMaster } from './master.ts';
 import { MASTER_MANAGER } from './projection/result-files.ts';
 import { chainOn } from './settlement/aptos-chain.ts';
-import { AptosNode } from './settlement/aptos-node.ts';
+import { apiKeyOf, AptosNode } from './settlement/aptos-node.ts';
 import { AptosRegister } from './settlement/aptos-register.ts';
 import { AptosSender } from './settlement/aptos-sender.ts';
 import { whyNoStart } from './why-no-start.ts';
@@ -67,8 +67,8 @@ const run = async (config: MasterConfig): Promise<void> => {
   const { disk, file } = openMasterFile({ file: join(config.SCS_DATA, 'log.db'), genesis: digest, master: config.SCS_MASTER_INDEX });
   const { chainId, contract } = genesis.chain;
   const { SCS_CHAIN_URL: urls, SCS_CHAIN_API_KEY: apiKey, SCS_REGISTER: address = contract } = config;
-  const ways = urls.map((url) => {
-    const node = new AptosNode({ url, chainId, ...(apiKey && { apiKey }) });
+  const ways = urls.map((url, i) => {
+    const node = new AptosNode({ url, chainId, ...apiKeyOf(apiKey, i) });
     return { node, sender: new AptosSender(node, { gasKey }) };
   });
   const { node, sender } = ways[0]!;

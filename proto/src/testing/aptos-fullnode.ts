@@ -8,6 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 export interface Answer {
   readonly status: number;
   readonly json: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 interface Transaction {
   readonly hash: string;
@@ -37,6 +38,13 @@ export const refusal = (status: number, error_code: string, message: string, vm_
 /** As a mempool refuses a transaction that the VM does not validate. */
 export const invalid = (code: string, number: number): Answer =>
   refusal(400, 'vm_error', `Invalid transaction: Type: Validation Code: ${code}`, number);
+
+/** As the gateway before Aptos Labs' nodes refuses. */
+export const tooOften = (retryAfter?: string): Answer => ({
+  status: 429,
+  json: 'Per anonymous IP rate limit exceeded. Limit: 50000 compute units per 300 seconds window.',
+  ...(retryAfter !== undefined && { headers: { 'retry-after': retryAfter } }),
+});
 
 const sha3 = (...parts: readonly Uint8Array[]): Buffer => {
   const hash = createHash('sha3-256');
@@ -78,6 +86,10 @@ export class AptosFullnode {
   cost = { units: 500n, storage: 400_000n };
   /** What the call costs beyond that once it is executed: the state has changed since it was simulated. */
   surprise = 0n;
+  /** What a gateway answers to the next requests of any kind. */
+  gateway: Answer[] = [];
+  /** The headers `Authorization` that came. */
+  readonly authorizations = new Set<string | undefined>();
   /** Answers to the next submissions; then they are taken. */
   refusals: Answer[] = [];
   /** Answers to the next simulations. */
@@ -166,14 +178,17 @@ export class AptosFullnode {
   #timeUs(): number {
     return Date.now() * 1_000;
   }
-  #send(response: ServerResponse, { status, json }: Answer): void {
-    response.writeHead(status, this.#headers()).end(JSON.stringify(json));
+  #send(response: ServerResponse, { status, json, headers }: Answer): void {
+    response.writeHead(status, { ...this.#headers(), ...headers }).end(JSON.stringify(json));
   }
 
   #answer(request: IncomingMessage, body: Buffer): Answer {
     const url = new URL(request.url ?? '/', 'http://node');
     const path = url.pathname.replace(/^\/v1\/?/, '');
     this.asked.push(`${request.method} ${path}`);
+    this.authorizations.add(request.headers.authorization);
+    const stopped = this.gateway.shift();
+    if (stopped) return stopped;
     const version = BigInt(url.searchParams.get('ledger_version') ?? this.newest);
     if (version > this.newest) return refusal(404, 'version_not_found', `Ledger version not found by Ledger version(${version})`);
     if (version < this.oldest) return refusal(410, 'version_pruned', `Ledger version(${version}) has been pruned`);

@@ -3,7 +3,18 @@
  * indexer, and a bounded past (docs/adr/0028-a-default-aptos-node.md). Whatever fails is a ChainError.
  */
 import { APTOS_COIN, Aptos, AptosApiError, AptosConfig, getAptosFullNode, Network } from '@aptos-labs/ts-sdk';
-import type { AccountAddress, LedgerInfo, MoveValue, MoveVector, TransactionResponse, U8, ViewFunctionABI } from '@aptos-labs/ts-sdk';
+import type {
+  AccountAddress,
+  Client,
+  LedgerInfo,
+  MoveValue,
+  MoveVector,
+  TransactionResponse,
+  U8,
+  ViewFunctionABI,
+} from '@aptos-labs/ts-sdk';
+import type { Clock } from '@scs/proto/program/clock.ts';
+import { rateLimit } from '@scs/proto/rate-limit.ts';
 import { integer, misbehaves } from './aptos-answers.ts';
 import { aptosTransport } from './aptos-transport.ts';
 import { asChainError, errorCodeOf, type Concerned } from './chain-fault.ts';
@@ -17,7 +28,14 @@ export interface AptosNodeConfig {
   readonly apiKey?: string;
   /** One request; default 10 s. */
   readonly requestTimeoutMs?: number;
+  readonly clock?: Clock;
 }
+
+/** `keys` has one for all of a master's nodes, or one for each with commas between; an empty one is not sent. */
+export const apiKeyOf = (keys: string | undefined, node: number): Pick<AptosNodeConfig, 'apiKey'> => {
+  const apiKey = (keys?.includes(',') ? keys.split(',')[node] : keys)?.trim();
+  return apiKey ? { apiKey } : {};
+};
 
 /** `address::module::name`. */
 export type FunctionName = `${string}::${string}::${string}`;
@@ -35,10 +53,11 @@ export class AptosNode {
   readonly #chainId: number;
 
   /** Opens nothing yet. */
-  constructor({ url, chainId, apiKey, requestTimeoutMs = 10_000 }: AptosNodeConfig) {
+  constructor({ url, chainId, apiKey, requestTimeoutMs = 10_000, clock }: AptosNodeConfig) {
     this.#chainId = chainId;
     const clientConfig = apiKey === undefined ? {} : { API_KEY: apiKey };
-    const client = aptosTransport(requestTimeoutMs);
+    const [transport, limited] = [aptosTransport(requestTimeoutMs), rateLimit(clock && { clock })];
+    const client: Client = { provider: (request) => limited(() => transport.provider(request)) };
     this.sdk = new Aptos(new AptosConfig({ network: Network.CUSTOM, fullnode: url, clientConfig, client, archivalFallback: false }));
   }
 

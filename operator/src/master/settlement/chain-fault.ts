@@ -4,6 +4,7 @@
  */
 import { AptosApiError } from '@aptos-labs/ts-sdk';
 import { moveAbort } from '@scs/protocol';
+import { RateLimited } from '@scs/proto/rate-limit.ts';
 import { TransportError } from './aptos-transport.ts';
 import { ChainError } from './chain.ts';
 import type { ChainFault } from './chain.ts';
@@ -104,7 +105,8 @@ const gaveUp = (error: unknown): error is Error => error instanceof Error && 'la
  */
 export const asChainError = (error: unknown, concerned: Concerned): ChainError => {
   if (error instanceof ChainError) return error;
-  if (error instanceof TransportError) return new ChainError({ code: 'ChainUnavailable', detail: error.message }, { cause: error });
+  if (error instanceof TransportError || error instanceof RateLimited)
+    return new ChainError({ code: 'ChainUnavailable', detail: error.message }, { cause: error });
   if (gaveUp(error)) return new ChainError({ code: 'ChainUnavailable', detail: shorten(error.message) }, { cause: error });
   if (error instanceof AptosApiError) return new ChainError(faultOfApi(error, concerned), { cause: error });
   return new ChainError(

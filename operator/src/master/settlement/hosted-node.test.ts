@@ -1,0 +1,34 @@
+/** A node behind a provider's gateway: keys and rate limits (rule P4). */
+import { expect, onTestFinished, test } from 'vitest';
+import { AptosFullnode, tooOften } from '@scs/proto/testing/aptos-fullnode.ts';
+import { aptosChain } from './aptos-chain.ts';
+import { apiKeyOf } from './aptos-node.ts';
+import { batchOf, certifiedBatch, contractGenesis } from './testing/chain-contract.ts';
+
+test('P4: a master sends its key with each request, and none at all until Retry-After has passed', async () => {
+  const contracts = { contract: `0x${'0c'.repeat(32)}`, genesis: contractGenesis };
+  const [node, batch] = [new AptosFullnode(contracts), batchOf(1n, [[`0x${'1'.repeat(64)}`, 5n]])];
+  onTestFinished(() => node.stop());
+  node.roots = [batch.tasksRoot];
+  node.refusals = [tooOften('20')];
+  let now = 0;
+  const clock = { now: () => now, sleep: () => Promise.reject(new Error('a master comes again by itself')) };
+  const chain = aptosChain({ ...contracts, url: await node.start(), chainId: 4, gasKey: '1'.repeat(64), apiKey: 'a-key', clock });
+  const settle = () => chain.settle({ leaf: certifiedBatch(batch) });
+
+  await expect(settle()).rejects.toMatchObject({ transient: true });
+  const asked = node.asked.length;
+  now = 19_999;
+  await expect(settle()).rejects.toMatchObject({ transient: true, message: expect.stringContaining('a pause of 1 s') as unknown });
+  expect(node.asked).toHaveLength(asked);
+  now = 20_000;
+  await settle();
+  expect([node.committed.length, [...node.authorizations]]).toEqual([1, ['Bearer a-key']]);
+});
+
+test.each([
+  [undefined, [undefined, undefined]],
+  ['a\n', ['a', 'a']],
+  ['a,b', ['a', 'b']],
+  ['a,', ['a', undefined]],
+])('the keys %j go to two nodes as %j', (keys, expected) => expect([0, 1].map((node) => apiKeyOf(keys, node).apiKey)).toEqual(expected));
