@@ -13,6 +13,24 @@ masters:
 # @schema {maxLength: 253}
 runtimeClassName: ""
 
+hardware:
+  # What confidential guests may run: the file whose digest the group's policy lists. On hardware: --set-file hardware.initdata=initdata.toml
+  # @schema {type: string, maxLength: 700000}
+  initdata: ""
+
+# Secrets of this namespace with which images are pulled, as in a pod: a list of `name`.
+# @schema {type: array, maxItems: 16, items: {type: object, required: [name], properties: {name: {type: string}}}}
+imagePullSecrets: []
+# Labels of the nodes for the agent, Vaults and slices.
+# @schema {type: object, additionalProperties: {type: string}}
+nodeSelector: {}
+# Taints that the agent, Vaults and slices tolerate, as in a pod.
+# @schema {type: array, maxItems: 32, items: {type: object}}
+tolerations: []
+# PriorityClass of the agent, Vaults and slices.
+# @schema {maxLength: 253}
+priorityClassName: ""
+
 image:
   # Image of the agent, by digest in production.
   # @schema {minLength: 1}
@@ -62,12 +80,35 @@ subjectRights:
   # @schema {enum: [ClusterIP, NodePort, LoadBalancer]}
   serviceType: ClusterIP
 
+alerts:
+  # Make a PrometheusRule with alerts on the agent and Vaults, and the PodMonitor that has their figures read. Needs the Prometheus operator's custom resources, and networkPolicy.metricsFrom.
+  enabled: false
+  # Labels by which your Prometheus chooses rules and monitors, such as `release: NAME` of kube-prometheus-stack.
+  # @schema {type: object, additionalProperties: {type: string}}
+  labels: {}
+  # Where your people read docs/troubleshooting.md. Each alert's `runbook_url` is this and the alert's heading.
+  # @schema {pattern: '^[^ "#]+$'}
+  runbookUrl: docs/troubleshooting.md
+
+dashboard:
+  # Make a ConfigMap with a dashboard, for the sidecar of Grafana's chart.
+  enabled: false
+  # Labels by which that sidecar finds it.
+  # @schema {type: object, additionalProperties: {type: string}}
+  labels: { grafana_dashboard: "1" }
+
 networkPolicy:
   # Make NetworkPolicies for agent and slices. The agent makes those of its Vaults. The cluster's CNI has to enforce them.
   enabled: true
   # Ports of the API server as pods reach it, behind its Service too: the agent may go out to these.
   # @schema {type: array, minItems: 1, maxItems: 8, items: {type: integer, minimum: 1, maximum: 65535}}
   apiServerPorts: [443, 6443]
+  # Who may read the metrics of the agent and Vaults on port 8080: a list of NetworkPolicy peers. Empty: nobody.
+  # @schema {type: array, maxItems: 16, items: {type: object}}
+  metricsFrom: []
+  # How slices reach the registry, as a list of NetworkPolicy egress rules. A confidential guest pulls its images itself, over the pod's network.
+  # @schema {type: array, maxItems: 16, items: {type: object}}
+  registry: []
   # Who answers DNS queries, as a list of NetworkPolicy peers: port 53 is open to them alone. Empty: pods labelled `k8s-app: kube-dns` in namespace kube-system. With a DNS cache on each node, add its address as an ipBlock.
   # @schema {type: array, maxItems: 16, items: {type: object}}
   dns: []

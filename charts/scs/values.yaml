@@ -9,6 +9,19 @@ simulation: false
 # Set to false when something else installs the custom resource definitions. They are kept on uninstall.
 installCrds: true
 
+# Secrets of this namespace with which images are pulled, as in a pod: a list of `name`.
+# @schema {type: array, maxItems: 16, items: {type: object, required: [name], properties: {name: {type: string}}}}
+imagePullSecrets: []
+# Labels of the nodes for the masters and the devnet.
+# @schema {type: object, additionalProperties: {type: string}}
+nodeSelector: {}
+# Taints that the masters and the devnet tolerate, as in a pod.
+# @schema {type: array, maxItems: 32, items: {type: object}}
+tolerations: []
+# PriorityClass of the masters and the devnet.
+# @schema {maxLength: 253}
+priorityClassName: ""
+
 image:
   # Image of the masters, by digest in production.
   # @schema {minLength: 1}
@@ -32,7 +45,7 @@ chain:
   # Address of the Move module `order`, which orders the masters' log; empty: that of the contracts.
   # @schema {pattern: "^(0x[0-9a-f]{64})?$"}
   register: ""
-  # Name of a Secret with the fullnode's API key under `apiKey`, or with chain.urls under `apiKey-0`, `apiKey-1` and `apiKey-2`; empty: none is sent.
+  # Name of a Secret with the fullnode's API key under `apiKey`, or with chain.urls under `apiKey-0`, `apiKey-1` and `apiKey-2`; empty: none is sent. A master with two nodes takes two keys with a comma between them.
   # @schema {maxLength: 253}
   apiKeySecret: ""
 
@@ -73,6 +86,16 @@ alerts:
   # Labels by which your Prometheus chooses rules and monitors, such as `release: NAME` of kube-prometheus-stack.
   # @schema {type: object, additionalProperties: {type: string}}
   labels: {}
+  # Where your people read docs/troubleshooting.md. Each alert's `runbook_url` is this and the alert's heading.
+  # @schema {pattern: '^[^ "#]+$'}
+  runbookUrl: docs/troubleshooting.md
+
+dashboard:
+  # Make a ConfigMap with a dashboard, for the sidecar of Grafana's chart.
+  enabled: false
+  # Labels by which that sidecar finds it.
+  # @schema {type: object, additionalProperties: {type: string}}
+  labels: { grafana_dashboard: "1" }
 
 networkPolicy:
   # Make NetworkPolicies. The cluster's CNI has to enforce them.

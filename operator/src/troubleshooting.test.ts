@@ -43,9 +43,9 @@ const ending = [
   .flatMap((match) => [...match[1]!.matchAll(/'(\w+)'/g)].map(([, code]) => code!));
 
 /** Each alert of the chart leads its reader to the heading of its name. */
-const alerts = [...readFileSync(join(root, 'charts/scs/templates/alerts.yaml'), 'utf8').matchAll(/- alert: (\w+)/g)].map(
-  (match) => match[1]!,
-);
+const alerts = ['scs', 'scs-enterprise']
+  .flatMap((chart) => [...readFileSync(join(root, `charts/${chart}/templates/alerts.yaml`), 'utf8').matchAll(/- alert: (\w+)/g)])
+  .map((match) => match[1]!);
 /** Conditions of the agreement (its metrics list them). */
 const agreement = [...readFileSync(join(root, 'operator/src/master/metrics.ts'), 'utf8').matchAll(/^ {2}'([A-Z]\w+)',$/gm)].map(
   (match) => match[1]!,

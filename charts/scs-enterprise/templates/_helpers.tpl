@@ -28,3 +28,12 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { port: {{ . }}, protocol: TCP }
 {{- end -}}
 {{- end -}}
+
+{{/* Those fields of a pod that the values set, in JSON. */}}
+{{- define "enterprise.placement" -}}
+{{- $set := dict -}}
+{{- range $name, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}{{ $_ := set $set $name $value }}{{ end }}
+{{- end }}
+{{- toJson $set }}
+{{- end -}}

@@ -6,6 +6,16 @@ metadata:
   labels: {{- include "enterprise.labels" . | nindent 4 }}
 data:
   genesis.bin: {{ .Values.genesis | toJson }}
+{{- with (.Values.hardware).initdata }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: scs-initdata
+  labels: {{- include "enterprise.labels" $ | nindent 4 }}
+binaryData:
+  initdata.toml: {{ b64enc . | quote }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -89,9 +99,13 @@ spec:
         app.kubernetes.io/name: scs-agent
       annotations:
         scp.symphony.foundation/genesis-digest: {{ .Values.genesis | sha256sum }}
+        {{- with (.Values.hardware).initdata }}
+        scp.symphony.foundation/initdata-digest: {{ sha256sum . | quote }}
+        {{- end }}
     spec:
       serviceAccountName: scs-agent
       enableServiceLinks: false
+      {{- with include "enterprise.placement" . | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -113,6 +127,10 @@ spec:
             - { name: SCS_IMAGE_EXECUTOR, value: {{ .Values.image.executor | quote }} }
             - { name: SCS_IMAGE_PULL_POLICY, value: {{ .Values.image.pullPolicy | quote }} }
             - { name: SCS_RUNTIME_CLASS, value: {{ .Values.runtimeClassName | quote }} }
+            {{- with (.Values.hardware).initdata }}
+            - { name: SCS_INITDATA, value: /etc/scs/initdata/initdata.toml }
+            {{- end }}
+            - { name: SCS_PLACEMENT, value: {{ include "enterprise.placement" . | quote }} }
             - { name: SCS_SLICE_MEMORY, value: {{ .Values.slices.scratch | quote }} }
             - { name: SCS_WARM_LEAST, value: {{ (.Values.slices.warm).least | default 0 | quote }} }
             - { name: SCS_WARM_MOST, value: {{ (.Values.slices.warm).most | default 4 | quote }} }
@@ -134,6 +152,9 @@ spec:
             - { name: genesis, mountPath: /etc/scs/genesis, readOnly: true }
             - { name: keys, mountPath: /etc/scs/keys, readOnly: true }
             - { name: tls, mountPath: /etc/scs/tls, readOnly: true }
+            {{- with (.Values.hardware).initdata }}
+            - { name: initdata, mountPath: /etc/scs/initdata, readOnly: true }
+            {{- end }}
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: genesis
@@ -142,5 +163,9 @@ spec:
           secret: { secretName: scs-agent-keys, defaultMode: 288 }
         - name: tls
           secret: { secretName: scs-tls, defaultMode: 288 }
+        {{- with (.Values.hardware).initdata }}
+        - name: initdata
+          configMap: { name: scs-initdata }
+        {{- end }}
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 64Mi }

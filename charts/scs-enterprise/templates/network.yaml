@@ -14,6 +14,9 @@ spec:
       ports: [{ port: 7445, protocol: TCP }]
     - to: {{ include "enterprise.dns" . }}
       ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+    {{- range .Values.networkPolicy.registry }}
+    - {{ toJson . }}
+    {{- end }}
 ---
 {{- if (.Values.slices.warm).least }}
 # Warm pods: the agent of this namespace tells them their tasks.

@@ -108,3 +108,12 @@ v1/Pod: there the Kubernetes version decides (--kube-version).
 {{- else }}none
 {{- end }}
 {{- end -}}
+
+{{/* Those fields of a pod that the values set, in JSON. */}}
+{{- define "scs.placement" -}}
+{{- $set := dict -}}
+{{- range $name, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}{{ $_ := set $set $name $value }}{{ end }}
+{{- end }}
+{{- toJson $set }}
+{{- end -}}

@@ -1,4 +1,5 @@
 {{- if .Values.alerts.enabled }}
+{{- $runbook := .Values.alerts.runbookUrl | default "docs/troubleshooting.md" }}
 # Without it no alert below has a figure to look at.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -33,67 +34,79 @@ spec:
           labels: { severity: critical }
           annotations:
             summary: Commands wait and nothing is decided. Two masters must be up, hear each other and reach the chain.
+            runbook_url: "{{ $runbook }}#mastersreadonly"
         - alert: MasterAway
           expr: count by (namespace) (scs_log_height) < 3 or absent(scs_log_height)
           for: 5m
           labels: { severity: warning }
           annotations:
             summary: Fewer than three masters tell their figures. With one more lost, nothing is decided.
+            runbook_url: "{{ $runbook }}#masteraway"
         - alert: MasterHalted
           expr: scs_log_halted == 1
           labels: { severity: critical }
           annotations:
             summary: A master takes no part any more. Its log says why.
+            runbook_url: "{{ $runbook }}#masterhalted"
         - alert: MasterVotedTwice
           expr: scs_offences > 0
           labels: { severity: critical }
           annotations:
             summary: There is proof that a master signed two blocks at one height (G4).
+            runbook_url: "{{ $runbook }}#mastervotedtwice"
         - alert: GasLow
           expr: scs_gas_balance >= 0 and scs_gas_balance < scs_gas_low_below
           labels: { severity: warning }
           annotations:
             summary: A master's gas account is nearly empty. Fund it, or batches stop landing.
+            runbook_url: "{{ $runbook }}#gaslow"
         - alert: SettlementStuck
           expr: scs_settlement_stuck == 1
           for: 2m
           labels: { severity: critical }
           annotations:
             summary: Something can't land on the chain until somebody acts. The masters' logs say what and why.
+            runbook_url: "{{ $runbook }}#settlementstuck"
         - alert: ChainAway
           expr: time() - max(scs_chain_read_timestamp_seconds) > 120
           for: 1m
           labels: { severity: warning }
           annotations:
             summary: No master has read the settlement chain for minutes. Paid tasks soon wait.
+            runbook_url: "{{ $runbook }}#chainaway"
         - alert: ChainNodeUnfit
           expr: scs_agreement_condition{code=~"ChainAway|ChainNodeBehind|ChainNodeLies|ChainReadsOtherwise|OrderMissing"} == 1
           for: 2m
           labels: { severity: warning }
           annotations:
             summary: A master has no chain node that it can go by, so it signs nothing. With one more such master nothing is decided.
+            runbook_url: "{{ $runbook }}#chainnodeunfit"
         - alert: MasterCutOff
           expr: scs_agreement_condition{code="PeersAway"} == 1
           for: 1m
           labels: { severity: critical }
           annotations:
             summary: A master hears no other one. Alone it decides nothing.
+            runbook_url: "{{ $runbook }}#mastercutoff"
         - alert: ClockWrong
           expr: scs_agreement_condition{code="ClockWrong"} == 1
           for: 2m
           labels: { severity: warning }
           annotations:
             summary: A master's clock differs from the others', so they may refuse each other's blocks.
+            runbook_url: "{{ $runbook }}#clockwrong"
         - alert: ArchiveIncomplete
           expr: scs_archive_missing_blocks > 0
           for: 1h
           labels: { severity: warning }
           annotations:
             summary: A master lacks decided blocks, and no other one gave them. While nobody has them, the log can't be replayed from the genesis (X1).
+            runbook_url: "{{ $runbook }}#archiveincomplete"
         - alert: MasterBehind
           expr: scs_agreement_peer_lag > 64
           for: 5m
           labels: { severity: warning }
           annotations:
             summary: A master is many blocks behind another one.
+            runbook_url: "{{ $runbook }}#masterbehind"
 {{- end }}

@@ -26,6 +26,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- with include "scs.placement" . | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
       securityContext: {{- include "scs.podSecurity" . | nindent 8 }}
       containers:
         - name: devnet

@@ -48,6 +48,7 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       enableServiceLinks: false
+      {{- with include "scs.placement" $root | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
       terminationGracePeriodSeconds: 20
       securityContext: {{- include "scs.podSecurity" $root | nindent 8 }}
       affinity:

@@ -3,6 +3,21 @@ import { z } from 'zod';
 import { HOST_PORT } from '@scs/proto/program/address.ts';
 import type { PoolLimits } from './decide-pool.ts';
 
+const json = (text: string, context: z.RefinementCtx): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    context.addIssue('not JSON');
+    return z.NEVER;
+  }
+};
+const Placement = z.strictObject({
+  imagePullSecrets: z.array(z.object({ name: z.string() })).exactOptional(),
+  nodeSelector: z.record(z.string(), z.string()).exactOptional(),
+  tolerations: z.array(z.looseObject({})).exactOptional(),
+  priorityClassName: z.string().exactOptional(),
+});
+
 const Environment = z.object({
   SCS_NAMESPACE: z.string().min(1).max(63),
   SCS_GENESIS: z.string().min(1),
@@ -20,6 +35,8 @@ const Environment = z.object({
     .string()
     .optional()
     .transform((name) => name || undefined),
+  SCS_INITDATA: z.string().min(1).optional(),
+  SCS_PLACEMENT: z.string().default('{}').transform(json).pipe(Placement),
   SCS_DEPLOYMENT: z.string().min(1).default('scs-agent'),
   SCS_HEALTH_PORT: z.coerce.number().int().min(0).max(65_535).default(8080),
   SCS_SLICE_MEMORY: z.string().default('512Mi'),
@@ -37,14 +54,7 @@ const Environment = z.object({
     .default(
       '[{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"kube-system"}},"podSelector":{"matchLabels":{"k8s-app":"kube-dns"}}}]',
     )
-    .transform((text, context): unknown => {
-      try {
-        return JSON.parse(text);
-      } catch {
-        context.addIssue('not JSON');
-        return z.NEVER;
-      }
-    })
+    .transform(json)
     .pipe(z.array(z.looseObject({})).min(1)),
 });
 
@@ -63,6 +73,11 @@ export interface AgentConfig {
   readonly images: Images;
   /** Kata runtime class; required outside simulation (A2). */
   readonly runtimeClass: string | undefined;
+  readonly initdataFile: string | undefined;
+  /** Annotations for Kata, once the initdata has been read. */
+  readonly guest?: Readonly<Record<string, string>>;
+  /** Fields of every pod that the agent makes. */
+  readonly placement?: z.infer<typeof Placement>;
   readonly deployment: string;
   readonly healthPort: number;
   readonly sliceMemory: string;
@@ -93,6 +108,8 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
       pullPolicy: env.SCS_IMAGE_PULL_POLICY,
     },
     runtimeClass: env.SCS_RUNTIME_CLASS,
+    initdataFile: env.SCS_INITDATA,
+    placement: env.SCS_PLACEMENT,
     deployment: env.SCS_DEPLOYMENT,
     healthPort: env.SCS_HEALTH_PORT,
     sliceMemory: env.SCS_SLICE_MEMORY,

@@ -25,6 +25,7 @@ import { checkAgentKey, readAgentKey, SPENDS, type AgentKey } from './agent-key.
 import { readConfig, type AgentConfig } from './config.ts';
 import type { VaultHealth } from './decide-vault.ts';
 import { removeGoneVaults } from './gone-vaults.ts';
+import { withGuest } from './guest.ts';
 import { termsOfEnterprise } from './membership.ts';
 import { SLICE_LABEL, TASK_LABEL, WORKER_PORT } from './slice-objects.ts';
 import { reconcileTask, SliceReconciler } from './slice-reconciler.ts';
@@ -127,7 +128,7 @@ const quietly = (ms: number, say: (master: number, code: string) => void) => {
 };
 
 const run = async (signal: AbortSignal): Promise<void> => {
-  const config = readConfig(process.env);
+  const config = await withGuest(readConfig(process.env));
   const identity = await loadIdentity(config);
   const kubeConfig = new KubeConfig();
   kubeConfig.loadFromDefault();

@@ -84,6 +84,7 @@ export const slicePod = (slice: Slice, attempt: number, config: AgentConfig, ent
       name: podName(slice.metadata.name, attempt),
       namespace: slice.metadata.namespace!,
       labels: { ...sliceLabels(role), [TASK_LABEL]: taskUid, [SLICE_LABEL]: slice.metadata.name },
+      ...(config.guest && { annotations: config.guest }),
       ownerReferences: [
         ownerReference(
           { apiVersion: slice.apiVersion, kind: slice.kind, metadata: { name: slice.metadata.name, uid: slice.metadata.uid! } },
@@ -117,6 +118,7 @@ export const slicePodSpec = (part: Part, config: AgentConfig, enterprise: string
     restartPolicy: part.task === undefined ? 'Never' : 'OnFailure',
     terminationGracePeriodSeconds: 10,
     securityContext: podSecurity()!,
+    ...config.placement,
     affinity: teeAffinity(),
     ...(config.runtimeClass && { runtimeClassName: config.runtimeClass }),
     ...(part.role !== 'aggregator'
@@ -126,7 +128,9 @@ export const slicePodSpec = (part: Part, config: AgentConfig, enterprise: string
       genesisVolume(),
       tlsVolume(),
       memoryVolume('scratch', config.sliceMemory),
-      ...(simulated ? [{ name: 'chip', secret: { secretName: 'scs-chip', defaultMode: 0o440 } }] : []),
+      simulated
+        ? { name: 'chip', secret: { secretName: 'scs-chip', defaultMode: 0o440 } }
+        : { name: 'collateral', configMap: { name: 'scs-collateral', optional: true } },
     ],
   };
 };
@@ -175,7 +179,9 @@ const sidecarContainer = (
     GENESIS_MOUNT,
     TLS_MOUNT,
     { name: 'scratch', mountPath: '/scratch' },
-    ...(simulated ? [{ name: 'chip', mountPath: '/etc/scs/chip', readOnly: true }] : []),
+    simulated
+      ? { name: 'chip', mountPath: '/etc/scs/chip', readOnly: true }
+      : { name: 'collateral', mountPath: '/etc/scs/collateral', readOnly: true },
   ],
 });
 

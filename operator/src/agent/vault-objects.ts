@@ -120,7 +120,7 @@ const placesOf = ({ journal, backup, cloudSecret, importVolumeClaim }: VaultSpec
 /** `genesisFileDigest`: of the file that the chart gave, so that a later one starts the Vault again: it reads who the masters are at its start (P5). */
 export const vaultStatefulSet = (
   vault: Vault,
-  config: Pick<AgentConfig, 'masters' | 'images'> & { readonly genesisFileDigest: string },
+  config: Pick<AgentConfig, 'masters' | 'images' | 'placement'> & { readonly genesisFileDigest: string },
 ): StatefulSet => {
   const labels = labelsOf(vault);
   const spec = VaultSpec.parse(vault.spec);
@@ -148,6 +148,7 @@ export const vaultStatefulSet = (
         },
         spec: {
           ...(spec.serviceAccountName !== undefined && { serviceAccountName: spec.serviceAccountName }),
+          ...config.placement,
           automountServiceAccountToken: false,
           enableServiceLinks: false,
           securityContext: podSecurity()!,

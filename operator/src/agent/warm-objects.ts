@@ -34,7 +34,7 @@ export const warmPod = ({ vault, config, enterprise, simulated, genesisFileDiges
   const role = vault === undefined ? 'aggregator' : 'slice';
   const spec = slicePodSpec({ namespace: config.namespace, role, vault, task: undefined }, config, enterprise, simulated);
   const template = createHash('sha256')
-    .update(JSON.stringify([spec, genesisFileDigest]))
+    .update(JSON.stringify([spec, genesisFileDigest, ...Object.values(config.guest ?? {})]))
     .digest('hex')
     .slice(0, 32);
   return {
@@ -44,7 +44,7 @@ export const warmPod = ({ vault, config, enterprise, simulated, genesisFileDiges
       name: `${partName(vault)}-warm-${mark}`,
       namespace: config.namespace,
       labels: { ...sliceLabels(role), [WARM]: 'true', [PLACE]: partName(vault) },
-      annotations: { [TEMPLATE]: template, ...(vault !== undefined && { [VAULT]: vault }) },
+      annotations: { ...config.guest, [TEMPLATE]: template, ...(vault !== undefined && { [VAULT]: vault }) },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
     },
     spec,

@@ -27,7 +27,7 @@ export const aVault: Vault = {
     quotas: [],
   },
 };
-const aSlice = (role: 'slice' | 'aggregator'): Slice => ({
+export const aSlice = (role: 'slice' | 'aggregator'): Slice => ({
   apiVersion,
   kind: 'Slice',
   metadata: { namespace: 'alder', name: role, uid: 's1' },

@@ -1,0 +1,73 @@
+{{- if (.Values.alerts).enabled }}
+{{- $runbook := .Values.alerts.runbookUrl | default "docs/troubleshooting.md" }}
+{{- $here := printf "namespace=%q" .Release.Namespace }}
+{{- $labels := merge (include "enterprise.labels" . | fromYaml) (.Values.alerts.labels | default dict) }}
+# Slices are not read: nothing may come in to them.
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: scs-enterprise
+  labels: {{ toJson $labels }}
+spec:
+  selector:
+    matchExpressions: [{ key: app.kubernetes.io/name, operator: In, values: [scs-agent, scs-vault] }]
+  podMetricsEndpoints: [{ port: health, path: /metrics }]
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: scs-enterprise
+  labels: {{ toJson $labels }}
+spec:
+  groups:
+    - name: scs-enterprise
+      rules:
+        - alert: AgentDown
+          expr: absent(up{ {{- $here }},container="agent"} == 1)
+          for: 5m
+          labels: { severity: critical, namespace: {{ .Release.Namespace | quote }} }
+          annotations:
+            summary: The agent does not answer, so no slice starts.
+            runbook_url: "{{ $runbook }}#agentdown"
+        - alert: VaultDown
+          expr: scs_vault_ready{ {{- $here }}} == 0 or up{ {{- $here }},container="vault"} == 0
+          for: 5m
+          labels: { severity: critical }
+          annotations:
+            summary: A Vault serves no tasks.
+            runbook_url: "{{ $runbook }}#vaultdown"
+        {{- $failed := printf "scs_vault_tasks_total{%s,what=~\"backup failed|keys failed\"}" $here }}
+        # The counter begins with the first failure, which increase() does not see.
+        - alert: VaultUpkeepFails
+          expr: increase({{ $failed }}[1h]) > 0 or ({{ $failed }} unless {{ $failed }} offset 1h)
+          labels: { severity: warning }
+          annotations:
+            summary: A Vault could not make a backup or renew its keys.
+            runbook_url: "{{ $runbook }}#vaultupkeepfails"
+        - alert: VaultVolumeFilling
+          expr: kubelet_volume_stats_available_bytes{ {{- $here }},persistentvolumeclaim=~"data-vault-.*"} / kubelet_volume_stats_capacity_bytes < 0.15
+          for: 15m
+          labels: { severity: warning }
+          annotations:
+            summary: Less than 15 % of a Vault's volume is free.
+            runbook_url: "{{ $runbook }}#vaultvolumefilling"
+{{- if .Values.networkPolicy.enabled }}
+{{- if not .Values.networkPolicy.metricsFrom }}{{ fail "alerts.enabled needs networkPolicy.metricsFrom: name your Prometheus as a NetworkPolicy peer, or it can't read agent and Vaults" }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if and .Values.networkPolicy.enabled .Values.networkPolicy.metricsFrom }}
+{{- range list "scs-agent" "scs-vault" }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ . }}-metrics
+  labels: {{- include "enterprise.labels" $ | nindent 4 }}
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: {{ . }} } }
+  policyTypes: [Ingress]
+  ingress:
+    - from: {{ toJson $.Values.networkPolicy.metricsFrom }}
+      ports: [{ port: 8080, protocol: TCP }]
+{{- end }}
+{{- end }}
