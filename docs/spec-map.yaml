@@ -640,7 +640,7 @@ A2:
     - vault/src/slice-life.test.ts
     - operator/src/agent/decide-slice.test.ts
   missing: >-
-    This has been tried without SEV-SNP hardware only, and TDX quotes are refused.
+    No slice has run on SEV-SNP or TDX hardware; the verifier has seen published reports of both.
 A3:
   says: >-
     The evidence of a slice names the envelope, the attestation and the program, and commits to the
@@ -667,7 +667,11 @@ A5:
   code:
     - protocol/src/rules/aggregation.ts#aggregateEvidence
     - protocol/src/snp-certificates.ts#snpCertificateProblem
+    - protocol/src/hardware/tdx-guest.ts#tdxGuest
+    - protocol/src/hardware/tdx-collateral.ts#collateralProblem
   test:
+    - protocol/src/hardware/tdx-guest.test.ts
+    - protocol/src/rules/on-hardware.test.ts
     - protocol/src/rules/lying-proposer.test.ts
     - protocol/src/attestation-check.test.ts
     - protocol/src/rules/enclave-record.test.ts

@@ -12,7 +12,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['operator/src/master/{api,log,settlement}/**', 60],
   ['cli/{build,src/verify/*}.test.ts', 60],
   // Statistics, and properties over many generated cases.
-  ['protocol/src/{noise,attestation-check,mechanisms/*,programs/sandbox}.test.ts', 120],
+  ['protocol/src/{noise,attestation-check,hardware/*,mechanisms/*,programs/sandbox}.test.ts', 120],
   ['protocol/src/rules/{apply,budget-walk,compute,earlier-versions,hostile,mask-set,places,properties,training,vault-part}.test.ts', 120],
 ];
 

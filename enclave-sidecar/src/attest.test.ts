@@ -209,7 +209,9 @@ describe('the attestation agent of Confidential Containers', () => {
     const expected = attestSnp(chip, identity, MEASUREMENT, { ...fields, currentVersion: '283701', platformInfo: 37n });
     const fake = await answering(200, agentsAnswer({ ...expected, report: withOtherS(expected.report) }));
     expect(await attestOn(fake)).toEqual(expected);
-    expect(fake.asked).toEqual([`/aa/evidence?runtime_data=${Buffer.from(reportData(identity), 'hex').toString('base64url')}&encoding=base64`]);
+    expect(fake.asked).toEqual([
+      `/aa/evidence?runtime_data=${Buffer.from(reportData(identity), 'hex').toString('base64url')}&encoding=base64`,
+    ]);
   });
 
   test('A5: a quote comes in base64', async () => {

@@ -48,14 +48,16 @@ const fromKernel = async (entry: TsmEntry, data: Uint8Array): Promise<Evidence> 
 
 /** A TDX quote takes a trip to the host's quoting service. */
 const PATIENCE_MS = 30_000;
-const unusable = (why: string): EnclaveFault => new EnclaveFault('TeeUnknown', `The guest has no configfs-tsm, and its attestation agent ${why}.`);
+const unusable = (why: string): EnclaveFault =>
+  new EnclaveFault('TeeUnknown', `The guest has no configfs-tsm, and its attestation agent ${why}.`);
 const fromAgent = async (address: string, data: Uint8Array): Promise<Evidence> => {
   const url = `${address}/aa/evidence?runtime_data=${Buffer.from(data).toString('base64url')}&encoding=base64`;
   const answer = await fetch(url, { redirect: 'error', signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => {
     throw unusable('does not answer: runtimeClassName must name a confidential runtime of Kata');
   });
   const body = await answer.text();
-  if (answer.status === 404) throw unusable("serves no evidence: let Kata's enable_annotations list kernel_params");
+  if (answer.status === 404)
+    throw unusable("serves no evidence: set hardware.initdata, and let Kata's enable_annotations list kernel_params");
   if (!answer.ok) throw unusable(`answers ${answer.status} (${body.slice(0, 200)})`);
   const evidence = guestEvidence(body);
   if (!evidence) throw unusable('gives evidence of neither SEV-SNP nor TDX');
@@ -74,7 +76,11 @@ export interface Machine {
 }
 const TSM = '/sys/kernel/config/tsm/report';
 export const THIS_GUEST: Pick<Machine, 'openEntry' | 'agent'> = {
-  openEntry: () => access(TSM, constants.W_OK).then(() => configfsEntry(TSM), () => undefined),
+  openEntry: () =>
+    access(TSM, constants.W_OK).then(
+      () => configfsEntry(TSM),
+      () => undefined,
+    ),
   agent: 'http://127.0.0.1:8006',
 };
 
@@ -87,6 +93,7 @@ export const hardwareReport = async (data: string, { openEntry, agent, collatera
   if (!attestation) throw new EnclaveFault('TeeUnknown', 'The guest gave a report in a layout that this version does not know.');
   if (kind && attestation.kind !== kind) throw new EnclaveFault('TeeUnknown', `The guest reports ${attestation.kind}, not ${kind}.`);
   const guest = guestOf(attestation, ALWAYS);
-  if (typeof guest !== 'string' && guest.reportData !== data) throw new EnclaveFault('AttestationInvalid', 'The guest gave a report for other data.');
+  if (typeof guest !== 'string' && guest.reportData !== data)
+    throw new EnclaveFault('AttestationInvalid', 'The guest gave a report for other data.');
   return attestation;
 };

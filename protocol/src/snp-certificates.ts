@@ -97,5 +97,7 @@ export const snpCertificateProblem = (
   if (!trusted) return `the ${above} is not signed by a root that genesis pins`;
   if (!issuedBy(leaf, issuer)) return `the ${key} is not signed by the ${above}`;
   if (keyOf(leaf)?.asymmetricKeyDetails?.namedCurve !== P384.name) return `the ${key}'s key is not P-384`;
-  return endorsementProblem(leaf, report, period) ?? (signsReport(leaf, raw) ? undefined : `the report's signature does not fit the ${key}`);
+  return (
+    endorsementProblem(leaf, report, period) ?? (signsReport(leaf, raw) ? undefined : `the report's signature does not fit the ${key}`)
+  );
 };

@@ -50,7 +50,7 @@ const peerOf = (logs: readonly AnchoredLog[], from: number, to: number): Peer =>
 });
 
 /** Anchors of a register of its own, one after the other: what the chain alone takes for a block. */
-const bareAnchors = async (devnet: TestDevnet, genesis: Genesis, count: number): Promise<readonly number[]> => {
+export const bareAnchors = async (devnet: TestDevnet, genesis: Genesis, count: number): Promise<readonly number[]> => {
   const { seed, address } = testKey('bare register');
   await devnet.aptos.fundAccount({ accountAddress: address, amount: defaultGas, options: { waitForIndexer: false } });
   const publisher = Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(`0x${seed}`) });
@@ -93,17 +93,20 @@ const timed = async (work: () => Promise<unknown>): Promise<number> => {
   return performance.now() - start;
 };
 
-export const agreement = async (quick: boolean): Promise<Report> => {
-  const [single, many] = quick ? [5, 100] : [100, 2_000];
+interface Group {
+  readonly devnet: TestDevnet;
+  readonly genesis: Genesis;
+  /** Starts three masters' logs, and resolves when they have decided a block. */
+  readonly start: () => Promise<{ readonly logs: readonly AnchoredLog[]; readonly decide: (name: string) => Promise<void> }>;
+}
+/** A devnet with the contracts, for as long as `work` takes. */
+export const withGroup = async (work: (group: Group) => Promise<Report>): Promise<Report> => {
   const genesis: Genesis = { ...aGenesis(), time: Date.now() - 1_000 };
   const devnet = await startDevnet();
   const folder = mkdtempSync(join(tmpdir(), 'scs-bench-'));
   const logs: AnchoredLog[] = [];
   const disks = [0, 1, 2].map((master) => openDisk({ file: join(folder, `${master}.db`), genesis: genesisDigest(genesis), master }));
-  try {
-    await setUp({ chainUrl: `${devnet.url}/v1`, genesis, publisherKey: testKey('publisher').seed, devnet: true });
-    const bare = await bareAnchors(devnet, genesis, single);
-    const gas = await lastGas(devnet);
+  const start: Group['start'] = async () => {
     for (const index of [0, 1, 2])
       logs.push(
         new AnchoredLog({
@@ -128,6 +131,25 @@ export const agreement = async (quick: boolean): Promise<Report> => {
       if (!decision.ok) throw new Error(`${decision.code}: ${decision.message}`);
     };
     await decide('warm');
+    return { logs, decide };
+  };
+  try {
+    await setUp({ chainUrl: `${devnet.url}/v1`, genesis, publisherKey: testKey('publisher').seed, devnet: true });
+    return await work({ devnet, genesis, start });
+  } finally {
+    await Promise.all(logs.map((log) => log.stop()));
+    for (const disk of disks) disk.close();
+    await devnet.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+};
+
+export const agreement = (quick: boolean): Promise<Report> =>
+  withGroup(async ({ devnet, genesis, start }) => {
+    const [single, many] = quick ? [5, 100] : [100, 2_000];
+    const bare = await bareAnchors(devnet, genesis, single);
+    const gas = await lastGas(devnet);
+    const { logs, decide } = await start();
     const one: number[] = [];
     for (let i = 0; i < single; i += 1) one.push(await timed(() => decide(`one ${i}`)));
     const before = logs[0]!.height();
@@ -161,10 +183,4 @@ export const agreement = async (quick: boolean): Promise<Report> => {
         },
       ],
     };
-  } finally {
-    await Promise.all(logs.map((log) => log.stop()));
-    for (const disk of disks) disk.close();
-    await devnet.stop();
-    rmSync(folder, { recursive: true, force: true });
-  }
-};
+  });

@@ -2,6 +2,8 @@
 import { parseArgs } from 'node:util';
 import { interrupt } from '../cluster/interrupt.ts';
 import { stopCommands } from '../cluster/run.ts';
+import { attestation } from './attestation.ts';
+import { calls } from './calls.ts';
 import { chain } from './chain.ts';
 import { challenges, review } from './challenges.ts';
 import { agreement } from './agreement.ts';
@@ -34,6 +36,8 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   review       a challenge of the demo's query to its verdict (starts the embedded cluster anew)
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
+  calls        requests to the chain node for a block, a reading and an idle minute, beside a bare transaction
+  attestation  an SEV-SNP report and a TDX quote checked, beside their bare signatures
   chain        batches by tasks and escrows, trees of claims, claims a second
 
 Without names: all, in this order.
@@ -75,6 +79,8 @@ const main = async (): Promise<void> => {
     review: () => review(values.quick, values.attach),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
+    calls: () => calls(values.quick),
+    attestation: () => attestation(values.quick),
     chain: () => chain(values.quick),
   };
   const names = positionals.length > 0 ? positionals : Object.keys(benchmarks);

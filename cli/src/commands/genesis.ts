@@ -13,6 +13,7 @@ const describe = (genesis: Genesis): string[] => [
   `chain             id ${genesis.chain.chainId}, contract ${genesis.chain.contract}`,
   `enclaves          ${genesis.enclave.kind}${genesis.enclave.kind === 'simulated' ? ': NOT private against whoever runs the machines' : ''}`,
   ...genesis.policy.enclave.measurements.map((m) => `measurement       ${m}`),
+  ...(genesis.policy.enclave.hostData ?? []).map((digest) => `host data         ${digest}`),
   `semantic version  ${semanticVersion(genesis.catalogue)}`,
   `max epsilon       ${formatEpsilon(genesis.policy.privacy.maxEpsilonPerTask)} a task`,
   ...genesis.masters.map((m, i) => `master ${i}          ${m.publicKey}`),

@@ -2,6 +2,7 @@ import type { Command } from '../command.ts';
 import { account } from './account.ts';
 import { agentAppoint } from './agent.ts';
 import { approve, decide } from './approve.ts';
+import { attestCheck, attestInitdata } from './attest.ts';
 import { challenge } from './challenge.ts';
 import { completion } from './completion.ts';
 import { deposit, fund, withdraw } from './escrow.ts';
@@ -36,6 +37,8 @@ export const commands: readonly Command[] = [
   keygenSecrets,
   genesisBuild,
   genesisShow,
+  attestInitdata,
+  attestCheck,
   register,
   join,
   leave,

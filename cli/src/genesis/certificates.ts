@@ -1,41 +1,28 @@
 /** Certificates that a genesis names (rules A5, G7): text that is none would be found when enclaves or masters are refused for it. */
-import { X509Certificate } from 'node:crypto';
+import { anyCertificate, issuedBy, pemsIn } from '@scs/protocol/hardware/x509.ts';
 import { CliError } from '../errors.ts';
 import type { PublicFile } from '../keys/key-folder.ts';
 
-const PEM = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
-
-const certificateOf = (pem: string): X509Certificate | undefined => {
-  try {
-    return new X509Certificate(pem);
-  } catch {
-    return undefined; // The caller says what the file should be.
-  }
-};
-const signsItself = (certificate: X509Certificate): boolean => {
-  try {
-    return certificate.ca && certificate.checkIssued(certificate) && certificate.verify(certificate.publicKey);
-  } catch {
-    return false; // A key that can't verify this signature has not made it.
-  }
-};
+export const isIntels = (root: string): boolean => anyCertificate(root)?.subject.includes('CN=Intel SGX Root CA') ?? false;
 
 /**
  * The one certificate in a file that signs itself, in the spelling that attestations are checked against. Vendors hand the root out
  * beside those below it. Throws CliError with `code`.
  */
 export const vendorRoot = (text: string, path: string, code: string): string => {
-  const certificates = (text.match(PEM) ?? []).map(certificateOf).filter((found) => found !== undefined);
+  const certificates = pemsIn(text)
+    .map(anyCertificate)
+    .filter((found) => found !== undefined);
   if (certificates.length === 0)
     throw new CliError(
       code,
-      `enclave.roots names ${path}, which holds no certificate in PEM. Give the vendor's root certificate (AMD's ARK).`,
+      `enclave.roots names ${path}, which holds no certificate in PEM. Give the vendor's root certificate (AMD's ARK, Intel's SGX Root CA).`,
     );
-  const [root, ...more] = certificates.filter(signsItself);
+  const [root, ...more] = certificates.filter((one) => issuedBy(one, one));
   if (!root)
     throw new CliError(
       code,
-      `enclave.roots names ${path}, which holds no root: ${certificates[0]!.subject.split('\n').at(-1)} is signed by another certificate. Give AMD's ARK.`,
+      `enclave.roots names ${path}, which holds no root: ${certificates[0]!.subject.split('\n').at(-1)} is signed by another certificate. Give AMD's ARK or Intel's SGX Root CA.`,
     );
   if (more.length > 0) throw new CliError(code, `enclave.roots names ${path}, which holds several roots. Give each in a file of its own.`);
   return root.toString();
@@ -43,7 +30,7 @@ export const vendorRoot = (text: string, path: string, code: string): string => 
 
 /** A master's or an enterprise's TLS authority: of the registered key itself. Throws CliError with `code`. */
 export const checkAuthority = ({ tlsAuthority, publicKey }: PublicFile, path: string, code: string): void => {
-  const certificate = tlsAuthority === undefined ? undefined : certificateOf(tlsAuthority);
+  const certificate = tlsAuthority === undefined ? undefined : anyCertificate(tlsAuthority);
   const key = certificate?.publicKey.export({ format: 'jwk' }).x;
   if (key !== Buffer.from(publicKey, 'hex').toString('base64url'))
     throw new CliError(

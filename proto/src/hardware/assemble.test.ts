@@ -14,7 +14,10 @@ const quoted = attestTdx('00');
 
 test("A5: each chip finds its own certificates among the cluster's, as AMD ships them", () => {
   const chips = [testChip('c1'.repeat(64), 1n), testChip('c2'.repeat(8), 1n)];
-  const files = chips.flatMap(({ collateral: [vcek, ask], root }) => [new X509Certificate(vcek).raw, utf8((ask + root).replaceAll('\n', '\r\n'))]);
+  const files = chips.flatMap(({ collateral: [vcek, ask], root }) => [
+    new X509Certificate(vcek).raw,
+    utf8((ask + root).replaceAll('\n', '\r\n')),
+  ]);
   for (const expected of chips.map((chip) => attestSnp(chip, A_SLICE, MEASUREMENT))) expect(from(expected, files)).toEqual(expected);
 });
 

@@ -16,7 +16,9 @@ const version = z.object({ major: byte, minor: byte, build: byte }).transform(({
 const tcb = z
   .object({ fmc: byte.nullish(), bootloader: byte, tee: byte, snp: byte, microcode: byte })
   .transform(({ fmc, bootloader, tee, snp, microcode }) =>
-    Buffer.from(typeof fmc === 'number' ? [fmc, bootloader, tee, snp, 0, 0, 0, microcode] : [bootloader, tee, 0, 0, 0, 0, snp, microcode]).readBigUInt64LE(),
+    Buffer.from(
+      typeof fmc === 'number' ? [fmc, bootloader, tee, snp, 0, 0, 0, microcode] : [bootloader, tee, 0, 0, 0, 0, snp, microcode],
+    ).readBigUInt64LE(),
   );
 
 const Report = z.object({

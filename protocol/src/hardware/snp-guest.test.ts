@@ -23,7 +23,12 @@ const lower = by(milan);
 
 test.each<[string, Attestation, string | undefined, string | undefined]>([
   ['Milan', lower, undefined, undefined],
-  ['(r, n - s)', { ...lower, report: withOtherS(lower.report) }, undefined, "the report's signature is not in its one spelling (the lower s)"],
+  [
+    '(r, n - s)',
+    { ...lower, report: withOtherS(lower.report) },
+    undefined,
+    "the report's signature is not in its one spelling (the lower s)",
+  ],
   ['Turin', by(turin, TURIN), "the VCEK is not this chip's", undefined],
   ['Turin that names no family', by(turin), "the VCEK is not this chip's", undefined],
   ['a VLEK', by(cloud, VLEK), 'the chip is masked', undefined],

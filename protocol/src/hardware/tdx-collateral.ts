@@ -94,7 +94,10 @@ const tdxModule: Check = ({ quote, tcb, policy }) => {
   const [svn = 0, major = 0] = bodyField(quote, 'teeTcbSvn');
   const own = tcb.tdxModuleIdentities.find(({ id }) => id === `tdx_${hex(Uint8Array.of(major))}`);
   const named = major === 0 ? tcb.tdxModule : own;
-  if (named?.mrsigner !== hex(bodyField(quote, 'mrSignerSeam')) || !fitsMasked(bodyField(quote, 'seamAttributes'), named.attributesMask, named.attributes))
+  if (
+    named?.mrsigner !== hex(bodyField(quote, 'mrSignerSeam')) ||
+    !fitsMasked(bodyField(quote, 'seamAttributes'), named.attributesMask, named.attributes)
+  )
     return "the TDX module is not one of Intel's TCB info";
   const level = own?.tcbLevels.find((one) => svn >= one.tcb.isvsvn);
   return major === 0 ? undefined : statusProblem('the TDX module', level, policy);

@@ -3,7 +3,11 @@ import { z } from 'zod';
 import { fromHex, utf8 } from '../encoding/bytes.ts';
 import { ecdsaFits, keyOf, P256, type Certificate } from './x509.ts';
 
-const digits = (bytes: number) => z.hex().length(2 * bytes).toLowerCase();
+const digits = (bytes: number) =>
+  z
+    .hex()
+    .length(2 * bytes)
+    .toLowerCase();
 const components = () => z.array(z.object({ svn: z.int() }).transform(({ svn }) => svn)).length(16);
 const levels = <T extends z.ZodRawShape>(tcb: T) => z.array(z.object({ tcb: z.object(tcb), tcbStatus: z.string() }));
 const issued = () => ({

@@ -24,7 +24,9 @@ const signatureProblem = (quote: TdxQuote, { pck, authority, root }: TdxPlatform
   if (!ecdsaFits(P256, keyOf(pck), quote.qeReport, quote.qeSignature)) return "the quoting enclave's report is not signed by the PCK";
   if (hex(qeField(quote, 'reportData')) !== sha256Hex(concat(quote.attestationKey, quote.qeData)).padEnd(128, '0'))
     return "the quoting enclave's report does not bind the attestation key";
-  return ecdsaFits(P256, p256Key(quote.attestationKey), quote.signed, quote.signature) ? undefined : "the quote's signature does not fit the attestation key";
+  return ecdsaFits(P256, p256Key(quote.attestationKey), quote.signed, quote.signature)
+    ? undefined
+    : "the quote's signature does not fit the attestation key";
 };
 
 /** A sentence if the quote can't be read. Never throws. */

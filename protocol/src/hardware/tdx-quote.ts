@@ -50,7 +50,9 @@ export const parseTdxQuote = (raw: Uint8Array): TdxQuote | undefined => {
   // Some versions of Intel's library end the text as C does.
   const text = Buffer.from(raw.subarray(at, raw[end - 1] === 0 ? end - 1 : end)).toString('latin1');
   const chain = pemsIn(text);
-  return chain.length === 3 && chain.join('') === text ? { signed, signature, attestationKey, qeReport, qeSignature, qeData, chain } : undefined;
+  return chain.length === 3 && chain.join('') === text
+    ? { signed, signature, attestationKey, qeReport, qeSignature, qeData, chain }
+    : undefined;
 };
 
 const sized = (width: number, ...parts: readonly Uint8Array[]): Uint8Array => {
@@ -75,8 +77,16 @@ const BODY = {
   rtmr0To2: [328, 144],
   reportData: [520, 64],
 } as const;
-const QE = { miscSelect: [16, 4], attributes: [48, 16], mrSigner: [128, 32], product: [256, 2], svn: [258, 2], reportData: [320, 64] } as const;
+const QE = {
+  miscSelect: [16, 4],
+  attributes: [48, 16],
+  mrSigner: [128, 32],
+  product: [256, 2],
+  svn: [258, 2],
+  reportData: [320, 64],
+} as const;
 
 const field = (bytes: Uint8Array, [offset, length]: readonly [number, number]): Uint8Array => bytes.subarray(offset, offset + length);
-export const bodyField = ({ signed }: TdxQuote, name: keyof typeof BODY): Uint8Array => field(signed.subarray(signed[0] === 4 ? 48 : 54), BODY[name]);
+export const bodyField = ({ signed }: TdxQuote, name: keyof typeof BODY): Uint8Array =>
+  field(signed.subarray(signed[0] === 4 ? 48 : 54), BODY[name]);
 export const qeField = ({ qeReport }: TdxQuote, name: keyof typeof QE): Uint8Array => field(qeReport, QE[name]);

@@ -17,7 +17,8 @@ const unlessMalformed = <T>(work: () => T): T | undefined => {
 };
 
 /** From DER, or from PEM in any spelling. */
-export const anyCertificate = (content: string | Uint8Array): Certificate | undefined => unlessMalformed(() => new X509Certificate(content));
+export const anyCertificate = (content: string | Uint8Array): Certificate | undefined =>
+  unlessMalformed(() => new X509Certificate(content));
 
 /** All reports of a machine bring the same certificates. */
 const known = new Recent<Certificate>(128);
@@ -28,7 +29,8 @@ export const readCertificate = (pem: string): Certificate | undefined => {
   const certificate = anyCertificate(pem);
   return certificate?.toString() === pem ? known.keep(pem, certificate) : undefined;
 };
-export const pemsIn = (text: string): readonly string[] => text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n?/g) ?? [];
+export const pemsIn = (text: string): readonly string[] =>
+  text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n?/g) ?? [];
 
 const issuers = new WeakMap<Certificate, Certificate>();
 export const issuedBy = (certificate: Certificate, issuer: Certificate): boolean => {

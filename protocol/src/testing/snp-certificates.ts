@@ -10,7 +10,9 @@ import { AUTHORITY, certificate, der, extension, integer, otherS, type Party } f
 const amd = (suffix: string, value: Uint8Array) => extension(`1.3.6.1.4.1.3704.1.${suffix}`, false, value);
 /** The last number of each byte's object identifier, from the lowest byte on. */
 const tcbExtensions = (tcb: bigint, turin: boolean) =>
-  (turin ? [9, 1, 2, 3, 5, 6, 7, 8] : [1, 2, 4, 5, 6, 7, 3, 8]).map((name, i) => amd(`3.${name}`, integer(Number((tcb >> BigInt(8 * i)) & 0xffn))));
+  (turin ? [9, 1, 2, 3, 5, 6, 7, 8] : [1, 2, 4, 5, 6, 7, 3, 8]).map((name, i) =>
+    amd(`3.${name}`, integer(Number((tcb >> BigInt(8 * i)) & 0xffn))),
+  );
 
 export interface TestChip {
   readonly root: string;

@@ -10,7 +10,7 @@ import {
 } from '../evidence.ts';
 import { utf8 } from '../encoding/bytes.ts';
 import type { Command, EnclaveReady, VaultOffer } from '../commands.ts';
-import type { Attestation } from '../attestation.ts';
+import type { Attestation, EnclaveIdentity } from '../attestation.ts';
 import type { EnclaveRecord, State, TaskRecord } from '../state.ts';
 import { identityOf } from '../rules/enclave-ready.ts';
 import { outputLength } from '../output-layout.ts';
@@ -24,6 +24,8 @@ type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
 interface Group {
   /** Hex digest of the genesis. */
   readonly genesisDigest: string;
+  /** In place of the simulated chips. */
+  readonly attest?: (identity: EnclaveIdentity) => Attestation;
 }
 const enterpriseOf = (vault: string): string => vault.split('/')[0]!;
 
@@ -107,7 +109,8 @@ export const readyCommand = (
 ): CommandOf<'enclave.ready'> => {
   const { seed, publicKey: signKey } = enclaveKey(task.uid, subject, start);
   const keys = { task: task.uid, role, subject, signKey, sealKey: testKey(`seal ${task.uid} ${subject} ${start}`).publicKey };
-  const statement: EnclaveReady = { ...keys, attestation: attest(chipOf(enterprise), identityOf(keys, group.genesisDigest), MEASUREMENT) };
+  const identity = identityOf(keys, group.genesisDigest);
+  const statement: EnclaveReady = { ...keys, attestation: group.attest?.(identity) ?? attest(chipOf(enterprise), identity, MEASUREMENT) };
   return { type: 'enclave.ready', statement, signature: signStatement(seed, 'enclave.ready', group.genesisDigest, statement) };
 };
 export const sliceReadyCommand = (group: Group, task: TaskRecord, vault: string, start = 0): CommandOf<'enclave.ready'> =>

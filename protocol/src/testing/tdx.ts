@@ -27,7 +27,11 @@ const pair = (name: string, value: Uint8Array) => sequence(oid(`${SGX}.${name}`)
 const octets = (digits: string) => der(0x04, fromHex(digits));
 const platform = (svn: number, pceSvn: number) => {
   const tcb = [...Array<number>(16).fill(svn), pceSvn].map((value, i) => pair(`2.${i + 1}`, integer(value)));
-  return extension(SGX, false, sequence(pair('1', octets(PPID)), pair('2', sequence(...tcb)), pair('3', octets('0000')), pair('4', octets('90c06f000000'))));
+  return extension(
+    SGX,
+    false,
+    sequence(pair('1', octets(PPID)), pair('2', sequence(...tcb)), pair('3', octets('0000')), pair('4', octets('90c06f000000'))),
+  );
 };
 
 /** Hex by offset. */
@@ -63,13 +67,25 @@ const levels = (tcb: (svn: number) => object) => [
 const components = (...first: readonly number[]) => Array.from({ length: 16 }, (_, i) => ({ svn: first[i] ?? 0 }));
 const MODULE = { mrsigner: '00'.repeat(48), attributes: '00'.repeat(8), attributesMask: 'FF'.repeat(8) };
 const TCB_INFO = {
-  id: 'TDX', version: 3, fmspc: '90C06F000000', pceId: '0000', tcbType: 0, tdxModule: MODULE,
+  id: 'TDX',
+  version: 3,
+  fmspc: '90C06F000000',
+  pceId: '0000',
+  tcbType: 0,
+  tdxModule: MODULE,
   tdxModuleIdentities: [{ id: 'TDX_01', ...MODULE, tcbLevels: levels((isvsvn) => ({ isvsvn })) }],
   tcbLevels: levels((svn) => ({ sgxtcbcomponents: components(svn, svn), pcesvn: svn, tdxtcbcomponents: components(svn + 1, 0, svn) })),
 };
 const QE_IDENTITY = {
-  id: 'TD_QE', version: 2, miscselect: '00000000', miscselectMask: 'FFFFFFFF', attributes: '11'.padEnd(32, '0'),
-  attributesMask: 'FBFFFFFFFFFFFFFF'.padEnd(32, '0'), mrsigner: 'DC'.repeat(32), isvprodid: 2, tcbLevels: levels((isvsvn) => ({ isvsvn })),
+  id: 'TD_QE',
+  version: 2,
+  miscselect: '00000000',
+  miscselectMask: 'FFFFFFFF',
+  attributes: '11'.padEnd(32, '0'),
+  attributesMask: 'FBFFFFFFFFFFFFFF'.padEnd(32, '0'),
+  mrsigner: 'DC'.repeat(32),
+  isvprodid: 2,
+  tcbLevels: levels((isvsvn) => ({ isvsvn })),
 };
 
 const collateralOf = ({ tcbInfo, qeIdentity, revoked = [], valid = {}, issuerOf = {}, signer = intel.signer }: TdxChanges): string[] => {

@@ -37,7 +37,9 @@ const isRsa = ({ publicKey }: Party): boolean => publicKey.asymmetricKeyType ===
 const algorithmOf = (issuer: Party) => (isRsa(issuer) ? pss : sequence(oid('1.2.840.10045.4.3.2')));
 const signed = (issuer: Party, ...fields: readonly Uint8Array[]): Uint8Array => {
   const [body, key] = [sequence(...fields), issuer.privateKey];
-  const signature = isRsa(issuer) ? sign('sha384', body, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 48 }) : sign('sha256', body, key);
+  const signature = isRsa(issuer)
+    ? sign('sha384', body, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 48 })
+    : sign('sha256', body, key);
   return sequence(body, algorithmOf(issuer), der(0x03, Uint8Array.of(0), signature));
 };
 const time = (ms: number) => der(0x17, utf8(`${new Date(ms).toISOString().slice(2, 19).replaceAll(/\D/g, '')}Z`));
@@ -65,8 +67,17 @@ export const certificate = (subject: Party, issuer: Party, extensions: readonly 
 export const revocations = (issuer: Party, revoked: readonly Party[], valid: Period): Uint8Array => {
   const entries = revoked.map(({ serial }) => sequence(integer(serial), time(valid.from)));
   const number = der(0xa0, sequence(extension('2.5.29.20', false, integer(1))));
-  return signed(issuer, integer(1), algorithmOf(issuer), commonName(issuer.name), dates(valid), ...(entries.length > 0 ? [sequence(...entries)] : []), number);
+  return signed(
+    issuer,
+    integer(1),
+    algorithmOf(issuer),
+    commonName(issuer.name),
+    dates(valid),
+    ...(entries.length > 0 ? [sequence(...entries)] : []),
+    number,
+  );
 };
 
 /** n - s, big endian. */
-export const otherS = (order: bigint, s: Uint8Array): Uint8Array => fromHex((order - BigInt(`0x${hex(s)}`)).toString(16).padStart(2 * s.length, '0'));
+export const otherS = (order: bigint, s: Uint8Array): Uint8Array =>
+  fromHex((order - BigInt(`0x${hex(s)}`)).toString(16).padStart(2 * s.length, '0'));

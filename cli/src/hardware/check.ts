@@ -1,0 +1,88 @@
+/** What the masters would say of a machine's report (rules A2, A5), check by check and before there is a task. */
+import { stat, readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { guestOf, type Genesis } from '@scs/protocol';
+import type { Guest } from '@scs/protocol/hardware/guest.ts';
+import { issuedBy } from '@scs/protocol/hardware/x509.ts';
+import { assemble, certificatesIn, filesIn, MAX_FILE_BYTES } from '@scs/proto/hardware/assemble.ts';
+import { guestEvidence } from '@scs/proto/hardware/guest-evidence.ts';
+import type { Invocation } from '../command.ts';
+import { CliError, UsageError } from '../errors.ts';
+import { loadGenesis } from '../genesis-file.ts';
+import { unreadable } from '../text-file.ts';
+import { downloadsFor } from './downloads.ts';
+
+type Finding = readonly [check: string, problem: string | undefined];
+const unless = (holds: boolean | undefined, problem: string): string | undefined => (holds ? undefined : problem);
+
+const ofGroup = ({ measurement, hostData, chip = '', cloud }: Guest, { policy: { enclave }, actors }: Genesis): readonly Finding[] => [
+  ['measured', unless(enclave.measurements.includes(measurement), 'policy.enclave.measurements lacks this measurement')],
+  ['initdata', unless(enclave.hostData?.includes(hostData), 'no file of policy.enclave.initdata gives this host data')],
+  [
+    'registered',
+    unless(
+      actors.some(({ enterprise }) => enterprise?.chips?.includes(chip)),
+      `no enterprise lists it in ${cloud ? 'clouds' : 'chips'}`,
+    ),
+  ],
+];
+
+const readEvidence = async (path: string) => {
+  try {
+    const raw = (await stat(path)).size > MAX_FILE_BYTES ? Buffer.alloc(0) : await readFile(path);
+    return guestEvidence(raw.toString()) ?? { raw, certificates: [] };
+  } catch (cause) {
+    throw unreadable(cause, path, 'a report or a quote');
+  }
+};
+const timeOf = ({ text, now }: Invocation): number => {
+  const at = text('at') ?? now().toISOString();
+  if (!/^\d{4}-/.test(at) || Number.isNaN(Date.parse(at))) throw new UsageError('--at is written as 2026-01-01 or 2026-01-01T12:00:00Z.');
+  return Date.parse(at);
+};
+
+/** Throws CliError if any check fails, after all are printed. */
+export const checkMachine = async (path: string, invocation: Invocation): Promise<void> => {
+  const { text, out } = invocation;
+  const [time, folder, genesisFile] = [timeOf(invocation), text('collateral') ?? dirname(path), text('genesis')];
+  const evidence = await readEvidence(path);
+  const files = await filesIn(folder).catch((cause: unknown) => Promise.reject(unreadable(cause, folder, 'a folder of collateral')));
+  const genesis = genesisFile === undefined ? undefined : await loadGenesis(genesisFile);
+  if (genesis?.enclave.kind === 'simulated') throw new CliError('AttestationInvalid', `${genesisFile} names simulated enclaves only.`);
+
+  const attestation = assemble(evidence, files);
+  if (!attestation)
+    throw new CliError('AttestationInvalid', `${path} is neither an SEV-SNP report (versions 2 to 5) nor a TDX quote (4 or 5).`);
+  const guest = guestOf(attestation, { from: time, until: time });
+  if (typeof guest === 'string') throw new CliError('AttestationInvalid', `${path}: ${guest}.`);
+  const roots =
+    genesis?.enclave.roots ??
+    files
+      .flatMap(certificatesIn)
+      .filter((one) => issuedBy(one, one))
+      .map(String);
+  const genuine = roots.length === 0 ? `${folder} holds no root certificate of the maker` : guest.genuine({ kind: 'hardware', roots });
+  const upToDate = guest.upToDate(genesis?.policy.enclave ?? { minimumTcb: 0n });
+  const findings: readonly Finding[] = [
+    ['genuine', genuine],
+    // AMD rates no firmware; only a policy does.
+    ...(genesis || attestation.kind === 'tdx' ? [['up to date', upToDate] as const] : []),
+    ['isolated', guest.isolated()],
+    ...(genesis ? ofGroup(guest, genesis) : []),
+  ];
+
+  const line = (name: string, value: string): void => out(`${name.padEnd(13)}${value}`);
+  line('machine', guest.technology);
+  line(guest.cloud ? 'cloud' : 'chip', guest.cloud ?? guest.chip?.replace(/(0{16})+$/, '') ?? 'masked by the host');
+  line('tcb', guest.tcb);
+  line('measurement', guest.measurement);
+  line('host data', guest.hostData);
+  line('report data', guest.reportData);
+  line('roots', genesisFile ?? `those in ${folder}; give --genesis to check against a group`);
+  out('');
+  for (const [check, problem] of findings) line(check, problem === undefined ? 'yes' : `NO: ${problem}`);
+  if (roots.length === 0 || /collateral|expired/.test(`${genuine} ${upToDate}`))
+    out(`\nTo fetch this machine's collateral, run in ${folder}:\n  ${downloadsFor(attestation).join('\n  ')}`);
+  if (findings.some(([, problem]) => problem !== undefined))
+    throw new CliError('AttestationInvalid', 'The masters would refuse this enclave.');
+};

@@ -1,0 +1,47 @@
+/** Commands that fetch a machine's collateral from its maker: AMD's Key Distribution Service, Intel's Provisioning Certification Service. */
+import { fromHex, parseSnpReport, type Attestation, type SnpReport } from '@scs/protocol';
+import { platformOf, type TdxPlatform } from '@scs/protocol/hardware/tdx-platform.ts';
+import { parseTdxQuote } from '@scs/protocol/hardware/tdx-quote.ts';
+import { isByVlek, isTurin } from '@scs/protocol/snp-certificates.ts';
+
+const AMD = 'https://kdsintf.amd.com';
+const INTEL = 'https://api.trustedservices.intel.com';
+const curl = (file: string, url: string): string => `curl -fsS -o ${file} '${url}'`;
+
+/** A report of version 2 does not tell Milan from Genoa. */
+const productsOf = (report: SnpReport): readonly string[] => {
+  if (isTurin(report)) return ['Turin'];
+  if (report.version === 2) return ['Milan', 'Genoa'];
+  return [report.cpuid.startsWith('190') ? 'Milan' : 'Genoa'];
+};
+const fromAmd = (report: SnpReport, product: string): readonly string[] => {
+  if (isByVlek(report)) return [curl(`${product}-vlek.pem`, `${AMD}/vlek/v1/${product}/cert_chain`)];
+  const { chipId, reportedTcb } = report;
+  const [id, bytes] = isTurin(report)
+    ? [chipId.slice(0, 16), { fmc: 0n, bl: 1n, tee: 2n, snp: 3n, ucode: 7n }]
+    : [chipId, { bl: 0n, tee: 1n, snp: 6n, ucode: 7n }];
+  const levels = Object.entries(bytes).map(([name, byte]) => `${name}SPL=${(reportedTcb >> (8n * byte)) & 0xffn}`);
+  return [
+    curl(`${product}.pem`, `${AMD}/vcek/v1/${product}/cert_chain`),
+    curl(`${product}-${id.slice(0, 16)}-${reportedTcb.toString(16)}.der`, `${AMD}/vcek/v1/${product}/${id}?${levels.join('&')}`),
+  ];
+};
+
+const fromIntel = ({ fmspc, authority }: TdxPlatform): readonly string[] => {
+  const ca = authority.subject.includes('Processor') ? 'processor' : 'platform';
+  return [
+    `${curl(`tcb-${fmspc}.json`, `${INTEL}/tdx/certification/v4/tcb?fmspc=${fmspc}`)} -D intel.headers`,
+    curl('qe.json', `${INTEL}/tdx/certification/v4/qe/identity`),
+    curl(`${ca}.crl`, `${INTEL}/sgx/certification/v4/pckcrl?ca=${ca}&encoding=der`),
+    curl('root.crl', 'https://certificates.trustedservices.intel.com/IntelSGXRootCA.der'),
+    curl('intel.pem', 'https://certificates.trustedservices.intel.com/Intel_SGX_Provisioning_Certification_RootCA.pem'),
+  ];
+};
+
+export const downloadsFor = (attestation: Attestation): readonly string[] => {
+  const raw = fromHex(attestation.report);
+  const [report, quote] = [parseSnpReport(raw), parseTdxQuote(raw)];
+  if (report) return productsOf(report).flatMap((product) => fromAmd(report, product));
+  const platform = quote && platformOf(quote);
+  return platform ? fromIntel(platform) : [];
+};

@@ -1,0 +1,57 @@
+/**
+ * Initdata (rule A2): the document that Kata hands a confidential guest at its start. The host puts its digest into HOST_DATA or
+ * MRCONFIGID, and the guest refuses another document (Confidential Containers, "Initdata Specification").
+ */
+import { hash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { CliError } from '../errors.ts';
+import { unreadable } from '../text-file.ts';
+
+const CODE = 'InitdataInvalid';
+/** The guest compares the reference as it is written, after it has filled in a missing registry. */
+const BY_DIGEST = /^[a-z0-9-]+[.:][a-z0-9.:-]+\/[a-z0-9._/-]+(:[\w.-]+)?@sha256:[0-9a-f]{64}$/;
+/** Kata's sample policies have these. Each lets the host run a program of its own in the guest. */
+const OPEN_DOOR = /^\s*default\s+(AllowRequestsFailingPolicy|CreateContainerRequest|ExecProcessRequest|SetPolicyRequest)\s*:?=\s*true/m;
+
+const checkPolicy = (text: string, path: string): void => {
+  if (!text.includes('package agent_policy'))
+    throw new CliError(CODE, `${path} holds no policy of Kata's agent. Make one with genpolicy --raw-out (docs/hardware.md).`);
+  const door = OPEN_DOOR.exec(text)?.[1];
+  if (door) throw new CliError(CODE, `${path} says "default ${door} := true", with which the host can read the enclave.`);
+};
+
+/** Kata's generated policy does not look at which image a guest pulls, so the guest's image puller gets a list too. Throws CliError. */
+export const initdataOf = (policy: string, path: string, images: readonly string[]): string => {
+  checkPolicy(policy, path);
+  if (policy.includes("'''")) throw new CliError(CODE, `${path} has three apostrophes in a row, which would end its text in TOML.`);
+  const loose = images.find((image) => !BY_DIGEST.test(image));
+  if (loose !== undefined) throw new CliError(CODE, `${loose} pins no image. Write it as REGISTRY/NAME@sha256:DIGEST.`);
+  // This asks for no signature beside the digest.
+  const docker = Object.fromEntries(images.toSorted().map((image) => [image, [{ type: 'insecureAcceptAnything' }]]));
+  return `version = "0.1.0"
+algorithm = "sha256"
+
+[data]
+"cdh.toml" = '''
+[kbc]
+name = "offline_fs_kbc"
+url = ""
+
+[image]
+image_security_policy = '${JSON.stringify({ default: [{ type: 'reject' }], transports: { docker } })}'
+'''
+"policy.rego" = '''
+${policy.trimEnd()}
+'''
+`;
+};
+
+/** Of the file's very bytes, hex of 32 bytes. Throws CliError. */
+export const hostDataOf = async (path: string): Promise<string> => {
+  const bytes = await readFile(path).catch((cause: unknown) => Promise.reject(unreadable(cause, path, 'initdata in TOML')));
+  const text = bytes.toString();
+  const algorithm = /^\s*algorithm\s*=\s*["'](sha256|sha384|sha512)["']/m.exec(text.split(/^\s*\[/m)[0]!)?.[1];
+  if (!algorithm) throw new CliError(CODE, `${path} is no initdata: it names no algorithm. Make it with kubectl symphony attest initdata.`);
+  checkPolicy(text, path);
+  return hash(algorithm, bytes, 'hex').slice(0, 64);
+};
