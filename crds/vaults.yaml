@@ -894,6 +894,78 @@ spec:
                   required:
                     - url
                     - keySecret
+                receipts:
+                  description: Reads pictures of receipts (class parse); absent = none are read.
+                  type: object
+                  properties:
+                    readers:
+                      default: 1
+                      description: Reader slices. Each reads one picture at a time, on one core.
+                      type: integer
+                      minimum: 1
+                      maximum: 64
+                      format: int64
+                    perPersonPerDay:
+                      default: 50
+                      description: Pictures that one person may upload in 24 hours.
+                      type: integer
+                      minimum: 0
+                      maximum: 2000
+                      format: int64
+                    digestSecret:
+                      description: Secret whose entry `key` the group's Vaults share to find duplicates. Without it, receipts earn no quality
+                        rewards.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    folders:
+                      default: []
+                      description: Folders of pictures and PDFs, in which the Vault looks for new files every ten minutes.
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          path:
+                            type: string
+                            minLength: 1
+                            maxLength: 512
+                            description: Folder on the import volume or under the prefix, with one folder for each subject.
+                          s3:
+                            description: Bucket that the folder is in, instead of the import volume.
+                            type: object
+                            properties:
+                              bucket:
+                                type: string
+                                maxLength: 63
+                                pattern: ^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$
+                                description: Bucket.
+                              prefix:
+                                default: ""
+                                description: What names of objects begin with.
+                                type: string
+                                maxLength: 200
+                                pattern: ^[A-Za-z0-9._/-]*$
+                              region:
+                                type: string
+                                maxLength: 40
+                                pattern: ^[a-z0-9-]{1,40}$
+                                description: Region that requests are signed for.
+                              endpoint:
+                                type: string
+                                maxLength: 253
+                                pattern: ^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?$
+                                description: "Other than Amazon's: https, or http to a Service of the cluster."
+                            required:
+                              - bucket
+                              - region
+                          producer:
+                            description: Account that earns by these receipts; the enterprise if absent.
+                            type: string
+                            maxLength: 66
+                            pattern: ^0x[0-9a-f]{64}$
+                        required:
+                          - path
                 rights:
                   description: Serves data subjects over HTTPS (rule C4); absent = not served.
                   type: object
@@ -1004,6 +1076,11 @@ spec:
                   message: s3 and kms need cloudSecret, or serviceAccountName with a role of the cloud
                 - rule: "!has(self.sources) || self.sources.all(s, self.domains.exists(d, d.name == s.domain))"
                   message: each source must belong to one of spec.domains
+                - rule: "!has(self.receipts) || self.domains.exists(d, d.name == 'retail.receipt' && 'parse' in d.classes)"
+                  message: receipts need the domain retail.receipt with class parse in spec.domains
+                - rule: "!has(self.receipts) || self.receipts.folders.all(f, has(f.s3) ? has(self.cloudSecret) ||
+                    has(self.serviceAccountName) : has(self.importVolumeClaim))"
+                  message: receipts.folders need importVolumeClaim, or a bucket (s3) with cloudSecret or serviceAccountName
             status:
               description: What is so, as far as certified.
               type: object

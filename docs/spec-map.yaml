@@ -160,6 +160,7 @@ T1:
   code:
     - protocol/src/rules/resolution.ts#resolveQuery
     - protocol/src/rules/compute-resolution.ts#resolveCompute
+    - vault/src/receipts/receipts.ts#Receipts
     - vault/src/store/features.ts#keepFeatures
     - executor/src/compile.ts#compileAudience
     - vault/src/store/audiences.ts#keepAudience
@@ -170,8 +171,8 @@ T1:
     - vault/src/activation/activate.test.ts
     - protocol/src/rules/compute.test.ts
     - test/integration/compute-in-vault.test.ts
-  missing: >-
-    `parse` is refused with `ClassNotSupported`.
+    - vault/src/receipts/receipts.test.ts
+    - test/integration/reader-slice.test.ts
 T2:
   says: >-
     A task moves forward through `accepted`, `resolving`, `dispatched`, `verifying`,
@@ -890,14 +891,15 @@ K1:
     A query costs a base fee, a fee for each Vault and its public size band, and a fee for epsilon.
     A program adds a fee for its declared fuel, for as many subjects as the size bands allow.
     A training pays the base fee and epsilon once, and its Vaults and an aggregator in each round.
-    No price depends on how many records or people matched.
+    No price depends on how many records or people matched. Parse is free, within a quota for each
+    Vault and epoch.
   code:
+    - protocol/src/rules/parse-batch.ts#takeParseBatch
     - protocol/src/rules/pricing.ts#priceOf
   test:
     - protocol/src/rules/pricing.test.ts
     - protocol/src/economics.test.ts
-  missing: >-
-    `parse` has no price.
+    - protocol/src/rules/parse-batch.test.ts
 K2:
   says: >-
     A submitter pays SYM into an escrow on the chain, and the masters' log locks a task's `maxFee`
@@ -927,8 +929,11 @@ K3:
 K4:
   says: >-
     Producers earn a quality reward from a fixed pot for each epoch. The reward follows from scores
-    of their records, such as completeness and freshness.
+    of their receipts, such as completeness and freshness, which an enclave attests. A receipt earns
+    once, whichever Vaults it is given to.
   code:
+    - protocol/src/parse-work.ts#qualityClaim
+    - protocol/src/rules/parse-batch.ts#takeParseBatch
     - protocol/src/quality.ts#recordScore
     - protocol/src/quality.ts#qualityRewards
     - vault/src/store/quality.ts#qualityBy
@@ -938,19 +943,16 @@ K4:
     - protocol/src/economics-rewards.test.ts
     - vault/src/store/quality.test.ts
     - vault/src/dividends/duplicates.test.ts
-  missing: >-
-    Class `parse`, whose attested evidence is to bring the scores, is not served, and duplicates
-    across Vaults are not found.
+    - protocol/src/rules/parse-batch.test.ts
+    - vault/src/receipts/receipts.test.ts
 K5:
   says: >-
     A producer whose stake was bonded for the whole epoch earns the full reward. Any other producer
     earns half, and the treasury keeps the rest.
   code:
     - contracts/scs/sources/dividends.move#claim
-    - protocol/src/quality.ts#qualityRewards
   test:
     - contracts/scs/tests/dividends_tests.move
-    - protocol/src/quality.test.ts
     - protocol/src/economics-rewards.test.ts
 K6:
   says: >-

@@ -44,6 +44,9 @@ image:
   # Image of what a slice runs, by digest in production.
   # @schema {minLength: 1}
   executor: scs-executor:0.1.0
+  # Image that reads receipts, by digest in production. Only a Vault with spec.receipts needs it.
+  # @schema {minLength: 1}
+  reader: scs-reader:0.1.0
   # When the kubelet fetches an image.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent

@@ -19,6 +19,8 @@ const Environment = z
       .optional(),
     /** In a warm pod: where the enterprise's agent says which task comes next. */
     SCS_WARM_LISTEN: z.string().regex(LISTEN).optional(),
+    /** In a reader slice, which fetches its tasks from its Vault. */
+    SCS_PARSE: z.literal('true').optional(),
     SCS_SUBJECT: z.string().regex(/^([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}|0x[0-9a-f]{64})$/),
     SCS_MASTERS: z
       .string()
@@ -42,7 +44,10 @@ const Environment = z
     SCS_HEALTH_LISTEN: z.string().regex(LISTEN).default('0.0.0.0:8080'),
     SCS_LOG_LEVEL: z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal']).default('info'),
   })
-  .refine((e) => (e.SCS_TASK === undefined) !== (e.SCS_WARM_LISTEN === undefined), 'SCS_TASK, or SCS_WARM_LISTEN for a warm pod, is needed')
+  .refine(
+    (e) => [e.SCS_TASK, e.SCS_WARM_LISTEN, e.SCS_PARSE].filter(Boolean).length === 1,
+    'SCS_TASK, or SCS_WARM_LISTEN for a warm pod, is needed',
+  )
   .refine((e) => e.SCS_ROLE === 'aggregator' || e.SCS_VAULT_ADDRESS !== undefined, 'a slice needs SCS_VAULT_ADDRESS')
   .refine(
     (e) => (e.SCS_ROLE !== 'aggregator') === e.SCS_SUBJECT.includes('/'),

@@ -23,7 +23,8 @@ try {
   log.level = environment.SCS_LOG_LEVEL;
   const listen = environment.SCS_WARM_LISTEN;
   if (listen !== undefined && !isFresh()) process.exit(await keepWarm(environment, listen, log, stop.signal));
-  const ending = await runEnclave(environment, log, stop.signal);
+  const run = environment.SCS_PARSE ? (await import('./parse.ts')).runReaderSlice : runEnclave;
+  const ending = await run(environment, log, stop.signal);
   log.info({ ending }, 'the enclave ends');
   process.exit(0);
 } catch (error) {

@@ -22,7 +22,7 @@ class Hkdf extends HkdfSha256 {
 const suite = new CipherSuite({ kem: new DhkemX25519HkdfSha256(), kdf: new Hkdf(), aead: new Aes256Gcm() });
 
 /** What a sealed thing is for: the HPKE `info`. One a use, so that nothing sealed for one opens as another. */
-export type SealPurpose = 'slice-input' | 'slice-release' | 'slice-output' | 'task-result' | 'disclosure';
+export type SealPurpose = 'slice-input' | 'slice-release' | 'slice-output' | 'task-result' | 'parse-order' | 'parse-answer' | 'disclosure';
 export interface SealKeyPair {
   /** Hex of 32 bytes each. */
   readonly publicKey: string;

@@ -28,7 +28,7 @@ export const enclaveRoles = ['slice', 'aggregator', 'review'] as const;
 export interface EnclaveIdentity {
   readonly genesis: string;
   readonly task: string;
-  readonly role: (typeof enclaveRoles)[number];
+  readonly role: (typeof enclaveRoles)[number] | 'parse';
   /** `namespace/name` of the Vault for a slice; the enterprise's address for an aggregator. */
   readonly subject: string;
   /** Ed25519 key that signs evidence, X25519 key that outputs are sealed to; hex. */

@@ -8,6 +8,7 @@ import { decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';
 import { CatalogueChange } from './catalogue-change.ts';
 import { ReleaseReceipt, SignedAggregateEvidence, SignedSliceEvidence } from './evidence.ts';
 import { Departure, Registration } from './membership.ts';
+import { ParseBatch } from './parse.ts';
 import { taskClasses, usages } from './policy.ts';
 import { Ballot } from './proposal.ts';
 import { OwnAttribute } from './resources/own-attribute.ts';
@@ -211,6 +212,8 @@ export const Command = z.discriminatedUnion('type', [
     slices: z.array(SignedSliceEvidence).min(1).max(1000),
   }),
   z.strictObject({ type: z.literal('vault.dividends'), statement: VaultDividends, signature }),
+  /** From the third version of the protocol on. */
+  z.strictObject({ type: z.literal('parse.batch'), statement: ParseBatch, signature }),
   z.strictObject({ type: z.literal('offence.report'), proof: OffenceProof }),
   /** These three from the third version of the protocol on. */
   z.strictObject({

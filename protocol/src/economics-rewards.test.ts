@@ -66,13 +66,11 @@ describe('K4, K5: quality rewards', () => {
   );
   const rows = rowsOf('Quality rewards', 1);
   test.each(rows)('$producer earns $earns', (row) => {
-    const perfect: Scores = scoresOf('10000, 10000, 10000, 10000, 10000');
-    const records = rows.flatMap((r) =>
-      Array.from({ length: Number(r['perfect records']) }, () => ({ producer: named(r['producer']!), scores: perfect })),
-    );
-    const staked = new Set(rows.filter((r) => r['staked'] === 'yes').map((r) => named(r['producer']!)));
-    const { rewards } = qualityRewards(records, { pot: parseSym('100'), cap: parseSym('40'), weights }, staked);
-    expect(formatSym(rewards.find(({ account }) => account === named(row['producer']!))?.amount ?? 0n)).toBe(row['earns']);
+    const scores = rows.map((r) => ({ account: named(r['producer']!), amount: 10_000n * BigInt(r['perfect records']!) }));
+    const rewards = qualityRewards(scores, { points: 100_000n, earned: parseSym('100'), cap: parseSym('40') });
+    const leaf = rewards.find(({ account }) => account === named(row['producer']!))!.amount;
+    // The contract halves a leaf when it is claimed.
+    expect(formatSym(row['staked'] === 'yes' ? leaf : leaf / 2n)).toBe(row['earns']);
   });
 });
 

@@ -149,6 +149,8 @@ export type StatementKind =
   | 'proposal.vote'
   | 'version.announce'
   | 'version.activate'
+  | 'parse.evidence'
+  | 'parse.batch'
   | 'vault.dividends'
   | 'vault.dividend-receipt'
   | 'task.terms';

@@ -96,6 +96,17 @@ export const Policy = z.strictObject({
   }),
   /** Without it, `DEFAULT_ECONOMY` holds. */
   economy: Economy.optional(),
+  parse: z
+    .strictObject({
+      /** K1: free parse tasks of one Vault. */
+      tasksPerEpoch: z.int().min(0).exactOptional(),
+      /** K4: SHA-256 of the key under which the Vaults mark receipts. Without it no receipt earns. */
+      digestKey: z
+        .string()
+        .regex(/^[0-9a-f]{64}$/)
+        .exactOptional(),
+    })
+    .exactOptional(),
   enclave: z.strictObject({
     /** Allowed launch measurements, hex of 48 bytes. */
     measurements: z

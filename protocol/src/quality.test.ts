@@ -1,27 +1,23 @@
-/** Quality rewards (K4, K5): exact, capped, half without a stake; and the overview's receipts as a story. */
+/** Quality rewards (K4): exact and capped; and the overview's receipts as a story. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSym } from './amounts.ts';
 import { DEFAULT_ECONOMY } from './economy.ts';
-import { MAX_SCORE, qualityRewards, recordScore, type ScoredRecord, type Scores } from './quality.ts';
+import { MAX_SCORE, qualityFunds, qualityRewards, recordScore, type Scores } from './quality.ts';
 import { testKey } from './testing/keys.ts';
 
 const { weights } = DEFAULT_ECONOMY.quality;
 const producer = (name: string): string => testKey(`producer ${name}`).address;
 const good: Scores = { parsability: 10_000, completeness: 10_000, freshness: 10_000, nonDuplication: 10_000, demand: 10_000 };
-const receipt = (name: string, change: Partial<Scores> = {}): ScoredRecord => ({
-  producer: producer(name),
-  scores: { ...good, ...change },
+const receipt = (name: string, change: Partial<Scores> = {}) => ({
+  account: producer(name),
+  amount: BigInt(recordScore({ ...good, ...change }, weights)),
 });
-const terms = { pot: parseSym('90'), cap: parseSym('60'), weights };
-const paidTo = (
-  name: string,
-  records: readonly ScoredRecord[],
-  staked: readonly string[] = [],
-  change: Partial<typeof terms> = {},
-): bigint =>
-  qualityRewards(records, { ...terms, ...change }, new Set(staked.map(producer))).rewards.find(({ account }) => account === producer(name))
-    ?.amount ?? 0n;
+const sum = (list: readonly { readonly amount: bigint }[]): bigint => list.reduce((all, { amount }) => all + amount, 0n);
+const paidTo = (name: string, scores: readonly ReturnType<typeof receipt>[]): bigint | undefined =>
+  qualityRewards(scores, { points: sum(scores), earned: parseSym('90'), cap: parseSym('60') }).find(
+    ({ account }) => account === producer(name),
+  )?.amount;
 
 describe('K4: a record and its score', () => {
   test.each([
@@ -39,55 +35,26 @@ describe('K4: a record and its score', () => {
 
 describe("the overview's receipts: two people upload theirs, the epoch's pot is theirs by quality", () => {
   const receipts = [receipt('ann'), receipt('ann'), receipt('ben', { completeness: 5_000, demand: 5_000 })];
-  test('K5: with a stake, all of it; without, half, and the treasury has the rest', () => {
-    const both = qualityRewards(receipts, terms, new Set([producer('ann'), producer('ben')]));
-    const ben = parseSym('90') * 8_250n;
-    expect(paidTo('ben', receipts, ['ann', 'ben'])).toBe(ben / 28_250n);
-    expect(paidTo('ann', receipts, ['ann', 'ben'])).toBe(parseSym('60')); // capped: 63.7 without
-    expect(both.withheld).toBe(0n);
-    const without = qualityRewards(receipts, terms, new Set([producer('ann')]));
-    expect(paidTo('ben', receipts, ['ann'])).toBe(ben / 28_250n / 2n);
-    expect(paidTo('ann', receipts, ['ann'])).toBe(parseSym('60'));
-    expect(without.withheld).toBe(ben / 28_250n - ben / 28_250n / 2n);
-    expect(without.left).toBe(both.left);
+  test('K4: by their scores, up to the cap', () => {
+    expect(paidTo('ben', receipts)).toBe((parseSym('90') * 8_250n) / 28_250n);
+    expect(paidTo('ann', receipts)).toBe(parseSym('60')); // capped: 63.7 without
   });
-  test('the same receipt twice earns once', () => {
-    const twice = [...receipts, receipt('ben', { nonDuplication: 0 })];
-    expect(paidTo('ben', twice, ['ben'])).toBe(paidTo('ben', receipts, ['ben']));
-  });
-  test('no record, no reward: the pot waits for the next epoch', () =>
-    expect(qualityRewards([], terms, new Set())).toEqual({ rewards: [], withheld: 0n, left: terms.pot }));
+  test('the same receipt twice earns once', () =>
+    expect(paidTo('ben', [...receipts, receipt('ben', { nonDuplication: 0 })])).toBe(paidTo('ben', receipts)));
+  test('no record, no reward', () => expect(paidTo('ann', [])).toBeUndefined());
 });
 
-test('K9: rewards, what is withheld and what is left are the pot, whatever the scores', () =>
+const anAmount = fc.bigInt(0n, 2n ** 62n);
+const someScores = fc.array(fc.record({ account: fc.constantFrom('a', 'b', 'c').map(producer), amount: fc.bigInt(0n, BigInt(MAX_SCORE)) }));
+test('K9: rewards stay within the pot, its funds and the cap, whatever the scores', () =>
   fc.assert(
-    fc.property(
-      fc.array(
-        fc.record({
-          who: fc.integer({ min: 0, max: 6 }),
-          scores: fc.record(
-            Object.fromEntries(Object.keys(good).map((q) => [q, fc.integer({ min: 0, max: MAX_SCORE })])) as Record<
-              keyof Scores,
-              fc.Arbitrary<number>
-            >,
-          ),
-        }),
-        { maxLength: 40 },
-      ),
-      fc.bigInt(0n, 2n ** 62n),
-      fc.bigInt(0n, 2n ** 62n),
-      fc.array(fc.integer({ min: 0, max: 6 })),
-      (records, pot, cap, staked) => {
-        const of = (n: number): string => producer(String(n));
-        const { rewards, withheld, left } = qualityRewards(
-          records.map(({ who, scores }) => ({ producer: of(who), scores })),
-          { pot, cap, weights },
-          new Set(staked.map(of)),
-        );
-        expect(rewards.reduce((sum, { amount }) => sum + amount, withheld + left)).toBe(pot);
-        expect(rewards.every(({ amount }) => amount > 0n && amount <= cap)).toBe(true);
-        expect(withheld >= 0n && left >= 0n).toBe(true);
-      },
-    ),
+    fc.property(someScores, anAmount, anAmount, anAmount, anAmount, (scores, pot, surplus, fees, cap) => {
+      const { fromSurplus, fromFees } = qualityFunds(pot, surplus, fees);
+      const earned = fromSurplus + fromFees;
+      expect(earned <= pot && fromSurplus <= surplus && 2n * fromFees <= fees).toBe(true);
+      const rewards = qualityRewards(scores, { points: sum(scores), earned, cap });
+      expect(sum(rewards)).toBeLessThanOrEqual(earned);
+      expect(rewards.every(({ amount }) => amount > 0n && amount <= cap)).toBe(true);
+    }),
     { seed: 4, numRuns: 200 },
   ));

@@ -14,6 +14,7 @@ import { fromHex } from './encoding/bytes.ts';
 import { MerkleMap } from './merkle.ts';
 import type { LeafKind } from './leaf-kinds.ts';
 import type { OwnAttributesRecord } from './own-attributes.ts';
+import type { ParseRecord } from './parse.ts';
 import type { Plan } from './plan.ts';
 import type { PolicyRecord, ProposalRecord } from './proposal.ts';
 import type { TaskSpec, TaskState } from './resources/task.ts';
@@ -236,6 +237,8 @@ export interface PotRecord {
   readonly amount: bigint;
   /** Fixed when the epoch closed: with what earlier roots left over. */
   readonly total?: bigint;
+  /** K4: the scores of its receipts, the epoch's terms, and the part of `total` that these scores earned. */
+  readonly quality?: { readonly points: bigint; readonly pot: bigint; readonly cap: bigint; readonly earned: bigint };
   /** Once the Vault has published: its root, and the number of the leaf `dividends/<n>`. */
   readonly root?: string;
   readonly number?: bigint;
@@ -311,6 +314,8 @@ export interface Records {
   economy: EconomyRecord;
   bond: BondRecord;
   pot: PotRecord;
+  /** By Vault. */
+  parse: ParseRecord;
   /** A penalty that is decided: whose, and the number of its leaf `slash/<n>`. */
   offence: { readonly offender: string; readonly number: bigint; readonly height?: bigint };
   /** How many penalties were decided against an account: repeats climb (G3). */

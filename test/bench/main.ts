@@ -13,6 +13,7 @@ import { latency } from './latency.ts';
 import { machine } from './machine.ts';
 import { memory } from './memory/benchmark.ts';
 import { micro } from './micro.ts';
+import { parseLog } from './parse-log.ts';
 import { privacy } from './privacy.ts';
 import { plain, writeFigures, type Report } from './report.ts';
 import { sums } from './sums/benchmark.ts';
@@ -34,6 +35,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
   challenges   what a thousand open challenges cost other tasks, beside none
   review       a challenge of the demo's query to its verdict (starts the embedded cluster anew)
+  parse-log    parse tasks that a master verifies and scores, beside their bare signatures
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   calls        requests to the chain node for a block, a reading and an idle minute, beside a bare transaction
@@ -77,6 +79,7 @@ const main = async (): Promise<void> => {
     training: () => training(values.quick),
     challenges: () => challenges(values.quick),
     review: () => review(values.quick, values.attach),
+    'parse-log': () => parseLog(values.quick),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
     calls: () => calls(values.quick),

@@ -35,6 +35,8 @@ const Environment = z.object({
   SCS_CLOUD: path.optional(),
   /** T1: folder with the key that signs activations. */
   SCS_ACTIVATION: path.optional(),
+  /** K4: folder with the key under which the group's Vaults mark receipts. */
+  SCS_RECEIPTS: path.optional(),
   /** C4: certificate and page of the subjects' service, which runs when the manifest has `rights`. */
   SCS_RIGHTS_TLS: path.default('/etc/scs/rights-tls'),
   SCS_RIGHTS_PAGE: path.default('/app/rights'),

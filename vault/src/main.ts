@@ -8,6 +8,7 @@
  *   consent --subject <s> --usage <u> --state granted|revoked      erase --subject <s>      subject --subject <s>
  *   document --subject <s> --name <file's name> [--domain <d> --record <key>]  < file      documents --subject <s>
  *   document --subject <s> --document <d>  > file      document --subject <s> --document <d> --remove
+ *   receipts                                       reads the manifest's folders of pictures now, with progress
  *   audiences    activate --task <uid> --message <text>
  *   key --subject <s> --key <Ed25519 public key, hex> [--remove]   lets a key sign for a subject over HTTPS, or no longer
  *
@@ -104,6 +105,7 @@ const run = async (args: readonly string[]): Promise<number> => {
     case 'backups':
     case 'rotate-key':
     case 'imports':
+    case 'receipts':
     case 'audiences':
       return finish(await keepUp(data, positionals[0] as 'backup', say));
     case 'activate':
@@ -127,7 +129,7 @@ const run = async (args: readonly string[]): Promise<number> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key`,
+        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, receipts`,
       );
   }
 };

@@ -16,12 +16,15 @@ import { ConfigError, type VaultConfig } from './config.ts';
 import { Follower } from './follow.ts';
 import { startHealth } from './health.ts';
 import { restore } from './backup/backup.ts';
+import type { SourcePlaces } from './import/sources.ts';
 import { KeyKeeper } from './keys/key-file.ts';
 import { Liveness } from './liveness.ts';
 import { hasImports, loadSources } from './loading.ts';
 import { Pace } from './pace.ts';
 import { backupPlaceOf, bucketOf, journalCopyOf, keyRingOf } from './places.ts';
 import { Dividends } from './dividends/dividends.ts';
+import { Folders } from './receipts/folders.ts';
+import { Receipts } from './receipts/receipts.ts';
 import { startRights } from './rights/server.ts';
 import { startServer, type Health } from './server.ts';
 import { IMPORTING, SERVING, readinessOf, STOPPING } from './readiness.ts';
@@ -83,8 +86,6 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const place = backupPlaceOf(config);
   upkeep = new Upkeep({ store, keeper, place, manifest, log, now: () => Date.now(), onDone: probes.countTask });
   const activation = activationDoor({ store, manifest, keyFolder: env.SCS_ACTIVATION, log, now: () => Date.now() });
-  const admin = await startAdmin({ store, upkeep, activation }, socketPath(env.SCS_DATA), log);
-  cleanup.defer(() => admin.close());
   const masters = createMasters({
     addresses: env.SCS_MASTERS,
     tls,
@@ -97,8 +98,16 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const policies = new Policies(genesis, masters);
   const pace = new Pace({ now: () => performance.now(), sleep: (ms) => sleep(ms) });
   const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace };
+  const places: SourcePlaces = { folder: env.SCS_IMPORT, bucket: (at) => bucketOf(config, at) };
+  const { receipts: spec, enterprise } = manifest;
+  const digestKeyFile = env.SCS_RECEIPTS && `${env.SCS_RECEIPTS}/key`;
+  const receipts = spec && new Receipts({ ...context, digestKeyFile, log, now: () => Date.now() });
+  const folders = receipts && spec.folders.length > 0 ? new Folders({ store, receipts, spec, enterprise, places, log }) : undefined;
+  const admin = await startAdmin({ store, upkeep, activation, folders }, socketPath(env.SCS_DATA), log);
+  cleanup.defer(() => admin.close());
   const server = await startServer({
     ...context,
+    desk: receipts?.desk,
     listen: env.SCS_LISTEN,
     tls,
     authorities,
@@ -112,6 +121,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     const rights = await startRights({
       store,
       dividends,
+      receipts,
       catalogues,
       policies,
       genesis,
@@ -133,7 +143,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     {
       ...context,
       sources: manifest.sources,
-      places: { folder: env.SCS_IMPORT, bucket: (at) => bucketOf(config, at) },
+      places,
       log,
       tell: (hindrance) => (sources = hindrance && { ...hindrance, ready: hasServed }),
       pause: () => sleep(IMPORT_RETRY_MS, ending),
@@ -147,7 +157,16 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   follower = new Follower({ ...context, log, onDone: probes.countTask });
   const looking = watchState(store, ending, (state) => (readiness = state));
   await Promise.race([
-    Promise.all([follower.run(ending), keepUp(upkeep, ending), dividends.run(ending), looking, learning, loading]),
+    Promise.all([
+      follower.run(ending),
+      keepUp(upkeep, ending),
+      dividends.run(ending),
+      receipts?.run(ending),
+      folders?.run(ending),
+      looking,
+      learning,
+      loading,
+    ]),
     aborted(ending, ending).then(() => sleep(STOP_GRACE_MS)),
   ]);
   if (broken.signal.aborted) throw new StoreError('StoreBroken', "the Vault's file must be opened anew", undefined);

@@ -26,6 +26,8 @@ import { callerIdentity, enterpriseIdentity, serverCredentials, type Authorities
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { localAttributes } from './import/local-attributes.ts';
 import { openSlice, type SealedPart } from './open-slice.ts';
+import { addDesk } from './receipts/desk-service.ts';
+import type { Desk } from './receipts/desk.ts';
 import { release, type ReleaseContext } from './release.ts';
 import { nextTold, OLDER, olderCopyRefusal } from './same-vault.ts';
 import { watchSlice } from './watch-slice.ts';
@@ -43,6 +45,8 @@ export interface ServerOptions extends ReleaseContext {
   readonly authorities: Authorities;
   readonly log: Logger;
   readonly health: () => Health;
+  /** Where the Vault reads receipts. */
+  readonly desk?: Desk | undefined;
   readonly drainMs?: number;
   readonly onCall?: (method: string, code: string) => void;
 }
@@ -208,6 +212,7 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
         done({ code: status.UNAVAILABLE, details: errorCode(error) });
       });
     };
+  if (options.desk) addDesk(server, options.desk, (call) => service.allowed(call));
   server.addService(serviceDefinition(VaultNode), {
     openSlice: (call: ServerWritableStream<OpenSliceRequest, SealedChunk>): void => {
       if (!service.allowed(call)) {

@@ -125,6 +125,9 @@ spec:
             - { name: SCS_IMAGE_VAULT, value: {{ .Values.image.vault | quote }} }
             - { name: SCS_IMAGE_SIDECAR, value: {{ .Values.image.sidecar | quote }} }
             - { name: SCS_IMAGE_EXECUTOR, value: {{ .Values.image.executor | quote }} }
+            {{- with .Values.image.reader }}
+            - { name: SCS_IMAGE_READER, value: {{ . | quote }} }
+            {{- end }}
             - { name: SCS_IMAGE_PULL_POLICY, value: {{ .Values.image.pullPolicy | quote }} }
             - { name: SCS_RUNTIME_CLASS, value: {{ .Values.runtimeClassName | quote }} }
             {{- with (.Values.hardware).initdata }}

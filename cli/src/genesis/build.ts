@@ -64,6 +64,7 @@ const policyOf = (config: GenesisConfig['policy'], measurements: readonly string
     maxEscrowAgeMs: config.settlement.maxEscrowAge,
   },
   epoch: { lengthMs: config.epoch.length, ...(config.epoch.maxTasks && { maxTasks: config.epoch.maxTasks }) },
+  ...(config.parse && { parse: config.parse }),
   ...(config.economy && { economy: economyOf(config.economy) }),
   enclave: {
     measurements: measurementsOf(config, measurements),

@@ -139,6 +139,7 @@ export const GenesisConfig = z.strictObject({
     settlement: z.strictObject({ maxTasks: z.int().min(1), maxDelay: windowMs, maxEscrowAge: windowMs }),
     epoch: z.strictObject({ length: windowMs, maxTasks: z.int().min(1).exactOptional() }),
     economy: economy.exactOptional(),
+    parse: Policy.shape.parse,
     enclave: z.strictObject({
       measurements: z.array(z.string()).default([]),
       sources: Policy.shape.enclave.shape.sources,

@@ -30,6 +30,7 @@ const Environment = z.object({
   SCS_IMAGE_VAULT: z.string().min(1),
   SCS_IMAGE_SIDECAR: z.string().min(1),
   SCS_IMAGE_EXECUTOR: z.string().min(1),
+  SCS_IMAGE_READER: z.string().min(1).default('scs-reader:0.1.0'),
   SCS_IMAGE_PULL_POLICY: z.enum(['Always', 'IfNotPresent', 'Never']).default('IfNotPresent'),
   SCS_RUNTIME_CLASS: z
     .string()
@@ -62,6 +63,7 @@ export interface Images {
   readonly vault: string;
   readonly sidecar: string;
   readonly executor: string;
+  readonly reader: string;
   readonly pullPolicy: 'Always' | 'IfNotPresent' | 'Never';
 }
 export interface AgentConfig {
@@ -105,6 +107,7 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
       vault: env.SCS_IMAGE_VAULT,
       sidecar: env.SCS_IMAGE_SIDECAR,
       executor: env.SCS_IMAGE_EXECUTOR,
+      reader: env.SCS_IMAGE_READER,
       pullPolicy: env.SCS_IMAGE_PULL_POLICY,
     },
     runtimeClass: env.SCS_RUNTIME_CLASS,

@@ -233,6 +233,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     enterprise: identity,
     genesisDigest: identity.digest,
     genesisFileDigest: identity.fileDigest,
+    simulated: sliceContext.simulated,
     sizeBands: identity.genesis.policy.fees.query.perSizeBand.length,
     now: Date.now,
     healthOf: vaultHealth(identity),

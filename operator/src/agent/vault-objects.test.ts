@@ -28,7 +28,7 @@ const vaultOf = (more: object): Vault => ({
 const config = {
   masters: ['m0:7444', 'm1:7444', 'm2:7444'],
   dns: [{ podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }],
-  images: { vault: 'v', sidecar: 's', executor: 'e', pullPolicy: 'IfNotPresent' },
+  images: { vault: 'v', sidecar: 's', executor: 'e', reader: 'r', pullPolicy: 'IfNotPresent' },
   genesisFileDigest: 'ab'.repeat(32),
 } as const satisfies Pick<AgentConfig, 'masters' | 'images' | 'dns'> & { genesisFileDigest: string };
 const podOf = (more: object) => vaultStatefulSet(vaultOf(more), config).spec!.template.spec!;

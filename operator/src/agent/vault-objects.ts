@@ -92,9 +92,11 @@ export const rightsService = (vault: Vault, { rightsServiceType }: Pick<AgentCon
 const JOURNAL_PATH = '/var/lib/scs-journal';
 const BACKUP_PATH = '/var/lib/scs-backup';
 const CLOUD_PATH = '/etc/scs/cloud';
+const RECEIPTS_PATH = '/etc/scs/receipts';
 
 /** What the manifest names beside the Vault's own volume: environment, mounts, volumes. */
-const placesOf = ({ journal, backup, cloudSecret, importVolumeClaim }: VaultSpec) => {
+const placesOf = ({ journal, backup, cloudSecret, importVolumeClaim, receipts }: VaultSpec) => {
+  const secretName = receipts?.digestSecret;
   const claims = [
     { name: 'journal', variable: 'SCS_JOURNAL', path: JOURNAL_PATH, claimName: journal?.volumeClaim, readOnly: false },
     { name: 'backup', variable: 'SCS_BACKUP', path: BACKUP_PATH, claimName: backup?.volumeClaim, readOnly: false },
@@ -105,14 +107,17 @@ const placesOf = ({ journal, backup, cloudSecret, importVolumeClaim }: VaultSpec
     env: [
       ...claims.map(({ variable, path }) => ({ name: variable, value: path })),
       ...(cloudSecret === undefined ? [] : [{ name: 'SCS_CLOUD', value: CLOUD_PATH }]),
+      ...(secretName === undefined ? [] : [{ name: 'SCS_RECEIPTS', value: RECEIPTS_PATH }]),
     ],
     mounts: [
       ...claims.map(({ name, path, readOnly }) => ({ name, mountPath: path, ...only(readOnly) })),
       ...(cloudSecret === undefined ? [] : [{ name: 'cloud', mountPath: CLOUD_PATH, readOnly: true }]),
+      ...(secretName === undefined ? [] : [{ name: 'receipts', mountPath: RECEIPTS_PATH, readOnly: true }]),
     ],
     volumes: [
       ...claims.map(({ name, claimName, readOnly }) => ({ name, persistentVolumeClaim: { claimName, ...only(readOnly) } })),
       ...(cloudSecret === undefined ? [] : [{ name: 'cloud', secret: { secretName: cloudSecret, defaultMode: 0o440 } }]),
+      ...(secretName === undefined ? [] : [{ name: 'receipts', secret: { secretName, defaultMode: 0o440, optional: true } }]),
     ],
   };
 };
@@ -226,9 +231,11 @@ const cloudEgress = ({
   journal,
   backup,
   sources = [],
+  receipts,
   cloudSecret,
 }: Partial<VaultSpec>): readonly { readonly ports: readonly object[] }[] => {
-  const places = [encryption?.kms, journal?.s3, backup?.s3, ...sources.map(({ s3 }) => s3)].filter((place) => place !== undefined);
+  const buckets = [...sources, ...(receipts?.folders ?? [])].map(({ s3 }) => s3);
+  const places = [encryption?.kms, journal?.s3, backup?.s3, ...buckets].filter((place) => place !== undefined);
   const portOf = (endpoint = 'https://'): number => Number(/:(\d+)$/.exec(endpoint)?.[1] ?? (endpoint.startsWith('https:') ? 443 : 80));
   const ports = [...new Set(places.map(({ endpoint }) => portOf(endpoint)))].toSorted((a, b) => a - b);
   return ports.length === 0 ? [] : [{ ports: ports.map(tcp) }, ...(cloudSecret === undefined ? roleEgress : [])];

@@ -6,13 +6,14 @@ import type { Cluster } from '../kube/client.ts';
 import { isApiError } from '../kube/errors.ts';
 import type { EventRecorder } from '../kube/events.ts';
 import * as kinds from '../kube/kinds.ts';
-import type { Pod, Secret, Service } from '../kube/objects.ts';
+import type { Pod, Secret, Service, StatefulSet } from '../kube/objects.ts';
 import { sameJson } from '../kube/same-json.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import type { AgentConfig } from './config.ts';
 import { refusalAhead } from './admission.ts';
 import { decideVault, isOrdinary, type VaultHealth } from './decide-vault.ts';
 import type { Trouble } from './pod-trouble.ts';
+import { readerStatefulSet } from './reader-objects.ts';
 import { asAllowed } from './rights-objects.ts';
 import { isStale } from './stale-pod.ts';
 import {
@@ -36,6 +37,8 @@ export interface VaultContext {
   readonly genesisDigest: string;
   /** SHA-256 of the genesis file with all its lines, hex. */
   readonly genesisFileDigest: string;
+  /** Whether the genesis names simulated enclaves. */
+  readonly simulated?: boolean;
   /** How many the policy has prices for. */
   readonly sizeBands: number;
   readonly now: () => number;
@@ -111,6 +114,7 @@ const ensureObjects = async (
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
     const set = await cluster.apply(vaultStatefulSet(vault, { ...config, genesisFileDigest }), { signal });
     if (isStale(set, pod)) await replacePod(cluster, pod, signal);
+    await ensureReaders(context, vault, signal);
     return await missingSecret(cluster, vault, pod, signal);
   } catch (thrown) {
     if (!isApiError(thrown, ...REFUSED)) throw thrown;
@@ -120,6 +124,17 @@ const ensureObjects = async (
       message: `Kubernetes refuses an object of this Vault: ${thrown.message.replace(/[.]$/, '')}. ${advice}.`,
     };
   }
+};
+
+/** The agent may delete no StatefulSet, so one that is no longer wanted stays without pods. */
+const ensureReaders = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<void> => {
+  const wanted = readerStatefulSet(vault, context);
+  if (!vault.spec.receipts) {
+    const ref = { kind: kinds.StatefulSet, namespace: context.config.namespace, name: wanted.metadata.name };
+    const found = await context.cluster.get<StatefulSet>(ref, { signal });
+    if (!found?.metadata.ownerReferences?.some(({ uid }) => uid === vault.metadata.uid)) return;
+  }
+  await context.cluster.apply(wanted, { signal });
 };
 
 /** As it was read: a pod that got ready meanwhile stays. */

@@ -158,6 +158,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
       case 'agent.appoint':
       case 'enterprise.leave':
       case 'vault.dividends':
+      case 'parse.batch':
       case 'offence.report':
       case 'vault.answer':
       case 'enclave.ready':

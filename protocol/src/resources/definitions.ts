@@ -212,6 +212,16 @@ export const Vault: Definition = {
         rule: '!has(self.sources) || self.sources.all(s, self.domains.exists(d, d.name == s.domain))',
         message: 'each source must belong to one of spec.domains',
       },
+      {
+        rule: "!has(self.receipts) || self.domains.exists(d, d.name == 'retail.receipt' && 'parse' in d.classes)",
+        message: 'receipts need the domain retail.receipt with class parse in spec.domains',
+      },
+      {
+        rule:
+          '!has(self.receipts) || self.receipts.folders.all(f, ' +
+          'has(f.s3) ? has(self.cloudSecret) || has(self.serviceAccountName) : has(self.importVolumeClaim))',
+        message: 'receipts.folders need importVolumeClaim, or a bucket (s3) with cloudSecret or serviceAccountName',
+      },
     ],
     'spec.resources': [
       { rule: 'self.scratchMiB * 4 <= self.memoryMiB', message: 'scratch is memory: memoryMiB must be at least four times scratchMiB' },

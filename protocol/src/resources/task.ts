@@ -55,7 +55,7 @@ export const Query = z.object({
 });
 /** What the actor signs, with defaults filled in. */
 export const TaskTerms = z.object({
-  class: z.enum(taskClasses).describe('What kind of work it is. Parse is not served.'),
+  class: z.enum(taskClasses).describe('What kind of work it is. Parse takes no Task: see spec.receipts of a Vault.'),
   submitter: Address.describe('Account address of the actor who pays.'),
   usage: z.enum(usages).describe('The usage category that data subjects must have consented to.'),
   query: Query.optional().describe('What is asked; for class query.'),

@@ -4,6 +4,7 @@ import { taskClasses, usages } from '../policy.ts';
 import { Backup, Encryption, Journal, Quota, Resources, Source } from './vault-storage.ts';
 import { OwnAttribute } from './own-attribute.ts';
 import { Address, Condition, Decimal, DigestHex, Hex, Proof, PublicKey, type Resource } from './common.ts';
+import { ReceiptsSpec } from './receipts.ts';
 import { RightsSpec } from './rights.ts';
 
 export const VaultSpec = z.object({
@@ -99,6 +100,7 @@ export const VaultSpec = z.object({
     })
     .optional()
     .describe('Webhook that kept audiences are activated through, by the operator (rule T1); absent = none are.'),
+  receipts: ReceiptsSpec.optional().describe('Reads pictures of receipts (class parse); absent = none are read.'),
   rights: RightsSpec.optional().describe('Serves data subjects over HTTPS (rule C4); absent = not served.'),
 });
 export const VaultStatus = z.object({

@@ -26,6 +26,7 @@ import { registerActor } from './joining.ts';
 import { leave } from './leaving.ts';
 import { reportOffence } from './offences.ts';
 import { castVote } from './proposals.ts';
+import { takeParseBatch } from './parse-batch.ts';
 import { dequeue, firstItems } from './queue.ts';
 import { registerVault } from './registration.ts';
 import { releaseSlice } from './release.ts';
@@ -64,6 +65,7 @@ const first: Rules = {
   'enclave.ready': enclaveReady,
   'slice.release': releaseSlice,
   'vault.dividends': publishDividends,
+  'parse.batch': takeParseBatch,
   'offence.report': reportOffence,
   'challenge.open': openChallenge,
   'review.replayed': sliceReplayed,

@@ -7,6 +7,7 @@ import type { Command } from '../commands.ts';
 import { encodeDividendRoot } from '../dividends.ts';
 import { economyOf, type Economy } from '../economy.ts';
 import { statementFits } from '../evidence.ts';
+import { qualityFunds } from '../quality.ts';
 import { distribute } from '../settlement.ts';
 import type { PotRecord } from '../state.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
@@ -34,7 +35,7 @@ export const fillPots = (draft: Draft, shares: ReadonlyMap<string, bigint>): voi
   let sum = 0n;
   for (const [vault, share] of shares) {
     const known = draft.get('pot', potName(epoch, vault));
-    draft.put('pot', potName(epoch, vault), { epoch, vault, amount: (known?.amount ?? 0n) + share });
+    draft.put('pot', potName(epoch, vault), { ...known, epoch, vault, amount: (known?.amount ?? 0n) + share });
     sum += share;
   }
   if (fresh.length > 0) draft.put('index', potsIndex(epoch), [...index, ...fresh].toSorted());
@@ -42,7 +43,22 @@ export const fillPots = (draft: Draft, shares: ReadonlyMap<string, bigint>): voi
   if (sum > 0n) draft.put('economy', '', { ...economy, earmarked: economy.earmarked + sum });
 };
 
-/** The epoch closes: pots are fixed, with their part of what the chain holds for no one. */
+/** K4: receipts of a Vault were scored in the open epoch. */
+export const addPoints = (draft: Draft, vault: string, points: bigint, { pot, cap }: Economy['quality']): void => {
+  fillPots(draft, new Map([[vault, 0n]]));
+  const name = potName(draft.must('meta').epoch, vault);
+  const known = draft.must('pot', name);
+  draft.put('pot', name, { ...known, quality: { points: (known.quality?.points ?? 0n) + points, pot, cap, earned: 0n } });
+};
+
+/** Each pot's part of an amount, by its weight. */
+const partsOf = (amount: bigint, pots: readonly PotRecord[], weightOf: (pot: PotRecord) => bigint): ((pot: PotRecord) => bigint) => {
+  const weights = pots.map((pot) => ({ account: pot.vault, weight: weightOf(pot) }));
+  const parts = new Map(distribute(amount, weights).map((part) => [part.account, part.amount]));
+  return ({ vault }) => parts.get(vault) ?? 0n;
+};
+
+/** The epoch closes: pots are fixed, with their part of what the chain holds for no one, and with quality rewards (K4). */
 export const closePots = (draft: Draft, epoch: number): void => {
   const vaults = draft.get('index', potsIndex(epoch)) ?? [];
   if (vaults.length === 0) return;
@@ -50,14 +66,19 @@ export const closePots = (draft: Draft, epoch: number): void => {
   const economy = economyIn(draft);
   const pots = vaults.map((vault) => draft.must('pot', potName(epoch, vault)));
   const surplus = economy.unpromised > economy.earmarked ? economy.unpromised - economy.earmarked : 0n;
-  const extra = new Map(
-    distribute(
-      surplus,
-      pots.map(({ vault, amount }) => ({ account: vault, weight: amount })),
-    ).map(({ account, amount }) => [account, amount]),
-  );
-  for (const pot of pots) draft.put('pot', potName(epoch, pot.vault), { ...pot, total: pot.amount + (extra.get(pot.vault) ?? 0n) });
-  if (surplus > 0n) draft.put('economy', '', { ...economy, earmarked: economy.earmarked + surplus });
+  const fees = pots.reduce((sum, { amount }) => sum + amount, 0n);
+  const { fromSurplus, fromFees } = qualityFunds(pots.find((pot) => pot.quality)?.quality?.pot ?? 0n, surplus, fees);
+  const rest = fees === 0n ? 0n : surplus - fromSurplus;
+  const extra = partsOf(rest, pots, ({ amount }) => amount);
+  const given = partsOf(fromFees, pots, ({ amount }) => amount);
+  const earned = partsOf(fromSurplus + fromFees, pots, ({ quality }) => quality?.points ?? 0n);
+  for (const pot of pots)
+    draft.put('pot', potName(epoch, pot.vault), {
+      ...pot,
+      total: pot.amount + extra(pot) - given(pot) + earned(pot),
+      ...(pot.quality && { quality: { ...pot.quality, earned: earned(pot) } }),
+    });
+  if (surplus > 0n) draft.put('economy', '', { ...economy, earmarked: economy.earmarked + fromSurplus + rest });
 };
 
 const publishedBefore = (pot: PotRecord, { vault, epoch, root }: Publish['statement']): Fault =>

@@ -1,4 +1,5 @@
 /** The scene of the sovereignty tests: the starter catalogue, receipts, Vaults that serve their subjects and activate audiences. */
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -13,16 +14,19 @@ import { makePeople, RECEIPTS, type People } from './people.ts';
 
 /** A fifth of it is each Vault's (overlap bound 5): two tasks of epsilon 1. */
 const LIMIT = 5_000_000;
+/** What the Vaults share to find receipts that come twice. */
+export const MARKS_KEY = 'known-to-the-tests-alone';
 const usages = ['personal', 'marketing', 'analytics', 'training'] as const;
 
 /** The demo's genesis with the starter catalogue, epochs of a minute, other limits, and budgets that don't come back in the test's time. */
 const genesis = (): string => {
   const demo = parse(readFileSync(join(repository, 'examples/demo/genesis.yaml'), 'utf8')) as {
-    policy: { privacy: object; epoch: object };
+    policy: { privacy: object; epoch: object; parse: object };
   };
   const subjectLimitMicroRho = Object.fromEntries(usages.map((usage) => [usage, LIMIT]));
   demo.policy.privacy = { ...demo.policy.privacy, subjectLimitMicroRho, replenishEpochs: 10_000 };
   demo.policy.epoch = { length: '60s' };
+  demo.policy.parse = { digestKey: hash('sha256', MARKS_KEY) };
   return stringify(demo);
 };
 

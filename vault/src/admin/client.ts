@@ -80,7 +80,7 @@ export const actFor = (data: string, what: 'consent' | 'erase' | 'subject' | 'ke
 /** What is done for the Vault itself; lines of progress go to `say`. */
 export const keepUp = (
   data: string,
-  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'audiences',
+  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'receipts' | 'audiences',
   say: (line: string) => void,
 ): Promise<Outcome> => ask(data, `/${what}`, undefined, say);
 /** Adds what comes in as a document. */

@@ -5,7 +5,7 @@
  *   POST /records?domain=<d>&format=<parquet|csv>&file=<name>   file: name in the folder `incoming`, removed afterwards
  *   POST /check?...   the same, and nothing is stored. Both take [&name=<n>&encoding=<e>], and a mapping as their body
  *   POST /consents?format=...&file=<name>[&timeZone=<zone>]
- *   POST /backup      POST /backups      POST /rotate-key      POST /imports
+ *   POST /backup      POST /backups      POST /rotate-key      POST /imports      POST /receipts
  *   POST /consent  {subject, usage, state}      POST /erase {subject}      POST /subject {subject}
  *   POST /key {subject, publicKey, remove}
  *   POST /audiences      POST /activate {task, message}
@@ -27,6 +27,8 @@ import { BackupError } from '../backup/place.ts';
 import { ImportError } from '@scs/proto/files/import-error.ts';
 import { importReports } from '../import/report.ts';
 import { KeyError } from '../keys/key-source.ts';
+import type { Folders } from '../receipts/folders.ts';
+import { Refused } from '../rights/problem.ts';
 import { documentsBy } from '../store/documents.ts';
 import { viewOf } from '../store/subject-view.ts';
 import type { Upkeep } from '../upkeep.ts';
@@ -64,8 +66,9 @@ export interface Behind {
   readonly store: VaultStore;
   readonly upkeep: Upkeep;
   readonly activation: ActivationDoor;
+  readonly folders?: Folders | undefined;
 }
-const answer = async ({ store, upkeep, activation }: Behind, request: http.IncomingMessage, say: Say): Promise<Outcome> => {
+const answer = async ({ store, upkeep, activation, folders }: Behind, request: http.IncomingMessage, say: Say): Promise<Outcome> => {
   const url = new URL(request.url ?? '/', 'http://vault');
   const unknown = no('SubjectUnknown', 'nothing is held of this subject');
   switch (`${request.method} ${url.pathname}`) {
@@ -83,6 +86,10 @@ const answer = async ({ store, upkeep, activation }: Behind, request: http.Incom
       return { ok: true };
     case 'POST /imports':
       for (const report of await importReports(store)) say(JSON.stringify(report));
+      return { ok: true };
+    case 'POST /receipts':
+      if (!folders) return no('FileMissing', "the Vault's manifest names no folder in spec.receipts.folders");
+      await folders.read(say);
       return { ok: true };
     case 'POST /rotate-key':
       say('encrypting the Vault anew');
@@ -119,6 +126,7 @@ const answer = async ({ store, upkeep, activation }: Behind, request: http.Incom
 const SAFE = [ImportError, ActivationError, WebhookError, BackupError, KeyError] as const;
 const failure = (error: unknown): Outcome => {
   if (SAFE.some((kind) => error instanceof kind)) return no(errorCode(error), (error as Error).message);
+  if (error instanceof Refused) return no(error.code, error.detail);
   if (error instanceof z.ZodError) return no('RequestInvalid', z.prettifyError(error));
   if (error instanceof RangeError || error instanceof SyntaxError) return no('RequestInvalid', 'the request is malformed or too large');
   return no(errorCode(error), 'the Vault could not do it; nothing was changed');

@@ -22,10 +22,12 @@ import {
   type VaultSpec,
 } from '@scs/protocol';
 import { economyOf } from '@scs/protocol/economy.ts';
+import { mergeTransfers } from '@scs/protocol/settlement.ts';
 import type { MastersPort } from '@scs/proto';
 import { sleep } from '@scs/proto/program/clock.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { certifiedTask } from '../certified.ts';
+import { noteEarned, noteVerdicts, rewardsOf } from '../receipts/tasks.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import {
   broughtBy,
@@ -106,7 +108,9 @@ export class Dividends {
     const { store, masters, log, genesisDigest } = this.#o;
     const pot = await this.#pot(epoch);
     if (pot?.total === undefined) return;
-    const root = await this.#promised(epoch, { amount: pot.amount, total: pot.total });
+    if (pot.quality) await noteVerdicts(this.#o);
+    if (pot.total === 0n) return store.database.write((sql) => noteEarned(sql, pot));
+    const root = await this.#promised(epoch, { ...pot, total: pot.total });
     if (root === undefined) return;
     if (pot.root === undefined) {
       const statement = { vault: store.vault, epoch, root };
@@ -119,12 +123,12 @@ export class Dividends {
     const number = decided?.number;
     if (decided?.root !== root || number === undefined)
       return log.error({ epoch }, 'other dividends of this Vault are decided: was its file restored without them?');
-    await store.database.write((sql) => noteNumber(sql, epoch, number));
+    await store.database.write((sql) => noteEarned(sql, pot).then(() => noteNumber(sql, epoch, number)));
     log.info({ epoch }, 'dividends are published');
   }
 
   /** The root of the epoch, derived and kept on the first call; undefined while tasks of it are missing here. */
-  async #promised(epoch: number, pot: { readonly amount: bigint; readonly total: bigint }): Promise<string | undefined> {
+  async #promised(epoch: number, pot: PotRecord & { readonly total: bigint }): Promise<string | undefined> {
     const { store, genesis, manifest } = this.#o;
     const known = await store.database.read((sql) => promisedFor(sql, epoch));
     if (known) return known.root;
@@ -140,7 +144,8 @@ export class Dividends {
       brought: await store.database.read((sql) => broughtBy(sql, epoch)),
       seed: this.#secret('dividend-rate', epoch),
     };
-    const leaves = dividendShares(work, pot, crowd);
+    const dividends = dividendShares(work, { amount: pot.amount, total: pot.total - (pot.quality?.earned ?? 0n) }, crowd);
+    const leaves = mergeTransfers([...dividends, ...(await store.database.read((sql) => rewardsOf(sql, pot)))]);
     const bits = leavesUnderRoot(economy).toString(2).length - 1;
     const { root } = await this.#tree(epoch, bits, leaves);
     await store.write('dividends', (sql) => promise(sql, { epoch, root, bits }, leaves));

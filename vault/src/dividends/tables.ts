@@ -35,12 +35,13 @@ export const noteShare = (sql: Sql, { task, epoch, share }: TaskShare): Promise<
   sql.run('INSERT INTO dividend_tasks VALUES ($task, $epoch::BIGINT, $share::BIGINT) ON CONFLICT DO NOTHING', { task, epoch, share });
 export const noteNothing = (sql: Sql, task: string): Promise<void> => noteShare(sql, { task, epoch: NONE, share: 0n });
 
-/** Epochs with shares whose root has no number yet. */
+/** Epochs with shares or scores whose root has no number yet. */
 export const openEpochs = async (sql: Sql): Promise<readonly number[]> =>
   (
     await sql.rows(
-      `SELECT DISTINCT epoch FROM dividend_tasks WHERE epoch >= 0
-         AND epoch NOT IN (SELECT epoch FROM dividend_roots WHERE number IS NOT NULL) ORDER BY epoch LIMIT 32`,
+      `SELECT epoch FROM (SELECT epoch FROM dividend_tasks
+           UNION SELECT epoch FROM parse_tasks WHERE score > 0 AND account IS NOT NULL AND earned IS NULL)
+         WHERE epoch >= 0 AND epoch NOT IN (SELECT epoch FROM dividend_roots WHERE number IS NOT NULL) ORDER BY epoch LIMIT 32`,
     )
   ).map((row) => Number(row['epoch']));
 export const sharesOf = async (sql: Sql, epoch: number): Promise<readonly TaskShare[]> =>

@@ -21,7 +21,7 @@ export interface SourcePlaces {
 }
 
 /** The real path, inside `folder` whatever links or dots say. */
-const within = async (folder: string, path: string): Promise<string> => {
+export const within = async (folder: string, path: string): Promise<string> => {
   const missing = new ImportError('FileMissing', `source ${path} is not on the import volume`);
   const [root, file] = await Promise.all([realpath(folder), realpath(join(folder, path))]).catch(() => {
     throw missing;
@@ -30,7 +30,7 @@ const within = async (folder: string, path: string): Promise<string> => {
   return file;
 };
 /** Links to folders are not followed, and hidden folders are named but not entered. */
-const namesBelow = async (folder: string, prefix = ''): Promise<readonly string[]> => {
+export const namesBelow = async (folder: string, prefix = ''): Promise<readonly string[]> => {
   const found: (readonly string[])[] = [];
   for (const entry of await readdir(join(folder, prefix), { withFileTypes: true })) {
     const name = prefix + entry.name;

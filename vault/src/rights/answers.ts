@@ -3,12 +3,13 @@ import type { z } from 'zod';
 import { dividendProofsJson, usages, type Usage } from '@scs/protocol';
 import { lastTold } from '../same-vault.ts';
 import { odometerBy } from '../store/audit-view.ts';
-import { documentsBy } from '../store/documents.ts';
+import { documentsBy, MAX_DOCUMENT_BYTES } from '../store/documents.ts';
 import { consentsBy, featuresBy, heldBy, keysBy, usesBy, type HeldRecords, type SubjectUses } from '../store/subject-view.ts';
 import type { Audit, Consents, Earnings, Erased, Holdings, Keys, NewKey, OperationName, Service, Uses } from './api.ts';
 import { documentFile } from './documents.ts';
 import { exportAnswer } from './export.ts';
 import { Refused } from './problem.ts';
+import type { Correction } from './receipts-api.ts';
 import {
   budgetsShape,
   consentsShape,
@@ -40,6 +41,7 @@ const service = ({ store, manifest }: RightsContext): z.infer<typeof Service> =>
     domains: [...store.domains],
     usages: [...usages],
     subjectKeys,
+    ...(manifest.receipts && { receipts: { maxBytes: MAX_DOCUMENT_BYTES } }),
     ...(oidc?.login && { login: oidc.login }),
   };
 };
@@ -109,6 +111,11 @@ const erased = async ({ store }: RightsContext, subject: string): Promise<z.infe
   erased: await store.erase(subject),
 });
 
+const receiptsOf = ({ receipts }: RightsContext): NonNullable<RightsContext['receipts']> => {
+  if (!receipts) throw new Refused('NotFound', 'This Vault reads no receipts.');
+  return receipts;
+};
+
 const forSubject = async (
   name: OperationName,
   context: RightsContext,
@@ -126,6 +133,14 @@ const forSubject = async (
       return documentFile(context.store, subject, parameter as string);
     case 'words':
       return wordsAnswer(context);
+    case 'receipts':
+      return receiptsOf(context).list(subject);
+    case 'addReceipt':
+      return receiptsOf(context).add({ subject, name: (query as { name: string }).name, content: body as Uint8Array });
+    case 'keepReceipt':
+      return receiptsOf(context).keep(subject, parameter as string, body as Correction);
+    case 'removeReceipt':
+      return receiptsOf(context).remove(subject, parameter as string);
     case 'uses':
       return usesAnswer(await usesBy(context.store, subject), context);
     case 'consents':

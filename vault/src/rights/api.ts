@@ -6,6 +6,8 @@ import { z } from 'zod';
 import { usages } from '@scs/protocol';
 import { consentStates } from '@scs/protocol/rules/consent.ts';
 import { Words } from './words-api.ts';
+import { MAX_DOCUMENT_BYTES } from '../store/documents.ts';
+import { Correction, Picture, PictureName, Receipt, ReceiptList } from './receipts-api.ts';
 
 const Usage = z.enum(usages);
 const Time = z.iso.datetime();
@@ -37,6 +39,8 @@ export const Service = z
     domains: z.array(z.string()),
     usages: z.array(Usage),
     subjectKeys: z.boolean(),
+    /** Where receipts are read. */
+    receipts: z.strictObject({ maxBytes: z.int() }).optional(),
     login: z.strictObject({ clientId: z.string(), authorizationEndpoint: z.string(), tokenEndpoint: z.string() }).optional(),
   })
   .meta({ description: 'Which Vault this is and how to sign in.' });
@@ -181,6 +185,8 @@ export interface Operation {
   readonly parameter?: z.ZodType;
   readonly query: z.ZodObject;
   readonly body?: z.ZodType;
+  /** Most bytes of a body that is large. It is taken only once the caller is known. */
+  readonly large?: number;
   readonly reply: z.ZodType;
   /** Changes something: counted against a stricter rate. */
   readonly writes?: true;
@@ -236,6 +242,44 @@ export const operations = {
     audience: 'subject',
     parameter: DocumentId,
     reply: File,
+    writes: true,
+  }),
+  receipts: operation({
+    method: 'GET',
+    path: '/v1/receipts',
+    summary: 'My receipts, and what they earned',
+    audience: 'subject',
+    reply: ReceiptList,
+  }),
+  addReceipt: operation({
+    method: 'POST',
+    path: '/v1/receipts',
+    summary: 'Read a picture or PDF of a receipt, and keep it as a document',
+    audience: 'subject',
+    query: PictureName,
+    body: Picture,
+    large: MAX_DOCUMENT_BYTES,
+    reply: Receipt,
+    writes: true,
+  }),
+  keepReceipt: operation({
+    method: 'PUT',
+    path: '/v1/receipts/{document}',
+    summary: 'Confirm or correct what was read, and store it as my records',
+    audience: 'subject',
+    parameter: DocumentId,
+    body: Correction,
+    large: 256 * 1024,
+    reply: Receipt,
+    writes: true,
+  }),
+  removeReceipt: operation({
+    method: 'DELETE',
+    path: '/v1/receipts/{document}',
+    summary: 'Remove a receipt with its picture and its records',
+    audience: 'subject',
+    parameter: DocumentId,
+    reply: ReceiptList,
     writes: true,
   }),
   erase: operation({
@@ -307,5 +351,8 @@ export const components = {
   Erasure,
   Erased,
   Earnings,
+  Receipt,
+  ReceiptList,
+  Correction,
   Audit,
 } as const;

@@ -1,6 +1,7 @@
 /** The OpenAPI 3.1 document of the subjects' service, made of the schemas that it checks by. */
 import { z } from 'zod';
 import { components, File, operations, type Audience, type Operation } from './api.ts';
+import { Picture } from './receipts-api.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -15,7 +16,7 @@ const componentSchemas = (): Json => {
 };
 /** Bodies and replies are all named. */
 const contentOf = (schema: z.ZodType): Json => {
-  if (schema === File) return { 'application/octet-stream': {} };
+  if (schema === File || schema === Picture) return { 'application/octet-stream': {} };
   const name = Object.entries(components).find(([, component]) => component === schema)?.[0];
   if (name === undefined) throw new Error('a body or reply of the API has no name');
   return { 'application/json': { schema: { $ref: `#/components/schemas/${name}` } } };

@@ -19,6 +19,14 @@ export const problems = {
   BodyTooLarge: { status: 413, detail: 'The body is larger than the API needs.' },
   MediaTypeUnsupported: { status: 415, detail: 'Send JSON, as application/json.' },
   TooManyRequests: { status: 429, detail: 'Too many requests. Wait a little.' },
+  ConsentMissing: { status: 403, detail: 'Receipts are read only for a person who has agreed to the usage "personal".' },
+  ReceiptKnown: { status: 409, detail: 'A receipt with this date, time and total is kept already. Remove one of the two.' },
+  TooManyDocuments: { status: 409, detail: 'No more receipts of this person fit. Remove old ones.' },
+  PictureUnreadable: { status: 422, detail: 'The file is no picture or PDF that can be opened.' },
+  QuotaExceeded: { status: 429, detail: 'No more pictures are read for now.' },
+  ClassNotSupported: { status: 503, detail: 'Receipts are read once the masters have activated version 3 of the protocol.' },
+  ReaderAway: { status: 503, detail: 'No reader is free, and the picture was not stored. Try again in a minute.' },
+  ReaderFailed: { status: 503, detail: 'The reader failed on this file, and it was not stored. Try a smaller picture.' },
   Busy: { status: 503, detail: 'The Vault is busy. Come again in a moment.' },
   Unavailable: { status: 503, detail: 'The Vault could not do it now; nothing was changed. Come again.' },
 } as const;
@@ -27,14 +35,16 @@ export type ProblemCode = keyof typeof problems;
 /** Thrown by what serves a request. */
 export class Refused extends Error {
   readonly code: ProblemCode;
-  constructor(code: ProblemCode) {
+  readonly detail: string;
+  constructor(code: ProblemCode, detail: string = problems[code].detail) {
     super(code);
+    this.detail = detail;
     this.name = 'Refused';
     this.code = code;
   }
 }
 
-export const problemOf = (code: ProblemCode): z.infer<typeof Problem> => {
-  const { status, detail } = problems[code];
+export const problemOf = (code: ProblemCode, detail: string = problems[code].detail): z.infer<typeof Problem> => {
+  const { status } = problems[code];
   return { type: 'about:blank', title: STATUS_CODES[status] ?? 'Refused', status, code, detail };
 };

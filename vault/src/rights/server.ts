@@ -9,6 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { close, listen } from '@scs/proto/program/server.ts';
+import { ANSWERED_MS } from '../receipts/desk.ts';
 import { Busy, Mutex } from '../store/mutex.ts';
 import { answer } from './answers.ts';
 import { NewKey, operations, type Operation, type OperationName } from './api.ts';
@@ -19,7 +20,9 @@ import { openApi } from './openapi.ts';
 import { pageFiles, securityHeaders, type StaticFile } from './page-files.ts';
 import { problemOf, problems, Refused, type ProblemCode } from './problem.ts';
 import { RateLimit } from './rate-limit.ts';
+import { Picture } from './receipts-api.ts';
 import type { RightsContext } from './shapes.ts';
+import { digestOf } from './signed-request.ts';
 import { Gatekeeper, type Caller, type ReceivedRequest } from './who.ts';
 
 export interface RightsOptions extends RightsContext {
@@ -41,6 +44,11 @@ export interface RightsServer {
   close(): Promise<void>;
 }
 const MAX_BODY = 4_096;
+/** For a body to arrive: a small one, and a picture from a phone. */
+const BODY_MS = 10_000;
+const UPLOAD_MS = 120_000;
+/** Large bodies that are held at once. */
+const MAX_UPLOADS = { ofOne: 2, ofAll: 16 };
 const MAX_TARGET = 2_048;
 const RELOAD_MS = 60_000;
 const VERSION = '1.0.0';
@@ -80,15 +88,24 @@ const routeOf = (method: string, path: string): Route => {
   return found;
 };
 
-const bodyOf = async (request: http.IncomingMessage): Promise<Uint8Array> => {
+const bodyOf = async (request: http.IncomingMessage, most = MAX_BODY): Promise<Uint8Array> => {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MAX_BODY) throw new Refused('BodyTooLarge');
+    if (size > most) throw new Refused('BodyTooLarge');
     chunks.push(chunk);
   }
   return Uint8Array.from(Buffer.concat(chunks));
+};
+/** Of a caller who is known by the headers. Throws Refused. */
+const largeBodyOf = async (request: http.IncomingMessage, most: number): Promise<Uint8Array> => {
+  const { socket, headers } = request;
+  if (Number(headers['content-length']) > most) throw new Refused('BodyTooLarge', `It has more than ${most / 1024 ** 2} MiB.`);
+  const body = await bodyOf(request, most);
+  if (headers['signature'] !== undefined && headers['content-digest'] !== digestOf(body)) throw new Refused('Unauthenticated');
+  socket.setTimeout(ANSWERED_MS + BODY_MS);
+  return body;
 };
 /** Throws Refused, SyntaxError and ZodError. */
 const readBody = (schema: z.ZodType | undefined, type: string | undefined, bytes: Uint8Array): unknown => {
@@ -96,6 +113,7 @@ const readBody = (schema: z.ZodType | undefined, type: string | undefined, bytes
     if (bytes.length > 0) throw new Refused('RequestInvalid');
     return undefined;
   }
+  if (schema === Picture) return bytes;
   if (!/^application\/json(;|$)/i.test(type ?? '')) throw new Refused('MediaTypeUnsupported');
   return schema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
 };
@@ -121,6 +139,7 @@ class RightsService {
   readonly #lanes = lanes();
   #asked = 0;
   #exporting = 0;
+  readonly #uploading: string[] = [];
   /** Of strangers alone, who cost the store something: many subjects may have one address. */
   readonly #byAddress = new RateLimit({ burst: 200, perSecond: 20 });
   readonly #reads = new RateLimit({ burst: 60, perSecond: 1 });
@@ -137,32 +156,48 @@ class RightsService {
   }
 
   async serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
+    const slow = setTimeout(() => request.complete || request.socket.destroy(), BODY_MS).unref();
+    request.once('close', () => clearTimeout(slow));
     try {
-      await this.#serve(request, response);
+      await this.#serve(request, response, slow);
     } catch (error) {
       const code = codeOf(error);
       if (code === 'Unavailable') this.#options.log.warn({ code: errorCode(error) }, "a subject's request failed");
       this.#options.onRefusal?.(code);
-      this.#refuse(response, code);
+      this.#refuse(response, code, error instanceof Refused ? error.detail : undefined);
     }
   }
 
-  async #serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
+  async #serve(request: http.IncomingMessage, response: http.ServerResponse, slow: NodeJS.Timeout): Promise<void> {
     const { method = '', url: target = '' } = request;
     if (target.length > MAX_TARGET || !/^\/[!-~]*$/.test(target)) throw new Refused('RequestInvalid');
     const [path = '/', search = ''] = target.split(/\?(.*)/s, 2);
     const file = this.#files.get(path);
     if (file && method === 'GET') return this.#send(response, 200, file.type, file.bytes);
     const route = routeOf(method, path);
-    const body = await bodyOf(request);
-    const received = { method, target, headers: request.headers, body };
+    const { large } = route.operation;
+    const received: ReceivedRequest = { method, target, headers: request.headers, body: large ? 'unread' : await bodyOf(request) };
     const caller = await this.#admit(route.operation, received, request.socket.remoteAddress ?? '');
     if (caller) response.once('close', this.connections.hold(request.socket));
+    using _place = large ? this.#placeFor(JSON.stringify(caller)) : undefined;
+    clearTimeout(slow);
+    const body = received.body === 'unread' ? await largeBodyOf(request, large!) : received.body;
     const asked = this.#read(route, new URLSearchParams(search), request.headers['content-type'], body);
     if (route.operation.addsKey) this.#gatekeeper.checkNewKey(received, NewKey.parse(asked.body).publicKey);
-    const answered = () => this.#laneOf(route.operation).run(() => answer(route.name, this.#options, caller, asked));
+    const work = () => answer(route.name, this.#options, caller, asked);
+    // A picture waits for a reader, and must hold no lane meanwhile.
+    const answered = route.name === 'addReceipt' ? work : () => this.#laneOf(route.operation).run(work);
     if (route.name === 'export' || route.name === 'document') return this.#export(response, answered);
     this.#send(response, 200, 'application/json', Buffer.from(JSON.stringify(route.operation.reply.parse(await answered()))));
+  }
+
+  /** Throws Refused. */
+  #placeFor(caller: string): Disposable {
+    const all = this.#uploading;
+    if (all.filter((other) => other === caller).length >= MAX_UPLOADS.ofOne) throw new Refused('TooManyRequests');
+    if (all.length >= MAX_UPLOADS.ofAll) throw new Refused('Busy');
+    all.push(caller);
+    return { [Symbol.dispose]: () => void all.splice(all.indexOf(caller), 1) };
   }
 
   #laneOf({ revokes }: Operation): Mutex {
@@ -198,6 +233,8 @@ class RightsService {
         body: readBody(operation.body, type, body),
       };
     } catch (error) {
+      const [issue] = operation.large && error instanceof z.ZodError ? error.issues : [];
+      if (issue) throw new Refused('RequestInvalid', `${issue.path.join('.') || 'The request'}: ${issue.message.slice(0, 200)}.`);
       throw error instanceof z.ZodError || error instanceof SyntaxError ? new Refused('RequestInvalid') : error;
     }
   }
@@ -223,7 +260,7 @@ class RightsService {
       this.#exporting--;
     }
   }
-  #refuse(response: http.ServerResponse, code: ProblemCode): void {
+  #refuse(response: http.ServerResponse, code: ProblemCode, detail?: string): void {
     if (response.headersSent) return void response.destroy();
     const { status } = problems[code];
     const more = {
@@ -232,7 +269,7 @@ class RightsService {
       // What is left of its body is not read.
       ...(code === 'BodyTooLarge' && { connection: 'close' }),
     };
-    this.#send(response, status, 'application/problem+json', Buffer.from(JSON.stringify(problemOf(code))), more);
+    this.#send(response, status, 'application/problem+json', Buffer.from(JSON.stringify(problemOf(code, detail))), more);
   }
   #send(response: http.ServerResponse, status: number, type: string, bytes: Buffer, more: Readonly<Record<string, string>> = {}): void {
     response.writeHead(status, { ...this.#headers, ...more, 'content-type': type, 'content-length': bytes.length }).end(bytes);
@@ -258,7 +295,7 @@ export const startRights = async (options: RightsOptions): Promise<RightsServer>
   await options.store.noteSignIn(options.manifest.rights!);
   const limits = {
     handshakeTimeout: 5_000,
-    requestTimeout: 10_000,
+    requestTimeout: UPLOAD_MS,
     headersTimeout: 5_000,
     connectionsCheckingInterval: 1_000,
     keepAliveTimeout: 5_000,

@@ -4,6 +4,7 @@ import type { Usage } from '@scs/protocol';
 import type { Catalogues } from '../catalogues.ts';
 import type { Dividends } from '../dividends/dividends.ts';
 import { limitOf, type Judge } from '../judge.ts';
+import type { Receipts } from '../receipts/receipts.ts';
 import type { HeldDocument } from '../store/documents.ts';
 import type { SubjectConsents, SubjectUse, SubjectUses } from '../store/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -13,6 +14,8 @@ export interface RightsContext extends Pick<Judge, 'genesis' | 'manifest' | 'pol
   readonly store: VaultStore;
   /** Where the Vault reckons dividends (K6). */
   readonly dividends?: Pick<Dividends, 'earnedBy' | 'earns'>;
+  /** Where the Vault reads receipts. */
+  readonly receipts?: Receipts | undefined;
   /** Where the Vault learns later catalogues than the genesis'. */
   readonly catalogues?: Pick<Catalogues, 'boundOf' | 'attributes'>;
   /** Civil time in milliseconds. */

@@ -9,7 +9,7 @@ export interface RequestToVerify {
   readonly method: string;
   /** As sent: path and query. */
   readonly target: string;
-  readonly body: Uint8Array;
+  readonly body: Uint8Array | 'unread';
   readonly signatureInput: string;
   readonly signature: string;
   readonly contentDigest: string;
@@ -54,7 +54,8 @@ export const signatureBase = (request: Pick<RequestToVerify, 'method' | 'target'
 export const signerOf = (request: RequestToVerify, vaultKey: string, nowMs: number): SignedBy | undefined => {
   const input = INPUT.exec(request.signatureInput);
   const signature = SIGNATURE.exec(request.signature)?.[1];
-  if (!input || signature === undefined || input[6] !== vaultKey || request.contentDigest !== digestOf(request.body)) return undefined;
+  if (!input || signature === undefined || input[6] !== vaultKey) return undefined;
+  if (request.body !== 'unread' && request.contentDigest !== digestOf(request.body)) return undefined;
   const by: SignedBy = { created: Number(input[2]), expires: Number(input[3]), nonce: input[4]!, publicKey: input[5]! };
   const now = nowMs / 1000;
   const inTime = by.created <= now + CLOCK_AHEAD_SECONDS && by.expires > now && by.expires - by.created <= MAX_LIFE_SECONDS;

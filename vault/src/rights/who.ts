@@ -19,7 +19,8 @@ export interface ReceivedRequest {
   readonly method: string;
   readonly target: string;
   readonly headers: IncomingHttpHeaders;
-  readonly body: Uint8Array;
+  /** `unread`: whoever reads it later compares it with the header Content-Digest. */
+  readonly body: Uint8Array | 'unread';
 }
 export interface Door {
   readonly audience: Audience;

@@ -1,11 +1,28 @@
 /** What ends a document: its row, which has its key, then its file. */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Sql } from './database.ts';
+import { RECEIPT_DOMAIN } from '@scs/protocol/parse.ts';
+import { named, type Sql } from './database.ts';
+import { BROUGHT_BY, recordsTable } from './schema.ts';
+import { raiseVersion, recordsVersion } from './subjects.ts';
 
-/** `removeUnheld` removes the file. */
-export const dropDocument = (sql: Sql, account: bigint, document: string): Promise<void> =>
-  sql.run('DELETE FROM documents WHERE subject = $account::BIGINT AND document = $document', { account, document });
+/** Of the receipt in the document with this number. */
+export const dropRecordsOf = async (sql: Sql, id: bigint): Promise<void> => {
+  await sql.run(`DELETE FROM ${recordsTable(RECEIPT_DOMAIN)} WHERE ${named(BROUGHT_BY)} = -$id::BIGINT`, { id });
+  await raiseVersion(sql, recordsVersion(RECEIPT_DOMAIN));
+};
+
+/** A receipt in it goes too, with its records and a reward that is not fixed yet. `removeUnheld` removes the file. */
+export const dropDocument = async (sql: Sql, account: bigint, document: string): Promise<void> => {
+  const which = 'FROM documents WHERE subject = $account::BIGINT AND document = $document';
+  const [receipt] = await sql.rows(`SELECT id FROM receipts WHERE id IN (SELECT id ${which})`, { account, document });
+  await sql.run(`DELETE ${which}`, { account, document });
+  if (!receipt) return;
+  const id = receipt['id'] as bigint;
+  await dropRecordsOf(sql, id);
+  await sql.run('DELETE FROM receipts WHERE id = $id::BIGINT', { id });
+  await sql.run('UPDATE parse_tasks SET account = NULL, claimed = NULL, due = 0 WHERE id = $id::BIGINT', { id });
+};
 
 /** Removes files that no committed entry names. Runs as the writer, so that no transaction is making one. */
 export const removeUnheld = async (sql: Sql, folder: string): Promise<void> => {

@@ -1,7 +1,6 @@
 /**
  * Documents of subjects (a receipt's picture, a PDF): each a sealed file on the volume, with a key of its own that only the Vault's encrypted
- * file has. Where that key goes, the document is gone: erasing takes it with the records. For the operator and the subject alone: no slice
- * is given a document, since class `parse`, which would read them, is not served (K4).
+ * file has. Where that key goes, the document is gone: erasing takes it with the records. For the operator and the subject alone.
  */
 import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -18,7 +17,7 @@ import type { VaultStore } from './vault-store.ts';
 
 export const MAX_DOCUMENT_BYTES = 8 * 1024 ** 2;
 export const MAX_NAME_LENGTH = 200;
-/** Of one subject, and of all. */
+/** Of one subject, and of all. Receipts have limits of their own. */
 const MOST = { ofOne: 100n, ofAll: 100_000n };
 
 /** A record by the name that `mapping.key` gave it. */
@@ -70,17 +69,42 @@ const isRecordOf = async (sql: Sql, store: VaultStore, subject: bigint, { domain
   return found.length > 0;
 };
 const isFullOf = async (sql: Sql, subject: bigint): Promise<boolean> => {
-  const [count] = await sql.rows('SELECT count(*) AS everybody, count(*) FILTER (subject = $subject::BIGINT) AS one FROM documents', {
-    subject,
-  });
+  const [count] = await sql.rows(
+    'SELECT count(*) AS everybody, count(*) FILTER (subject = $subject::BIGINT) AS one FROM documents ANTI JOIN receipts USING (id)',
+    {
+      subject,
+    },
+  );
   return (count!['one'] as bigint) >= MOST.ofOne || (count!['everybody'] as bigint) >= MOST.ofAll;
+};
+
+export const documentName = (store: VaultStore, content: Uint8Array): string =>
+  createHmac('sha256', fromHex(store.keys.subjectKey)).update(content).digest('hex');
+
+/** Within a step of the writer. Gives the document's number, also if the subject had it before. */
+export const sealDocument = async (
+  sql: Sql,
+  store: VaultStore,
+  subject: bigint,
+  { content, name, of, time }: Omit<NewDocument, 'subject'>,
+): Promise<bigint> => {
+  const document = documentName(store, content);
+  const known = await rowOf(sql, subject, document);
+  if (known) return known['id'] as bigint;
+  const [id, key] = [newNumber(), randomBytes(32)];
+  await writeDurably(join(store.folders.documents, `${id}.sealed`), sealed(content, key));
+  await sql.append('documents', [
+    [subject, document, id, name, of?.domain ?? null, of?.record ?? null, BigInt(content.length), BigInt(time), Uint8Array.from(key)],
+  ]);
+  await appendJournal(sql, 'document', { account: subject, document, added: true });
+  return id;
 };
 
 /** Of a subject who is known here; the same content again is the same document, linked to the record if one is named. Throws StoreError and JournalError. */
 export const addDocument = async (store: VaultStore, { subject: name, content, of, ...given }: NewDocument): Promise<Added> => {
   if (content.length === 0) return { ok: false, code: 'DocumentEmpty' };
   if (content.length > MAX_DOCUMENT_BYTES) return { ok: false, code: 'DocumentTooLarge' };
-  const document = createHmac('sha256', fromHex(store.keys.subjectKey)).update(content).digest('hex');
+  const document = documentName(store, content);
   const add = async (sql: Sql): Promise<Added> => {
     const subject = await subjectId(sql, name);
     if (subject === undefined) return { ok: false, code: 'SubjectUnknown' };
@@ -91,13 +115,7 @@ export const addDocument = async (store: VaultStore, { subject: name, content, o
       return { ok: true, document };
     }
     if (await isFullOf(sql, subject)) return { ok: false, code: 'TooManyDocuments' };
-    const [id, key] = [newNumber(), randomBytes(32)];
-    await writeDurably(join(store.folders.documents, `${id}.sealed`), sealed(content, key));
-    const [bytes, time] = [BigInt(content.length), BigInt(given.time)];
-    await sql.append('documents', [
-      [subject, document, id, given.name, of?.domain ?? null, of?.record ?? null, bytes, time, Uint8Array.from(key)],
-    ]);
-    await appendJournal(sql, 'document', { account: subject, document, added: true });
+    await sealDocument(sql, store, subject, { ...given, content, of });
     return { ok: true, document };
   };
   return store.write('import document', add, content.length);

@@ -10,8 +10,9 @@ import { named, type Sql } from './database.ts';
 import { BROUGHT_BY, recordsTable, type Column } from './schema.ts';
 import type { VaultStore } from './vault-store.ts';
 
-/** SQL that puts each record `r` beside its import `i`; records of before imports were noted have none. */
-export const ORIGINS = `LEFT JOIN (SELECT id AS ${named(BROUGHT_BY)}, time AS "import/time", file AS "import/file" FROM import_reports) i
+/** SQL that puts each record `r` beside its import or its receipt's picture `i`; records of before imports were noted have none. */
+export const ORIGINS = `LEFT JOIN (SELECT id AS ${named(BROUGHT_BY)}, time AS "import/time", file AS "import/file" FROM import_reports
+  UNION ALL SELECT -id, time, name FROM documents) i
   ON i.${named(BROUGHT_BY)} = r.${named(BROUGHT_BY)}`;
 
 const filled = (columns: readonly Column[]): string =>
@@ -48,7 +49,7 @@ export const qualityBy = async (sql: Sql, store: VaultStore): Promise<ReadonlyMa
     const rows = await sql.rows(
       `SELECT r.${named(BROUGHT_BY)} AS import, p.address, count(*) AS records, avg(${daysOld(columns)})::DOUBLE AS days,
           (sum(${filled(columns)}) * 10000 // greatest(1, count(*) * ${columns.length}))::INTEGER AS completeness
-         FROM ${recordsTable(domain)} r JOIN producers p ON p.id = r.producer ${ORIGINS} WHERE r.${named(BROUGHT_BY)} IS NOT NULL GROUP BY 1, 2
+         FROM ${recordsTable(domain)} r JOIN producers p ON p.id = r.producer ${ORIGINS} WHERE r.${named(BROUGHT_BY)} > 0 GROUP BY 1, 2
          QUALIFY row_number() OVER (PARTITION BY import ORDER BY records DESC, address) <= ${MOST_LISTED} ORDER BY records DESC, address`,
     );
     for (const row of rows) {

@@ -25,6 +25,9 @@ import { named, type Database, type Row, type Sql } from './database.ts';
  * erasures      when an account was erased, by the journal's sequence, in milliseconds, and by the last reservation before it (C4)
  * own_revocations       who revoked a usage by their own word, which no file overrules (C4)
  * documents     of subjects: each a sealed file named by `id`, with its key; gone when erased
+ * receipts      what was read in the document `id`; `reading` and `nonce` open the commitment of its task
+ * parse_tasks   evidence of each reading, the masters' verdict, and what it earned (K4)
+ * receipt_files files of the enterprise's folders that were read, by a keyed hash
  * later_records whose records of a file came after it, and at which sequence; 0 is not yet
  */
 const migrations: readonly (readonly string[])[] = [
@@ -121,6 +124,16 @@ const migrations: readonly (readonly string[])[] = [
     'CREATE TABLE feature_values (task VARCHAR NOT NULL, id BIGINT NOT NULL, took_part BOOLEAN NOT NULL, numbers BLOB NOT NULL)',
   ],
   ['ALTER TABLE import_reports ADD COLUMN notes VARCHAR'],
+  [
+    `CREATE TABLE receipts (
+       id BIGINT NOT NULL, subject BIGINT NOT NULL, state VARCHAR NOT NULL, message VARCHAR, fields VARCHAR NOT NULL, purchase VARCHAR,
+       reading VARCHAR NOT NULL, nonce VARCHAR NOT NULL)`,
+    `CREATE TABLE parse_tasks (
+       task VARCHAR NOT NULL, subject BIGINT NOT NULL, id BIGINT, time BIGINT NOT NULL, by_person BOOLEAN NOT NULL, due BIGINT NOT NULL,
+       enclave VARCHAR, bare VARCHAR NOT NULL, claimed VARCHAR,
+       account VARCHAR, verdict VARCHAR, epoch BIGINT, height BIGINT, score BIGINT, earned BIGINT)`,
+    'CREATE TABLE receipt_files (file VARCHAR NOT NULL)',
+  ],
 ];
 export const SCHEMA_VERSION = migrations.length;
 

@@ -152,7 +152,12 @@ export class VaultStore {
     this.#held = await this.database.read(domainsHeld);
   }
   #recordTables(): readonly string[] {
-    return ['documents', ...[...this.#held.keys()].flatMap((domain) => [recordsTable(domain), keysTable(domain)])];
+    return [
+      'documents',
+      'receipts',
+      'parse_tasks',
+      ...[...this.#held.keys()].flatMap((domain) => [recordsTable(domain), keysTable(domain)]),
+    ];
   }
 
   get vault(): string {

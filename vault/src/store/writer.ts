@@ -36,6 +36,7 @@ interface Waiting {
 
 /** Steps that leave reservations and charges as they are. */
 const KEEPING: ReadonlySet<string> = new Set([
+  'import receipt',
   'look',
   'consent',
   'erase',

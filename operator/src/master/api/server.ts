@@ -41,6 +41,7 @@ const fromEnterprises: ReadonlySet<Command['type']> = new Set([
   'enclave.ready',
   'slice.release',
   'vault.dividends',
+  'parse.batch',
   'set.report',
   'review.replayed',
   'aggregate.evidence',
@@ -94,6 +95,8 @@ export const mastersService = (
 ): UntypedServiceImplementation => {
   const mustSee = (identity: string, key: string): void => {
     const enterprise = enterpriseOf(identity);
+    // K4: enterprises have the key of these marks, and could try receipts against them.
+    if (enterprise && key.startsWith('index/marks/')) throw denied('only masters read the marks of receipts');
     const uid = /^(?:task|envelope)\/(.+)$/.exec(key)?.[1];
     const record = uid === undefined ? undefined : tasks.record(uid);
     if (enterprise && record && !concerns(record, enterprise)) throw denied('you have no part in that task');

@@ -1,0 +1,79 @@
+/** For tests: a group that reads receipts, a reader's enclave, and what it signs. */
+import type { Catalogue } from '../catalogue.ts';
+import { DEFAULT_ECONOMY } from '../economy.ts';
+import { hex, utf8 } from '../encoding/bytes.ts';
+import { sha256Hex } from '../encoding/hash.ts';
+import { signStatement } from '../evidence.ts';
+import type { Genesis } from '../genesis.ts';
+import { readerIdentity, RECEIPT_DOMAIN, type ReaderEnclave } from '../parse.ts';
+import { THIRD_PROTOCOL } from '../protocol-version.ts';
+import type { ReadReceipt } from '../reading.ts';
+import { attest } from '../simulated-enclave.ts';
+import { aCatalogue, aGenesis, aPolicy, chipOf, MEASUREMENT } from './genesis.ts';
+import { digestOf, testKey } from './keys.ts';
+import { anOffer } from './statements.ts';
+
+const KEY = utf8('what the Vaults of the tests share');
+export const DIGEST_KEY = hex(KEY);
+
+const withReceipts = ({ domains, canonicalAttributes, queryAttributes }: Catalogue): Catalogue => {
+  const about = { domain: RECEIPT_DOMAIN, state: 'active', description: 'Of receipts.' } as const;
+  const types = { day: 'date', city: 'string', merchant: 'string', item: 'string', cents: 'integer' } as const;
+  const word = (name: string, values: string[]) => ({
+    ...about,
+    name: `known_${name}`,
+    derivation: { kind: 'boolean' as const, from: `receipt.${name}`, values },
+    granularity: {},
+    groupable: false,
+  });
+  return {
+    domains: [...domains, { ...domains.find(({ name }) => name === 'retail.purchase')!, name: RECEIPT_DOMAIN }],
+    canonicalAttributes: [
+      ...canonicalAttributes,
+      ...Object.entries(types).map(([name, type]) => ({ ...about, name: `receipt.${name}`, type, directlyQueryable: false })),
+    ],
+    queryAttributes: [
+      ...queryAttributes,
+      word('item', ['latte', 'tea', 'bubble tea']),
+      word('city', ['Singapore']),
+      word('merchant', ['Luckin Coffee']),
+    ],
+  };
+};
+
+/** The pot of an epoch has 9,000 base units, and a producer gets 5,000 at most. */
+export const aReadingGenesis = (tasksPerEpoch = 1000): Genesis => {
+  const economy = { ...DEFAULT_ECONOMY, quality: { ...DEFAULT_ECONOMY.quality, pot: 9_000n, cap: 5_000n } };
+  const policy = { ...aPolicy(), economy, parse: { tasksPerEpoch, digestKey: sha256Hex(KEY) } };
+  return aGenesis({ protocolVersion: THIRD_PROTOCOL, catalogue: withReceipts(aCatalogue()), policy });
+};
+export const aReadingOffer: typeof anOffer = (vault, changes) =>
+  anOffer(vault, { domains: [...anOffer(vault).domains, { name: RECEIPT_DOMAIN, usages: ['marketing'], classes: ['parse'] }], ...changes });
+
+export const sure = <T>(value: T) => ({ value, confidence: 99 });
+/** Of the day before the genesis. */
+export const aReceipt = (change: Partial<ReadReceipt> = {}): ReadReceipt => ({
+  kind: 'receipt',
+  format: 'jpeg',
+  pages: 1,
+  text: 'LUCKIN COFFEE PTE LTD\n1 Raffles Place, Singapore',
+  merchant: sure('LUCKIN COFFEE PTE LTD'),
+  date: sure('2025-12-31'),
+  time: sure('08:15'),
+  total: sure(1050),
+  items: [
+    { name: 'ICED LATTE L', quantity: 1, cents: 650, confidence: 99 },
+    { name: 'Steamed bun', quantity: 2, cents: 400, confidence: 99 },
+  ],
+  ...change,
+});
+
+export const aReader = (genesis: string, vault: string, { sealKey = digestOf('seal'), measurement = MEASUREMENT } = {}) => {
+  const { seed, publicKey: signKey } = testKey(`reader ${vault} ${sealKey}`);
+  const own = { program: digestOf('reader'), signKey, sealKey };
+  const enclave: ReaderEnclave = {
+    ...own,
+    attestation: attest(chipOf(vault.split('/')[0]!), readerIdentity(own, vault, genesis), measurement),
+  };
+  return { enclave, sign: (statement: object): string => signStatement(seed, 'parse.evidence', genesis, statement) };
+};

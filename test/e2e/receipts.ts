@@ -1,0 +1,55 @@
+/** Receipts on the cluster (T1, K4): two Vaults get readers, and two people hand in the same receipt. */
+import { expect } from 'vitest';
+import { pdfOf } from '@scs/executor/testing/receipt-pictures.ts';
+import { testKey } from '@scs/protocol/testing/keys.ts';
+import { Receipt, ReceiptList } from '@scs/vault/rights/receipts-api.ts';
+import type { Scene } from '../demo/scenario.ts';
+import { until } from '../demo/system.ts';
+import { ask } from './sovereignty/coupons.ts';
+import { issuer, MARKS_KEY } from './sovereignty/script.ts';
+
+const WAIT_MS = 180_000;
+const READING = [
+  { op: 'add', path: '/spec/domains/0/classes/-', value: 'parse' },
+  { op: 'add', path: '/spec/receipts', value: { digestSecret: 'receipt-marks' } },
+];
+
+export const receiptsAreRead = async ({ kubectl }: Pick<Scene<unknown>, 'kubectl'>): Promise<void> => {
+  const tasks = await kubectl('get', 'tasks', '-A', '-o', 'name');
+  for (const name of ['alder', 'birch']) {
+    await kubectl('create', 'secret', 'generic', 'receipt-marks', '-n', name, `--from-literal=key=${MARKS_KEY}`);
+    await kubectl('patch', 'vault', 'shoppers', '-n', name, '--type=json', '-p', JSON.stringify(READING));
+  }
+  const date = new Date().toISOString().slice(0, 10);
+  const rows = [['LUCKIN COFFEE'], [`${date} 08:15`], ['Iced Latte', '6.50'], ['Green Tea', '4.00'], ['TOTAL', '10.50']] as const;
+
+  const handIn = async (name: string, font: number): Promise<Receipt['reward']> => {
+    const headers = { authorization: `Bearer ${await issuer.token({ sub: 'dora' })}`, 'content-type': 'application/json' };
+    const asks = async (method: string, path: string, body?: string): Promise<unknown> => {
+      const url = `https://vault-shoppers-rights.${name}.svc/v1/${path}`;
+      const { status, text } = await ask(kubectl, { url, method, headers, ...(body !== undefined && { body }) });
+      expect(status, text).toBe(200);
+      return JSON.parse(text);
+    };
+    await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=create', '--timeout=60s');
+    await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=condition=Ready', '--timeout=180s');
+    await until(`the subjects' service of ${name}`, WAIT_MS, () => asks('GET', 'receipts').catch(() => undefined));
+    await asks('PUT', 'consents/personal', '{"state":"granted"}');
+    const { document, fields } = Receipt.parse(await asks('POST', 'receipts?name=coffee.pdf', pdfOf([rows], font).toString()));
+    expect([fields.date?.value, fields.total?.value]).toEqual([date, 1050]);
+    const items = fields.items.map(({ confidence: _, ...item }) => item);
+    await asks('PUT', `receipts/${document}`, JSON.stringify({ date, total: 1050, items, account: testKey(name).address }));
+    expect(await asks('GET', 'held')).toMatchObject({ domains: [{ total: '2' }], documents: [{ name: 'coffee.pdf' }] });
+    return until(`the masters' verdict at ${name}`, WAIT_MS, async () => {
+      const [receipt] = ReceiptList.parse(await asks('GET', 'receipts')).receipts;
+      return receipt?.task.height === undefined ? undefined : receipt.reward;
+    });
+  };
+  const rewards = await Promise.all([handIn('alder', 0), handIn('birch', 1)]);
+  expect(rewards.filter(({ score = 0 }) => score >= 8_000)).toHaveLength(1);
+  expect(rewards.filter(({ message }) => message.includes('handed in before'))).toHaveLength(1);
+  expect(await kubectl('get', 'tasks', '-A', '-o', 'name')).toBe(tasks);
+  for (const name of ['alder', 'birch'])
+    for (const pod of ['reader-shoppers-0', 'vault-shoppers-0'])
+      expect(await kubectl('logs', '-n', name, pod, '--all-containers')).not.toMatch(/latte|dora/i);
+};

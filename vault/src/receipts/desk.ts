@@ -1,0 +1,110 @@
+/**
+ * Where reader slices fetch pictures (rules A2, A3, C5). A picture is sealed to an enclave whose
+ * attestation the Vault has checked, and an answer counts only with that enclave's evidence.
+ */
+import { randomBytes, randomUUID } from 'node:crypto';
+import { create } from '@bufbuild/protobuf';
+import { decodeCanonical, encodeCanonical, statementFits } from '@scs/protocol';
+import { ParseAnswer, parseCommitment, type ParseOrder } from '@scs/protocol/parse-work.ts';
+import { ReaderEnclave } from '@scs/protocol/parse.ts';
+import { generateSealKey, open, sealContext, unpackSealed } from '@scs/proto';
+import { SealedPictureSchema, type SealedPicture } from '@scs/proto/gen/scs/v1/reading_pb.ts';
+import { sleep } from '@scs/proto/program/clock.ts';
+import { Refused } from '../rights/problem.ts';
+
+export interface Parsed extends ParseAnswer {
+  readonly enclave: ReaderEnclave;
+  readonly nonce: string;
+}
+interface Job {
+  readonly id: string;
+  readonly picture: Uint8Array;
+  readonly order: ParseOrder;
+  /** A person waits for it. */
+  readonly isUrgent: boolean;
+  readonly done: PromiseWithResolvers<Uint8Array>;
+  reader?: ReaderEnclave;
+}
+const POLL_MS = 5_000;
+/** For a reader to take a picture, and to answer. */
+const TAKEN_MS = 60_000;
+export const ANSWERED_MS = 300_000;
+
+export class Desk {
+  readonly #genesisDigest: string;
+  readonly #problemOf: (enclave: ReaderEnclave) => Promise<string | undefined>;
+  readonly #jobs = new Map<string, Job>();
+  readonly #idle = new Set<AbortController>();
+  #heardAt = -Infinity;
+
+  constructor(genesisDigest: string, problemOf: (enclave: ReaderEnclave) => Promise<string | undefined>) {
+    this.#genesisDigest = genesisDigest;
+    this.#problemOf = problemOf;
+  }
+
+  get hasReader(): boolean {
+    return performance.now() - this.#heardAt < 2 * POLL_MS || this.#jobs.values().some(({ reader }) => reader);
+  }
+
+  /** Throws Refused: ReaderAway or ReaderFailed. */
+  async read(picture: Uint8Array, terms: Pick<ParseOrder, 'day' | 'digestKey'>, isUrgent: boolean): Promise<Parsed> {
+    if (!this.hasReader) throw new Refused('ReaderAway');
+    const reply = await generateSealKey();
+    const order = { ...terms, nonce: randomBytes(32).toString('hex'), replyKey: reply.publicKey };
+    const job: Job = { id: randomUUID(), picture, order, isUrgent, done: Promise.withResolvers() };
+    const giveUp = (): void => job.done.reject(new Refused('ReaderAway'));
+    using _taken = setTimeout(() => job.reader ?? giveUp(), TAKEN_MS).unref();
+    using _answered = setTimeout(giveUp, ANSWERED_MS).unref();
+    this.#jobs.set(job.id, job);
+    for (const idle of this.#idle) idle.abort();
+    const sealed = await job.done.promise.finally(() => this.#jobs.delete(job.id));
+    const parsed = await this.#opened(job, reply.privateKey, sealed).catch(() => undefined);
+    if (!parsed) throw new Refused('ReaderFailed');
+    return parsed;
+  }
+
+  async #opened({ order: { nonce }, picture, reader }: Job, key: string, sealed: Uint8Array): Promise<Parsed | undefined> {
+    if (!reader) return undefined;
+    const answer = ParseAnswer.parse(decodeCanonical(await open(key, 'parse-answer', unpackSealed(sealed))));
+    const task = parseCommitment(nonce, picture, answer.reading);
+    const holds = [answer.bare, answer.claimed ?? answer.bare].every(
+      ({ signature, ...said }) =>
+        said.task === task && statementFits(reader.signKey, 'parse.evidence', this.#genesisDigest, said, signature),
+    );
+    return holds ? { ...answer, enclave: reader, nonce } : undefined;
+  }
+
+  /** The reader's next task, or none after some seconds. Throws Refused for an enclave that is not believed. */
+  async next(enclave: Uint8Array, gone: AbortSignal): Promise<SealedPicture> {
+    const reader = ReaderEnclave.parse(decodeCanonical(enclave));
+    const problem = await this.#problemOf(reader);
+    if (problem !== undefined) throw new Refused('NotPermitted', `AttestationInvalid: ${problem}`);
+    this.#heardAt = performance.now();
+    if (!this.#firstFor(reader)) {
+      const idle = new AbortController();
+      this.#idle.add(idle);
+      await sleep(POLL_MS, AbortSignal.any([idle.signal, gone]));
+      this.#idle.delete(idle);
+    }
+    const job = gone.aborted ? undefined : this.#firstFor(reader);
+    if (!job) return create(SealedPictureSchema);
+    job.reader = reader;
+    const context = await sealContext(reader.sealKey, 'parse-order');
+    const order = await context.seal(encodeCanonical(job.order));
+    return create(SealedPictureSchema, { job: job.id, enc: context.enc, order, picture: await context.seal(job.picture) });
+  }
+
+  /** A reader that asks while it has a task has lost that one, and gets it again. */
+  #firstFor({ signKey }: ReaderEnclave): Job | undefined {
+    const free = [...this.#jobs.values()].filter(({ reader }) => !reader || reader.signKey === signKey);
+    return free.find(({ isUrgent }) => isUrgent) ?? free[0];
+  }
+
+  handIn(job: string, answer: Uint8Array): void {
+    const taken = this.#jobs.get(job);
+    if (!taken) return;
+    this.#heardAt = performance.now();
+    this.#jobs.delete(job);
+    taken.done.resolve(answer);
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * An enterprise's folders of pictures (rule T1): each file below `<path>/<subject>/` is read once.
+ * A pass that is cut short goes on with the files that are left.
+ */
+import { createHmac } from 'node:crypto';
+import { readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ReceiptsSpec } from '@scs/protocol/resources/receipts.ts';
+import { ImportError } from '@scs/proto/files/import-error.ts';
+import { sleep } from '@scs/proto/program/clock.ts';
+import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
+import type { Progress } from '../import/import.ts';
+import { namesBelow, within, type SourcePlaces } from '../import/sources.ts';
+import { Refused } from '../rights/problem.ts';
+import { MAX_DOCUMENT_BYTES, MAX_NAME_LENGTH } from '../store/documents.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import type { Receipts } from './receipts.ts';
+
+type Folder = ReceiptsSpec['folders'][number];
+interface File {
+  /** Relative to the folder. */
+  readonly name: string;
+  readonly bytes: number;
+  readonly read: () => Promise<Uint8Array>;
+}
+export interface FoldersOptions {
+  readonly store: VaultStore;
+  readonly receipts: Receipts;
+  readonly spec: ReceiptsSpec;
+  readonly enterprise: string;
+  readonly places: SourcePlaces;
+  readonly log: Logger;
+}
+const EVERY_MS = 600_000;
+const RETRY_MS = 15_000;
+const PROGRESS_MS = 2_000;
+/** Files of one folder that are named with the reason why they were left out. */
+const MOST_NAMED = 20;
+const HIDDEN = /(^|\/)(\.|Thumbs\.db$|desktop\.ini$|$)/;
+const OUTCOMES = { kept: 'kept', read: 'to be checked by their person', document: 'kept as documents', left: 'left out' } as const;
+
+const filesOf = async ({ path, s3 }: Folder, places: SourcePlaces): Promise<readonly File[]> => {
+  const files: File[] = [];
+  if (s3) {
+    const [bucket, prefix] = [places.bucket(s3), path.replace(/\/?$/, '/')];
+    for await (const { name, bytes } of bucket.list(prefix)) {
+      const read = async () => (bytes === 0 ? new Uint8Array() : bucket.range(name, 0, bytes - 1, (await bucket.stat(name)).etag));
+      files.push({ name: name.slice(prefix.length), bytes, read });
+    }
+    return files;
+  }
+  const { folder } = places;
+  if (folder === undefined) throw new ImportError('FileMissing', 'spec.receipts.folders needs spec.importVolumeClaim');
+  const root = await within(folder, path);
+  for (const name of await namesBelow(root)) {
+    const found = await stat(join(root, name)).catch(() => undefined);
+    if (found?.isFile()) files.push({ name, bytes: found.size, read: async () => readFile(await within(folder, join(path, name))) });
+  }
+  return files;
+};
+
+export class Folders {
+  readonly #o: FoldersOptions;
+  readonly #watchers = new Set<Progress>();
+  /** Why files could not be read. Each start tries them once. */
+  readonly #unreadable = new Map<string, string>();
+  #pass: Promise<void> | undefined;
+  #signal: AbortSignal | undefined;
+
+  constructor(options: FoldersOptions) {
+    this.#o = options;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    this.#signal = signal;
+    while (!signal.aborted)
+      try {
+        await this.read(() => undefined);
+        await sleep(EVERY_MS, signal);
+      } catch (error) {
+        this.#o.log.warn({ code: errorCode(error) }, 'the folders of receipts are not read; trying again');
+        await sleep(RETRY_MS, signal);
+      }
+  }
+
+  /** Begins a pass, or follows the one under way. Its lines name people. Throws Refused, ImportError and CloudError. */
+  async read(progress: Progress): Promise<void> {
+    this.#watchers.add(progress);
+    this.#pass ??= this.#readAll().finally(() => (this.#pass = undefined));
+    await this.#pass.finally(() => this.#watchers.delete(progress));
+  }
+
+  /** A folder that fails holds up no other. */
+  async #readAll(): Promise<void> {
+    const failures: unknown[] = [];
+    for (const folder of this.#o.spec.folders) await this.#readFolder(folder).catch((error: unknown) => failures.push(error));
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #readFolder(folder: Folder): Promise<void> {
+    const { store, places, spec } = this.#o;
+    const say: Progress = (line) => this.#watchers.forEach((watcher) => watcher(`${folder.path}: ${line}`));
+    say('looking for files');
+    const all = (await filesOf(folder, places)).filter(({ name }) => !HIDDEN.test(name));
+    const known = new Set((await store.database.read((sql) => sql.rows('FROM receipt_files'))).map(({ file }) => file));
+    const files = all.filter((file) => !known.has(this.#keyOf(folder, file)));
+    say(`${all.length} files, ${all.length - files.length} of them read before`);
+
+    const counts = new Map<keyof typeof OUTCOMES, number>();
+    const began = performance.now();
+    let done = 0;
+    const summary = (): string =>
+      [`${done} of ${files.length}`, ...[...counts].map(([of, count]) => `${count} ${OUTCOMES[of]}`)].join(', ');
+    const minutesLeft = (): number => Math.ceil(((performance.now() - began) * (files.length - done)) / done / 60_000);
+    using _progress = setInterval(() => say(done === 0 ? summary() : `${summary()}; about ${minutesLeft()} min to go`), PROGRESS_MS);
+    const line = files.values();
+    const work = async (): Promise<void> => {
+      for (const file of line) {
+        this.#signal?.throwIfAborted();
+        const { outcome, why } = await this.#take(folder, file);
+        const count = (counts.get(outcome) ?? 0) + 1;
+        counts.set(outcome, count);
+        done++;
+        if (why !== undefined && count <= MOST_NAMED) say(`left out: ${JSON.stringify(file.name)}: ${why}`);
+      }
+    };
+    // One more than there are readers, so that none waits while a receipt is stored.
+    const ends = await Promise.allSettled(Array.from({ length: spec.readers + 1 }, work));
+    const failed = ends.find((end) => end.status === 'rejected');
+    say(`${failed ? 'stopped' : 'done'}: ${summary()}`);
+    if (failed) throw failed.reason;
+  }
+
+  /** Keyed, because it outlives the erasure of the person whom the file's name tells. */
+  #keyOf({ path, s3 }: Folder, { name, bytes }: File): string {
+    const file = JSON.stringify([s3?.bucket, s3?.prefix, path, name, bytes]);
+    return createHmac('sha256', this.#o.store.keys.subjectKey).update(file).digest('hex').slice(0, 32);
+  }
+
+  async #take(folder: Folder, file: File): Promise<{ readonly outcome: keyof typeof OUTCOMES; readonly why?: string }> {
+    const { store, receipts, enterprise } = this.#o;
+    const left = (why: string) => ({ outcome: 'left', why }) as const;
+    const [subject = '', ...rest] = file.name.split('/');
+    const [key, name] = [this.#keyOf(folder, file), rest.at(-1)?.slice(-MAX_NAME_LENGTH)];
+    if (name === undefined) return left('It belongs to nobody. Put it into a folder that is named after its subject.');
+    if (file.bytes > MAX_DOCUMENT_BYTES) return left(`It has more than ${MAX_DOCUMENT_BYTES / 1024 ** 2} MiB.`);
+    if (this.#unreadable.has(key)) return left(this.#unreadable.get(key)!);
+    try {
+      await receipts.requireConsent(subject);
+      const { state } = await receipts.add({ subject, name, content: await file.read(), producer: folder.producer ?? enterprise });
+      await store.database.write((sql) => sql.append('receipt_files', [[key]]));
+      return { outcome: state };
+    } catch (error) {
+      const code = errorCode(error);
+      if (['EACCES', 'FileMissing', 'CloudMissing'].includes(code)) return left(`The Vault can't open it (${code}).`);
+      if (!(error instanceof Refused)) throw error;
+      if (code === 'PictureUnreadable' || code === 'ReaderFailed') this.#unreadable.set(key, error.detail);
+      else if (code !== 'ConsentMissing' && code !== 'TooManyDocuments') throw error;
+      return left(error.detail);
+    }
+  }
+}

@@ -1,0 +1,222 @@
+/** Receipts from the upload to the reward (T1, K1, K4, C4). The "pictures" here are the JSON of what is read in them. */
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { encodeCanonical, utf8 } from '@scs/protocol';
+import { Reading } from '@scs/protocol/reading.ts';
+import { testKey } from '@scs/protocol/testing/keys.ts';
+import { aReader, aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts';
+import { S3Bucket } from '../cloud/s3.ts';
+import { Dividends } from '../dividends/dividends.ts';
+import { Receipt } from '../rights/receipts-api.ts';
+import { ENTERPRISE, OURS } from '../testing/a-group.ts';
+import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
+import { openRights, send, signed, type Sent } from '../testing/a-rights.ts';
+import { access, Moto, REGION } from '../testing/moto.ts';
+import { Folders } from './folders.ts';
+
+const [ANN, BEN] = [testKey('ann'), testKey('ben')];
+const CAT: Reading = { kind: 'no_receipt', format: 'png', pages: 1, text: '', message: 'It shows no receipt.' };
+const TORN: Reading = { kind: 'unreadable', cause: 'damaged', message: 'The file ends early.' };
+const CORRECTION = {
+  merchant: 'Luckin coffee',
+  date: '2025-12-30',
+  total: 700,
+  items: [{ name: 'Bubble-Tea "XL"', quantity: 1, cents: 700 }],
+};
+const at = (time: string): Reading => aReceipt({ time: sure(time) });
+
+const aScene = async (manifest: object = {}, genesis = aReadingGenesis()) => {
+  const vault = await aReadingVault(genesis, manifest);
+  const { receipts } = vault;
+  const reader = await aCannedReader(vault, (picture) => Reading.parse(JSON.parse(Buffer.from(picture).toString())));
+  const add = (subject: string, reading: Reading) => receipts.add({ subject, name: 'a.jpg', content: utf8(JSON.stringify(reading)) });
+  const keep = async (subject: string, reading: Reading, account?: string) =>
+    receipts.keep(subject, (await add(subject, reading)).document, { ...CORRECTION, account });
+  return { ...vault, reader, add, keep };
+};
+
+describe("the person's way", () => {
+  test('T1, C4: upload, check, correct and remove, over HTTPS', async () => {
+    const { folder, store, manifest, receipts, recordsOf } = await aScene({ rights: { tlsSecret: 'c', subjectKeys: true } });
+    for (const [subject, { publicKey }] of Object.entries({ ann: ANN, ben: BEN }))
+      await store.addKey({ subject, publicKey, by: 'operator' });
+    let now = Date.now();
+    const server = await openRights(folder, store, manifest, { receipts, now: () => now });
+    onTestFinished(() => server.close());
+    const ask = (sent: Sent, { seed } = ANN, instead: Partial<Sent> = {}) => {
+      now += 10_000;
+      const headers = { ...signed(sent, { seed, vaultKey: store.keys.publicKey, nonce: `nonce-${now}`, now }), ...instead.headers };
+      return send(server.port, { ...sent, ...instead, headers });
+    };
+    const upload = { method: 'POST', path: '/v1/receipts?name=IMG_1.jpg', body: JSON.stringify(aReceipt()).padEnd(100_000) };
+    expect((await send(server.port, { ...upload, body: 'x' })).status).toBe(401);
+    expect((await ask(upload, ANN, { body: JSON.stringify(CAT) })).status).toBe(401);
+    const tooLarge = await ask(upload, ANN, { body: '', headers: { 'content-length': '9000000' } });
+    expect(tooLarge.json).toMatchObject({ code: 'BodyTooLarge', detail: 'It has more than 8 MiB.' });
+    expect((await ask({ ...upload, body: JSON.stringify(TORN) })).json).toMatchObject({ status: 422, detail: 'The file ends early.' });
+
+    const read = Receipt.parse((await ask(upload)).json);
+    expect(read).toMatchObject({
+      state: 'read',
+      fields: { total: sure(1050), city: { value: 'Singapore' } },
+      reward: { state: 'waiting' },
+    });
+    expect((await ask(upload)).json).toEqual(read);
+    expect(await recordsOf('ann')).toEqual([]);
+    expect((await ask({ path: `/v1/documents/${read.document}` })).text).toBe(upload.body);
+    const [file] = await readdir(store.folders.documents);
+    expect((await readFile(join(store.folders.documents, file!))).includes('LUCKIN')).toBe(false);
+
+    const path = `/v1/receipts/${read.document}`;
+    const put = (change: object, who = ANN) => ask({ method: 'PUT', path, body: JSON.stringify({ ...CORRECTION, ...change }) }, who);
+    expect((await put({}, BEN)).status).toBe(404);
+    expect((await ask({ method: 'DELETE', path }, BEN)).status).toBe(404);
+    expect((await put({ items: [{ name: 'x', quantity: 1, cents: 4.5 }] })).text).toContain('items.0.cents');
+    expect((await put({ date: '2062-01-01' })).text).toContain('date: must be');
+    expect((await put({ items: [] })).json).toMatchObject({ state: 'kept' });
+    expect(await recordsOf('ann')).toMatchObject([{ 'receipt.item': null, 'receipt.cents': '700' }]);
+    await put({});
+    expect(await recordsOf('ann')).toMatchObject([
+      { 'receipt.item': 'bubble tea', 'receipt.merchant': 'Luckin Coffee', 'receipt.day': '2025-12-30', importedFrom: 'IMG_1.jpg' },
+    ]);
+    expect((await ask({ method: 'DELETE', path })).json).toEqual({ receipts: [], total: 0, earned: '0' });
+    expect([await recordsOf('ann'), await readdir(store.folders.documents)]).toEqual([[], []]);
+  });
+
+  test('what is no receipt is a document, and a second picture of a receipt is not kept', async () => {
+    const { add, keep } = await aScene();
+    expect(await add('ann', CAT)).toMatchObject({ state: 'document', message: 'It shows no receipt.', reward: { state: 'none' } });
+    await keep('ann', aReceipt());
+    await expect(keep('ann', aReceipt({ format: 'png' }))).rejects.toThrow('ReceiptKnown');
+  });
+
+  test('C4: nothing is left of who erases, even while a picture is read', async () => {
+    const { add, keep, reader, store } = await aScene();
+    await expect(add('nobody', CAT)).rejects.toThrow('ConsentMissing');
+    await keep('ann', aReceipt(), ANN.address);
+    reader.answers = (answer) => store.erase('ann').then(() => answer);
+    await expect(add('ann', CAT)).rejects.toThrow('ConsentMissing');
+    for (const table of ['receipts', 'parse_tasks', 'documents', '"records/retail.receipt"'])
+      expect(await store.database.read((sql) => sql.rows(`FROM ${table}`))).toEqual([]);
+  });
+});
+
+describe('as a task', () => {
+  test("K1: a person's quota comes back after a day, and the Vault's with the epoch", async () => {
+    const { add, clock, receipts, world, genesis } = await aScene({ receipts: { perPersonPerDay: 1 } }, aReadingGenesis(2));
+    await receipts.remove('ann', (await add('ann', CAT)).document);
+    await expect(add('ann', CAT)).rejects.toHaveProperty('detail', expect.stringContaining('24 hours'));
+    clock.now += 86_400_000;
+    await add('ann', CAT);
+    await expect(add('ben', CAT)).rejects.toHaveProperty('detail', expect.stringContaining('epoch'));
+    await receipts.turn();
+    await expect(add('ben', CAT)).rejects.toThrow('QuotaExceeded');
+    world.advance(genesis.policy.epoch.lengthMs);
+    await receipts.turn();
+    await add('ben', CAT);
+  });
+
+  test.each([
+    ["another Vault's", 'birch/shoppers', {}, []],
+    ['not in the policy', OURS, { measurement: 'a'.repeat(96) }, []],
+    ['not in the manifest', OURS, {}, ['a'.repeat(96)]],
+  ])('A2: a reader that is %s gets no picture', async (_, vault, change, measurements) => {
+    const { receipts, genesisDigest } = await aReadingVault(aReadingGenesis(), { measurements });
+    const asked = receipts.desk.next(encodeCanonical(aReader(genesisDigest, vault, change).enclave), AbortSignal.abort());
+    await expect(asked).rejects.toHaveProperty('detail', expect.stringContaining('AttestationInvalid'));
+    await expect(receipts.add({ subject: 'ann', name: 'a', content: utf8('a') })).rejects.toThrow('ReaderAway');
+  });
+
+  test('A3: a reading that the evidence does not commit to is not stored', async () => {
+    const { add, reader } = await aScene();
+    reader.answers = (answer) => ({ ...answer, reading: aReceipt() });
+    await expect(add('ann', CAT)).rejects.toThrow('ReaderFailed');
+  });
+
+  test('K4: one batch whose reply is lost, then rewards by score and cap, under the root of dividends', async () => {
+    const scene = await aScene();
+    const { keep, receipts, masters, world, genesis, clock } = scene;
+    for (const time of ['08:00', '09:00']) await keep('ann', at(time), ANN.address);
+    for (const time of ['09:00', '10:00']) await keep('ben', at(time), BEN.address);
+    await keep('ben', at('11:00'));
+    clock.now += 86_400_000;
+    masters.after = () => {
+      throw new Error('the reply was lost');
+    };
+    await expect(receipts.turn()).rejects.toThrow('lost');
+    masters.after = () => undefined;
+    await receipts.turn();
+    expect(masters.submitted).toHaveLength(1);
+    expect(JSON.stringify(masters.submitted)).not.toMatch(new RegExp(`luckin|latte|"ann"|2025-|${ANN.address.slice(2)}`, 'i'));
+    expect(world.state.must('parse', OURS).last.map(({ verdict }) => verdict)).toEqual([
+      'Scored',
+      'Scored',
+      'Duplicate',
+      'Scored',
+      'Unclaimed',
+    ]);
+
+    world.leaveOver(10_000n);
+    world.mint(1n);
+    world.observe();
+    world.advance(genesis.policy.epoch.lengthMs);
+    const dividends = new Dividends(scene);
+    await dividends.turn();
+    expect((await dividends.earnedBy(ANN.address)).claims).toMatchObject([{ amount: 5_000n }]);
+    expect((await dividends.earnedBy(BEN.address)).claims).toMatchObject([{ amount: 3_000n }]);
+    expect(await receipts.list('ann')).toMatchObject({ earned: '5000', account: ANN.address });
+    expect((await receipts.list('ben')).receipts.map(({ reward }) => reward.amount ?? reward.state)).toEqual(['none', '3000', 'none']);
+  });
+});
+
+test.each(['volume', 'bucket'])(
+  "T1: an enterprise's folder on a %s is read once, and says what it left out",
+  { timeout: 120_000 },
+  async (kind) => {
+    const moto = kind === 'bucket' ? await Moto.start() : undefined;
+    onTestFinished(() => moto?.stop());
+    await moto?.bucket('scans');
+    const s3 = moto && { bucket: 'scans', prefix: 'p/', region: REGION, endpoint: moto.endpoint };
+    const scene = await aScene({ receipts: { perPersonPerDay: 0, folders: [{ path: 'in', s3 }] } });
+    const { folder, store, manifest, recordsOf } = scene;
+    const blurred = aReceipt({ total: { value: 1, confidence: 30 } });
+    const files = {
+      'ann/2025/a.jpg': aReceipt(),
+      'ben/b.jpg': blurred,
+      'ben/c.png': CAT,
+      'ben/d.jpg': TORN,
+      'cleo/e.jpg': CAT,
+      'f.jpg': CAT,
+      'ann/.DS_Store': TORN,
+    };
+    for (const [name, reading] of Object.entries(files)) {
+      const [path, content] = [join(folder, 'in', name), utf8(JSON.stringify(reading))];
+      if (s3) await new S3Bucket(s3, access).putNew(`in/${name}`, content);
+      else await mkdir(dirname(path), { recursive: true }).then(() => writeFile(path, content));
+    }
+    const pass = async (): Promise<string> => {
+      const lines: string[] = [];
+      const places = { folder, bucket: () => new S3Bucket(s3!, access) };
+      await new Folders({ ...scene, spec: manifest.receipts!, enterprise: ENTERPRISE, places }).read((line) => lines.push(line));
+      return lines.join('\n');
+    };
+    const first = await pass();
+    for (const part of [
+      'done: 6 of 6',
+      '1 kept,',
+      '1 to be checked',
+      '1 kept as documents',
+      '3 left out',
+      '"ben/d.jpg": The file ends early',
+      '"f.jpg": It belongs to nobody',
+    ])
+      expect(`${first},`).toContain(part);
+    expect((await recordsOf('ann')).map((record) => record['receipt.item'])).toEqual(expect.arrayContaining(['latte', 'Steamed bun']));
+    expect(await recordsOf('ben')).toEqual([]);
+    await store.erase('ann');
+    for (const subject of ['ann', 'cleo']) await store.consent({ subject, usage: 'personal', state: 'granted', time: 2 });
+    expect(await pass()).toMatch(/6 files, 3 of them read before[^]*done: 3 of 3.*1 kept as documents/);
+    expect(await recordsOf('ann')).toEqual([]);
+  },
+);

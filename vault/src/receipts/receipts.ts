@@ -1,0 +1,225 @@
+/**
+ * Class `parse`, the Vault's side (rules T1, K1, C1; ADR 0043). The Vault admits a picture by the
+ * certified policy, has a reader slice read it, and stores picture, reading and evidence in one
+ * transaction. The masters hear of it afterwards, in bulk.
+ */
+import { readFile } from 'node:fs/promises';
+import { attestationFault, decodeRecord, guestOf, sha256Hex, type Genesis, type Policy, type VaultSpec } from '@scs/protocol';
+import { dayOf, parseQuota, readerIdentity, RECEIPT_DOMAIN, type ReaderEnclave } from '@scs/protocol/parse.ts';
+import { THIRD_PROTOCOL } from '@scs/protocol/protocol-version.ts';
+import type { MastersPort } from '@scs/proto';
+import { policyAt } from '@scs/proto/policies.ts';
+import { sleep } from '@scs/proto/program/clock.ts';
+import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
+import { Refused } from '../rights/problem.ts';
+import type { Correction, Fields, Receipt, ReceiptList } from '../rights/receipts-api.ts';
+import { LATEST } from '../store/consents.ts';
+import type { Sql } from '../store/database.ts';
+import { documentName, removeDocument, sealDocument } from '../store/documents.ts';
+import { subjectId } from '../store/subjects.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { Desk, type Parsed } from './desk.ts';
+import { corrected, fieldsOf, isSure } from './fields.ts';
+import { isKeptAlready, keepReceipt, receiptOf, receiptsOf, type Keeping } from './shelf.ts';
+import { claimReward, DAY_MS, noteTask, noteVerdicts, sendBatch } from './tasks.ts';
+
+export interface ReceiptsOptions {
+  readonly store: VaultStore;
+  readonly masters: Pick<MastersPort, 'getLeaf' | 'submit'>;
+  readonly genesis: Genesis;
+  readonly genesisDigest: string;
+  readonly manifest: Pick<VaultSpec, 'enterprise' | 'measurements' | 'receipts'>;
+  /** File of the key that the group's Vaults share for marks. */
+  readonly digestKeyFile: string | undefined;
+  readonly log: Logger;
+  readonly now: () => number;
+}
+export interface Upload {
+  readonly subject: string;
+  readonly name: string;
+  readonly content: Uint8Array;
+  /** Of a file from the enterprise's folders. Nobody waits to check it, so it is kept if the reader is sure. */
+  readonly producer?: string;
+}
+/** What the masters had certified when the Vault last looked. */
+interface Terms {
+  readonly policy: Policy;
+  readonly isServed: boolean;
+  /** Tasks that the log still takes in this epoch, and the number of the next batch. */
+  readonly room: number;
+  readonly number: number;
+}
+const BATCH_MS = 15_000;
+const MOST = { ofOne: 5_000, ofAll: 1_000_000 };
+
+/** The subject's number. Throws Refused unless they consent to the usage `personal`. */
+const consenting = async (sql: Sql, subject: string): Promise<bigint> => {
+  const id = (await subjectId(sql, subject)) ?? -1n;
+  const [row] = await sql.rows(`SELECT ${LATEST} AS granted FROM consents WHERE id = $id::BIGINT AND usage = 'personal'`, { id });
+  if (row?.['granted'] !== true) throw new Refused('ConsentMissing');
+  return id;
+};
+
+export class Receipts {
+  readonly desk: Desk;
+  readonly #o: ReceiptsOptions;
+  #terms: Terms | undefined;
+
+  constructor(options: ReceiptsOptions) {
+    this.#o = options;
+    this.desk = new Desk(options.genesisDigest, (enclave) => this.#problemOf(enclave));
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.turn().catch((error: unknown) => this.#o.log.warn({ code: errorCode(error) }, 'parse tasks are not logged; trying again'));
+      await sleep(BATCH_MS, signal);
+    }
+  }
+
+  /** Brings the tasks that are due into the log. Throws MastersUnavailable and StoreError. */
+  async turn(): Promise<void> {
+    for (;;) {
+      const { number, room } = await this.#look();
+      const code = await sendBatch(this.#o, number, room, this.#o.now());
+      if (code === 'Idle') return;
+      if (code !== 'Sent') return this.#o.log.warn({ code }, 'the masters did not take a batch of parse tasks');
+    }
+  }
+
+  async #look(): Promise<Terms> {
+    const { masters, genesis } = this.#o;
+    const leaf = await masters.getLeaf('meta/', { timeoutMs: 10_000 });
+    if (!leaf) throw new Refused('Unavailable');
+    const { epoch, policyVersion, protocolVersion } = decodeRecord('meta', leaf.value);
+    const policy = await policyAt(masters, genesis, policyVersion);
+    const record = await noteVerdicts(this.#o);
+    const room = parseQuota(policy) - (record?.epoch === epoch ? record.tasksInEpoch : 0);
+    return (this.#terms = { policy, isServed: protocolVersion >= THIRD_PROTOCOL, room, number: (record?.batches ?? 0) + 1 });
+  }
+
+  async #problemOf(enclave: ReaderEnclave): Promise<string | undefined> {
+    const { store, genesis, genesisDigest, manifest, now } = this.#o;
+    const { policy } = this.#terms ?? (await this.#look());
+    const period = { from: now(), until: now() };
+    const bad = attestationFault(enclave.attestation, readerIdentity(enclave, store.vault, genesisDigest), genesis, policy, period);
+    if (bad) return bad.problem;
+    const guest = guestOf(enclave.attestation, period);
+    if (typeof guest === 'string') return guest;
+    const { measurement } = guest;
+    const isListed = manifest.measurements.length === 0 || manifest.measurements.includes(measurement);
+    return isListed ? undefined : `measurement ${measurement} is not in this Vault's spec.measurements`;
+  }
+
+  /** Throws Refused ConsentMissing, before a file is fetched for nothing. */
+  async requireConsent(subject: string): Promise<void> {
+    await this.#o.store.database.read((sql) => consenting(sql, subject));
+  }
+
+  /** Reads a picture and stores it. The same file again is the same receipt. Throws Refused and StoreError. */
+  async add(upload: Upload): Promise<Receipt> {
+    const { store, now } = this.#o;
+    const { content, producer } = upload;
+    if (content.length === 0) throw new Refused('PictureUnreadable', 'The file is empty.');
+    const terms = this.#terms ?? (await this.#look());
+    if (!terms.isServed) throw new Refused('ClassNotSupported');
+    const document = documentName(store, content);
+    const known = await store.database.read(async (sql) => {
+      const subject = await consenting(sql, upload.subject);
+      return (await receiptOf(sql, subject, document)) ?? this.#admit(sql, subject, terms, producer === undefined);
+    });
+    if (known) return known.receipt;
+    const parsed = await this.desk.read(content, { day: dayOf(now()), ...(await this.#digestKey(terms.policy)) }, producer === undefined);
+    const stored = await store.write('import receipt', (sql) => this.#store(sql, upload, document, parsed), content.length);
+    if (stored instanceof Refused) throw stored;
+    return stored;
+  }
+
+  /** Throws Refused beyond a limit. */
+  async #admit(sql: Sql, subject: bigint, { room, policy }: Terms, byPerson: boolean): Promise<undefined> {
+    const [counts] = await sql.rows(
+      `FROM (SELECT count(*) FILTER (verdict IS NULL) AS waiting,
+          count(*) FILTER (subject = $subject::BIGINT AND by_person AND time > $since::BIGINT) AS today FROM parse_tasks),
+        (SELECT count(*) AS everybody, count(*) FILTER (subject = $subject::BIGINT) AS one FROM receipts)`,
+      { subject, since: this.#o.now() - DAY_MS },
+    );
+    const daily = byPerson ? this.#o.manifest.receipts!.perPersonPerDay : Infinity;
+    const limits = [
+      ['today', daily, `A person may upload ${daily} pictures in 24 hours here. Come again tomorrow.`],
+      ['waiting', room, `This Vault may read ${parseQuota(policy)} pictures in an epoch. More can be read in the next one.`],
+      ['everybody', MOST.ofAll, `A Vault holds ${MOST.ofAll} receipts at most.`],
+    ] as const;
+    for (const [count, most, detail] of limits) if (Number(counts![count]) >= most) throw new Refused('QuotaExceeded', detail);
+    if (Number(counts!['one']) >= MOST.ofOne) throw new Refused('TooManyDocuments');
+    return undefined;
+  }
+
+  async #digestKey({ parse }: Policy): Promise<{ readonly digestKey?: string }> {
+    const { digestKeyFile, log } = this.#o;
+    if (digestKeyFile === undefined) return {};
+    const key = await readFile(digestKeyFile).catch(() => undefined);
+    if (key && sha256Hex(key) === parse?.digestKey) return { digestKey: key.toString('hex') };
+    log.warn(
+      { code: 'DigestKeyInvalid' },
+      "receipts earn nothing: the key in receipts.digestSecret is missing, or not the policy's parse.digestKey",
+    );
+    return {};
+  }
+
+  /** A refusal is returned, so that the task is stored and counts. */
+  async #store(sql: Sql, upload: Upload, document: string, parsed: Parsed): Promise<Receipt | Refused> {
+    const [{ store, now }, { reading, nonce }, { producer }] = [this.#o, parsed, upload];
+    // The person may have revoked, or sent the file once more, while it was read.
+    const subject = await consenting(sql, upload.subject);
+    const origin = { subject, time: now(), byPerson: producer === undefined };
+    const unstored = async <T>(answer: T): Promise<T> => {
+      await noteTask(sql, parsed, { ...origin, id: null });
+      return answer;
+    };
+    const known = await receiptOf(sql, subject, document);
+    if (known) return unstored(known.receipt);
+    if (reading.kind === 'unreadable') return unstored(new Refused('PictureUnreadable', reading.message));
+
+    const id = await sealDocument(sql, store, subject, { ...upload, time: origin.time });
+    await noteTask(sql, parsed, { ...origin, id });
+    const fields: Fields = reading.kind === 'receipt' ? fieldsOf(reading, store.catalogue) : { items: [] };
+    const twin = (await isKeptAlready(sql, { id, subject, fields })) ? new Refused('ReceiptKnown').detail : null;
+    const [state, message] = reading.kind === 'receipt' ? ['read', twin] : ['document', reading.message];
+    await sql.append('receipts', [[id, subject, state, message, JSON.stringify(fields), null, JSON.stringify(reading), nonce]]);
+    if (producer !== undefined && twin === null && isSure(fields)) await this.#keep(sql, { id, subject, fields }, producer);
+    return (await receiptOf(sql, subject, document))!.receipt;
+  }
+
+  async #keep(sql: Sql, receipt: Omit<Keeping, 'producer'>, account: string | undefined): Promise<void> {
+    const { store, manifest } = this.#o;
+    if (account !== undefined) await claimReward(sql, receipt.id, account);
+    const [task] = await sql.rows('SELECT account FROM parse_tasks WHERE id = $id::BIGINT', { id: receipt.id });
+    const producer = account ?? (task?.['account'] as string | null) ?? manifest.enterprise;
+    await keepReceipt(sql, { ...receipt, producer }, store.catalogue, store.columnsOf(RECEIPT_DOMAIN));
+  }
+
+  /** Stores the receipt as records, or corrects these. Its score stays that of the picture. Throws Refused and StoreError. */
+  async keep(name: string, document: string, correction: Correction): Promise<Receipt> {
+    const latest = new Date(this.#o.now() + DAY_MS).toISOString().slice(0, 10);
+    if (correction.date < '1970' || correction.date > latest) throw new Refused('RequestInvalid', 'date: must be between 1970 and today.');
+    return this.#o.store.write('import receipt', async (sql) => {
+      const subject = await consenting(sql, name);
+      const found = await receiptOf(sql, subject, document);
+      if (!found) throw new Refused('NotFound');
+      await this.#keep(sql, { id: found.id, subject, fields: corrected(found.receipt.fields, correction) }, correction.account);
+      return (await receiptOf(sql, subject, document))!.receipt;
+    });
+  }
+
+  list(name: string): Promise<ReceiptList> {
+    return this.#o.store.database.read(async (sql) => receiptsOf(sql, (await subjectId(sql, name)) ?? -1n));
+  }
+
+  /** Removes picture, reading and records. Throws Refused NotFound. */
+  async remove(name: string, document: string): Promise<ReceiptList> {
+    const { store } = this.#o;
+    const found = await store.database.read(async (sql) => receiptOf(sql, (await subjectId(sql, name)) ?? -1n, document));
+    if (!found || !(await removeDocument(store, name, document))) throw new Refused('NotFound');
+    return this.list(name);
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * Receipts in the Vault's file (rules C4, K4). A receipt is a document, what was read in it, and,
+ * once it is kept, records. They name it by the document's number, negated, where other records
+ * name their import.
+ */
+import type { Catalogue } from '@scs/protocol';
+import { RECEIPT_DOMAIN, REWARDED_DAYS } from '@scs/protocol/parse.ts';
+import { Refused } from '../rights/problem.ts';
+import { Fields, type Receipt, type ReceiptList } from '../rights/receipts-api.ts';
+import { named, type Row, type Sql } from '../store/database.ts';
+import { dropRecordsOf } from '../store/document-rows.ts';
+import { BROUGHT_BY, recordsTable, type Column } from '../store/schema.ts';
+import { recordsOf } from './fields.ts';
+
+const SHOWN = 100;
+const OF_SUBJECT = `SELECT d.id, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,
+    t.earned, t.claimed IS NOT NULL AS claims
+  FROM (FROM receipts WHERE subject = $subject::BIGINT) r JOIN documents d USING (id) JOIN parse_tasks t USING (id)`;
+
+const NOTHING: Readonly<Record<string, string>> = {
+  Unclaimed: 'It was not kept with an account within a day, so it earns no reward.',
+  Duplicate: 'This receipt was handed in before, here or at another Vault, so it earns no reward.',
+  Lapsed: 'It reached the masters too late for a reward.',
+  Rejected: 'The masters no longer accept the reader that read it, so it earns no reward.',
+};
+const rewardOf = ({ claims, account, verdict, score, earned }: Row): Receipt['reward'] => {
+  if (claims !== true) {
+    const needs = `shop, date and total can be read in the picture, and it is at most ${REWARDED_DAYS} days old`;
+    return { state: 'none', message: `It earns no reward. Where a Vault pays rewards, a receipt earns one if ${needs}.` };
+  }
+  if (typeof verdict !== 'string')
+    return {
+      state: 'waiting',
+      message: account === null ? 'Keep it with an account within a day to earn a reward.' : 'It is being scored.',
+    };
+  if (NOTHING[verdict] !== undefined) return { state: 'none', message: NOTHING[verdict] };
+  if (typeof earned !== 'bigint') return { state: 'scored', score: Number(score), message: 'Its reward is fixed when the epoch ends.' };
+  const message = earned > 0n ? 'Claim it with your dividends. Without a stake you get half.' : "Its epoch's pot had nothing for it.";
+  return { state: 'earned', score: Number(score), amount: String(earned), message };
+};
+const shown = (row: Row): Receipt => ({
+  document: String(row['document']),
+  name: String(row['name']),
+  addedAt: new Date(Number(row['time'])).toISOString(),
+  state: row['state'] as Receipt['state'],
+  ...(typeof row['message'] === 'string' && { message: row['message'] }),
+  fields: Fields.parse(JSON.parse(String(row['fields']))),
+  reward: rewardOf(row),
+  task: { id: String(row['task']), ...(typeof row['height'] === 'bigint' && { height: String(row['height']) }) },
+});
+
+export const receiptOf = async (
+  sql: Sql,
+  subject: bigint,
+  document: string,
+): Promise<{ readonly id: bigint; readonly receipt: Receipt } | undefined> => {
+  const [row] = await sql.rows(`${OF_SUBJECT} WHERE d.document = $document`, { subject, document });
+  return row && { id: row['id'] as bigint, receipt: shown(row) };
+};
+
+export const receiptsOf = async (sql: Sql, subject: bigint): Promise<ReceiptList> => {
+  const rows = await sql.rows(`${OF_SUBJECT} ORDER BY r.state = 'read' DESC, d.time DESC LIMIT ${SHOWN}`, { subject });
+  const [sums] = await sql.rows(
+    `SELECT (SELECT count(*) FROM receipts WHERE subject = $subject::BIGINT) AS total,
+       coalesce(sum(earned), 0)::VARCHAR AS earned, arg_max(account, time) AS account
+     FROM parse_tasks WHERE subject = $subject::BIGINT AND by_person`,
+    { subject },
+  );
+  const { total, earned, account } = sums!;
+  return { receipts: rows.map(shown), total: Number(total), earned: String(earned), ...(typeof account === 'string' && { account }) };
+};
+
+/** Nobody pays the same total twice in one minute. Without a time, two receipts may be two purchases. */
+const purchaseOf = ({ date, time, total }: Fields): string => (time ? `${date?.value} ${time.value} ${total?.value}` : '');
+
+export interface Keeping {
+  readonly id: bigint;
+  readonly subject: bigint;
+  readonly fields: Fields;
+  readonly producer: string;
+}
+export const isKeptAlready = async (sql: Sql, { id, subject, fields }: Omit<Keeping, 'producer'>): Promise<boolean> => {
+  const other = 'SELECT 1 FROM receipts WHERE subject = $subject::BIGINT AND id <> $id::BIGINT AND purchase = $purchase';
+  return fields.time !== undefined && (await sql.rows(other, { id, subject, purchase: purchaseOf(fields) })).length > 0;
+};
+
+/** Replaces the receipt's records. Attributes that the catalogue lacks are left out. Throws Refused ReceiptKnown. */
+export const keepReceipt = async (sql: Sql, keeping: Keeping, catalogue: Catalogue, columns: readonly Column[]): Promise<void> => {
+  const { id, subject, fields, producer } = keeping;
+  if (await isKeptAlready(sql, keeping)) throw new Refused('ReceiptKnown');
+  await sql.run("UPDATE receipts SET state = 'kept', message = NULL, fields = $fields, purchase = $purchase WHERE id = $id::BIGINT", {
+    id,
+    fields: JSON.stringify(fields),
+    purchase: purchaseOf(fields),
+  });
+  await sql.run(
+    'INSERT INTO producers SELECT coalesce(max(id), 0) + 1, $producer FROM producers HAVING count(*) FILTER (address = $producer) = 0',
+    { producer },
+  );
+  await dropRecordsOf(sql, id);
+  const names = ['subject', 'producer', BROUGHT_BY, ...columns.map(({ name }) => name)].map(named);
+  const values = ['$subject::BIGINT', 'p.id', '-$id::BIGINT', ...columns.map((_, i) => `line ->> ${i}`)];
+  const lines = recordsOf(fields, catalogue).map((record) => columns.map(({ name }) => record[name]?.toString().toWellFormed() ?? null));
+  await sql.run(
+    `INSERT INTO ${recordsTable(RECEIPT_DOMAIN)} (${names.join(', ')}) SELECT ${values.join(', ')}
+       FROM (SELECT unnest($lines::JSON::JSON[]) AS line), producers p WHERE p.address = $producer`,
+    { id, subject, producer, lines: JSON.stringify(lines) },
+  );
+};

@@ -1,0 +1,96 @@
+/**
+ * Parse tasks on their way into the masters' log, and what they earn (rules T1, K1, K4). The
+ * certified record says what became of the last batch, and the next is made only once that is
+ * noted. So a crash or a lost reply neither loses a task nor counts one twice.
+ */
+import { decodeRecord, signStatement, type PotRecord, type Transfer } from '@scs/protocol';
+import { MOST_IN_BATCH, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/parse.ts';
+import { qualityRewards } from '@scs/protocol/quality.ts';
+import type { MastersPort } from '@scs/proto';
+import { quoted, type Sql } from '../store/database.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import type { Parsed } from './desk.ts';
+
+export const DAY_MS = 86_400_000;
+interface Logging {
+  readonly store: VaultStore;
+  readonly masters: Pick<MastersPort, 'getLeaf' | 'submit'>;
+  readonly genesisDigest: string;
+}
+interface Origin {
+  readonly subject: bigint;
+  /** Of its document; null if none was stored. */
+  readonly id: bigint | null;
+  readonly time: number;
+  readonly byPerson: boolean;
+}
+
+/** A task that could earn waits a day for somebody to claim that. */
+export const noteTask = (sql: Sql, { bare, claimed, enclave }: Parsed, { subject, id, time, byPerson }: Origin): Promise<void> => {
+  const due = claimed && id !== null ? time + DAY_MS : 0;
+  const evidence = [enclave, bare, claimed].map((part) => (part ? JSON.stringify(part) : null));
+  const undecided = [null, null, null, null, null, null];
+  return sql.append('parse_tasks', [[bare.task, subject, id, BigInt(time), byPerson, BigInt(due), ...evidence, ...undecided]]);
+};
+export const claimReward = (sql: Sql, id: bigint, account: string): Promise<void> =>
+  sql.run('UPDATE parse_tasks SET account = $account, due = 0 WHERE id = $id::BIGINT AND verdict IS NULL', { id, account });
+
+/** Notes the verdicts of the last decided batch. Throws MastersUnavailable and StoreError. */
+export const noteVerdicts = async ({ store, masters }: Logging): Promise<ParseRecord | undefined> => {
+  const leaf = await masters.getLeaf(`parse/${store.vault}`, { timeoutMs: 10_000 });
+  if (!leaf) return undefined;
+  const record = decodeRecord('parse', leaf.value);
+  const verdicts = record.last.map(({ task, verdict, score }) => `(${quoted(task)}, ${quoted(verdict)}, ${score})`);
+  await store.database.write((sql) =>
+    sql.run(
+      `UPDATE parse_tasks t SET verdict = v.verdict, score = v.score, epoch = $epoch::BIGINT, height = $height::BIGINT, enclave = NULL
+         FROM (VALUES ${verdicts.join(', ')}) v(task, verdict, score) WHERE t.task = v.task AND t.verdict IS NULL`,
+      { epoch: record.epoch, height: record.height },
+    ),
+  );
+  return record;
+};
+
+/** Sends at most `room` of the tasks that are due, all of one enclave. Gives the masters' refusal, `Sent`, or `Idle`. */
+export const sendBatch = async ({ store, masters, genesisDigest }: Logging, number: number, room: number, now: number): Promise<string> => {
+  const rows = await store.database.read((sql) =>
+    sql.rows(
+      `WITH ready AS (FROM parse_tasks WHERE verdict IS NULL AND due <= $now::BIGINT)
+       SELECT enclave, if(account IS NULL, bare, coalesce(claimed, bare)) AS evidence FROM ready
+         WHERE enclave = (SELECT arg_min(enclave, time) FROM ready) ORDER BY time LIMIT ${Math.max(0, Math.min(room, MOST_IN_BATCH))}`,
+      { now },
+    ),
+  );
+  if (!rows[0]) return 'Idle';
+  const enclave = String(rows[0]['enclave']);
+  const tasks = rows.map(({ evidence }) => ParseEvidence.parse(JSON.parse(String(evidence))));
+  const statement = { vault: store.vault, number, enclave: ReaderEnclave.parse(JSON.parse(enclave)), tasks };
+  const signature = signStatement(store.keys.signSeed, 'parse.batch', genesisDigest, statement);
+  const reply = await masters.submit({ type: 'parse.batch', statement, signature });
+  if (reply.ok) return 'Sent';
+  // A later policy has withdrawn that enclave. Its tasks must not hold up the others.
+  if (reply.code === 'AttestationInvalid')
+    await store.database.write((sql) =>
+      sql.run("UPDATE parse_tasks SET verdict = 'Rejected', enclave = NULL WHERE enclave = $enclave", { enclave }),
+    );
+  return reply.code;
+};
+
+const SCORES = `SELECT account, sum(score)::BIGINT AS points FROM parse_tasks
+  WHERE epoch = $epoch::BIGINT AND score > 0 AND account IS NOT NULL GROUP BY account`;
+
+/** What each producer gets of a fixed pot for the quality of receipts. */
+export const rewardsOf = async (sql: Sql, { epoch, quality }: PotRecord): Promise<readonly Transfer[]> => {
+  if (!quality) return [];
+  const scores = (await sql.rows(SCORES, { epoch })).map((row) => ({ account: String(row['account']), amount: row['points'] as bigint }));
+  return qualityRewards(scores, quality);
+};
+/** The same for each receipt, for people to see. */
+export const noteEarned = async (sql: Sql, { epoch, quality }: PotRecord): Promise<void> => {
+  if (!quality) return;
+  await sql.run(
+    `UPDATE parse_tasks t SET earned = least(${quality.earned}::HUGEINT * s.points // ${quality.points}, ${quality.cap}) * t.score // s.points
+       FROM (${SCORES}) s WHERE t.account = s.account AND t.epoch = $epoch::BIGINT AND t.score > 0`,
+    { epoch },
+  );
+};

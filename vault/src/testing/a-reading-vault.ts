@@ -1,0 +1,59 @@
+/** For tests: a Vault that reads receipts, with masters that apply the real rules. Ann and Ben consent. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { decodeCanonical, encodeCanonical, fromHex, type Genesis } from '@scs/protocol';
+import { parseAnswer, ParseOrder, type ParseAnswer } from '@scs/protocol/parse-work.ts';
+import { RECEIPT_DOMAIN } from '@scs/protocol/parse.ts';
+import type { Reading } from '@scs/protocol/reading.ts';
+import { GENESIS_TIME } from '@scs/protocol/testing/genesis.ts';
+import { aReader, aReadingOffer, DIGEST_KEY } from '@scs/protocol/testing/parse.ts';
+import { registerCommand } from '@scs/protocol/testing/statements.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import { generateSealKey, openContext, packSealed, seal } from '@scs/proto';
+import { silent } from '@scs/proto/testing/loggers.ts';
+import { Receipts } from '../receipts/receipts.ts';
+import { heldBy } from '../store/subject-view.ts';
+import { manifestOf, OURS, WorldMasters } from './a-group.ts';
+import { aFolder, openStore } from './a-store.ts';
+
+export const aReadingVault = async (genesis: Genesis, more: object = {}) => {
+  const { folder, remove } = await aFolder();
+  const store = await openStore(folder, { vault: OURS, catalogue: genesis.catalogue, domains: [RECEIPT_DOMAIN] });
+  onTestFinished(() => store.close().then(remove));
+  for (const subject of ['ann', 'ben']) await store.consent({ subject, usage: 'personal', state: 'granted', time: 1 });
+  const world = new World(genesis);
+  world.block(registerCommand(world, aReadingOffer(OURS, { publicKey: store.keys.publicKey })));
+  const digestKeyFile = join(folder, 'key');
+  await writeFile(digestKeyFile, fromHex(DIGEST_KEY));
+  const manifest = manifestOf({ domains: [{ name: RECEIPT_DOMAIN, usages: ['marketing'], classes: ['parse'] }], receipts: {}, ...more });
+  const context = { store, masters: new WorldMasters(world), genesis, genesisDigest: world.genesisDigest, manifest, log: silent };
+  const clock = { now: GENESIS_TIME };
+  const receipts = new Receipts({ ...context, digestKeyFile, now: () => clock.now++ });
+  const recordsOf = async (subject: string) => (await heldBy(store, subject, 100)).flatMap(({ records }) => records);
+  return { ...context, folder, world, clock, receipts, recordsOf };
+};
+
+/** An attested reader at the Vault's desk, until the test ends. `read` says what a picture shows. */
+export const aCannedReader = async (
+  { receipts, genesisDigest }: { readonly receipts: Receipts; readonly genesisDigest: string },
+  read: (picture: Uint8Array) => Reading,
+) => {
+  const [keys, stop] = [await generateSealKey(), new AbortController()];
+  const { enclave, sign } = aReader(genesisDigest, OURS, { sealKey: keys.publicKey });
+  const reader = { answers: (answer: ParseAnswer): ParseAnswer | Promise<ParseAnswer> => answer };
+  await receipts.desk.next(encodeCanonical(enclave), AbortSignal.abort());
+  const serve = async (): Promise<void> => {
+    while (!stop.signal.aborted) {
+      const sealed = await receipts.desk.next(encodeCanonical(enclave), stop.signal);
+      if (sealed.job === '') continue;
+      const context = await openContext(keys.privateKey, 'parse-order', sealed.enc);
+      const [order, picture] = [ParseOrder.parse(decodeCanonical(await context.open(sealed.order))), await context.open(sealed.picture)];
+      const answer = await reader.answers(parseAnswer(order, picture, read(picture), sign));
+      receipts.desk.handIn(sealed.job, packSealed(await seal(order.replyKey, 'parse-answer', encodeCanonical(answer))));
+    }
+  };
+  const serving = serve();
+  onTestFinished(() => (stop.abort(), serving));
+  return reader;
+};
