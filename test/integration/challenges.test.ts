@@ -49,7 +49,8 @@ const closed = async (manifest: Shown) => {
   const { metadata } = await group.admin.create(manifest);
   return until('the challenge has closed', async () => {
     const found = await group.admin.get<Shown>({ kind: scpKind('Challenge'), namespace: 'roastery', name: metadata.name });
-    return found?.status?.conditions?.[0]?.status === 'True' ? found.status : undefined;
+    if (found?.status?.conditions?.[0]?.status === 'True') return found.status;
+    throw new Error(`it is ${found?.status?.state}: ${found?.status?.message}`);
   });
 };
 const spent = (store: VaultStore) => store.database.read((sql) => sql.rows('SELECT sum(reserved + spent)::BIGINT AS lost FROM ledger'));

@@ -111,8 +111,10 @@ export class ChainReader {
   async #economy(reading: ChainReading, asked: boolean): Promise<EconomyReading | undefined> {
     const { chain, genesis, state, clock, economyEveryMs = 10_000 } = this.#o;
     const everyMs = asked ? Math.min(ASKED_EVERY_MS, economyEveryMs) : economyEveryMs;
-    if (this.#economyReadAt > 0 && clock.now() - this.#economyReadAt < everyMs) return undefined;
     const question = economyQuestion(genesis, state());
+    // A challenge waits to hear that its penalty has landed.
+    const isAwaited = question.open.slash.from < question.open.slash.to;
+    if (!isAwaited && this.#economyReadAt > 0 && clock.now() - this.#economyReadAt < everyMs) return undefined;
     const figures = await chain.economy(question, reading);
     this.#economyReadAt = clock.now();
     return economyNews(question, figures, state());
