@@ -104,7 +104,7 @@ spec:
                     - query
                     - compute
                     - train
-                  description: What kind of work it is. Parse is not served.
+                  description: "What kind of work it is. Parse takes no Task: see spec.receipts of a Vault."
                 submitter:
                   type: string
                   maxLength: 66

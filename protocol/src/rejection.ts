@@ -67,7 +67,10 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   RoleNotAllowed: (r) => `Actor ${r.submitter} is a ${r.role}; only submitters and enterprises submit tasks. Name another spec.submitter.`,
   PresenterNotAllowed: (r) =>
     `Kubernetes user ${r.user || '(none)'} may not present tasks of actor ${r.submitter}. Use one of the users registered for that actor.`,
-  ClassNotSupported: (r) => r.class === 'parse' ? 'Class parse takes no Task: a Vault with spec.receipts reads the pictures that it is given.' : `Tasks of class ${r.class} are not served by this protocol version. Use class query.`,
+  ClassNotSupported: (r) =>
+    r.class === 'parse'
+      ? 'Class parse takes no Task: a Vault with spec.receipts reads the pictures that it is given.'
+      : `Tasks of class ${r.class} are not served by this protocol version. Use class query.`,
   SpecInvalid: (r) => `The spec is not valid: ${r.problem}.`,
   EscrowInsufficient: (r) =>
     `maxFee needs ${formatSym(r.needed)} SYM, but the escrow has ${formatSym(r.free)} SYM free (${formatSym(r.locked)} locked by other tasks). Fund it: kubectl symphony fund, or lower spec.maxFee.`,
