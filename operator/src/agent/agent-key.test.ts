@@ -74,3 +74,9 @@ test.each`
   await removeGoneVaults({ cluster, masters, config: { namespace: 'alder' }, enterprise, genesisDigest: world.genesisDigest }, signal);
   expect(world.state.must('vault', vaultNames[0]!).removedAt !== undefined).toBe(heard);
 });
+
+test('an agent that starts before the first block warns of nothing', async () => {
+  const warnings: string[] = [];
+  await checkAgentKey(await read(own), { getLeaf: async () => undefined }, (message) => void warnings.push(message), signal);
+  expect(warnings).toEqual([]);
+});

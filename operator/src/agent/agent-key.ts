@@ -68,6 +68,7 @@ export const readAgentKey = async (genesis: Genesis, place: Place, certified?: s
 export const SPENDS =
   'Secret scs-agent-keys holds actor.key, which moves the money of the enterprise. Give the agent a key of its own: docs/operations.md, "The agent\'s key".';
 const AGAIN_MS = 10 * 60_000;
+const SOON_MS = 10_000;
 
 /** Warns while the masters know no such key, or another one. Throws MastersUnavailable. */
 export const checkAgentKey = async (
@@ -78,6 +79,8 @@ export const checkAgentKey = async (
 ): Promise<Requeue> => {
   const key = publicKeyOf(seed);
   if (addressOf(key) === address) return {};
+  // Before their first block the masters can prove no entry, not even those of the genesis.
+  if (!(await masters.getLeaf('meta/', { signal }))) return { requeueAfterMs: SOON_MS };
   const leaf = await masters.getLeaf(`agent/${address}`, { signal });
   if (leaf === undefined || decodeRecord('agent', leaf.value).key !== key)
     warn(
