@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
 import { decodeGenesis, genesisDigest, type Genesis } from '@scs/protocol';
+import { allocationsOf } from '@scs/protocol/genesis.ts';
 import { initializeScs, publishedModule, startOrder, type ContractGenesis } from './initialize.ts';
 import { publishScs } from './publish.ts';
 
@@ -26,14 +27,14 @@ export const contractGenesisOf = (genesis: Genesis): ContractGenesis => ({
   treasuryReserve: genesis.chain.treasuryReserve,
   escrowDelaySeconds: genesis.chain.escrowDelaySeconds,
   escrowWindowSeconds: genesis.chain.escrowWindowSeconds,
-  allocations: genesis.actors.filter((actor) => actor.allocation > 0n).map(({ address, allocation }) => ({ address, amount: allocation })),
+  allocations: allocationsOf(genesis),
 });
 
 const fund = async (aptos: Aptos, genesis: Genesis, publisher: Account): Promise<void> => {
   const payers = [
     publisher.accountAddress.toStringLong(),
     ...genesis.masters.map((m) => m.rewardAddress),
-    ...genesis.actors.map((a) => a.address),
+    ...[...genesis.actors, ...(genesis.chain.holders ?? [])].map((a) => a.address),
   ];
   for (const accountAddress of new Set(payers))
     await aptos.fundAccount({ accountAddress, amount: GAS, options: { waitForIndexer: false } });

@@ -15,7 +15,7 @@ import { writeStatus } from '@scs/operator/master/projection/write-object.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../cluster/api.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
-import { clusterOf, type Installed, installCharts, scp, SUBMITTERS } from './charts/installed.ts';
+import { clusterOf, type Installed, installCharts, scp, scsValues, SUBMITTERS } from './charts/installed.ts';
 
 /** N5: who presents a Task is stamped and checked by the API server, and nobody else ends it. */
 const STAMP = `${scp}/submitted-by`;
@@ -277,4 +277,20 @@ describe('a master', () => {
     const policies = installed.rendered.filter(({ kind }) => kind === 'ValidatingAdmissionPolicy');
     expect(policies.filter(({ spec }) => Object.hasOwn(spec as object, 'paramKind'))).toEqual([]);
   });
+});
+
+// It comes last, because it installs another genesis.
+test('N4: with a genesis of masters alone, the policy takes Tasks, and knows the users that the values name', async () => {
+  const upgrade = (...set: string[]) =>
+    installed.helm.install('scs', 'scs', installed.plane.kubeconfig, {
+      ...scsValues,
+      set: [...scsValues.set, ...set],
+      genesis: aGenesis({ actors: [] }),
+    });
+  const presentedBy = (user: string) => as(user).create(aTask('later', roastery), { dryRun: true });
+  await upgrade();
+  await until('the empty list', () => presentedBy('stranger'), { timeoutMs: 120_000 });
+  await upgrade(`admission.presenters[0].address=${roastery}`, 'admission.presenters[0].kubernetesUsers={newcomer}');
+  await inForce('the listed presenter', () => presentedBy('stranger'));
+  expect((await presentedBy('newcomer')).metadata.annotations).toEqual({ [STAMP]: 'newcomer' });
 });

@@ -16,6 +16,7 @@ import { readSavedResult } from '@scs/cli/saved-result.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { failed } from '@scs/cli/verify/check.ts';
 import { verifyTask } from '@scs/cli/verify/verify-task.ts';
+import { witnessRegistration } from '@scs/operator/master/registrations.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import { Group, until } from './masters/group.ts';
 import { serveEnterprise } from './masters/serving-enterprise.ts';
@@ -79,10 +80,11 @@ test('N4: a submitter and a producer register themselves, once', async () => {
   expect(await plugin('register', '--keys', at('ann'))).toContain('ann is registered as a producer');
 });
 
-test('N4: a registration that has no object is not decided', async () => {
+test('N4: a master speaks against a registration that has no object', async () => {
   const { log } = group.masters[0]!;
-  const decision = await log.propose(aRegistration({ state: log.state(), genesisDigest: group.genesisDigest }, 'nobody'));
-  expect(decision).toMatchObject({ ok: false, code: 'RegistrationInvalid' });
+  const command = aRegistration({ state: log.state(), genesisDigest: group.genesisDigest }, 'nobody');
+  const finding = await witnessRegistration(command, { cluster: group.admin, namespace: 'scs-system', namespaces: [] });
+  expect(finding?.message).toContain('there is no Registration nobody-');
 });
 
 test.each([

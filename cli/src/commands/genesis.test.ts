@@ -24,6 +24,14 @@ const build = (text: string, ...args: string[]) => {
 };
 const text = (): string => readFileSync(config, 'utf8');
 
+test('N3: a genesis needs nobody but the masters, and holders get its SYM', async () => {
+  const address = `0x${'ab'.repeat(32)}`;
+  const alone = text().replace(/^(enterprises|submitters):\n( {2}.*\n)+/gm, '');
+  const { code, out } = await build(alone.replace('chain: {', `chain: { holders: [{ address: "${address}", allocation: 7 }],`));
+  expect([code, out]).toEqual([0, expect.stringContaining(`${address}, 7 SYM`)]);
+  expect(decodeGenesis(readFileSync(join(folder, 'changed.bin'))).actors).toEqual([]);
+});
+
 test("G7: the demo's genesis: canonical bytes that say what the files say", async () => {
   const bytes = readFileSync(await genesisOf(config));
   const genesis = decodeGenesis(bytes);

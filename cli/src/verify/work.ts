@@ -1,25 +1,32 @@
 /** Lines on what was done (rules B3, A1-A5, M2, M4, M5, S5): receipts, slices, aggregator, sealed result. */
-import { blobDigest, initialState, statementFits, vectorOf, type Plan, type Policy, type TaskRecord, type TaskResult } from '@scs/protocol';
+import {
+  blobDigest,
+  statementFits,
+  THIRD_PROTOCOL,
+  vectorOf,
+  type Plan,
+  type Policy,
+  type TaskRecord,
+  type TaskResult,
+} from '@scs/protocol';
 import { aggregateFault, sliceFault, taskEvidenceDigest } from '@scs/protocol/rules/aggregation.ts';
 import { economyOf } from '@scs/protocol/economy.ts';
-import { rankAggregators } from '@scs/protocol/rules/dispatch.ts';
+import { rankingOf } from '@scs/protocol/rules/dispatch.ts';
 import { receiptOf } from '@scs/protocol/rules/release.ts';
 import { policyOf } from '@scs/protocol/rules/context.ts';
 import { check, skip, type Check } from './check.ts';
 import { differs, first, partOf, same, type Subject } from './subject.ts';
 
-/** What was bonded at the time isn't in the bundle: without stakes all are ranked, with them some may be left out. */
-const withoutStakes = (policy: Policy): Policy => {
-  const economy = economyOf(policy);
-  return { ...policy, economy: { ...economy, stakes: { ...economy.stakes, enterprise: 0n } } };
+/**
+ * Who was a member at the time, and what each had bonded, isn't in the bundle. Where either can
+ * change, the list rests on the certificate, and its order alone is recomputed.
+ */
+const candidates = ({ envelope, genesis }: Pick<Subject, 'envelope' | 'genesis'>, policy: Policy): readonly string[] => {
+  const { protocolVersion, aggregators } = envelope();
+  if (protocolVersion >= THIRD_PROTOCOL) return aggregators;
+  const founders = genesis.actors.filter((a) => a.state === 'active' && a.enterprise?.contributesCompute).map((a) => a.address);
+  return economyOf(policy).stakes.enterprise === 0n ? founders : founders.filter((address) => aggregators.includes(address));
 };
-const isRanked = (given: readonly string[], all: readonly string[], policy: Policy): boolean =>
-  economyOf(policy).stakes.enterprise === 0n
-    ? same(given, all)
-    : same(
-        given,
-        all.filter((address) => given.includes(address)),
-      );
 
 export const receipt = ({ record, digest, envelope }: Subject, vault: string): Check =>
   check(`receipt ${vault}`, 'signature', `${vault} charged its subjects' budgets and released this output, before any byte left`, () => {
@@ -40,8 +47,7 @@ export const slice = ({ record, bundle, context }: Subject, vault: string, index
     () => sliceFault(record(), partOf(record(), vault), bundle.evidence.slices[index], context)?.message,
   );
 
-/** The registry is that of the genesis: no command changes it yet. */
-export const aggregator = ({ record, genesis, bundle, context }: Subject): Check =>
+export const aggregator = ({ record, envelope, genesis, bundle, context }: Subject): Check =>
   check('aggregator', 'recomputation', 'the aggregator stood in its place of the ranking, and is not the submitter', () => {
     const task = record();
     const policy = policyOf(context, task.policyVersion);
@@ -50,10 +56,7 @@ export const aggregator = ({ record, genesis, bundle, context }: Subject): Check
     return first(
       enterprise === undefined ? 'the record names none' : undefined,
       enterprise === task.spec.submitter ? 'the aggregator is the submitter' : undefined,
-      differs(
-        'the ranking',
-        isRanked(task.aggregators ?? [], rankAggregators(initialState(genesis), { ...task, parts: asked }, withoutStakes(policy)), policy),
-      ),
+      differs('the ranking', same(task.aggregators ?? [], rankingOf(candidates({ envelope, genesis }, policy), { ...task, parts: asked }))),
       differs('the enterprise in the evidence', bundle.evidence.aggregate.evidence.enterprise === enterprise),
     );
   });

@@ -30,10 +30,13 @@ const MAX_AGGREGATORS = 16;
  * within each group the order is a hash of task and address, so that the work spreads. A pure function of the state.
  */
 export const rankAggregators = (state: Readable, task: TaskRecord, policy: Policy): readonly string[] => {
+  const active = state.must('index', AGGREGATORS).filter((address) => isActiveEnterprise(state, address, policy));
+  return rankingOf(active, task);
+};
+export const rankingOf = (enterprises: readonly string[], task: TaskRecord): readonly string[] => {
   const operators = task.parts.filter(isReserved).map(({ enterprise }) => enterprise);
-  const ranked = state
-    .must('index', AGGREGATORS)
-    .filter((address) => address !== task.spec.submitter && isActiveEnterprise(state, address, policy))
+  const ranked = enterprises
+    .filter((address) => address !== task.spec.submitter)
     .map((address) => ({
       address,
       order: (operators.includes(address) ? '1' : '0') + hex(taggedHash('SCS::aggregator', utf8(task.uid), utf8(address))),

@@ -162,7 +162,7 @@ export class Parties {
   /** Three of the enterprises are not always honest. */
   #review({ uid, reviews = [] }: TaskRecord): void {
     for (const { step: vault, enterprise } of reviews.filter(isRunning)) {
-      const cheats = ENTERPRISES.indexOf(vault.split('/')[0]!) % 3 === 0 && this.#chance(0.3);
+      const cheats = ENTERPRISES.indexOf(vault.split('/')[0]!) % 3 === 0 && this.#chance(0.6);
       if (cheats) this.guilty.add(enterprise);
       replay(this.world, uid, vault, cheats ? this.#one(['ReplayDiffers', 'InputsWithheld'] as const) : 'ReplayMatches');
     }
