@@ -5,9 +5,10 @@
 import { join } from 'node:path';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { writeFramework } from '../contracts/devnet/framework.ts';
+import { modelFiles, readerModels } from '../executor/scripts/fetch-models.ts';
 import { cacheFolder } from '../test/cluster/paths.ts';
 import type { ImageSpec } from '../test/cluster/images.ts';
-import { duckdbParts, moveParts } from '../test/cluster/native-parts.ts';
+import { duckdbParts, moveParts, readerParts } from '../test/cluster/native-parts.ts';
 import { httpfsExtension } from '../vault/scripts/fetch-httpfs.ts';
 
 /** The subjects' page (C4), from here. */
@@ -19,6 +20,14 @@ const makers: Readonly<Record<string, () => Promise<Omit<ImageSpec, 'name'>> | O
   'scs-agent': () => ({ entry: 'operator/src/agent/main.ts' }),
   'scs-enclave-sidecar': () => ({ entry: 'enclave-sidecar/src/main.ts' }),
   'scs-executor': () => ({ entry: 'executor/src/main.ts', ...duckdbParts }),
+  'scs-reader': async () => {
+    const models = await readerModels();
+    return {
+      entry: 'executor/src/parse-main.ts',
+      ...readerParts,
+      files: modelFiles.map((name) => ({ path: `/app/models/${name}`, source: join(models, name) })),
+    };
+  },
   'scs-vault': async () => ({
     entry: 'vault/src/main.ts',
     ...duckdbParts,
