@@ -122,6 +122,7 @@ export const buildImages = async (): Promise<{ built: readonly Image[]; images: 
       vault: ref('scs-vault'),
       sidecar: ref('scs-enclave-sidecar'),
       executor: ref('scs-executor'),
+      reader: ref('scs-reader'),
       devnet: ref('scs-devnet'),
     },
     measurement: hash('sha384', await bundleProgram(sidecar), 'hex'),

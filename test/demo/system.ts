@@ -29,6 +29,7 @@ export interface Images {
   readonly vault: string;
   readonly sidecar: string;
   readonly executor: string;
+  readonly reader: string;
   readonly devnet: string;
 }
 export interface System {
@@ -130,7 +131,7 @@ export const installEnterprise = (
     '--set',
     'simulation=true',
     '--set',
-    `image.agent=${images.agent},image.vault=${images.vault},image.sidecar=${images.sidecar},image.executor=${images.executor}`,
+    `image.agent=${images.agent},image.vault=${images.vault},image.sidecar=${images.sidecar},image.executor=${images.executor},image.reader=${images.reader}`,
     ...more,
   );
 

@@ -16,6 +16,7 @@ import { diagnose, importFile, installEnterprise, SYSTEM, until } from '../demo/
 import { challengeStory } from './challenges/story.ts';
 import { approve, publicPorts } from './governance.ts';
 import { joinsAndLeaves } from './joining.ts';
+import { receiptsAreRead } from './receipts.ts';
 import { activationKey, activations, ask, startCoupons, type Request } from './sovereignty/coupons.ts';
 import { NAMED, RECEIPTS, trueAudience, trueSpending, type People } from './sovereignty/people.ts';
 import { issuer, script } from './sovereignty/script.ts';
@@ -294,6 +295,10 @@ describe('joining', () => {
     onTestFailed(async () => void process.stderr.write(await diagnose(scene.kubeconfig)));
     await joinsAndLeaves(scene, coffees('marketing', '0.1'));
   });
+});
+
+describe('receipts', () => {
+  test('T1, K4: readers read what people upload, and a receipt scores at one Vault alone', () => receiptsAreRead(scene));
 });
 
 // It comes last, because it leaves lying images and slashed stakes behind.
