@@ -2,6 +2,7 @@
 import { existsSync, globSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { commands } from '@scs/cli/commands/index.ts';
+import { parameters } from '@scs/protocol/policy-parameters.ts';
 import { describe, expect, test } from 'vitest';
 import { valuesOf } from './generate.ts';
 
@@ -23,12 +24,12 @@ const words = commands.map((command) => command.words.join(' '));
 
 describe.each(documents)('%s', (file) => {
   const text = read(file);
-  test('every --set names a value of a chart', () => {
+  test('every --set names a value of a chart, or a parameter of the policy', () => {
     const keys = [...text.matchAll(/--set(?:-file)? '?([^\s'`]+)/g)]
       .flatMap((match) => match[1]!.split(/,(?=[a-z][\w.]*=)/))
       .map((setting) => setting.split('=')[0]!)
-      .filter((key) => key !== '...');
-    expect(keys.filter((key) => !values.includes(key))).toEqual([]);
+      .filter((key) => key !== '...' && key !== 'NAME');
+    expect(keys.filter((key) => !values.includes(key) && !parameters().some(({ name }) => name === key))).toEqual([]);
   });
   test('commands in a pod are those of its image', () => {
     const used = [...text.matchAll(/kubectl [^`\n]*exec [^`\n]* -- (\/\S+ \/app\/[\w.]+)/g)].map((match) => match[1]!);

@@ -54,12 +54,12 @@ export const listProposals = async (invocation: Invocation): Promise<readonly Pr
   return items.toSorted((a, b) => Date.parse(a.metadata.creationTimestamp) - Date.parse(b.metadata.creationTimestamp));
 };
 
-/** Waits until the masters have looked at the object as it was written. */
-const judged = async (invocation: Invocation, { metadata: { name, generation } }: ProposalObject): Promise<Judged> => {
+/** Waits until the masters have looked at the object as it is now. */
+const judged = async (invocation: Invocation, { metadata: { name } }: ProposalObject): Promise<Judged> => {
   for (let looks = 0; looks < LOOKS.most; looks++) {
     await sleep(LOOK_MS, invocation.signal);
     const found = await getProposal(invocation, name);
-    if (found.status && found.status.observedGeneration >= generation) return { ...found, status: found.status };
+    if (found.status?.observedGeneration === found.metadata.generation) return { ...found, status: found.status };
     if (looks === LOOKS.quiet) invocation.err(`Waiting for the masters to look at proposal ${name} ...`);
   }
   throw new CliError('MastersUnavailable', `Proposal ${name} is stored, but no master has looked at it. See kubectl symphony masters.`);
