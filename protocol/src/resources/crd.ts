@@ -1,7 +1,7 @@
 /** From a definition to the CustomResourceDefinition that says it to the API server: a structural schema with bounds, defaults, CEL and texts. */
 import { z } from 'zod';
 import { GROUP, VERSION } from './common.ts';
-import type { Column, Definition, Validation } from './definitions.ts';
+import type { Column, Definition, Validation } from './definition.ts';
 
 /** A node of a structural OpenAPI v3 schema, as far as we write one. */
 export interface Schema {

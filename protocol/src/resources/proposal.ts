@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { proposalStates } from '../proposal.ts';
 import { Condition, Hex, Proof, PublicKey, Timestamp } from './common.ts';
-import type { Definition } from './definitions.ts';
+import type { Definition } from './definition.ts';
 
 const text = z.string().max(1000);
 const key = PublicKey.describe("The master's durable key.");

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { Departure, Registration } from '../membership.ts';
 import { Condition, Hex } from './common.ts';
-import type { Definition } from './definitions.ts';
+import type { Definition } from './definition.ts';
 
 export const RegistrationSpec = z.object({
   register: Registration.exactOptional().describe('Who registers, or applies as an enterprise.'),
