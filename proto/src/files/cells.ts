@@ -21,11 +21,14 @@ import {
   COUNT,
   COUNTED_DATES,
   decimalMark,
+  FLOAT_SHARE,
   FLOAT_SLACK,
+  floatPattern,
   isAmount,
   ISO_DAY,
   NEGATIVE,
   ROUNDED,
+  SHORTENED,
   WHOLE,
 } from './spelling.ts';
 
@@ -43,14 +46,18 @@ const held = (value: bigint): string | Fault => (BigInt.asIntN(64, value) === va
 const numberReader = (field: Field, type: string): Reader => {
   const scale = field.scale ?? 0;
   if (type === 'BOOLEAN') return (text) => String(Number(text === 'true') * 10 ** scale);
-  if (isFloat(type))
-    return (text) => {
-      const scaled = Number(text) * 10 ** scale;
-      return Math.abs(scaled - Math.round(scaled)) <= (scale === 0 ? 0 : FLOAT_SLACK) ? held(BigInt(Math.round(scaled))) : MISSHAPEN;
-    };
+  const float: Reader = (text) => {
+    const scaled = Number(text) * 10 ** scale;
+    const slack = scale === 0 ? 0 : FLOAT_SLACK + FLOAT_SHARE * Math.abs(scaled);
+    return Math.abs(scaled - Math.round(scaled)) <= slack ? held(BigInt(Math.round(scaled))) : MISSHAPEN;
+  };
+  if (isFloat(type)) return float;
+  const [printed, shortened] = [fully(floatPattern(field)), fully(SHORTENED)];
   const reading = type === 'VARCHAR' ? field : ({ scale, decimal: 'point' } as const);
   const [shape, ambiguous, negative] = [fully(isAmount(reading) ? amountPattern(reading) : WHOLE), fully(AMBIGUOUS), new RegExp(NEGATIVE)];
   return (text) => {
+    if (type === 'VARCHAR' && printed.test(text))
+      return shortened.test(text) ? { ...MISSHAPEN, says: NOT_ROUNDED } : float(text.replace(',', '.'));
     if (!shape.test(text) || (reading.decimal === undefined && ambiguous.test(text))) return MISSHAPEN;
     const [whole = '', fraction = ''] = text.split(decimalMark(reading)).map((part) => part.replaceAll(/\D/g, ''));
     return held(BigInt(whole + fraction.padEnd(scale, '0').slice(0, scale)) * (negative.test(text) ? -1n : 1n));

@@ -24,8 +24,8 @@ export const tidy = (text: string): string => trimmed(trimmed(text).replace(form
 export const MARKERS = ['\\N', 'NULL', 'null', 'NaN', 'nan', '<NA>', '#N/A'];
 /** These are no number, date or person, but may be a text: NA is Namibia too. */
 export const DOUBTFUL_MARKERS = ['NA', 'N/A', 'n/a', 'None', 'NaT', '-'];
-/** A long number after a spreadsheet has rounded it: many people's ids become one. */
-export const ROUNDED = '[0-9]([.,][0-9]+)?E\\+[0-9]+';
+/** A long number after a spreadsheet or a data frame has rounded it: many people's ids become one. */
+export const ROUNDED = '[0-9]([.,][0-9]+)?[eE]\\+[0-9]+';
 /** A whole number after a data frame has made a float of it. */
 export const FLOATED = '[0-9]+\\.0';
 export const ADDRESS = '0x[0-9a-f]{64}';
@@ -37,18 +37,27 @@ export const decimalMark = ({ decimal }: Reading): string => (decimal === 'comma
 /** An amount that `scale` makes whole: `$1,234.50`, `-4,99 €`, `(4.50)`, `4.50-`. */
 export const amountPattern = (reading: Reading): string => {
   const [mark, space] = [decimalMark(reading), ' \u00a0\u202f'];
-  const currency = `([${space}]*([A-Z]{0,2}[$€£¥₹]|[A-Z]{3})[${space}]*)?`;
+  const currency = `([${space}]*([A-Z]{0,2}[$€£¥₹₩₫฿₱]|[A-Z]{3}|RM|Rp|kr|zł|Kč|元|円)[${space}]*)?`;
   const whole = `([0-9]{1,40}|[1-9][0-9]{0,2}([${mark === '.' ? ',' : '.'}'’${space}][0-9]{3})+)`;
   const scale = reading.scale ?? 0;
   const number = `(${whole}([${mark}][0-9]{0,${scale}}0*)?|[${mark}]${scale === 0 ? '0' : `[0-9]{1,${scale}}`}0*)`;
   const amount = `${currency}${number}${currency}`;
   return `[-+−]?${amount}|${currency}[-−]${number}|${amount}-|${currency}\\(${amount}\\)`;
 };
+/** A float as programs print it: `1e+05`, `1.25E7`, `14.969999999999999`. */
+export const floatPattern = (reading: Reading): string => {
+  const mark = `[${decimalMark(reading)}]`;
+  return `[+-]?([0-9](${mark}[0-9]{1,20})?[eE][+-]?[0-9]{1,2}|[0-9]{1,15}${mark}[0-9]{0,6}(0{6}|9{6})[0-9]{0,14}[1-9])`;
+};
+/** A number that was too long for a spreadsheet's column, and lost digits there. */
+export const SHORTENED = '-?[0-9]([.,][0-9]{1,5})?E\\+(0[89]|[1-9][0-9])';
 export const NEGATIVE = '[-−(]';
 /** `1.250` and `1,250` are a thousand to some and one to others: only `decimal` can tell. */
 export const AMBIGUOUS = '[^0-9]*[1-9][0-9]{0,2}[.,][0-9]{3}[^0-9]*';
 /** How far a scaled float may be from a whole number: 4.99 * 100 is not 499 in binary. */
 export const FLOAT_SLACK = 1e-6;
+/** And further by this share of itself, since large floats lie further apart. */
+export const FLOAT_SHARE = 3e-16;
 
 const OFFSET = ' ?([A-Za-z]+|[+-][0-9]{2}(:?[0-9]{2})?)';
 export const OFFSET_AT_END = `${OFFSET}$`;

@@ -32,7 +32,12 @@ const CENTS: How = { kind: 'integer', scale: 2 };
 const date = (dateFormat?: string): How => ({ kind: 'date', dateFormat, timeZone: 'America/New_York' });
 const offsets = ['21:30:00-05:00', '01:30:00+0800', '21:30:00Z', '12:00:00+00'].map((time) => [`${DAY}T${time}`, DAY] as const);
 test.each<[How, string, Record<string, string>]>([
-  [{ kind: 'integer' }, TEXT, { '1250.0': '1250', '+07': '7', '12.00': SHAPE, '1.000': SHAPE, $4: SHAPE, '1e3': SHAPE }],
+  [{ kind: 'integer' }, TEXT, { '1250.0': '1250', '+07': '7', '12.00': SHAPE, '1.000': SHAPE, $4: SHAPE }],
+  [{ kind: 'integer' }, TEXT, { '1e3': '1000', '1e+05': '100000', '1.25e1': SHAPE, '4.51E+12': SHAPE, '1e+30': RANGE }],
+  [CENTS, TEXT, { '1.25E+01': '1250', '-5e-02': '-5', '0E-8': '0', '1e-05': SHAPE, '1e+16': '1000000000000000000' }],
+  [CENTS, TEXT, { '14.969999999999999': '1497', '4.990000000000000213e+00': '499', '3.3333333333333335': SHAPE, 'RM4.50': '450' }],
+  [{ ...CENTS, decimal: 'comma' }, TEXT, { '1,25e+03': '125000', '1.25e+03': SHAPE, 'Rp 12.500': '1250000', '4,99 zł': '499' }],
+  [CENTS, 'DOUBLE', { '150000000.02': '15000000002', '150000000.025': SHAPE }],
   [CENTS, TEXT, { '12.5': '1250', '$1,234.50': '123450', '(4.50)': '-450', '4.50-': '-450', '-$4': '-400', '.5': '50' }],
   [CENTS, TEXT, { '12,50': SHAPE, '1.250': SHAPE, '1,250': SHAPE, '0.125': SHAPE, '4.50 CR': SHAPE, '12.5000': '1250' }],
   [{ ...CENTS, decimal: 'comma' }, TEXT, { '1.234,50 €': '123450', '1 250': '125000', 'EUR -4,99': '-499', '12.50': SHAPE }],
@@ -54,7 +59,7 @@ test.each<[How, string, Record<string, string>]>([
   [date('%d.%m.%Y'), 'TIMESTAMP_NS', { [`${DAY} 23:59:59`]: DAY }],
   [{ kind: 'name' }, 'DECIMAL(38,2)', { '450.00': '450', '4.50': SHAPE }],
   [{ kind: 'name' }, 'DOUBLE', { '45.0': '45', '1.5': SHAPE, '9007199254740993': SHAPE }],
-  [{ kind: 'name' }, TEXT, { '0045': '0045', '4.51E+12': SHAPE, 'a+b@c': 'a+b@c' }],
+  [{ kind: 'name' }, TEXT, { '0045': '0045', '4.51E+12': SHAPE, '1.2345678901234568e+17': SHAPE, 'a+b@c': 'a+b@c' }],
   [{ kind: 'string', values: [{ from: '17', to: 'tea' }] }, 'DOUBLE', { '17.0': 'tea', 18: 'ValueUnknown' }],
   [{ kind: 'string', values: [{ from: 'true', to: 'tea' }] }, 'BOOLEAN', { true: 'tea' }],
 ])('%j from %s', async (how, type, cells) => {
@@ -65,7 +70,7 @@ test.each<[How, string, Record<string, string>]>([
 const texts = (parts: readonly string[]): string[] =>
   fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 6 }), { seed: 1, numRuns: 2000 });
 test.each<How>([{ kind: 'integer' }, CENTS, { ...CENTS, decimal: 'comma' }])('both read made-up amounts alike: %j', async (how) => {
-  const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')']);
+  const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')', 'e', 'E+', '9999999']);
   expect(await bySql(how, TEXT, cells)).toEqual(byScript(how, TEXT, cells));
 });
 test('both tidy texts alike, and once is enough', async () => {

@@ -24,12 +24,15 @@ import {
   COUNT,
   COUNTED_DATES,
   decimalMark,
+  FLOAT_SHARE,
   FLOAT_SLACK,
+  floatPattern,
   isAmount,
   ISO_DAY,
   NEGATIVE,
   OFFSET_AT_END,
   ROUNDED,
+  SHORTENED,
   WHOLE,
   withoutOffset,
 } from '@scs/proto/files/spelling.ts';
@@ -64,7 +67,7 @@ const numberOf = (field: Field, cell: string, type: string): Typed => {
     const scaled = `(${type === 'FLOAT' && factor > 1 ? `${cell}::VARCHAR` : cell}::DOUBLE * ${factor})`;
     return [
       `try_cast(${scaled} AS BIGINT)`,
-      `NOT isfinite(${scaled}) OR abs(${scaled} - round(${scaled})) > ${factor > 1 ? FLOAT_SLACK : 0}`,
+      `NOT isfinite(${scaled}) OR abs(${scaled} - round(${scaled})) > ${factor > 1 ? `${FLOAT_SLACK} + ${FLOAT_SHARE} * abs(${scaled})` : 0}`,
     ];
   }
   const scaled = (number: string): string => `try_cast(try_cast(${number} AS DECIMAL(26, 6)) * ${factor} AS BIGINT)`;
@@ -74,13 +77,19 @@ const numberOf = (field: Field, cell: string, type: string): Typed => {
       factor > 1 ? scaled(cell) : whole,
       isInteger(type) || type === 'BOOLEAN' ? 'false' : `${cell} <> round(${cell}, ${field.scale ?? 0})`,
     ];
-  // Printing a number costs less than a pattern does.
-  if (!isAmount(field)) return [whole, `CASE WHEN ${whole}::VARCHAR = ${cell} THEN false ELSE NOT ${matches(cell, WHOLE)} END`];
+  const [float, broken] = numberOf(field, `try_cast(replace(${cell}, ',', '.') AS DOUBLE)`, 'DOUBLE');
+  // Searching a letter, like printing a number, costs less than a pattern does.
+  const printed = `CASE WHEN strlen(${cell}) > 8 OR contains(${cell}, 'e') OR contains(${cell}, 'E') THEN ${matches(cell, floatPattern(field))} END`;
+  const orFloat = (value: string, misshapen: string): Typed => [
+    `CASE WHEN ${printed} THEN ${float} ELSE ${value} END`,
+    `CASE WHEN ${printed} THEN ${broken} ELSE ${misshapen} END`,
+  ];
+  if (!isAmount(field)) return orFloat(whole, `CASE WHEN ${whole}::VARCHAR = ${cell} THEN false ELSE NOT ${matches(cell, WHOLE)} END`);
   const digits = `replace(regexp_replace(${cell}, '[^0-9${decimalMark(field)}]', '', 'g'), ',', '.')`;
-  return [
+  return orFloat(
     `${scaled(digits)} * CASE WHEN regexp_matches(${cell}, ${quoted(NEGATIVE)}) THEN -1 ELSE 1 END`,
     `NOT ${matches(cell, amountPattern(field))} OR ${field.decimal === undefined ? matches(cell, AMBIGUOUS) : 'false'}`,
-  ];
+  );
 };
 /** The day as it is written: with a time's offset from UTC applied, an evening in New York would be the next day. */
 const dateOf = ({ dateFormat, timeZone = 'UTC' }: Field, cell: string, type: string): Typed => {
@@ -123,9 +132,15 @@ const valueOf = (field: Field, cell: string, type: string): Read => {
   const [value, misshapen] = (kind === 'integer' ? numberOf : dateOf)(field, cell, type);
   // A year of two digits, read as %Y, would be one of antiquity.
   const outside = kind === 'date' ? `(${value} BETWEEN DATE '1000-01-01' AND DATE '9999-12-31') IS NOT TRUE` : `${value} IS NULL`;
+  const shortened: Check = {
+    reason: 'TypeInvalid',
+    wrong: `CASE WHEN contains(${cell}, '+') THEN ${matches(cell, SHORTENED)} END`,
+    says: NOT_ROUNDED,
+  };
   return {
     value,
     checks: [
+      ...(kind === 'integer' && type === 'VARCHAR' ? [shortened] : []),
       { reason: 'TypeInvalid', wrong: `${cell} IS NOT NULL AND (${misshapen})` },
       // What has the right shape and still can't be held: the 32nd of March, or twenty digits.
       { reason: 'OutOfRange', wrong: `${cell} IS NOT NULL AND ${outside}` },
