@@ -15,6 +15,7 @@ import { memory } from './memory/benchmark.ts';
 import { micro } from './micro.ts';
 import { parseLog } from './parse-log.ts';
 import { privacy } from './privacy.ts';
+import { receipts } from './receipts/benchmark.ts';
 import { plain, writeFigures, type Report } from './report.ts';
 import { sums } from './sums/benchmark.ts';
 import { training } from './training/benchmark.ts';
@@ -36,6 +37,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   challenges   what a thousand open challenges cost other tasks, beside none
   review       a challenge of the demo's query to its verdict (starts the embedded cluster anew)
   parse-log    parse tasks that a master verifies and scores, beside their bare signatures
+  receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   calls        requests to the chain node for a block, a reading and an idle minute, beside a bare transaction
@@ -80,6 +82,7 @@ const main = async (): Promise<void> => {
     challenges: () => challenges(values.quick),
     review: () => review(values.quick, values.attach),
     'parse-log': () => parseLog(values.quick),
+    receipts: () => receipts(values.quick),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
     calls: () => calls(values.quick),

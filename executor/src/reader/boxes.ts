@@ -3,7 +3,7 @@ import type { Models } from './models.ts';
 import { cut, sumOf, type Box, type Picture } from './picture.ts';
 
 /** In pixels as the network sees them. A first look is coarse; text that is lower than SMALL in it gets a closer one. */
-const [FIRST_AREA, MOST_AREA, NARROWEST, SMALL, CLEAR] = [600_000, 6_000_000, 448, 13, 20];
+const [FIRST_AREA, MOST_AREA, NARROWEST, SMALL, CLEAR] = [450_000, 6_000_000, 416, 13, 20];
 /** A long page is looked at in tiles that overlap, which bounds the memory. */
 const [TILE, OVERLAP] = [1152, 32];
 const [WITHIN_TEXT, LIKELY_TEXT, FEWEST_POINTS] = [0.3, 0.55, 12];

@@ -5,7 +5,7 @@ import type { Row } from './rows.ts';
 const WORDS = [
   [
     'aside',
-    /\bsav(ed|ings?)\b|points?\b|suggest|(total|no\.?|number)( of)? ?(qty|quant|items?\b|units)|items? (sold|count)|(card|remaining|previous|new|avail\w*) bal|taxable|supplies/,
+    /\bsav(ed|ings?)\b|points?\b|suggest|(total|no\.?|number)( of)? ?(qty|quant|items?\b|units)|items? (sold|count)|(card|remaining|previous|new|avail\w*) bal|balance (before|after)|taxable|supplies/,
   ],
   ['change', /\bchange|\bchg due|\bcg\b|\bbaki\b|kembali|ruckgeld|zuruck|\brendu\b|cambio|\bresto\b|troco|找零|釣/],
   ['total', /(total|amount|amt)\b.*\b(inc|with|after)|\b(rounded|rnd) ?total|total.*rounded/],
@@ -14,7 +14,7 @@ const WORDS = [
   ['rounding', /\bround(ing| ?off|ed)|\badj|\brnd\b|pembulatan/],
   ['tax', /(?<![a-z])((sales|state)?tax(es)?|[cs]?gst|vat|sst|hst|pst|tva|iva|btw|mwst|ust|ppn|pb1|pajak)(?![a-z])|税/],
   ['fee', /\b(tip|gratuity|service|svc|srv|serv|surcharge|delivery|shipping)\b/],
-  ['paid', /tender|received|total paid|\btend\b|gegeben|預/],
+  ['paid', /tender|received|accepted|total paid|\btend\b|gegeben|預/],
   ['due', /gra?nd ?t|payable|\bdue\b|to pay|\bnett? ?(total|amo?u?n?t)|zu zahlen|a payer|a pagar|\bttc\b|实付|应付/],
   [
     'total',

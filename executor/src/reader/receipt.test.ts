@@ -1,0 +1,78 @@
+/** The rules, on text that needs no reading. In the tables `|` ends a row. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { Reading, SURE } from '@scs/protocol/reading.ts';
+import { aMadeUpReceipt } from '../testing/made-up-receipts.ts';
+import { readingOf } from './receipt.ts';
+
+const read = (...pages: readonly string[]) =>
+  readingOf(
+    'png',
+    pages.map((page) => page.split('|').map((text, i) => ({ text, confidence: 1, x: 0, y: 20 * i, width: 200, height: 16, angle: 0 }))),
+  );
+const receipt = (text: string) => {
+  const reading = read(text);
+  return reading.kind === 'receipt' ? reading : expect.unreachable(reading.message);
+};
+
+test('every made-up layout is read in full', () => {
+  for (let seed = 0; seed < 90; seed++) {
+    const { rows, truth } = aMadeUpReceipt(seed);
+    const text = rows.map((row) => row.join('  ').trim()).join('|');
+    const { merchant, date, currency, total, tax, items } = receipt(text);
+    const values = Object.entries({ merchant, date, currency, total, tax }).map(([name, found]) => [name, found?.value]);
+    expect({ ...Object.fromEntries(values), items }, text).toMatchObject(truth);
+  }
+});
+
+test.each<[string, number, boolean]>([
+  ['Tea 4.52|Total 4.52|Rounding -0.02|4.50|Cash 10.00|Change 5.50', 450, true],
+  ['Tea 9.00|Subtotal 9.00|Tax 0.90|TQIAI 9.90|Cash 20.00|Change 10.10', 990, true],
+  ['Tea 9.00|Total savings 12.00|TOTAL|9.00|Visa 9.00', 900, true],
+  ['Sofa 1.234,50|Summe 1.234,50|Bar 1.234,50', 123_450, true],
+  ['お茶 ¥480|合計 ¥480|お預り ¥1,000|お釣 ¥520', 48_000, true],
+  ['Tea 4.00|Total 9.00|Total 7.00', 900, false],
+])('the total of %s', (text, value, sure) => {
+  const { total } = receipt(text);
+  expect([total?.value, total!.confidence >= SURE]).toEqual([value, sure]);
+});
+
+test.each<[string, string | undefined, boolean]>([
+  ['Salem, OR 97301|03/04/26', '2026-03-04', true],
+  ['Singapore 238801|03/04/26', '2026-04-03', true],
+  ['03/04/26', '2026-04-03', false],
+  ['04/23/202614:05', '2026-04-23', true],
+  ["Apr23'26 02:05PM", '2026-04-23', true],
+  ['Valid until 2027-01-01|2026年4月3日', '2026-04-03', true],
+  ['31/02/2026', undefined, false],
+])('the day of %s', (text, value, sure) => {
+  const { date } = receipt(`${text}|Tea 4.00|Total 4.00`);
+  expect([date?.value, (date?.confidence ?? 0) >= SURE]).toEqual([value, sure]);
+});
+
+test('items are sure only if they add up, and may be called like a sum', () => {
+  const items = 'Tea 4.00|Brite Total 3.00|Jam 2.00';
+  expect(receipt(`${items}|Total 9.00`).items.map(({ confidence }) => confidence >= SURE)).toEqual([true, true, true]);
+  expect(receipt(`${items}|Total 19.00`).items.map(({ confidence }) => confidence >= SURE)).toEqual([false, false, false]);
+});
+
+test.each([
+  ['no total', ['Menu|Tea 4.00|Jam 2.00']],
+  ['no total', ['3 April 2026|Dear Ann,|we walked for a week, and the total of our miles was 120']],
+  ['refund', ['2026-04-03|Tea -4.00|Total -4.00']],
+  ['a file of its own', ['2026-04-03|Tea 4.00|Total 4.00', '2026-04-05|Jam 2.00|Total 2.00']],
+])('no receipt: %s', (words, pages) =>
+  expect(read(...pages)).toMatchObject({ kind: 'no_receipt', message: expect.stringContaining(words) }),
+);
+
+test('any text gives a reading that the schema takes', () => {
+  const unit = fc.constantFrom(
+    ...'|,|,|Total ,Tax ,Cash ,Promo ,Tea, ,-,.,0,999,4.50,0 x ,1/2/26,23:59pm,¥,𠮷'.split(','),
+    ',',
+    'a'.repeat(199),
+  );
+  fc.assert(
+    fc.property(fc.string({ unit, maxLength: 60, size: 'max' }), (text) => void Reading.parse(read(text))),
+    { seed: 1, numRuns: 200 },
+  );
+});

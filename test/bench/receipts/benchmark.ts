@@ -1,0 +1,77 @@
+/** How often the reader is right and what a receipt costs, beside Tesseract's text under the same rules. */
+import { join } from 'node:path';
+import { plain } from '../../../executor/src/reader/entries.ts';
+import { sumOf } from '../../../executor/src/reader/picture.ts';
+import { readingOf } from '../../../executor/src/reader/receipt.ts';
+import { SURE } from '../../../protocol/src/reading.ts';
+import { step } from '../../cluster/progress.ts';
+import { run } from '../../cluster/run.ts';
+import { digits, mebibytes } from '../figures.ts';
+import type { Report } from '../report.ts';
+import type { Seen } from './engine.ts';
+import { madeUp, sroie, wildReceipt, type Labelled } from './sets.ts';
+
+/** In a process of its own, for its memory's sake. */
+const seenBy = async (engine: string, set: readonly Labelled[]): Promise<readonly Seen[]> =>
+  (await run(process.execPath, [join(import.meta.dirname, 'engine.ts'), engine, ...set.map(({ file }) => file)], { timeoutMs: 3_600_000 }))
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Seen);
+
+const percent = (part: number, whole: number): string => (whole === 0 ? '' : `${Math.round((100 * part) / whole)} %`);
+const letters = (text: string): string => plain(text).replaceAll(/[^\p{L}\d]/gu, '');
+const inBoth = (found: readonly number[], truth: readonly number[]): number =>
+  sumOf([...new Set(found)], (price) => Math.min(...[found, truth].map((all) => all.filter((other) => other === price).length)));
+
+const figuresOf = (set: readonly Labelled[], seen: readonly Seen[]): readonly string[] => {
+  const before = process.cpuUsage();
+  const readings = seen.map(({ pages }) => readingOf('jpeg', pages)).map((reading) => (reading.kind === 'receipt' ? reading : undefined));
+  const ms = process.cpuUsage(before).user / 1000 + sumOf(seen, ({ processorMs }) => processorMs);
+  const marks = (name: 'merchant' | 'date' | 'total' | 'tax', truths: (of: Labelled) => readonly (string | number)[]) =>
+    set.flatMap((labelled, i) => {
+      const [found, labels] = [readings[i]?.[name], truths(labelled).map(String).map(letters).filter(Boolean)];
+      return labels.length === 0 ? [] : [{ right: labels.includes(letters(String(found?.value))), sure: (found?.confidence ?? 0) >= SURE }];
+    });
+  const [dates, totals] = [marks('date', (of) => of.dates), marks('total', (of) => of.totals)];
+  const share = (some: typeof dates): string => percent(some.filter(({ right }) => right).length, some.length);
+  const sure = [...dates, ...totals].filter((mark) => mark.sure);
+  const priced = set.flatMap(({ prices }, i) =>
+    prices.length > 0 ? [[readings[i]?.items.map(({ cents }) => cents) ?? [], prices] as const] : [],
+  );
+  return [
+    ...[dates, totals, marks('merchant', (of) => [of.merchant]), marks('tax', (of) => of.taxes)].map(share),
+    percent(2 * sumOf(priced, (pair) => inBoth(...pair)), priced.flat(2).length),
+    `${sure.filter(({ right }) => right).length} of ${sure.length}`,
+    digits((1000 * set.length) / ms, 2),
+    mebibytes(Math.max(...seen.map(({ peakBytes }) => peakBytes))),
+  ];
+};
+
+export const receipts = async (quick: boolean): Promise<Report> => {
+  const [tesseract] = (await run('tesseract', ['--version']).catch(() => '')).match(/\d[\d.]+/) ?? [];
+  const { SROIE, WILDRECEIPT, MADE_UP = 30 } = process.env;
+  const sets = {
+    'made-up scans': await madeUp(quick ? 2 : Number(MADE_UP), false),
+    'made-up photos': await madeUp(quick ? 2 : Number(MADE_UP), true),
+    ...(SROIE && { 'SROIE scans': sroie(SROIE) }),
+    ...(WILDRECEIPT && { 'WildReceipt photos': wildReceipt(WILDRECEIPT) }),
+  };
+  const rows: string[][] = [];
+  for (const [name, all] of Object.entries(sets))
+    for (const engine of tesseract ? ['reader', 'tesseract'] : ['reader']) {
+      const set = all.slice(0, quick ? 2 : 400);
+      const seen = await step(`${engine}: ${set.length} ${name}`, () => seenBy(engine, set));
+      rows.push([engine === 'reader' ? `${set.length} ${name}` : 'the same by Tesseract', ...figuresOf(set, seen)]);
+    }
+  return {
+    name: 'receipts',
+    work: [
+      'Each picture is read with one thread, and speed is by processor time. A field is right if it equals its label, a merchant in all letters and digits. ' +
+        `Prices of items are scored by F1. "Sure" counts the right ones among dates and totals with a confidence of ${SURE} or more. ` +
+        (tesseract
+          ? `The text of Tesseract ${tesseract} goes through the same rules.`
+          : 'Tesseract is not installed; its Debian package is tesseract-ocr.'),
+    ],
+    tables: [{ head: ['receipts', 'date', 'total', 'merchant', 'tax', 'prices', 'sure', 'a second and core', 'peak memory'], rows }],
+  };
+};
