@@ -1,5 +1,6 @@
 /** `register`, `join` and `leave` (rules N3, N4). Each can be repeated, and then does what is missing. */
 import { genesisDigest, parseSym, signStatement, stakeRoles, type Genesis } from '@scs/protocol';
+import { cloudAsChip } from '@scs/protocol/hardware/snp-guest.ts';
 import { economyOf } from '@scs/protocol/economy.ts';
 import { asChip } from '@scs/protocol/hardware/guest.ts';
 import { Registration } from '@scs/protocol/membership.ts';
@@ -117,6 +118,7 @@ namespace, chips, users and --compute then hold for good.
   -n, --namespace NS    where its agent and its Vaults will run
   --compute             it runs aggregators, too
   --chip HEX            a chip on which its enclaves run; repeats. Hardware needs them
+  --cloud NAME          a cloud provider whose VLEK signs its reports, in place of chips; repeats
   --user NAME           a Kubernetes user who may present tasks of its own; repeats
   --name NAME           how it is called (default: as its key folder says)
   --stake AMOUNT        SYM to have bonded (default: what the policy asks)
@@ -129,6 +131,7 @@ ${CLUSTER_HELP}`,
     agent: text,
     compute: { type: 'boolean' },
     chip: texts,
+    cloud: texts,
     user: texts,
     name: text,
     stake: text,
@@ -137,7 +140,8 @@ ${CLUSTER_HELP}`,
     'chain-url': text,
   },
   run: async (invocation) => {
-    const [namespace, chips] = [invocation.required('namespace'), invocation.texts('chip').map(chipOf)];
+    const namespace = invocation.required('namespace');
+    const chips = [...invocation.texts('chip').map(chipOf), ...invocation.texts('cloud').map(cloudAsChip)];
     const { publicKey: agentKey } = await folderOf(invocation.required('agent'), 'agent');
     const signer = await signerOf(invocation, 'enterprise');
     const { name, address, tlsAuthority } = signer;

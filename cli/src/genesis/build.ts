@@ -1,13 +1,14 @@
 /** Genesis (rule G7) from what a person wrote and the public files that it names. */
 import { dirname, resolve } from 'node:path';
-import { Genesis, type Policy } from '@scs/protocol';
+import { Genesis, THIRD_PROTOCOL, type Policy } from '@scs/protocol';
 import { readCatalogue } from '../catalogue-file.ts';
 import { DEFAULT_ECONOMY } from '@scs/protocol/economy.ts';
 import { CliError } from '../errors.ts';
+import { hostDataOf } from '../hardware/initdata.ts';
 import { aKind, readPublic, type PublicFile } from '../keys/key-folder.ts';
 import { readText } from '../text-file.ts';
 import { checked, checkedYaml } from '../yaml-file.ts';
-import { checkAuthority, vendorRoot } from './certificates.ts';
+import { checkAuthority, isIntels, vendorRoot } from './certificates.ts';
 import { GenesisConfig } from './config.ts';
 
 const CODE = 'GenesisInvalid';
@@ -35,9 +36,9 @@ const measurementsOf = (config: GenesisConfig['policy'], more: readonly string[]
 };
 
 /** Firmware of before a known hole attests like any other: only the policy refuses it. */
-const minimumTcbOf = ({ enclave, policy }: GenesisConfig): bigint => {
+const minimumTcbOf = ({ policy }: GenesisConfig, enclave: Genesis['enclave']): bigint => {
   const { minimumTcb } = policy.enclave;
-  if (enclave.kind === 'hardware' && minimumTcb === 0n)
+  if (enclave.kind === 'hardware' && !enclave.roots.every(isIntels) && minimumTcb === 0n)
     throw new CliError(
       CODE,
       'policy.enclave.minimumTcb is missing: with hardware enclaves, give the lowest version of the processors\' firmware (TCB) that you trust, as "0x...".',
@@ -45,7 +46,19 @@ const minimumTcbOf = ({ enclave, policy }: GenesisConfig): bigint => {
   return minimumTcb;
 };
 
-const policyOf = (config: GenesisConfig['policy'], measurements: readonly string[], minimumTcb: bigint): Policy => ({
+/** Earlier versions would refuse every such enclave. */
+const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): void => {
+  const { tdx, minimumTurinTcb } = policy.enclave;
+  if (protocolVersion < THIRD_PROTOCOL && (tdx || minimumTurinTcb !== undefined || enterprises.some(({ clouds }) => clouds)))
+    throw new CliError(CODE, `tdx, minimumTurinTcb and clouds need protocolVersion: ${THIRD_PROTOCOL}.`);
+};
+
+const policyOf = (
+  config: GenesisConfig['policy'],
+  measurements: readonly string[],
+  minimumTcb: bigint,
+  ofInitdata: readonly string[],
+): Policy => ({
   version: 1,
   fees: config.fees,
   privacy: config.privacy,
@@ -70,7 +83,9 @@ const policyOf = (config: GenesisConfig['policy'], measurements: readonly string
     measurements: measurementsOf(config, measurements),
     ...(config.enclave.sources && { sources: config.enclave.sources }),
     minimumTcb,
-    ...(config.enclave.hostData && { hostData: config.enclave.hostData }),
+    ...(config.enclave.minimumTurinTcb !== undefined && { minimumTurinTcb: config.enclave.minimumTurinTcb }),
+    ...(config.enclave.tdx && { tdx: config.enclave.tdx }),
+    ...((config.enclave.hostData || ofInitdata.length > 0) && { hostData: [...(config.enclave.hostData ?? []), ...ofInitdata] }),
   },
 });
 
@@ -110,7 +125,8 @@ const actorOf = ({ address, publicKey, name }: PublicFile, allocation: bigint) =
 });
 const actorsOf = async ({ enterprises, submitters }: GenesisConfig, at: (path: string) => string) => [
   ...(await Promise.all(
-    enterprises.map(async ({ keys, agent, namespace, contributesCompute, kubernetesUsers, allocation, chips }) => {
+    enterprises.map(async ({ keys, agent, namespace, contributesCompute, kubernetesUsers, allocation, chips: own, clouds }) => {
+      const chips = clouds ? [...(own ?? []), ...clouds] : own;
       const key = await keyOf(at(keys), 'enterprise', 'enterprises');
       const enterprise = { namespace, tlsAuthority: key.tlsAuthority, contributesCompute, ...(chips && { chips }) };
       const agentKey = agent === undefined ? {} : { agentKey: (await keyOf(at(agent), 'agent', 'enterprises')).publicKey };
@@ -152,13 +168,16 @@ export const buildGenesis = async (file: string, measurements: readonly string[]
     if (master.name !== `master-${index}`)
       throw new CliError(CODE, `masters[${index}] is ${master.name}: list them in the order of their index.`);
   });
+  checkVersion(config);
+  const enclave = await enclaveOf(config, at);
+  const ofInitdata = await Promise.all(config.policy.enclave.initdata.map(at).map(hostDataOf));
   const genesis = {
     protocolVersion: config.protocolVersion,
     name: config.name,
     time: config.time ? Date.parse(config.time) : Math.floor(now.getTime() / 1000) * 1000,
     masters: masters.map((m) => ({ publicKey: m.publicKey, tlsAuthority: m.tlsAuthority, rewardAddress: m.gasAddress })),
     recoveryKeys: recovery.map((r) => r.publicKey),
-    policy: policyOf(config.policy, measurements, minimumTcbOf(config)),
+    policy: policyOf(config.policy, measurements, minimumTcbOf(config, enclave), ofInitdata),
     actors,
     catalogue: readCatalogue(await readText(at(config.catalogue), 'YAML'), config.catalogue, CODE),
     chain: {
@@ -169,7 +188,7 @@ export const buildGenesis = async (file: string, measurements: readonly string[]
       escrowDelaySeconds: wholeSeconds(config.chain.escrowDelay),
       escrowWindowSeconds: wholeSeconds(config.chain.escrowWindow),
     },
-    enclave: await enclaveOf(config, at),
+    enclave,
   };
   return checked(Genesis, genesis, 'the genesis', CODE);
 };

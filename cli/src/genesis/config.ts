@@ -1,6 +1,8 @@
 /** What a person writes to `genesis build`; paths are relative to the file. Amounts in SYM, epsilon as a decimal, windows as 5s, 10m, 2h. */
 import { z } from 'zod';
 import { FIRST_PROTOCOL, NEWEST_PROTOCOL, parseEpsilon, parseSym, Policy, usages } from '@scs/protocol';
+import { asChip } from '@scs/protocol/hardware/guest.ts';
+import { cloudAsChip } from '@scs/protocol/hardware/snp-guest.ts';
 
 const path = z.string().min(1).max(512);
 /** Tools print it in either case. */
@@ -9,6 +11,14 @@ const hexBytes = (count: number, what: string) =>
     .string()
     .toLowerCase()
     .regex(new RegExp(`^[0-9a-f]{${2 * count}}$`), `${what} is written as ${2 * count} hex digits`);
+const Chip = z
+  .string()
+  .toLowerCase()
+  .regex(
+    /^([0-9a-f]{16}){1,2}$|^[0-9a-f]{128}$/,
+    'a CHIP_ID is written as 128 hex digits, that of a Turin as 16, and the PPID of TDX as 32',
+  )
+  .transform(asChip);
 /** A decimal as people write it, quoted or not. */
 const decimal = <T>(parse: (text: string) => T) =>
   z.union([z.string(), z.number()]).transform((value, context): T => {
@@ -72,7 +82,9 @@ export const GenesisConfig = z.strictObject({
         /** Who may present tasks of its own. */
         kubernetesUsers: z.array(z.string()).default([]),
         /** CHIP_IDs (A2); hardware needs them. */
-        chips: z.array(hexBytes(64, 'a CHIP_ID')).optional(),
+        chips: z.array(Chip).optional(),
+        /** Providers whose VLEK may sign its reports. */
+        clouds: z.array(z.string().min(1).max(128).transform(cloudAsChip)).optional(),
         allocation: amount.default(0n),
       }),
     )
@@ -144,6 +156,10 @@ export const GenesisConfig = z.strictObject({
       measurements: z.array(z.string()).default([]),
       sources: Policy.shape.enclave.shape.sources,
       minimumTcb: tcb.default(0n),
+      minimumTurinTcb: tcb.exactOptional(),
+      tdx: Policy.shape.enclave.shape.tdx,
+      /** Files whose digests are added to `hostData`. */
+      initdata: z.array(path).default([]),
       hostData: z.array(hexBytes(32, 'a HOST_DATA value')).optional(),
     }),
   }),
