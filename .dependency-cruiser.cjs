@@ -112,7 +112,8 @@ module.exports = {
     parser: 'swc',
     tsPreCompilationDeps: true,
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '(^|/)(build|node_modules/@types)/' },
+    // dependency-cruiser can't make swc read JSX.
+    exclude: { path: '(^|/)(build|node_modules/@types)/|\\.tsx$' },
     enhancedResolveOptions: {
       exportsFields: ['exports'],
       conditionNames: ['import', 'node', 'default'],

@@ -6,6 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { leanBundle } from './lean-bundle.ts';
+import { builtPage } from './page-files.ts';
 
 const repository = resolve(import.meta.dirname, '..');
 
@@ -33,7 +34,7 @@ export const buildPlugin = async (file: string, interpreter?: string): Promise<s
     target: 'node22',
     logLevel: 'error',
     legalComments: 'none',
-    plugins: [leanBundle],
+    plugins: [builtPage, leanBundle],
     banner: { js: prelude },
   });
   const [, ...code] = outputFiles[0]!.text.split('\n');

@@ -8,6 +8,7 @@ import { chain } from './chain.ts';
 import { challenges, review } from './challenges.ts';
 import { agreement } from './agreement.ts';
 import { compute } from './compute/benchmark.ts';
+import { consolePage } from './console.ts';
 import { devnet } from './devnet.ts';
 import { latency } from './latency.ts';
 import { machine } from './machine.ts';
@@ -38,6 +39,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   review       a challenge of the demo's query to its verdict (starts the embedded cluster anew)
   parse-log    parse tasks that a master verifies and scores, beside their bare signatures
   receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
+  console      the console's page with 10,000 tasks and 4,096 numbers, beside bare Chromium
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   calls        requests to the chain node for a block, a reading and an idle minute, beside a bare transaction
@@ -83,6 +85,7 @@ const main = async (): Promise<void> => {
     review: () => review(values.quick, values.attach),
     'parse-log': () => parseLog(values.quick),
     receipts: () => receipts(values.quick),
+    console: () => consolePage(values.quick),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
     calls: () => calls(values.quick),

@@ -5,6 +5,7 @@ import { approve, decide } from './approve.ts';
 import { attestCheck, attestInitdata } from './attest.ts';
 import { challenge } from './challenge.ts';
 import { completion } from './completion.ts';
+import { consoleCommand } from './console.ts';
 import { deposit, fund, withdraw } from './escrow.ts';
 import { explainPolicyCommand } from './explain-policy.ts';
 import { genesisBuild, genesisShow } from './genesis.ts';
@@ -52,6 +53,7 @@ export const commands: readonly Command[] = [
   rewards,
   claim,
   newTask,
+  consoleCommand,
   resolve,
   signCommand,
   submit,

@@ -1,0 +1,37 @@
+/** Builds the console's page from cli/page. The bundled plugin has the result in place of this module. */
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { build, type Plugin } from 'esbuild';
+
+/** The sections of docs/troubleshooting.md, by reason. */
+const runbooks = (): string => {
+  const sections = readFileSync(join(import.meta.dirname, '../docs/troubleshooting.md'), 'utf8').split(/^#+ /m);
+  return JSON.stringify(sections.map((section) => /^(\w+)\n(.+)/s.exec(section.trim())?.slice(1)).filter(Boolean));
+};
+
+/** Each file's name, and its gzip in base64. */
+export const pageFiles = async (): Promise<(readonly [string, string])[]> => {
+  const { outputFiles } = await build({
+    absWorkingDir: join(import.meta.dirname, 'page'),
+    entryPoints: ['index.html', 'icon.svg', 'main.tsx', 'style.css'],
+    loader: { '.html': 'copy', '.svg': 'copy' },
+    outdir: 'build',
+    write: false,
+    bundle: true,
+    splitting: true,
+    minify: true,
+    format: 'esm',
+    logLevel: 'error',
+  });
+  const files = [...outputFiles, { path: 'runbooks.json', text: runbooks() }];
+  return files.map(({ path, text }) => [basename(path), gzipSync(text, { level: 9 }).toString('base64')]);
+};
+
+export const builtPage: Plugin = {
+  name: 'page',
+  setup: (bundle) =>
+    bundle.onLoad({ filter: /\/cli\/page-files\.ts$/ }, async () => ({
+      contents: `export const pageFiles = async () => ${JSON.stringify(await pageFiles())};`,
+    })),
+};

@@ -1,0 +1,181 @@
+/** A question, and beside it what it would cost and how good its answer would be. */
+import { useState } from 'preact/hooks';
+import type { Budget, Choices, DomainChoice, Outlook, Problem, Question } from '../src/console/api.ts';
+import { draftOf, gapIn, specOf, TEMPLATES, type Draft } from './draft.ts';
+import { Form } from './form.tsx';
+import { Card, Figure, Heading, Meter, When, Yaml } from './parts.tsx';
+import { ask, useAnswer, type Output, type Tasks } from './server.ts';
+import { Trouble } from './trouble.tsx';
+import { counted, linkTo, moment, number, sym } from './words.ts';
+
+interface Around {
+  readonly session: Output<'session'>;
+  readonly tasks: Tasks;
+}
+const SHOWN_VAULTS = 5;
+
+const BudgetLeft = ({ tasks, vaults, returnsAt }: Budget) =>
+  vaults.length === 0 ? (
+    <p class="trouble">No Vault offers this domain for this purpose.</p>
+  ) : (
+    <div class="stack close">
+      <Figure name="Privacy budget" value={tasks === 0 ? 'Too little left' : counted(tasks, 'such question')}>
+        {tasks === 0 && 'Lower epsilon, ask for fewer Vaults, or wait. '}The budget comes back{' '}
+        {returnsAt ? `on ${moment(returnsAt)}` : 'when two masters approve it'}.
+      </Figure>
+      {vaults.slice(0, SHOWN_VAULTS).map(({ vault, left, limit }) => (
+        <Meter label={vault} share={left / (limit || 1)} text={`${Math.floor((100 * left) / (limit || 1))} % left`} />
+      ))}
+      {vaults.length > SHOWN_VAULTS && <p class="quiet">And {counted(vaults.length - SHOWN_VAULTS, 'more Vault')}.</p>}
+    </div>
+  );
+
+const Expected = ({ quotes, noise, suppressedBelow, warnings, budget }: Outlook) => (
+  <>
+    <div class="stack" aria-live="polite">
+      <Figure name="Price, at most" value={sym(quotes.map(({ amount }) => amount).join(' to '))}>
+        {quotes.length > 1 ? 'by the number and size of the Vaults that answer' : `for ${quotes[0]?.over}`}
+      </Figure>
+      <div>
+        <h3>Noise</h3>
+        {noise.map(({ figure, meaning }) => (
+          <Figure value={figure}>{meaning}.</Figure>
+        ))}
+        <p class="quiet">Groups below {number(suppressedBelow)} are not shown.</p>
+      </div>
+    </div>
+    <When loaded={budget} doing="Reading the budget">
+      {(left) => <BudgetLeft {...left} />}
+    </When>
+    {warnings.map((warning) => (
+      <p class="trouble">{warning}</p>
+    ))}
+  </>
+);
+
+const UNCERTAIN = new Set(['ConsoleAway', 'ClusterUnreachable']);
+const Submit = ({
+  question,
+  ready,
+  tasks,
+  rename,
+}: {
+  readonly question: Question;
+  readonly ready: boolean;
+  readonly tasks: Tasks;
+  readonly rename: (name: string) => void;
+}) => {
+  const [sending, setSending] = useState(false);
+  const [problem, setProblem] = useState<Problem>();
+  const taken = (name: string) => tasks.rows.some((row) => row.name === name && row.namespace === question.namespace);
+  const freeName = (n = 2): string => {
+    const name = `${question.name.replace(/-\d{1,3}$/, '')}-${n}`;
+    return taken(name) ? freeName(n + 1) : name;
+  };
+  const submit = async () => {
+    if (sending || !ready) return;
+    setSending(true);
+    const reply = await ask('submit', question);
+    if ('value' in reply) return location.assign(linkTo(reply.value));
+    setProblem(reply.problem);
+    setSending(false);
+  };
+  if (taken(question.name) && !sending)
+    return (
+      <div class="stack close">
+        <p role="status">
+          This was submitted already, as <a href={linkTo(question)}>{question.name}</a>.
+        </p>
+        <button onClick={() => rename(freeName())}>Ask anew, under another name</button>
+      </div>
+    );
+  return (
+    <div class="stack close">
+      <Trouble problem={problem} />
+      {problem && UNCERTAIN.has(problem.code) && <p>The question may have arrived. Submitting it again is safe: it is taken once.</p>}
+      <button class="primary" aria-disabled={sending || !ready} onClick={() => void submit()}>
+        {sending ? 'Submitting…' : `Submit for at most ${sym(question.maxFee)}`}
+      </button>
+      <p class="quiet">to the namespace {question.namespace}</p>
+    </div>
+  );
+};
+
+const Composer = ({ choices, first, session, tasks }: Around & { readonly choices: Choices; readonly first: DomainChoice }) => {
+  const [draft, setDraft] = useState(
+    () => (JSON.parse(sessionStorage.getItem('draft') ?? 'null') as Draft | null) ?? draftOf(TEMPLATES[0], first, choices),
+  );
+  const domainOf = (name: string) => choices.domains.find((domain) => domain.name === name) ?? first;
+  const change = (to: Partial<Draft>) => {
+    // A name that is taken belongs to the question as it was.
+    const isUsed = tasks.rows.some(({ name }) => name === draft.name);
+    const changed = { ...draft, ...(isUsed && { name: '' }), ...to };
+    const template = TEMPLATES.find(({ name }) => name === changed.template) ?? TEMPLATES[0];
+    const next =
+      (to.template ?? to.domain) ? { ...draftOf(template, domainOf(changed.domain), choices), namespace: draft.namespace } : changed;
+    sessionStorage.setItem('draft', JSON.stringify(next));
+    setDraft(next);
+  };
+  const guesses = !draft.namespace && session.namespace === 'default';
+  const namespace = draft.namespace || (guesses && tasks.rows.find(({ mine }) => mine)?.namespace) || session.namespace;
+  const preview = useAnswer(
+    'preview',
+    { namespace, name: draft.name, maxFee: draft.maxFee, spec: specOf(draft) },
+    { delayMs: 60, everyMs: 15_000 },
+  );
+  const gap = gapIn(draft);
+  const problem = gap ? { code: 'ManifestInvalid', message: gap } : preview.problem;
+  const ready = !preview.pending && (!guesses || tasks.listed || tasks.problem !== undefined);
+  return (
+    <>
+      <div class="templates" role="group" aria-label="Template">
+        {TEMPLATES.map(({ name, asks }) => (
+          <button aria-pressed={name === draft.template} onClick={() => change({ template: name })}>
+            <b>{name}</b> <span class="quiet">{asks}</span>
+          </button>
+        ))}
+      </div>
+      <div class="columns">
+        <div class="stack">
+          <Form draft={draft} domain={domainOf(draft.domain)} choices={choices} defaults={preview.value?.question ?? {}} change={change} />
+        </div>
+        <div class="beside">
+          <Card title="What to expect">
+            <When loaded={problem ? { problem } : preview} doing="Working out the price">
+              {({ question, outlook }) =>
+                'problem' in outlook ? (
+                  <Trouble problem={outlook.problem} />
+                ) : (
+                  <>
+                    <Expected {...outlook.value} />
+                    {'problem' in session.actor ? (
+                      <Trouble problem={session.actor.problem} />
+                    ) : (
+                      <Submit key={question.name} question={question} ready={ready} tasks={tasks} rename={(name) => change({ name })} />
+                    )}
+                  </>
+                )
+              }
+            </When>
+          </Card>
+        </div>
+        {preview.value && <Yaml text={preview.value.yaml} />}
+      </div>
+    </>
+  );
+};
+
+export const Ask = (around: Around) => (
+  <>
+    <Heading title="Ask">The Vaults answer together, and you alone can open the answer.</Heading>
+    <When loaded={useAnswer('choices', undefined, { version: around.tasks.problem?.code })} doing="Reading the catalogue">
+      {(choices) =>
+        choices.domains[0] ? (
+          <Composer {...around} choices={choices} first={choices.domains[0]} />
+        ) : (
+          <p class="card empty">The catalogue has no domain.</p>
+        )
+      }
+    </When>
+  </>
+);

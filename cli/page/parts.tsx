@@ -1,0 +1,211 @@
+/** What several screens are made of. */
+import type { ComponentChildren } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Mood, Standing, Table } from '../src/console/api.ts';
+import type { Loaded } from './server.ts';
+import { Runbook, Trouble } from './trouble.tsx';
+import { capital, number, plain } from './words.ts';
+
+interface Titled {
+  readonly title: string;
+  readonly beside?: ComponentChildren;
+  readonly children?: ComponentChildren;
+}
+
+/** It takes the focus, so that a keyboard and a screen reader go on from the top of a new screen. */
+export const Heading = ({ title, beside, children }: Titled) => {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => {
+    document.title = `${title} · Symphony`;
+    if (!document.activeElement?.closest('main')) heading.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [title]);
+  return (
+    <div class="spread">
+      <div>
+        <h1 ref={heading} tabIndex={-1}>
+          {title}
+        </h1>
+        <p class="quiet">{children}</p>
+      </div>
+      {beside}
+    </div>
+  );
+};
+
+export const Card = ({ title, beside, children }: Titled) => (
+  <section class="card" aria-label={title}>
+    <div class="spread">
+      <h2>{title}</h2>
+      {beside}
+    </div>
+    {children}
+  </section>
+);
+
+export const Waiting = ({ children }: { readonly children: ComponentChildren }) => (
+  <p class="row quiet" role="status">
+    <Mark mood="waiting" />
+    {children}
+  </p>
+);
+/** Shows the progress, the problem, and the last value. */
+export const When = <T,>({
+  loaded: { value, problem },
+  doing,
+  children,
+}: {
+  readonly loaded: Loaded<T>;
+  readonly doing: string;
+  readonly children: (value: T) => ComponentChildren;
+}) => (
+  <>
+    <Trouble problem={problem} />
+    {value === undefined ? !problem && <Waiting>{doing}…</Waiting> : children(value)}
+  </>
+);
+
+const MARKS = {
+  good: ['fine', 'm6 10.5 3 3 5-6.5'],
+  bad: ['failed', 'm7 7 6 6m0-6-6 6'],
+  waiting: ['waiting', 'M10 5.5V10l3 2'],
+  idle: ['open', 'M7 10h6'],
+} as const;
+export const Mark = ({ mood }: { readonly mood: Mood }) => (
+  <svg class={`mark ${mood}`} viewBox="0 0 20 20" role="img" aria-label={MARKS[mood][0]}>
+    <path d={MARKS[mood][1]} />
+  </svg>
+);
+export const Line = ({
+  of: { name, mood, message, reason },
+  href,
+  children,
+}: {
+  readonly of: Standing;
+  readonly href?: string;
+  readonly children?: ComponentChildren;
+}) => (
+  <li>
+    <Mark mood={mood} />
+    <div>
+      {href ? <a href={href}>{name}</a> : <b>{name}</b>}
+      <p class="quiet">{capital(message)}</p>
+      {children}
+      {mood !== 'good' && <Runbook reason={reason} />}
+    </div>
+  </li>
+);
+
+export const moodOf = (state: string): Mood =>
+  state === 'completed' ? 'good' : state === 'rejected' || state === 'timed_out' ? 'bad' : 'waiting';
+export const State = ({ state }: { readonly state: string }) => <span class={`badge ${moodOf(state)}`}>{capital(plain(state))}</span>;
+
+export const Figure = ({
+  name,
+  value,
+  children,
+}: {
+  readonly name?: string;
+  readonly value: string;
+  readonly children: ComponentChildren;
+}) => (
+  <div class="figure">
+    {name && <h3>{name}</h3>}
+    <strong>{value}</strong>
+    <p class="quiet">{children}</p>
+  </div>
+);
+export const Meter = ({ label, share, text }: { readonly label: string; readonly share: number; readonly text: string }) => (
+  <div class="meter">
+    <p class="spread">
+      <span>{label}</span>
+      <span class="quiet">{text}</span>
+    </p>
+    <div>
+      <div style={{ width: `${100 * share}%` }} />
+    </div>
+  </div>
+);
+export const Facts = ({ rows }: { readonly rows: Table }) => (
+  <dl>
+    {rows.map(([name, value]) => (
+      <>
+        {name && <dt>{capital(name)}</dt>}
+        <dd>{value}</dd>
+      </>
+    ))}
+  </dl>
+);
+
+const PAGE = 50;
+/** The first of many items, and the button that shows more. */
+export const useFirst = <T,>(items: readonly T[]) => {
+  const [shown, setShown] = useState(PAGE);
+  const more = items.length > shown && <button onClick={() => setShown(shown * 2)}>Show more ({number(items.length - shown)} left)</button>;
+  return [items.slice(0, shown), more] as const;
+};
+export const Grid = ({ table: [head = [], ...rows] }: { readonly table: Table }) => {
+  const [first, more] = useFirst(rows);
+  return (
+    <>
+      <table>
+        <thead>
+          <tr>
+            {head.map((name) => (
+              <th>{capital(name)}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {first.map((row) => (
+            <tr>
+              {row.map((cell) => (
+                <td>{cell}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {more}
+    </>
+  );
+};
+
+export const Switch = <T extends string>({
+  label,
+  options,
+  chosen,
+  choose,
+}: {
+  readonly label: string;
+  readonly options: readonly T[];
+  readonly chosen: T;
+  readonly choose: (option: T) => void;
+}) => (
+  <div class="switch" role="group" aria-label={label}>
+    {options.map((option) => (
+      <button aria-pressed={option === chosen} onClick={() => choose(option)}>
+        {option}
+      </button>
+    ))}
+  </div>
+);
+
+export const Yaml = ({ text }: { readonly text: string }) => {
+  const [copied, setCopied] = useState<string>();
+  const copy = () => void navigator.clipboard.writeText(`${text}\n`).then(() => setCopied(text));
+  return (
+    <Card
+      title="Manifest"
+      beside={
+        <button onClick={copy} aria-live="polite">
+          {copied === text ? 'Copied' : 'Copy YAML'}
+        </button>
+      }
+    >
+      <pre class="yaml" tabIndex={0}>
+        {text}
+      </pre>
+    </Card>
+  );
+};

@@ -1,0 +1,95 @@
+/** An opened result as charts, tables and files; or a model's card. */
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Named, Point, Problem, Series, Table } from '../src/console/api.ts';
+import { Card, Facts, Grid, Switch, When } from './parts.tsx';
+import { ask, useAnswer } from './server.ts';
+import { Trouble } from './trouble.tsx';
+import { capital, number, plain } from './words.ts';
+
+const charts = import('./chart.ts');
+
+const download = (name: string, content: Blob): void => {
+  const href = URL.createObjectURL(content);
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+};
+
+const Chart = ({ series }: { readonly series: Series }) => {
+  const frame = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const element = frame.current!;
+    let width = 0;
+    const sizes = new ResizeObserver(() => {
+      if (element.clientWidth === width) return;
+      width = element.clientWidth;
+      void charts.then(({ draw }) => requestAnimationFrame(() => element.replaceChildren(draw(series, width))));
+    });
+    sizes.observe(element);
+    return () => sizes.disconnect();
+  }, [series]);
+  return <div ref={frame} class="chart" role="img" aria-label={`Chart: ${series.title}. The table has the same numbers.`} />;
+};
+
+const rangeOf = ({ from, to }: Point): string => {
+  if (to === undefined) return from === undefined ? '' : `${number(from)} or more`;
+  return from === undefined ? `below ${number(to)}` : `${number(from)} to ${number(to)}`;
+};
+const tableOf = ({ points, range }: Series): Table =>
+  [
+    ['Name', 'Value', range ?? ''],
+    ...points.map((point) => [plain(point.label), point.value === undefined ? 'too few to show' : number(point.value), rangeOf(point)]),
+  ].map((row) => row.slice(0, range ? 3 : 2));
+
+const SeriesCard = ({ series, named, hasCsv }: { readonly series: Series; readonly named: Named; readonly hasCsv: boolean }) => {
+  const [form, setForm] = useState<'Chart' | 'Table'>('Chart');
+  const [problem, setProblem] = useState<Problem>();
+  const savePng = async () => download(`${named.name}.png`, await (await charts).pngOf(series, named.name));
+  const saveCsv = async () => {
+    const reply = await ask('csv', named);
+    setProblem('problem' in reply ? reply.problem : undefined);
+    if ('value' in reply) download(`${named.name}.csv`, new Blob([reply.value, '\n'], { type: 'text/csv' }));
+  };
+  const actions = (
+    <div class="row">
+      <Switch label="Form" options={['Chart', 'Table']} chosen={form} choose={setForm} />
+      {hasCsv && <button onClick={() => void saveCsv()}>CSV</button>}
+      <button onClick={() => void savePng()}>PNG</button>
+    </div>
+  );
+  return (
+    <Card title={capital(series.title)} beside={actions}>
+      <Trouble problem={problem} />
+      {form === 'Chart' ? <Chart series={series} /> : <Grid table={tableOf(series)} />}
+      <p class="quiet">{series.note}</p>
+    </Card>
+  );
+};
+
+export const Result = ({ named }: { readonly named: Named }) => (
+  <When loaded={useAnswer('result', named)} doing="Opening the result with your key">
+    {({ series, card }) => (
+      <>
+        {card && (
+          <Card title="Model card">
+            <Facts rows={card.facts} />
+            {card.warnings.length > 0 && (
+              <div class="trouble">
+                {card.warnings.map((warning) => (
+                  <p>{warning}</p>
+                ))}
+              </div>
+            )}
+          </Card>
+        )}
+        {series.map((one) => (
+          <SeriesCard series={one} named={named} hasCsv={!card} />
+        ))}
+        {card?.tables.map(({ title, table }) => (
+          <Card title={title}>
+            <Grid table={table} />
+          </Card>
+        ))}
+      </>
+    )}
+  </When>
+);

@@ -1,0 +1,36 @@
+/** How each part of the system stands. A part loads by itself, so one that is away hides no other. */
+import { Card, Heading, Line, When } from './parts.tsx';
+import { useAnswer } from './server.ts';
+
+const Part = ({ title, route }: { readonly title: string; readonly route: 'masters' | 'chain' | 'vaults' | 'settlement' }) => {
+  const { value, problem } = useAnswer(route, undefined, { everyMs: 10_000 });
+  return (
+    <Card title={title}>
+      <When loaded={problem ? { problem } : { value }} doing="Asking">
+        {(lines) =>
+          lines.length === 0 ? (
+            <p class="quiet">There is none yet.</p>
+          ) : (
+            <ul class="lines">
+              {lines.map((line) => (
+                <Line of={line} />
+              ))}
+            </ul>
+          )
+        }
+      </When>
+    </Card>
+  );
+};
+
+export const Run = () => (
+  <>
+    <Heading title="Run">How each part stands, and what to do when one fails.</Heading>
+    <div class="halves">
+      <Part title="Masters" route="masters" />
+      <Part title="Vaults" route="vaults" />
+      <Part title="Chain node" route="chain" />
+      <Part title="Settlement" route="settlement" />
+    </div>
+  </>
+);

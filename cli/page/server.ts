@@ -1,0 +1,98 @@
+/** Asking the plugin. The token stays in the storage of this origin, because a cookie would go to every port of 127.0.0.1. */
+import { useEffect, useState } from 'preact/hooks';
+import type { Api, Problem, Reply, TaskRow } from '../src/console/api.ts';
+
+export type Output<Name extends keyof Api> = ReturnType<Api[Name]>;
+type Input<Name extends keyof Api> = Parameters<Api[Name]>[0];
+
+const takeToken = (): void => {
+  const token = /^#token=([0-9a-f]+)$/.exec(location.hash)?.[1];
+  if (!token) return;
+  localStorage.setItem('token', token);
+  history.replaceState(null, '', '/');
+};
+takeToken();
+/** Read once: the revisions that this page knows are those of one start of the plugin. */
+const authorization = `Bearer ${localStorage.getItem('token') ?? ''}`;
+
+export const ask = async <Name extends keyof Api>(
+  name: Name,
+  input?: Input<Name>,
+  signal: AbortSignal | null = null,
+): Promise<Reply<Output<Name>>> => {
+  try {
+    const response = await fetch(`/api/${name}`, { method: 'POST', headers: { authorization }, body: JSON.stringify(input ?? {}), signal });
+    return (await response.json()) as Reply<Output<Name>>;
+  } catch {
+    return { problem: { code: 'ConsoleAway', message: 'See whether kubectl symphony console still runs in its terminal.' } };
+  }
+};
+
+const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+/** Runs `step` after `firstMs`, and again after as long as it says. A hidden tab rests. Gives the function that stops it. */
+const repeat = (step: (signal: AbortSignal) => Promise<number | undefined>, firstMs = 0): (() => void) => {
+  const stop = new AbortController();
+  void (async () => {
+    for (let ms: number | undefined = firstMs; ms !== undefined && !stop.signal.aborted;) {
+      await pause(ms);
+      ms = document.hidden ? 500 : await step(stop.signal);
+    }
+  })();
+  return () => stop.abort();
+};
+
+export interface Loaded<T> {
+  readonly value?: T | undefined;
+  readonly problem?: Problem | undefined;
+  /** What is shown answers an earlier input, or nothing yet. */
+  readonly pending?: boolean;
+}
+const RETRY_MS = 5000;
+/** Asks again when the input or `version` changes, every `everyMs`, and after a failure. The last value stays meanwhile. */
+export const useAnswer = <Name extends keyof Api>(
+  name: Name,
+  input?: Input<Name>,
+  { everyMs, delayMs, version }: { readonly everyMs?: number; readonly delayMs?: number; readonly version?: unknown } = {},
+): Loaded<Output<Name>> => {
+  const key = JSON.stringify([name, input, version]);
+  const [state, setState] = useState<Loaded<Output<Name>> & { readonly key?: string }>({});
+  useEffect(
+    () =>
+      repeat(async (signal) => {
+        const reply = await ask(name, input, signal);
+        if (!signal.aborted) setState(({ value }) => ({ value, ...reply, key }));
+        return 'problem' in reply ? RETRY_MS : everyMs;
+      }, delayMs),
+    [key],
+  );
+  return { ...state, pending: state.key !== key };
+};
+
+export interface Tasks {
+  /** Newest first. */
+  readonly rows: readonly TaskRow[];
+  readonly listed: boolean;
+  readonly problem?: Problem | undefined;
+}
+export const useTasks = (): Tasks => {
+  const [tasks, setTasks] = useState<Tasks>({ rows: [], listed: false });
+  useEffect(() => {
+    const known = new Map<string, TaskRow>();
+    let [since, rows] = [0, tasks.rows];
+    return repeat(async (signal) => {
+      const reply = await ask('tasks', { since }, signal);
+      if ('problem' in reply) {
+        setTasks((last) => ({ ...last, ...reply }));
+        return 2000;
+      }
+      const { revision, changed, deleted, listed, problem } = reply.value;
+      for (const row of changed) known.set(row.uid, row);
+      for (const uid of deleted) known.delete(uid);
+      if (revision !== since) rows = [...known.values()].toSorted((a, b) => Number(a.created < b.created) - Number(a.created > b.created));
+      since = revision;
+      setTasks((last) => (last.rows === rows && last.listed === listed && last.problem === problem ? last : { rows, listed, problem }));
+      return listed || problem ? 700 : 150;
+    });
+  }, []);
+  return tasks;
+};

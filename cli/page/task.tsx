@@ -1,0 +1,130 @@
+/** One task: its answer, its proof, and how it got there. */
+import { useState } from 'preact/hooks';
+import type { Named, ProofView, TaskView } from '../src/console/api.ts';
+import { Card, Facts, Heading, Line, State, When, Yaml } from './parts.tsx';
+import { Result } from './result.tsx';
+import { useAnswer, type Tasks } from './server.ts';
+import { Trouble } from './trouble.tsx';
+import { capital, counted, linkTo, moment } from './words.ts';
+
+const Timeline = ({ steps }: Pick<TaskView, 'steps'>) => (
+  <Card title="Timeline">
+    <ol class="lines timeline">
+      {steps.map((step) => (
+        <Line key={step.name} of={step}>
+          {step.at && <time class="quiet">{moment(step.at)}</time>}
+          {step.until && <p>Until {moment(step.until)} at the latest</p>}
+        </Line>
+      ))}
+    </ol>
+  </Card>
+);
+
+const verdictOf = (checks: ProofView['checks']): string => {
+  const { good = [], bad = [], idle = [] } = Object.groupBy(checks, ({ mood }) => mood);
+  if (bad.length > 0) return `${bad.length} of ${counted(checks.length, 'check')} failed. Do not rely on this result.`;
+  return `${good.length} of ${counted(checks.length, 'check')} hold${idle.length > 0 ? `; ${idle.length} could not be made` : ''}.`;
+};
+const hasFailed = (checks: ProofView['checks']): boolean => checks.some(({ mood }) => mood === 'bad');
+
+const Checks = ({ named, version }: { readonly named: Named; readonly version: string }) => (
+  <When loaded={useAnswer('proof', named, { version })} doing="Checking signatures, certificates and sums on this machine">
+    {({ checks, pinned, problem }) => (
+      <>
+        <p class={`verdict ${hasFailed(checks) ? 'bad' : 'good'}`} role="status">
+          {verdictOf(checks)}
+        </p>
+        {!pinned && <p class="quiet">The genesis is believed as the cluster gives it. Pin it with --genesis FILE.</p>}
+        <Trouble problem={problem} />
+        {[...Map.groupBy(checks, ({ round }) => round)].map(([round, own]) => {
+          const list = (
+            <ol class="lines checks">
+              {own.map((check) => (
+                <Line of={check}>
+                  <span class="basis quiet">by {check.basis}</span>
+                </Line>
+              ))}
+            </ol>
+          );
+          return round === undefined ? (
+            list
+          ) : (
+            <details open={hasFailed(own)}>
+              <summary>
+                Round {round}: {verdictOf(own)}
+              </summary>
+              {list}
+            </details>
+          );
+        })}
+      </>
+    )}
+  </When>
+);
+const Proof = (props: Parameters<typeof Checks>[0]) => {
+  const [runs, setRuns] = useState(0);
+  return (
+    <Card title="Proof" beside={<button onClick={() => setRuns(runs + 1)}>{runs === 0 ? 'Check the proof' : 'Check again'}</button>}>
+      {runs === 0 ? (
+        <p class="quiet">You need not take this answer on trust. This machine can check each link, from the signature to the payment.</p>
+      ) : (
+        <Checks key={runs} {...props} />
+      )}
+    </Card>
+  );
+};
+
+export const TaskPage = ({ named, tasks }: { readonly named: Named; readonly tasks: Tasks }) => {
+  const listed = tasks.rows.find(({ name, namespace }) => name === named.name && namespace === named.namespace);
+  const task = useAnswer('task', named, { version: [listed?.version, tasks.problem?.code], everyMs: listed ? 30_000 : 2000 });
+  const shown = task.value?.row;
+  const parent = shown?.parent && tasks.rows.find(({ uid }) => uid === shown.parent);
+  return (
+    <>
+      <Heading title={named.name} beside={<span role="status">{shown && <State state={shown.state} />}</span>}>
+        {shown && capital(shown.about)}{' '}
+        {parent && (
+          <>
+            of <a href={linkTo(parent)}>{parent.name}</a>
+          </>
+        )}
+      </Heading>
+      <When loaded={task} doing="Reading the task">
+        {({ row, steps, result, rounds, vaults, fee, yaml }) => (
+          <div class="columns" key={row.uid}>
+            <div class="stack">
+              {result?.provisional && <p class="verdict waiting">This result is provisional: it can still be challenged.</p>}
+              {result ? <Result key={result.digest} named={named} /> : <Timeline steps={steps} />}
+              {result && <Proof named={named} version={row.version} />}
+              <Yaml text={yaml} />
+            </div>
+            <div class="stack">
+              {result && <Timeline steps={steps} />}
+              {rounds.length > 0 && (
+                <Card title="Rounds">
+                  <ol class="lines timeline">
+                    {rounds.map((round) => (
+                      <Line of={round} href={linkTo({ ...named, name: round.name })} />
+                    ))}
+                  </ol>
+                </Card>
+              )}
+              {vaults.length > 0 && (
+                <Card title="Vaults">
+                  <ul class="lines">
+                    {vaults.map((vault) => (
+                      <Line of={vault} />
+                    ))}
+                  </ul>
+                </Card>
+              )}
+              <Card title="Fee">
+                <Facts rows={fee} />
+              </Card>
+            </div>
+          </div>
+        )}
+      </When>
+    </>
+  );
+};

@@ -1,0 +1,97 @@
+/** Results and proofs, from the JSON that `result` and `verify` print: the page and the terminal can't differ. */
+import { result } from '../commands/result.ts';
+import { verify } from '../commands/verify.ts';
+import { CliError } from '../errors.ts';
+import { factRows, modelRows, reachRows } from '../model/card-lines.ts';
+import type { Card } from '../model/card.ts';
+import type { Shown } from '../result-measures.ts';
+import type { Check } from '../verify/check.ts';
+import type { Named, Point, ProofView, ResultView, Series } from './api.ts';
+import { problemOf, valueOf, type Sources } from './sources.ts';
+
+interface Printed {
+  readonly halfWidth95: number;
+  readonly cells: readonly {
+    label: string;
+    count?: number;
+    measures?: readonly (Shown & { measure: string; label?: string; unit?: string })[];
+  }[];
+  readonly vector?: { readonly names?: readonly string[]; readonly values?: readonly number[]; readonly halfWidth95: number };
+}
+const INTERVAL = '95 % interval';
+const noiseNote = (width: number): string => `Noise moves each number by ±${width.toLocaleString('en-US')} at most, in 95 of 100 cases.`;
+const numberOf = (text: string | undefined): number | undefined => (text === undefined ? undefined : Number(text));
+
+const counts = ({ cells, halfWidth95: width }: Printed): Series => ({
+  title: 'Subjects',
+  note: noiseNote(width),
+  range: INTERVAL,
+  points: cells.map(({ label, count }) => ({
+    label,
+    ...(count !== undefined && { value: count, from: Math.max(0, count - width), to: count + width }),
+  })),
+});
+const measures = ({ cells }: Printed): Series[] =>
+  (cells.find((cell) => cell.measures)?.measures ?? []).map(({ measure, label: meaning, unit }, place) => ({
+    title: meaning ? `${meaning}: ${measure.split(' of ')[0]}${unit ? `, in ${unit}` : ''}` : measure,
+    ...(measure.startsWith('quantile')
+      ? { range: 'Step of the grid', note: "The line spans one step of the attribute's grid. Noise may have chosen a neighbouring step." }
+      : { range: INTERVAL, note: "Of each subject's total, clipped to public bounds. The lines span the 95 % interval." }),
+    points: cells.map(({ label, measures: shown }): Point => {
+      const { value, from, to, below } = shown?.[place] ?? {};
+      return { label, value: numberOf(value), from: numberOf(from), to: numberOf(to ?? below) };
+    }),
+  }));
+const sums = ({ vector }: Printed): Series[] => {
+  if (!vector?.values) return [];
+  const { values, names, halfWidth95: width } = vector;
+  const points = values.map((value, i) => ({ label: names?.[i] ?? String(i), value, from: value - width, to: value + width }));
+  return [{ title: 'Sums', note: noiseNote(width), range: INTERVAL, points }];
+};
+
+const cardView = (card: Card): ResultView => {
+  const { model, features } = card;
+  const facts = factRows({ ...card, warnings: [] });
+  const warnings = card.warnings.map(({ message }) => message);
+  const reach = card.quality?.reach ? [{ title: 'Whom it would reach', table: reachRows(card) }] : [];
+  if (model.kind !== 'logistic')
+    return { series: [], card: { facts, warnings, tables: [{ title: 'What it learned', table: modelRows(card) }, ...reach] } };
+  const points = features.map(({ name }, i) => ({ label: name, value: model.weights[i] }));
+  const note = 'How much the log-odds change as a feature goes from 0 to its bound.';
+  return { series: [{ title: 'What speaks for a yes', note, points }], card: { facts, warnings, tables: reach } };
+};
+
+/** `json` is what `result -o json` prints. */
+export const resultView = (json: string): ResultView => {
+  const printed = JSON.parse(json) as Printed | Card;
+  return 'model' in printed ? cardView(printed) : { series: [...sums(printed), ...measures(printed), counts(printed)] };
+};
+
+export const opened = async (sources: Sources, named: Named, output: 'json' | 'csv'): Promise<string> => {
+  const [{ spec }, actor] = await Promise.all([sources.kube.task(named.name, named.namespace), sources.tried(() => sources.actor())]);
+  if (spec.resultKey !== valueOf(actor)?.resultKey)
+    throw new CliError(
+      'ResultKeyElsewhere',
+      `The result is sealed to the key ${spec.resultKey.slice(0, 12)}…, which this console lacks. Start it on the machine that has the submitter's key folder, with --keys FOLDER.`,
+    );
+  return sources.printed(result, named, { output });
+};
+
+/** Where the chain can't be asked, all other links are checked. */
+export const proofView = async (sources: Sources, named: Named): Promise<ProofView> => {
+  const whole = await sources.tried(() => sources.printed(verify, named, { output: 'json' }));
+  const json = valueOf(whole) ?? (await sources.printed(verify, named, { output: 'json', 'chain-url': '' }));
+  const { pinned, checks } = JSON.parse(json) as { pinned: boolean; checks: Check[] };
+  const away = problemOf(whole);
+  return {
+    pinned,
+    problem: away,
+    checks: checks.map(({ name, basis, round, proves, problem, skipped }) => ({
+      name,
+      basis,
+      round,
+      mood: problem !== undefined ? 'bad' : skipped !== undefined ? 'idle' : 'good',
+      message: problem ?? (away && skipped && basis === 'chain' ? 'the chain could not be asked' : (skipped ?? proves)),
+    })),
+  };
+};

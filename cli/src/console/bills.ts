@@ -1,0 +1,40 @@
+/** What tasks cost, added up. Pure. */
+import { formatSym, parseSym, type Task } from '@scs/protocol';
+import type { Api, Sum } from './api.ts';
+import { kindOf } from './task-view.ts';
+
+export const billOf = ({ metadata, spec, status }: Task) => ({
+  submitter: spec.submitter,
+  usage: spec.usage,
+  kind: kindOf(spec),
+  /** In UTC, such as 2026-01. */
+  month: (status?.history?.[0]?.time ?? metadata.creationTimestamp ?? '').slice(0, 7),
+  locked: parseSym(status?.fee?.locked ?? '0'),
+  // A training shows what its rounds cost, and they are tasks themselves.
+  charged: status?.training?.rounds ? 0n : parseSym(status?.fee?.charged ?? '0'),
+  vaults: status?.vaults?.filter(({ state }) => state === 'released').map(({ vault }) => vault) ?? [],
+  aggregator: status?.result && status.aggregator,
+  settled: status?.settlement !== undefined,
+});
+export type Bill = ReturnType<typeof billOf>;
+
+export const totalOf = (amounts: readonly bigint[]): string => formatSym(amounts.reduce((a, b) => a + b, 0n));
+/** In the order of the labels. */
+export const sumsBy = <T>(items: readonly T[], labelOf: (item: T) => string, amountOf: (item: T) => bigint): Sum[] =>
+  [...Map.groupBy(items, labelOf)]
+    .map(([label, group]) => ({ label, amount: totalOf(group.map(amountOf)), tasks: group.length }))
+    .toSorted((a, b) => a.label.localeCompare(b.label));
+
+export const spendingOf = (bills: readonly Bill[], me: string): ReturnType<Api['spending']> => {
+  const mine = bills.filter(({ submitter }) => submitter === me);
+  const paid = mine.filter(({ charged }) => charged > 0n);
+  return {
+    locked: totalOf(mine.map(({ locked }) => locked)),
+    total: totalOf(paid.map(({ charged }) => charged)),
+    months: sumsBy(
+      paid,
+      ({ month }) => month,
+      ({ charged }) => charged,
+    ),
+  };
+};

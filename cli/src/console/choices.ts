@@ -1,0 +1,46 @@
+/** What the form offers of a catalogue (rules S2, S4). Pure. */
+import { formatEpsilon, usages } from '@scs/protocol';
+import { lineageOf, type DerivationRule, type QueryAttribute } from '@scs/protocol/catalogue.ts';
+import type { Attribute, Choices } from './api.ts';
+import type { InForce } from './in-force.ts';
+
+const bucketsOf = (rule: DerivationRule): string[] => {
+  switch (rule.kind) {
+    case 'bucket':
+      return [...rule.buckets.map(({ name }) => name), ...(rule.otherwise ? [rule.otherwise] : [])];
+    case 'boolean':
+      return ['true', 'false'];
+    case 'threshold':
+      return [rule.below, ...rule.bands.map(({ name }) => name)];
+    case 'hash':
+      return Array.from({ length: rule.groups }, (_, i) => String(i));
+    case 'aggregate':
+      return [];
+  }
+};
+const attributeOf = ({ name, description, derivation, granularity, groupable }: QueryAttribute): Attribute => ({
+  name,
+  description,
+  kind: derivation.kind === 'aggregate' ? derivation.unit : 'buckets',
+  buckets: bucketsOf(derivation),
+  finest: granularity.minimumDays ?? granularity.minimumBuckets ?? 1,
+  groupable,
+});
+
+/** Domains with more Vaults come first. */
+export const choicesOf = ({ genesis: { catalogue, policy }, domains }: InForce): Choices => {
+  const vaultsIn = (name: string): number => domains.find(({ spec }) => spec.name === name)?.status.vaults ?? 0;
+  const usable = catalogue.queryAttributes.filter(({ state }) => state === 'active' || state === 'deprecated');
+  return {
+    domains: catalogue.domains
+      .filter(({ name }) => vaultsIn(name) > 0 || !catalogue.domains.some(({ parent }) => parent === name))
+      .toSorted((a, b) => vaultsIn(b.name) - vaultsIn(a.name))
+      .map(({ name, description }) => {
+        const lineage = lineageOf(catalogue, name);
+        return { name, description, attributes: usable.filter(({ domain }) => lineage.includes(domain)).map(attributeOf) };
+      }),
+    usages,
+    maxEpsilon: formatEpsilon(policy.privacy.maxEpsilonPerTask),
+    minimum: policy.privacy.minimumResultCardinality,
+  };
+};

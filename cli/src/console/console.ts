@@ -1,0 +1,76 @@
+/** Puts the console together: each route of `Api`, the page, and the feed of tasks. */
+import { inspect } from 'node:util';
+import { z } from 'zod';
+import { pageFiles } from '../../page-files.ts';
+import type { Invocation } from '../command.ts';
+import { readAccount } from '../money/account-view.ts';
+import { openChain } from '../money/money.ts';
+import { checked } from '../yaml-file.ts';
+import { opened, proofView, resultView } from './answers.ts';
+import type { Api } from './api.ts';
+import { spendingOf } from './bills.ts';
+import { openInBrowser } from './browser.ts';
+import { choicesOf } from './choices.ts';
+import { earningsOf } from './earnings.ts';
+import { chainStanding, mastersStanding, settlementStanding, vaultsStanding } from './health.ts';
+import { inForce } from './in-force.ts';
+import { previewOf, submitOnce } from './question.ts';
+import { serve } from './server.ts';
+import { remembered, Sources, valueOf } from './sources.ts';
+import { TaskFeed } from './task-feed.ts';
+import { viewOf } from './task-view.ts';
+
+type Routes = { readonly [Name in keyof Api]: (input: unknown) => Promise<ReturnType<Api[Name]>> };
+const kubeName = z.string().regex(/^[a-z0-9][-a-z0-9.]{0,252}$/);
+const request =
+  <T>(schema: z.ZodType<T>) =>
+  (input: unknown): T =>
+    checked(schema, input, 'The request', 'RequestInvalid');
+const named = request(z.object({ namespace: kubeName, name: kubeName }));
+const after = request(z.object({ since: z.int().min(0) }));
+
+const routesOf = (sources: Sources, feed: TaskFeed): Routes => {
+  const now = remembered(3000, () => inForce(sources));
+  const actor = () => sources.tried(() => sources.actor());
+  return {
+    session: async () => ({ context: sources.config.getCurrentContext(), namespace: sources.kube.namespace, actor: await actor() }),
+    choices: async () => choicesOf(await now()),
+    preview: async (input) => previewOf(sources, await now(), input),
+    submit: (input) => submitOnce(sources, input),
+    tasks: async (input) => feed.since(after(input).since),
+    task: async (input) => {
+      const { name, namespace } = named(input);
+      return viewOf(await sources.kube.task(name, namespace), valueOf(await actor())?.address);
+    },
+    result: async (input) => resultView(await opened(sources, named(input), 'json')),
+    csv: (input) => opened(sources, named(input), 'csv'),
+    proof: (input) => proofView(sources, named(input)),
+    account: async () => readAccount((await openChain(sources.invocation, () => sources.kube)).ledger, (await sources.actor()).address),
+    spending: async () => spendingOf(await feed.bills(), (await sources.actor()).address),
+    earnings: () => earningsOf(sources, () => feed.bills()),
+    masters: () => mastersStanding(sources),
+    chain: () => chainStanding(sources),
+    vaults: () => vaultsStanding(sources),
+    settlement: () => settlementStanding(sources),
+  };
+};
+
+/** Until the user interrupts. */
+export const runConsole = async (invocation: Invocation, port: number): Promise<void> => {
+  const sources = new Sources(invocation);
+  const feed = new TaskFeed(sources);
+  const routes = Object.entries(routesOf(sources, feed)).map(
+    ([name, route]) => [`/api/${name}`, (input: unknown) => sources.tried<unknown>(() => route(input))] as const,
+  );
+  const onDefect = (cause: unknown) => invocation.err(inspect(cause));
+  const { link, close } = await serve({ port, files: new Map(await pageFiles()), routes: new Map(routes), onDefect });
+  invocation.out(link);
+  invocation.err('The console runs at this link, which acts with your keys and rights: keep it to yourself. Ctrl-C ends it.');
+  let removeLink: (() => Promise<void>) | undefined;
+  try {
+    if (!invocation.flag('no-open')) removeLink = await openInBrowser(link, invocation);
+    await feed.run();
+  } finally {
+    await Promise.all([close(), removeLink?.()]);
+  }
+};

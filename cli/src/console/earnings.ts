@@ -1,0 +1,81 @@
+/** An enterprise's share of the fees (rule K3), by kind of task and by who asked. */
+import { z } from 'zod';
+import { createMasters, MastersUnavailable } from '@scs/proto/masters-client.ts';
+import { ActorSpec, decodeRecord, genesisDigest, settlementLeafOf, SettlementSpec, type TaskRecord } from '@scs/protocol';
+import { contributorsOf } from '@scs/protocol/rules/settle.ts';
+import { splitFee, type Contributors } from '@scs/protocol/settlement.ts';
+import { CliError } from '../errors.ts';
+import { wayToMasters } from '../masters-way.ts';
+import type { Earnings } from './api.ts';
+import { sumsBy, totalOf, type Bill } from './bills.ts';
+import { inForce } from './in-force.ts';
+import type { Sources } from './sources.ts';
+import { kindOf } from './task-view.ts';
+
+type Use = Pick<Bill, 'submitter' | 'usage' | 'kind' | 'charged'> & { readonly who: Contributors };
+const MOST_TASKS = 500;
+
+const ofBill = (bill: Bill, actors: readonly z.infer<typeof ActorSpec>[]): Use => {
+  const operators = bill.vaults.map((vault) => actors.find((a) => a.enterprise?.namespace === vault.split('/')[0])?.address ?? vault);
+  return { ...bill, who: { operators, executors: [...operators, ...(bill.aggregator ? [bill.aggregator] : [])], verifiers: [] } };
+};
+
+/** An enterprise seldom may read the submitters' Tasks, but the masters show it the records of those in which it had a part. */
+const fromMasters = async (sources: Sources): Promise<Use[]> => {
+  const genesis = await sources.genesis();
+  const settlements = await sources.list('settlements', z.object({ spec: SettlementSpec }));
+  const batches = settlements.map(({ spec }) => spec).filter(({ kind, tasksRoot }) => kind === 'batch' && tasksRoot);
+  let denied = new AbortController();
+  const onFault = (_master: number, code: string) => code === 'PERMISSION_DENIED' && denied.abort();
+  const masters = createMasters({ ...(await wayToMasters(sources.invocation)), genesis, genesisDigest: genesisDigest(genesis), onFault });
+  const leafOf = (key: string) => {
+    denied = new AbortController();
+    return masters.getLeaf(key, { signal: denied.signal, timeoutMs: 10_000 }).catch((cause: unknown) => {
+      if (denied.signal.aborted) return undefined;
+      throw cause instanceof MastersUnavailable ? new CliError(cause.code, 'The masters do not answer. Check --masters.') : cause;
+    });
+  };
+  const uids: string[] = [];
+  const records: TaskRecord[] = [];
+  try {
+    for (const { number } of batches.toSorted((a, b) => b.number - a.number)) {
+      const leaf = uids.length < MOST_TASKS && (await leafOf(`settlement/${number}`));
+      if (leaf) uids.push(...decodeRecord('settlement', leaf.value).tasks.toReversed());
+    }
+    for (const uid of uids.slice(0, MOST_TASKS)) {
+      const leaf = await leafOf(`task/${uid}`);
+      if (leaf) records.push(decodeRecord('task', leaf.value));
+    }
+  } finally {
+    masters.close();
+  }
+  return records.map((record) => ({
+    ...record.spec,
+    kind: kindOf(record.spec),
+    charged: settlementLeafOf(record).charge,
+    who: contributorsOf(record, genesis),
+  }));
+};
+
+export const earningsOf = async (sources: Sources, bills: () => Promise<Bill[]>): Promise<Earnings> => {
+  const [me, { genesis }, objects] = await Promise.all([
+    sources.actor(),
+    inForce(sources),
+    sources.list('actors', z.object({ spec: ActorSpec })),
+  ]);
+  const actors = objects.map(({ spec }) => spec);
+  const certified = sources.invocation.text('masters') !== undefined;
+  const all = certified ? await fromMasters(sources) : (await bills()).filter(({ settled }) => settled).map((bill) => ofBill(bill, actors));
+  const uses = all.filter(({ who }) => who.executors.includes(me.address));
+  const earned = ({ charged, who }: Use): bigint =>
+    splitFee(charged, genesis.policy.fees.shares, who).credits.find(({ account }) => account === me.address)?.amount ?? 0n;
+  const userOf = ({ submitter, usage }: Use) => `${actors.find((a) => a.address === submitter)?.displayName ?? submitter}, for ${usage}`;
+  return {
+    source: certified
+      ? `From the masters' certified records of the latest batches, ${MOST_TASKS} tasks at most, at today's shares.`
+      : "From the Tasks that you may read, at today's shares, with credits counted as paid.",
+    total: totalOf(uses.map(earned)),
+    byKind: sumsBy(uses, ({ kind }) => kind, earned),
+    byUser: sumsBy(uses, userOf, earned),
+  };
+};

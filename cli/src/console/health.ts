@@ -1,0 +1,92 @@
+/** How masters, chain node, Vaults and settlement stand, each with the reason that its runbook goes by. */
+import { z } from 'zod';
+import { SettlementSpec, SettlementStatus, VaultStatus } from '@scs/protocol';
+import { findMasters } from '../commands/masters.ts';
+import { groupNow, type MasterFigures } from '../masters-table.ts';
+import { openChain } from '../money/money.ts';
+import type { Standing } from './api.ts';
+import { ShownDomain } from './in-force.ts';
+import { valueOf, type Sources } from './sources.ts';
+
+const figuresOf = ({ kube, invocation }: Sources) => findMasters(kube, [invocation.required('system-namespace')], () => undefined);
+
+type Alarm = readonly [reason: string, message: string, rings: (figure: (series: string) => number) => boolean];
+const OF_MASTERS: readonly Alarm[] = [
+  ['MasterVotedTwice', 'It has proof that a master voted for two blocks at one height.', (of) => of('scs_offences') > 0],
+  ['ArchiveIncomplete', 'It lacks decided blocks and asks the others.', (of) => of('scs_archive_missing_blocks') > 0],
+];
+const OF_SETTLEMENT: readonly Alarm[] = [
+  ['SettlementStuck', 'Something cannot land on the chain until somebody acts.', (of) => of('scs_settlement_stuck') > 0],
+  ['GasLow', 'Its gas account is nearly empty.', (of) => of('scs_gas_balance') >= 0 && of('scs_gas_balance') < of('scs_gas_low_below')],
+];
+const ringing = (alarms: readonly Alarm[], group: readonly MasterFigures[]): Standing[] =>
+  group.flatMap((figures, master) =>
+    alarms
+      .filter(([, , rings]) => rings((series) => figures?.get(series) ?? NaN))
+      .map(([reason, message]) => ({ name: `Master ${master}`, mood: 'bad', reason, message })),
+  );
+
+export const mastersStanding = async (sources: Sources): Promise<Standing[]> => {
+  const figures = await figuresOf(sources);
+  const { masters, notes } = groupNow(figures);
+  const each = masters.map(({ master, condition, height, chainHeight }): Standing => ({
+    name: `Master ${master}`,
+    message: height === undefined ? 'It does not answer.' : `Height ${height}; its chain node shows ${chainHeight ?? 'none'}.`,
+    ...(condition === 'fine' ? { mood: 'good' } : { mood: 'bad', reason: condition }),
+  }));
+  const mood = each.every((master) => master.mood === 'good') ? 'good' : 'bad';
+  return [{ name: 'The group', mood, message: notes[0] ?? '' }, ...each, ...ringing(OF_MASTERS, figures)];
+};
+
+export const chainStanding = async (sources: Sources): Promise<Standing[]> => {
+  const { ledger, found } = await openChain(sources.invocation, () => sources.kube);
+  const { version, seconds } = await ledger.check();
+  const message = `Ledger version ${version}, of ${new Date(Number(seconds) * 1000).toUTCString()}.`;
+  return [{ name: `Chain ${found.genesis.chain.chainId}`, mood: 'good', message }];
+};
+
+const ShownVault = z.object({ metadata: z.object({ namespace: z.string(), name: z.string() }), status: VaultStatus.default({}) });
+const vaultStanding = ({ metadata, status: { state, conditions = [] } }: z.infer<typeof ShownVault>): Standing => {
+  const told = conditions.filter(({ type }) => type === 'Ready' || type === 'ManifestApplied');
+  const wrong = told.find(({ status }) => status !== 'True');
+  const { reason, message } = wrong ?? told[0] ?? { message: 'Its agent has said nothing of it yet.' };
+  const mood = state === 'Ready' && !wrong ? 'good' : state === 'Ready' || state === 'Degraded' ? 'bad' : 'waiting';
+  return { name: `${metadata.namespace}/${metadata.name}`, mood, reason, message };
+};
+const PLACES = {
+  Serving: { mood: 'good', message: 'The masters count it as serving.' },
+  Away: { mood: 'bad', message: 'It does not answer the masters. Tasks go on without it.', reason: 'NotReady' },
+  Gone: { mood: 'idle', message: 'It was removed, or has left a domain.' },
+} as const;
+/** Anybody may see what the masters say of a Vault. Its own conditions take the right to read it. */
+export const vaultsStanding = async (sources: Sources): Promise<Standing[]> => {
+  const [domains, own] = await Promise.all([
+    sources.list('domains', ShownDomain),
+    sources.tried(() => sources.widest((namespace) => sources.list('vaults', ShownVault, namespace))),
+  ]);
+  const places = domains
+    .flatMap(({ status }) => status.places ?? [])
+    .map(({ vault, state }): Standing => ({ name: vault, ...PLACES[state] }));
+  const byName = Map.groupBy([...(valueOf(own) ?? []).map(vaultStanding), ...places], ({ name }) => name);
+  return [...byName.values()].map((said) => said.find(({ mood }) => mood === 'bad') ?? said[0]!);
+};
+
+const SHOWN_SETTLED = 4;
+export const settlementStanding = async (sources: Sources): Promise<Standing[]> => {
+  const [all, figures] = await Promise.all([
+    sources.list('settlements', z.object({ spec: SettlementSpec, status: SettlementStatus.default({}) })),
+    sources.tried(() => figuresOf(sources)),
+  ]);
+  const newest = all
+    .toSorted((a, b) => b.spec.epoch - a.spec.epoch || b.spec.number - a.spec.number)
+    .map(({ spec: { kind, number, taskCount }, status: { state, distributed = '0' } }): Standing => {
+      const name = `${kind === 'batch' ? 'Batch' : kind} ${number}`;
+      const tasks = kind === 'batch' ? ` for ${taskCount} ${taskCount === 1 ? 'task' : 'tasks'}` : '';
+      if (state === 'finalized') return { name, mood: 'good', message: `Final on the chain: ${distributed} SYM${tasks}.` };
+      return state === 'collecting' || state === 'verifying_inputs'
+        ? { name, mood: 'waiting', reason: 'WaitingForBatch', message: `Open${tasks}.` }
+        : { name, mood: 'waiting', reason: 'WaitingForChain', message: 'Certified; it waits for its transaction.' };
+    });
+  const { waiting = [], good = [] } = Object.groupBy(newest, ({ mood }) => mood);
+  return [...ringing(OF_SETTLEMENT, valueOf(figures) ?? []), ...waiting, ...good.slice(0, SHOWN_SETTLED)];
+};

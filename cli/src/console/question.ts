@@ -1,0 +1,59 @@
+/**
+ * A question from the form becomes a Task. Its name follows from what it asks and who asks, and the API server takes a name once:
+ * so nothing is submitted twice, whichever console tries it and however often.
+ */
+import { createHash } from 'node:crypto';
+import { z } from 'zod';
+import { API_VERSION, TaskTerms, type TaskSpec } from '@scs/protocol';
+import { NOBODY } from '../commands/resolve.ts';
+import { CliError } from '../errors.ts';
+import { keysOf } from '../options.ts';
+import { signTask } from '../sign-task.ts';
+import { checked, printYaml } from '../yaml-file.ts';
+import type { Named, Preview, Question } from './api.ts';
+import type { InForce } from './in-force.ts';
+import { outlookOf } from './outlook.ts';
+import { valueOf, type Sources } from './sources.ts';
+import { aboutOf } from './task-view.ts';
+
+const WHAT = 'The question';
+const VALID_SECONDS = 900;
+const ANY_FEE = '999999999';
+/** It drops `file`, so a page can't make the plugin read one. */
+const Terms = TaskTerms.omit({ submitter: true, resultKey: true, maxFee: true });
+const Asked = z.object({ namespace: z.string().max(63), name: z.string().max(253), maxFee: z.string().max(21), spec: Terms });
+
+const fingerprint = (spec: TaskSpec): string =>
+  createHash('sha256')
+    .update(JSON.stringify([spec.submitter, Terms.parse(spec)]))
+    .digest('hex');
+/** Short enough for the names of a training's rounds. */
+const nameOf = (spec: TaskSpec): string =>
+  `${aboutOf(spec).replace(' for ', ' ').slice(0, 30)} ${fingerprint(spec).slice(0, 6)}`.toLowerCase().replace(/[^a-z0-9]+/g, '-');
+const yamlOf = ({ namespace, name, maxFee, spec }: Question): string =>
+  printYaml({ apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec: { ...spec, maxFee } });
+
+export const previewOf = async (sources: Sources, now: InForce, input: unknown): Promise<Preview> => {
+  const asked = checked(Asked, input, WHAT, 'ManifestInvalid');
+  const submitter = valueOf(await sources.tried(() => sources.actor()))?.address ?? NOBODY.submitter;
+  const spec = checked(TaskTerms, { ...NOBODY, ...asked.spec, submitter, maxFee: asked.maxFee || ANY_FEE }, WHAT, 'ManifestInvalid');
+  const outlook = await sources.tried(() => outlookOf(spec, now));
+  const question = { ...asked, name: asked.name || nameOf(spec), maxFee: asked.maxFee || (valueOf(outlook)?.quotes.at(-1)?.amount ?? '0') };
+  return { question, yaml: yamlOf(question), outlook };
+};
+
+export const submitOnce = async (sources: Sources, input: unknown): Promise<Named> => {
+  const question = checked(Asked, input, WHAT, 'ManifestInvalid');
+  const { namespace, name } = question;
+  const { invocation, kube } = sources;
+  const signing = { keys: keysOf(invocation), genesis: await sources.genesis(), now: invocation.now(), validSeconds: VALID_SECONDS };
+  const task = await signTask({ ...signing, yaml: yamlOf(question), file: WHAT, namespace });
+  try {
+    await kube.createTask(task, false);
+  } catch (cause) {
+    if (!(cause instanceof CliError) || cause.code !== 'AlreadyExists') throw cause;
+    if (fingerprint((await kube.task(name, namespace)).spec) !== fingerprint(task.spec))
+      throw new CliError(cause.code, `Another question has the name ${name} in ${namespace}. Choose another name.`);
+  }
+  return { namespace, name };
+};

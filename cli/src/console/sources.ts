@@ -1,0 +1,142 @@
+/** Where the console reads: the API server with the user's rights, the key folder, and the plugin's own commands. */
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
+import { CustomObjectsApi, type KubeConfig } from '@kubernetes/client-node';
+import { z } from 'zod';
+import { GROUP, VERSION } from '@scs/protocol';
+import type { Command, Invocation } from '../command.ts';
+import { CliError } from '../errors.ts';
+import { findGenesis } from '../genesis-file.ts';
+import { readPublic } from '../keys/key-folder.ts';
+import { asking, connect, kubeConfig, NO_CLUSTER } from '../kube.ts';
+import { keysOf } from '../options.ts';
+import type { Named, Problem, Reply } from './api.ts';
+
+const Page = z.object({
+  metadata: z.object({ resourceVersion: z.string(), continue: z.string().optional() }),
+  items: z.array(z.unknown()),
+});
+
+const PATIENCE_MS = 300;
+/** Asks again when the answer is older than `ms`. On a slow link, the old answer serves until the new one is there. */
+export const remembered = <T>(ms: number, ask: () => Promise<T>): (() => Promise<T>) => {
+  let last: { readonly at: number; readonly answer: T } | undefined;
+  let asked: Promise<T> | undefined;
+  return async () => {
+    if (last && Date.now() - last.at <= ms) return last.answer;
+    asked ??= ask()
+      .then((answer) => (last = { at: Date.now(), answer }).answer)
+      .finally(() => (asked = undefined));
+    return last ? Promise.race([asked, setTimeout(PATIENCE_MS, last.answer)]) : asked;
+  };
+};
+
+const expiryOf = (config: KubeConfig): Date | undefined => {
+  const { certData, certFile } = config.getCurrentUser() ?? {};
+  try {
+    return new X509Certificate(certFile ? readFileSync(certFile) : Buffer.from(certData ?? '', 'base64')).validToDate;
+  } catch {
+    return undefined; // The user signs in otherwise.
+  }
+};
+/** An API server says no more than "unauthorized" of a certificate that has expired. */
+const diagnosed = ({ code, message }: CliError, config: KubeConfig, now: Date): Problem => {
+  if (code === 'ClusterUnreachable' && message.includes('certificate has expired'))
+    return { code: 'CertificateExpired', message: "The API server's certificate has expired. The cluster's administrator must renew it." };
+  if (code !== 'Forbidden' || !message.includes('does not know you')) return { code, message };
+  const expiry = expiryOf(config);
+  return expiry && expiry < now
+    ? { code: 'CertificateExpired', message: `The certificate in your kubeconfig expired on ${expiry.toUTCString()}. Renew it.` }
+    : { code: 'SignedOut', message };
+};
+
+export class Sources {
+  readonly invocation: Invocation;
+  #connected: { readonly config: KubeConfig; readonly kube: ReturnType<typeof connect> };
+
+  /** Throws CliError when the kubeconfig can't be read. */
+  constructor(invocation: Invocation) {
+    // "kubectl config use-context" in another terminal must not move a running console to another cluster.
+    const context = kubeConfig(invocation).getCurrentContext();
+    this.invocation = withOptions(invocation, { context });
+    this.#connected = this.#connect();
+  }
+  #connect() {
+    return { config: kubeConfig(this.invocation), kube: connect(this.invocation) };
+  }
+  /** Takes up credentials that were renewed. */
+  reconnect(): void {
+    this.#connected = this.#connect();
+  }
+  get config() {
+    return this.#connected.config;
+  }
+  get kube() {
+    return this.#connected.kube;
+  }
+  readonly genesis = remembered(60_000, async () => (await findGenesis(this.invocation, () => this.kube)).genesis);
+
+  async actor() {
+    return readPublic(keysOf(this.invocation));
+  }
+
+  /** What the user can mend becomes a value. */
+  async tried<T>(work: () => T | Promise<T>): Promise<Reply<T>> {
+    try {
+      return { value: await work() };
+    } catch (cause) {
+      if (cause instanceof CliError) return { problem: diagnosed(cause, this.config, this.invocation.now()) };
+      throw cause;
+    }
+  }
+
+  /** Of all namespaces, unless one is given. */
+  async *pages(plural: string, namespace?: string): AsyncGenerator<z.infer<typeof Page>> {
+    const objects = this.config.makeApiClient(CustomObjectsApi);
+    const ask = asking(this.invocation.signal, this.config.getCurrentCluster()?.server !== NO_CLUSTER);
+    let next: string | undefined;
+    do {
+      const asked = { group: GROUP, version: VERSION, plural, ...(next ? { limit: 500, _continue: next } : { limit: 200 }) };
+      const list = () => (namespace ? objects.listNamespacedCustomObject({ ...asked, namespace }) : objects.listClusterCustomObject(asked));
+      const page = Page.parse(await ask(`the ${plural}`, list));
+      yield page;
+      next = page.metadata.continue;
+    } while (next);
+  }
+  /** Objects that don't fit the schema are left out. */
+  async list<T>(plural: string, schema: z.ZodType<T>, namespace?: string): Promise<T[]> {
+    const found: T[] = [];
+    for await (const { items } of this.pages(plural, namespace)) found.push(...items.flatMap((item) => schema.safeParse(item).data ?? []));
+    return found;
+  }
+  /** Reads the namespace of `-n`; without it, all namespaces if the user may, and otherwise the context's. */
+  async widest<T>(read: (namespace: string | undefined) => Promise<T>): Promise<T> {
+    const named = this.invocation.text('namespace');
+    try {
+      return await read(named);
+    } catch (cause) {
+      if (named === undefined && cause instanceof CliError && cause.code === 'Forbidden') return read(this.kube.namespace);
+      throw cause;
+    }
+  }
+
+  /** What a command prints of a task. `verify` prints its checks before it fails, and they say why. */
+  async printed(command: Command, { namespace, name }: Named, options: Readonly<Record<string, string>>): Promise<string> {
+    const lines: string[] = [];
+    const invocation = withOptions(this.invocation, { namespace, ...options });
+    await command
+      .run({ ...invocation, positionals: [name], out: (line) => lines.push(line), err: () => undefined })
+      .catch((cause: unknown) => {
+        if (!(cause instanceof CliError && cause.code === 'VerificationFailed')) throw cause;
+      });
+    return lines.join('\n');
+  }
+}
+
+const withOptions = (invocation: Invocation, options: Readonly<Record<string, string>>): Invocation => ({
+  ...invocation,
+  text: (name) => options[name] ?? invocation.text(name),
+});
+export const valueOf = <T>(reply: Reply<T>): T | undefined => ('value' in reply ? reply.value : undefined);
+export const problemOf = (reply: Reply<unknown>): Problem | undefined => ('problem' in reply ? reply.problem : undefined);

@@ -1,0 +1,107 @@
+/** The tasks that the user may see, listed once and then watched. A page asks for what changed since its last look. */
+import { Watch } from '@kubernetes/client-node';
+import { z } from 'zod';
+import { sleep } from '@scs/proto/program/clock.ts';
+import { GROUP, VERSION, type Task } from '@scs/protocol';
+import { CliError } from '../errors.ts';
+import { tasksFrom } from '../kube-objects.ts';
+import type { Problem, TaskChanges, TaskRow } from './api.ts';
+import { billOf, type Bill } from './bills.ts';
+import { problemOf, valueOf, type Sources } from './sources.ts';
+import { rowOf } from './task-view.ts';
+
+const RETRY_MS = 2000;
+/** Below the 30 s of silence after which client-node gives a watch up. */
+const WATCH_SECONDS = 20;
+const Versioned = z.object({ metadata: z.object({ resourceVersion: z.string() }) });
+
+export class TaskFeed {
+  readonly #sources: Sources;
+  readonly #tasks = new Map<string, { readonly revision: number; readonly row: TaskRow; readonly bill: Bill }>();
+  readonly #deleted = new Map<string, number>();
+  readonly #firstList = Promise.withResolvers<void>();
+  #revision = 0;
+  #listed = false;
+  #problem: Problem | undefined;
+  #me: string | undefined;
+
+  constructor(sources: Sources) {
+    this.#sources = sources;
+  }
+
+  since(revision: number): TaskChanges {
+    return {
+      revision: this.#revision,
+      changed: [...this.#tasks.values()].filter((task) => task.revision > revision).map(({ row }) => row),
+      deleted: [...this.#deleted].filter(([, at]) => at > revision).map(([uid]) => uid),
+      listed: this.#listed,
+      problem: this.#problem,
+    };
+  }
+  /** Throws CliError while the tasks can't be read: a sum over some of them would mislead. */
+  async bills(): Promise<Bill[]> {
+    await this.#firstList.promise;
+    if (this.#problem) throw new CliError(this.#problem.code, this.#problem.message);
+    return [...this.#tasks.values()].map(({ bill }) => bill);
+  }
+
+  /** Until the user interrupts. */
+  async run(): Promise<void> {
+    const sources = this.#sources;
+    const { signal } = sources.invocation;
+    this.#me = valueOf(await sources.tried(() => sources.actor()))?.address;
+    while (!signal.aborted) {
+      this.#problem = problemOf(await sources.tried(() => sources.widest((namespace) => this.#follow(namespace))));
+      this.#firstList.resolve();
+      await sleep(RETRY_MS, signal);
+      await sources.tried(() => sources.reconnect());
+    }
+  }
+
+  async #follow(namespace: string | undefined): Promise<void> {
+    const gone = new Set(this.#tasks.keys());
+    let version: string | undefined;
+    for await (const page of this.#sources.pages('tasks', namespace)) {
+      for (const task of tasksFrom(page).tasks) gone.delete(this.#put(task));
+      version = page.metadata.resourceVersion;
+    }
+    for (const uid of gone) this.#delete(uid);
+    this.#listed = true;
+    this.#problem = undefined;
+    this.#firstList.resolve();
+    const { signal } = this.#sources.invocation;
+    while (version !== undefined && !signal.aborted)
+      [version] = await Promise.all([this.#watch(namespace, version), sleep(RETRY_MS, signal)]);
+  }
+
+  /** Gives the version to go on from, or undefined where a new list is needed. That list then finds out what is wrong. */
+  async #watch(namespace: string | undefined, from: string): Promise<string | undefined> {
+    const { config, invocation } = this.#sources;
+    const ended = Promise.withResolvers<unknown>();
+    let version: string | undefined = from;
+    const hear = (type: string, object: unknown): void => {
+      version = Versioned.safeParse(object).data?.metadata.resourceVersion;
+      for (const task of tasksFrom({ items: [object] }).tasks)
+        if (type === 'DELETED') this.#delete(task.metadata.uid ?? '');
+        else this.#put(task);
+    };
+    const path = `/apis/${GROUP}/${VERSION}${namespace ? `/namespaces/${namespace}` : ''}/tasks`;
+    const query = { resourceVersion: from, timeoutSeconds: WATCH_SECONDS, allowWatchBookmarks: true };
+    invocation.signal.addEventListener('abort', ended.resolve);
+    const watch = new Watch(config).watch(path, query, hear, ended.resolve).catch(ended.resolve);
+    const fault = await ended.promise;
+    invocation.signal.removeEventListener('abort', ended.resolve);
+    void watch.then((open) => open?.abort());
+    return fault ? undefined : version;
+  }
+
+  #put(task: Task): string {
+    const { uid = '', resourceVersion } = task.metadata;
+    if (this.#tasks.get(uid)?.row.version !== resourceVersion)
+      this.#tasks.set(uid, { revision: ++this.#revision, row: rowOf(task, this.#me), bill: billOf(task) });
+    return uid;
+  }
+  #delete(uid: string): void {
+    if (this.#tasks.delete(uid)) this.#deleted.set(uid, ++this.#revision);
+  }
+}

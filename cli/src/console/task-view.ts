@@ -1,0 +1,76 @@
+/** A task as a row of the list, and as a timeline. Pure. */
+import type { Task, TaskSpec } from '@scs/protocol';
+import { taskSummary } from '../task-summary.ts';
+import { printYaml } from '../yaml-file.ts';
+import type { Mood, TaskRow, TaskView } from './api.ts';
+
+type Asked = Pick<TaskSpec, 'class' | 'query' | 'compute' | 'train'>;
+export const kindOf = ({ class: name, query, compute, train }: Asked): string => {
+  if (query) return query.audience ? 'audience' : (query.measures?.[0]?.kind ?? 'count');
+  if (compute) return compute.rule ? 'eligibility' : compute.score ? 'scoring' : 'computation';
+  return train ? 'model' : name;
+};
+/** Such as "count for coffee, tea by age group". */
+export const aboutOf = (spec: Asked): string => {
+  const where = spec.train?.model.label?.where ?? (spec.query ?? spec.compute)?.where ?? [];
+  const buckets = where.flatMap((predicate) => predicate.in ?? []);
+  const of = buckets.length > 0 ? ` for ${buckets.slice(0, 3).join(', ')}${buckets.length > 3 ? ' and more' : ''}` : '';
+  return `${kindOf(spec)}${of}${spec.query?.groupBy ? ` by ${spec.query.groupBy}` : ''}`.replaceAll('_', ' ');
+};
+
+export const rowOf = (task: Task, me: string | undefined): TaskRow => {
+  const { metadata, spec, status } = task;
+  const { namespace = '', name, uid = '', resourceVersion: version = '', creationTimestamp: created = '' } = metadata;
+  return {
+    namespace,
+    name,
+    uid,
+    version,
+    created,
+    about: spec.round ? `round ${spec.round.number}` : `${aboutOf(spec)} · ${spec.usage}`,
+    state: status?.state ?? 'submitted',
+    mine: spec.submitter === me,
+    note: status?.state === 'completed' ? undefined : (taskSummary(task).waitingFor ?? status?.reason),
+    charged: status?.fee?.charged,
+    parent: spec.round?.of,
+  };
+};
+
+const STEPS = ['Accepted', 'Resolved', 'Dispatched', 'Verified', 'Completed'];
+const stepsOf = (task: Task): TaskView['steps'] => {
+  const { conditions, waitingFor, deadline, message, reason } = taskSummary(task);
+  const found = STEPS.map((type) => conditions.find((condition) => condition.type === type));
+  const next = found.findIndex((condition) => condition?.status !== 'True');
+  return STEPS.map((name, i) => {
+    const condition = found[i];
+    if (condition?.status === 'True') return { name, mood: 'good', message: condition.message, at: condition.lastTransitionTime };
+    if (i !== next) return { name, mood: 'idle', message: '' };
+    return waitingFor === undefined
+      ? { name: `Not ${name.toLowerCase()}`, mood: 'bad', message: message ?? '', reason }
+      : { name, mood: 'waiting', message: waitingFor, reason: condition?.reason, until: deadline };
+  });
+};
+
+const MOODS: Readonly<Record<string, Mood>> = { released: 'good', verified: 'good', running: 'waiting', refused: 'bad', failed: 'bad' };
+export const viewOf = (task: Task, me: string | undefined): TaskView => {
+  const { apiVersion, kind, metadata, spec, status = {} } = task;
+  const { authorization: _authorization, module: _module, ...terms } = spec;
+  return {
+    row: rowOf(task, me),
+    steps: stepsOf(task),
+    vaults: (status.vaults ?? []).map(({ vault, state, reason, message }) => ({
+      name: vault,
+      mood: MOODS[state] ?? 'idle',
+      message: message ?? state,
+      reason,
+    })),
+    rounds: (status.training?.rounds ?? []).map(({ task: name, outcome, charged }) => ({
+      name,
+      mood: MOODS[outcome] ?? 'idle',
+      message: charged ? `${outcome}, ${charged} SYM` : outcome,
+    })),
+    fee: Object.entries(status.fee ?? { maximum: spec.maxFee }).map(([name, amount]) => [name, `${amount} SYM`]),
+    result: status.result?.invalid ? undefined : status.result,
+    yaml: printYaml({ apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace }, spec: terms }),
+  };
+};

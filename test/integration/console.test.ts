@@ -1,0 +1,189 @@
+/** The console in Chromium, served by the bundled plugin, before real masters and Vaults. The tests are one story, in order. */
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import type { TaskChanges } from '@scs/cli/console/api.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { kubectlOf } from '../cluster/kubectl.ts';
+import { openBrowser } from './browser/chromium.ts';
+import { lineTo } from './console/line.ts';
+import { barriersOn } from './console/looks.ts';
+import { aWideTask, startSystem, type System } from './console/system.ts';
+
+const MARKUP = '<img src=x>';
+const ending = new AsyncDisposableStack();
+const errors: string[] = [];
+let system: System;
+let browser: Browser;
+let link: string;
+let page: Page;
+let kubectl: Awaited<ReturnType<typeof kubectlOf>>;
+
+const visit = async (url: string): Promise<Page> => {
+  const opened = await browser.newPage({ reducedMotion: 'reduce', permissions: ['clipboard-read', 'clipboard-write'] });
+  opened.setDefaultTimeout(90_000);
+  opened.on('pageerror', ({ message }) => errors.push(message));
+  opened.on('console', (said) => /Content Security|Trusted|status of 500/.test(said.text()) && errors.push(said.text()));
+  await opened.goto(url);
+  return opened;
+};
+const anotherConsole = async (...args: string[]) => {
+  const { link: its, stop } = await system.startConsole(...args);
+  const tab = await visit(its);
+  return { tab, stop, [Symbol.asyncDispose]: () => tab.close().then(stop) };
+};
+const go = (path: string, on = page) => on.evaluate(`location.hash = '#/${path}'`);
+const card = (name: string | RegExp, on = page) => on.getByRole('region', { name, exact: true });
+const button = (name: string | RegExp, on: Page | Locator = page) => on.getByRole('button', { name });
+const expectText = (on: Page | Locator, text: string | RegExp) =>
+  expect.poll(() => ('goto' in on ? on.locator('main') : on).innerText(), { interval: 150 }).toMatch(text);
+const expectUsable = async (name: string, on = page) => expect.soft(await barriersOn(on, name)).toEqual([]);
+const namesLike = async (start: string) =>
+  (await system.tasks()).map(({ metadata }) => metadata.name).filter((name) => name.startsWith(start));
+const openTask = async (start: string, on = page): Promise<string> => {
+  const [name] = await namesLike(start);
+  await go(`tasks/roastery/${name}`, on);
+  await expectText(on.locator('h1'), name!);
+  return name!;
+};
+const downloaded = async (by: Locator): Promise<Buffer> => {
+  const [file] = await Promise.all([page.waitForEvent('download'), by.click()]);
+  return readFile(await file.path());
+};
+
+beforeAll(async () => {
+  [system, browser] = await Promise.all([startSystem(ending), openBrowser()]);
+  ending.defer(() => browser.close());
+  kubectl = await kubectlOf(system.group.plane.kubeconfig);
+  ({ link } = await system.startConsole('-n', 'roastery'));
+  page = await visit(link);
+});
+afterEach(() => expect(errors.splice(0)).toEqual([]));
+afterAll(() => ending.disposeAsync());
+
+test('the link opens the page and leaves the address bar; without it the page shows nothing', async () => {
+  await expectText(page, 'Nothing has been asked yet');
+  expect(page.url()).not.toContain('token');
+  await using stranger = await visit(page.url());
+  await expectText(stranger, 'This page needs its link');
+  expect(await stranger.content()).not.toContain('roastery');
+  await system.submit('wide', aWideTask().epsilon('0.3'));
+  await system.submit('refused', aTask().asking({ where: [{ attribute: 'product_group', in: [MARKUP] }] }));
+});
+
+test.each([
+  ['Propensity model', 'model-coffee'],
+  ['Average', 'mean-coffee'],
+  ['Audience', 'audience-coffee'],
+  ['Eligibility', 'eligibility-coffee'],
+])('the template %s is submitted by keyboard', async (template, name) => {
+  const tabTo = async (text: string): Promise<void> => {
+    for (let i = 0; i < 60 && !(await page.evaluate<string>('document.activeElement.textContent')).startsWith(text); i++)
+      await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+  };
+  await go('ask');
+  await card('Question').waitFor();
+  await tabTo(template);
+  await expectText(card('Manifest'), name);
+  if (template === 'Propensity model') await expectUsable('ask-model');
+  else await page.getByLabel('Epsilon').focus();
+  await tabTo('Submit');
+  await expectText(page.locator('h1'), name);
+});
+
+test('two consoles, a lost reply and a double click make one task', async () => {
+  await using other = await anotherConsole('-n', 'roastery');
+  const both = [page, other.tab];
+  for (const tab of both) {
+    await tab.route('**/api/tasks', (route) => route.abort());
+    await go('ask', tab);
+    await button(/^Count/, tab).click();
+    await expectText(card('Manifest', tab), 'count-coffee');
+  }
+  await page.route('**/api/submit', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await Promise.all([button('Submit').click(), button('Submit', other.tab).dblclick()]);
+  await expectText(page, 'Submitting it again is safe');
+  await button('Submit').click();
+  for (const tab of both) await expectText(tab.locator('h1'), 'count-coffee');
+  expect(await namesLike('count-')).toHaveLength(1);
+  await page.unrouteAll();
+  await go('ask');
+  await button('Ask anew').click();
+  await expectText(card('Manifest'), `${(await namesLike('count-'))[0]}-2`);
+});
+
+test('T6: a refusal has its reason and runbook, and what a user wrote stays text', async () => {
+  await openTask('refused');
+  await expectText(card('Timeline'), MARKUP);
+  await page.getByText('Runbook: UnknownBucket').click();
+  expect(await page.locator('main img').count()).toBe(0);
+  await expectUsable('refused');
+});
+
+test('a result is a chart, a table, a CSV and a PNG, with the numbers of the command line', async () => {
+  const name = await openTask('mean-');
+  await card('Subjects').locator('svg').waitFor();
+  const csv = await system.command(['result', name, '-o', 'csv']);
+  const [, count, low, high] = /^under_45,count,subjects,(\d+),(\d+),(\d+)/m.exec(csv)!;
+  expect(await card('Subjects').locator('svg text').allTextContents()).toEqual(expect.arrayContaining(['under 45', count]));
+  await expectUsable('result');
+  await button('Table', card('Subjects')).click();
+  await expectText(card('Subjects'), `under 45\t${count}\t${low} to ${high}`);
+  expect((await downloaded(button('CSV').first())).toString()).toBe(`${csv}\n`);
+  expect((await downloaded(button('PNG').first())).subarray(1, 4).toString()).toBe('PNG');
+});
+
+test('a result of 4,096 numbers is drawn whole', async () => {
+  await openTask('wide');
+  expect((await card('Sums').locator('[aria-label=line] path').getAttribute('d'))?.split('L')).toHaveLength(4096);
+  await expectUsable('wide');
+});
+
+test('I1: a training has its card, and its rounds stand beneath it', async () => {
+  const name = await openTask('model-');
+  await expectText(card('Model card'), /logistic regression.*about \d+/s);
+  await button('Check the proof').click();
+  await expectText(card('Proof'), /checks hold.*Round 1/s);
+  await expectUsable('model');
+  await go('tasks');
+  await expectText(page.getByRole('list', { name: `Rounds of ${name}` }), `${name}-round-01`);
+  await expectUsable('tasks');
+});
+
+test('10,000 tasks are filtered, and only the first are in the document', async () => {
+  await using tab = await visit(link);
+  const row = { namespace: 'roastery', version: '1', created: '2026-01-01T00:00:00Z', about: 'count', state: 'completed', mine: true };
+  const changed = Array.from({ length: 10_000 }, (_, i) => ({ ...row, uid: `${i}`, name: `copy-${i}` }));
+  const value: TaskChanges = { changed, deleted: [], listed: true, revision: 1e6 };
+  await tab.route('**/api/tasks', (route) => route.fulfill({ json: { value } }), { times: 1 });
+  await tab.getByLabel('Filter tasks').fill('copy-9');
+  await expectText(tab, '1,111 of 10,0');
+  expect(await tab.locator('.task').count()).toBe(50);
+});
+
+test('the page names an expired certificate, a cluster that is away and a plugin that has ended, and it catches up', async () => {
+  const { plane } = system.group;
+  const file = system.at('changing.kubeconfig');
+  vi.setSystemTime('2020-01-01');
+  const expired = plane.user('late', ['system:masters']);
+  vi.useRealTimers();
+  await copyFile(expired, file);
+  await using other = await anotherConsole('--kubeconfig', file);
+  await expectText(other.tab, /A certificate has expired.*31 Dec 2020/s);
+  using line = await lineTo(plane.server);
+  await writeFile(file, (await readFile(plane.user('late', ['system:masters']), 'utf8')).replace(plane.server, line.server));
+  await expectText(other.tab, 'refused');
+
+  line.cut();
+  await expectText(other.tab, /The cluster does not answer.*refused/s);
+  await go('ask', other.tab);
+  await expectText(card('What to expect', other.tab), /SYM.*The cluster does not answer/s);
+  await expectUsable('away', other.tab);
+  await kubectl('delete', 'task', 'refused', '-n', 'roastery');
+  line.mend();
+  await go('tasks', other.tab);
+  await expectText(other.tab, /^Tasks(?!.*(refused|does not answer))/s);
+  await other.stop();
+  await expectText(other.tab, /The plugin does not answer.*wide/s);
+});

@@ -1,0 +1,133 @@
+/** What a console looks at: an API server, three masters, three Vaults with their enclaves; and the plugin as users get it. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { readCatalogue } from '@scs/cli/catalogue-file.ts';
+import { writeKeyFolder } from '@scs/cli/keys/key-folder.ts';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { submitterFolder } from '@scs/cli/testing/settled-task.ts';
+import { scpKind } from '@scs/operator/kube/kinds.ts';
+import type { TaskObject } from '@scs/operator/master/task-objects.ts';
+import { generateSealKey } from '@scs/proto';
+import { API_VERSION, encodeGenesis, usages, type VaultOffer } from '@scs/protocol';
+import { computing } from '@scs/protocol/testing/compute.ts';
+import { aPolicy, enterprises } from '@scs/protocol/testing/genesis.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { assembled } from '@scs/protocol/testing/modules.ts';
+import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
+import { importConsents, importRecords } from '@scs/vault/import/import.ts';
+import type { VaultStore } from '@scs/vault/store/vault-store.ts';
+import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-store.ts';
+import { buildPlugin } from '../../../cli/build.ts';
+import { Group, until } from '../masters/group.ts';
+import { serveEnterprise } from '../masters/serving-enterprise.ts';
+
+/** The simulated chain's clock stands still, so one reading of the escrows must last. */
+const policy = {
+  ...aPolicy(),
+  windows: { ...aPolicy().windows, challengeMs: 10_000, clockBoundMs: 500 },
+  settlement: { maxTasks: 100, maxDelayMs: 1000, maxEscrowAgeMs: 3_000_000 },
+};
+const OFFER: VaultOffer['domains'] = [{ name: DOMAIN, usages: [...usages], classes: ['query', 'compute', 'train'] }];
+/** 300 households. Two of three buy coffee, and these buy cheese where the others buy tea. */
+const PURCHASES = `SELECT 'h' || h AS subject, DATE '2017-03-01' AS "purchase.day", '${PRODUCER}' AS producer,
+  (CASE WHEN h % 3 > 0 THEN ['COFFEE', 'CHEESE', 'BREAD'] ELSE ['TEAS', 'SOFT DRINKS', 'BREAD'] END)[1 + n % 3] AS "purchase.commodity",
+  CASE WHEN h < 120 THEN '25-34' ELSE '55-64' END AS "household.age", 600 + 4 * h AS "purchase.cents", 'maker' AS "purchase.coupon"
+  FROM range(300) a(h), range(12) b(n)`;
+const CONSENTS = `SELECT 'h' || h AS subject, usage, 'granted' AS state, TIMESTAMPTZ '2024-01-01T00:00:00Z' AS time
+  FROM range(300) a(h), (VALUES ('analytics'), ('marketing'), ('training')) b(usage)`;
+const fill = async (store: VaultStore): Promise<void> => {
+  await importRecords(store, DOMAIN, { path: await parquetOf(store, PURCHASES), format: 'parquet' }, () => undefined);
+  await importConsents(store, { path: await parquetOf(store, CONSENTS), format: 'parquet' }, Date.now(), () => undefined);
+};
+
+const ONE_PEAK = `(module (memory (export "memory") 1) (global (export "output") i32 (i32.const 0))
+  (global (export "parameters") i32 (i32.const 20000)) (global (export "input") i32 (i32.const 30000))
+  (func (export "run") (param i32) (i32.store (i32.const 4000) (i32.const 1))))`;
+/** Its result has 4,096 numbers. */
+export const aWideTask = (): TaskBuilder =>
+  computing({
+    program: { code: assembled(ONE_PEAK), inputs: ['product_group'], fuel: 100_000, mostRecords: 1 },
+    output: { vector: { length: 4096, bound: 4 } },
+  });
+
+const writeKeys = async (group: Group, at: (name: string) => string): Promise<void> => {
+  const result = await generateSealKey();
+  await submitterFolder(at('roastery'), 'roastery', { publicKey: result.publicKey, seed: result.privateKey });
+  const [{ publicKey, address }, { certificatePem, keyPem }] = [actorKey('alder'), group.tlsOf('alder')];
+  await writeKeyFolder(at('alder'), {
+    public: { kind: 'enterprise', name: 'alder', publicKey, address },
+    secrets: { 'tls.key': keyPem },
+    certificatePem,
+  });
+  await writeFile(at('genesis.bin'), encodeGenesis(group.genesis));
+};
+
+/** `ending` stops all of it. */
+export const startSystem = async (ending: AsyncDisposableStack) => {
+  const { folder, remove } = await aFolder();
+  ending.defer(remove);
+  const at = (name: string): string => join(folder, name);
+  const catalogue = readCatalogue(
+    await readFile(join(import.meta.dirname, '../../../examples/demo/catalogue.yaml'), 'utf8'),
+    'demo',
+    'Invalid',
+  );
+  const [group, plugin] = await Promise.all([
+    Group.start('console', undefined, undefined, { catalogue, policy }),
+    buildPlugin(at('kubectl-symphony')),
+  ]);
+  ending.defer(() => group.stop());
+  await Promise.all([...[0, 1, 2].map((i) => group.startMaster(i)), writeKeys(group, at)]);
+  const vaults = ending.use(new AsyncDisposableStack());
+  for (const name of enterprises) {
+    const store = vaults.adopt(await openStore(at(name), { vault: `${name}/shoppers`, catalogue }), (open) => open.close());
+    await fill(store);
+    vaults.defer(await serveEnterprise(group, store, OFFER, console.error));
+  }
+  const kubeconfig = group.plane.user('roastery', ['system:masters']);
+  const environment = { SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
+
+  const command = async (args: readonly string[], input = ''): Promise<string> => {
+    const { code, out, err } = await symphony([...args, '-n', 'roastery', '--kubeconfig', kubeconfig], {
+      environment,
+      input,
+      now: new Date(),
+    });
+    if (code !== 0) throw new Error(err);
+    return out;
+  };
+  return {
+    group,
+    at,
+    kubeconfig,
+    command,
+    stopVaults: () => vaults.disposeAsync(),
+    tasks: async () => (await group.admin.list<TaskObject>(scpKind('Task'), { namespace: 'roastery' })).items,
+    submit: async (name: string, task: TaskBuilder): Promise<void> => {
+      const { resultKey: _, ...spec } = task.spec();
+      const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec });
+      await until('the task is created', () => command(['submit', '-f', '-'], manifest), 30_000);
+    },
+    /** As the roastery, unless `args` say otherwise. */
+    startConsole: async (...args: string[]) => {
+      const child = spawn(process.execPath, [plugin, 'console', '--no-open', '--kubeconfig', kubeconfig, ...args], {
+        env: environment,
+        cwd: folder,
+      });
+      let said = '';
+      child.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()));
+      const ended = once(child, 'close');
+      const stop = async (): Promise<void> => {
+        child.kill();
+        await ended;
+      };
+      ending.defer(stop);
+      for await (const link of createInterface(child.stdout)) return { link, stop };
+      throw new Error(`the console did not start: ${said}`);
+    },
+  };
+};
+export type System = Awaited<ReturnType<typeof startSystem>>;
