@@ -19,7 +19,8 @@ import { amountOf, chainUrlOf, openChain, sym } from '../money/money.ts';
 import { keysOf, keysOptions } from '../options.ts';
 import { checked } from '../yaml-file.ts';
 
-const options = { ...kubeOptions, ...genesisOptions, ...keysOptions } as const;
+const { namespace: namespaceOption, ...clusterOptions } = kubeOptions;
+const options = { ...clusterOptions, ...genesisOptions, ...keysOptions } as const;
 const [text, texts] = [{ type: 'string' }, { type: 'string', multiple: true }] as const;
 const CHAIN_HELP = '  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)';
 const CLUSTER_HELP = `${GENESIS_HELP}
@@ -128,6 +129,7 @@ ${CHAIN_HELP}
 ${CLUSTER_HELP}`,
   options: {
     ...options,
+    namespace: namespaceOption,
     agent: text,
     compute: { type: 'boolean' },
     chip: texts,
