@@ -55,6 +55,12 @@ export const vaultCommands: readonly Command[] = [
       else invocation.out(reports.flatMap(importLines).join('\n'));
     },
   }),
+  vaultCommand({
+    verb: 'receipts',
+    summary: "read a Vault's folders of pictures now",
+    about: 'Reads the new pictures and PDFs in the folders that spec.receipts names, and says how far it is.',
+    run: (_invocation, vault) => vault.call(),
+  }),
   ...subjectCommands,
   listing(
     'audiences',
