@@ -8,6 +8,7 @@ export interface AttributeWords {
 
 export const attributeWords = ({ name, type, description }: Pick<CanonicalAttribute, 'name' | 'type' | 'description'>): AttributeWords => {
   const [label, ...clauses] = description.split(/[,.;:](?:\s+|$)/);
-  const unit = type === 'integer' ? clauses.find((clause) => clause.startsWith('in '))?.slice('in '.length) : undefined;
+  const described = clauses.find((clause) => clause.startsWith('in '))?.slice('in '.length);
+  const unit = type === 'integer' ? (described ?? /[._](cents)$/.exec(name)?.[1]) : undefined;
   return { label: label || name, ...(unit !== undefined && { unit }) };
 };

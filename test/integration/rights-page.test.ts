@@ -1,7 +1,5 @@
 /** C4: the page for data subjects in Debian's Chromium: on a phone, by keyboard alone, by a person who relies on labels. */
-import { readFileSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { publicKeyOf } from '@scs/protocol';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -15,6 +13,7 @@ import { aFolder, bought, DOMAIN, fill, granted, openStore } from '@scs/vault/te
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { issue, newAuthority } from '../cluster/certificates.ts';
+import { barriers } from './browser/barriers.ts';
 import { openBrowser } from './browser/chromium.ts';
 import { openIssuer, type LoginServer } from './browser/issuer.ts';
 
@@ -23,7 +22,6 @@ const again = { retry: 3 };
 const CLIENT = 'vault-page';
 const HOSTILE = '<img src=x onerror="document.title=1">';
 const PHONE = { width: 360, height: 740 };
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const certificate = issue(newAuthority('a browser test'), { user: 'vault' }, ['localhost']);
 
 let browser: Browser;
@@ -47,7 +45,11 @@ beforeEach(async () => {
   const made = await aFolder();
   ({ remove } = made);
   store = await openStore(made.folder, { vault: OURS });
-  await fill(store, [bought('ann'), { ...bought('ann'), commodity: HOSTILE }, bought('bob')], ['ann', 'bob'].map(granted));
+  await fill(
+    store,
+    [bought('ann'), { ...bought('ann'), commodity: HOSTILE, day: '2017-02-28' }, bought('bob')],
+    ['ann', 'bob'].map(granted),
+  );
   await store.reserve({ task: 'task-1', submitter: ROASTERY, nonce: 'n', domain: DOMAIN, usage: 'marketing', ask: 10n, limit: 100n });
   const content = Buffer.from('%PDF-1.7 a receipt');
   await addDocument(store, { subject: 'ann', name: 'receipt.pdf', content, time: Date.now() });
@@ -94,20 +96,13 @@ const signInByKey = async (): Promise<void> => {
   await page.keyboard.press('Enter');
   await expect.poll(() => status().textContent(), { timeout: 30_000 }).toBe('You are signed in.');
 };
-/** What axe finds wrong for people who use a screen reader, a keyboard, or need contrast. */
-const barriers = async (): Promise<readonly string[]> => {
-  await page.evaluate(axe);
-  return page.evaluate<string[]>(
-    "axe.run().then(({ violations }) => violations.map(({ id, nodes }) => id + ': ' + nodes.map(({ html }) => html).join(' ')))",
-  );
-};
 const consentsOfAnn = async () => (await consentsBy(store, 'ann')).consents.filter(({ granted: is }) => is).map(({ usage }) => usage);
 
 test('C4: by keyboard alone: signed in by a key, one usage revoked, another granted', again, async () => {
-  expect(await barriers()).toEqual([]);
+  expect(await barriers(page)).toEqual([]);
   await signInByKey();
   expect(await focused()).toBe('consents-title');
-  expect(await barriers()).toEqual([]);
+  expect(await barriers(page)).toEqual([]);
   await tabTo('consent-marketing');
   await page.keyboard.press('Space');
   await expect.poll(() => status().textContent()).toContain('Marketing: offers and campaigns – revoked.');
@@ -125,23 +120,31 @@ test(
   async () => {
     await page.getByRole('button', { name: 'Sign in with your account' }).tap();
     await page.getByRole('heading', { name: 'What is held' }).waitFor();
-    const held = page.getByRole('region', { name: 'retail.purchase: 2 records' });
-    expect(await held.textContent()).toContain(HOSTILE);
-    expect(await page.getByRole('region', { name: 'Tasks' }).textContent()).toContain('roastery');
-    expect(await page.getByRole('region', { name: 'Budgets' }).textContent()).toContain('1 % used');
+    const held = page.getByRole('list', { name: '2 purchase records' });
+    expect(await held.locator('summary').allTextContents()).toEqual([
+      'Coffee, 1 March 2017, at Alder',
+      `${HOSTILE}, 28 February 2017, at Alder`,
+    ]);
+    expect(await page.getByRole('list', { name: 'Tasks' }).textContent()).toContain('Roastery is using your purchase records for offers');
+    expect(await page.getByRole('list', { name: 'Budgets' }).textContent()).toContain('1 % used');
+    expect(await page.getByRole('progressbar', { name: 'Offers and campaigns' }).getAttribute('value')).toBe('1');
+    for (const line of await page.locator('summary').all()) await line.tap();
+    const words = await page.locator('main').innerText();
+    expect(words).toMatch(/Age band\s+25-34.*Version 1 of the policy/s);
+    expect(words).not.toMatch(/micro-rho|purchase\.day|importedAt/);
     expect(await page.evaluate<boolean>('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
     expect(await page.title()).toBe('Your data');
     expect(page.url()).toBe(`https://localhost:${server.port}/`);
-    expect(await barriers()).toEqual([]);
+    expect(await barriers(page)).toEqual([]);
     expect(complaints).toEqual([]);
   },
 );
 
 test.each`
-  button                              | name                     | holds
-  ${'Download all (JSON)'}            | ${'export.json'}         | ${'"subject":"ann"'}
-  ${'Download retail.purchase (CSV)'} | ${'retail.purchase.csv'} | ${'"25-34","coffee","2017-03-01"'}
-  ${'receipt.pdf'}                    | ${'receipt.pdf'}         | ${'%PDF-1.7 a receipt'}
+  button                               | name                     | holds
+  ${'Download all (JSON)'}             | ${'export.json'}         | ${'"subject":"ann"'}
+  ${'Download purchase records (CSV)'} | ${'retail.purchase.csv'} | ${'"25-34","coffee","2017-03-01"'}
+  ${'receipt.pdf'}                     | ${'receipt.pdf'}         | ${'%PDF-1.7 a receipt'}
 `('C4: $button', again, async ({ button, name, holds }: Record<'button' | 'name' | 'holds', string>) => {
   await signInByKey();
   await tabTo(button);
@@ -157,7 +160,7 @@ test('C4: erasing asks twice, can be left, and signs out', again, async () => {
   await page.keyboard.press('Enter');
   const dialog = page.getByRole('dialog', { name: 'Erase all of it?' });
   expect(await dialog.isVisible()).toBe(true);
-  expect(await barriers()).toEqual([]);
+  expect(await barriers(page)).toEqual([]);
   await page.keyboard.type('no');
   await page.keyboard.press('Enter');
   await page.keyboard.press('Escape');

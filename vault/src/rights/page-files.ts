@@ -1,5 +1,5 @@
 /** The page's files and the headers of every reply. The policy lets the page run its own scripts and reach its own Vault, nothing else. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RightsSpec } from '@scs/protocol/resources/rights.ts';
 
@@ -13,12 +13,11 @@ const types = {
   css: 'text/css; charset=utf-8',
   svg: 'image/svg+xml',
 } as const;
-const files = ['index.html', 'icon.svg', 'style.css', 'app.js', 'show.js', 'session.js', 'login.js', 'signing.js'] as const;
 
 /** By path. Throws when one can't be read. */
 export const pageFiles = (folder: string): ReadonlyMap<string, StaticFile> =>
   new Map(
-    files.map((name) => {
+    readdirSync(folder).map((name) => {
       const type = types[name.slice(name.lastIndexOf('.') + 1) as keyof typeof types];
       return [name === 'index.html' ? '/' : `/${name}`, { type, bytes: readFileSync(join(folder, name)) }];
     }),

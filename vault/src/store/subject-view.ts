@@ -72,7 +72,10 @@ export const recordsHeld = (store: VaultStore, domain: string): string => {
 export const recordOf = (row: Row): SubjectRecord => Object.fromEntries(Object.entries(row).map(([name, value]) => [name, textOf(value)]));
 const recordsOf = async (sql: Sql, store: VaultStore, id: bigint, domain: string, limit: number): Promise<HeldRecords> => {
   const [count] = await sql.rows(`SELECT count(*) AS total FROM ${recordsTable(domain)} WHERE subject = $id::BIGINT`, { id });
-  const rows = await sql.rows(`${recordsHeld(store, domain)} ORDER BY ALL LIMIT ${limit}`, { id });
+  const latest = store.held.get(domain)!.flatMap(({ name, type }) => (type === 'date' ? [`${named(name)} DESC`] : []));
+  const rows = await sql.rows(`FROM (${recordsHeld(store, domain)}) ORDER BY ${[...latest, 'COLUMNS(*)'].join(', ')} LIMIT ${limit}`, {
+    id,
+  });
   return { domain, total: count!['total'] as bigint, columns: columnsHeld(store, domain), records: rows.map(recordOf) };
 };
 
@@ -148,7 +151,7 @@ const inTurn = async <T, R>(items: readonly T[], work: (item: T) => Promise<R>):
   return done;
 };
 
-/** By domain, at most `limit` records of each; all empty when nothing is held. */
+/** By domain, the latest `limit` records of each; all empty when nothing is held. */
 export const heldBy = (store: VaultStore, subject: string, limit: number): Promise<readonly HeldRecords[]> => {
   const none = [...store.held.keys()].map((domain) => ({ domain, total: 0n, columns: [], records: [] }));
   return about<readonly HeldRecords[]>('held', { store, subject }, none, (sql, id) =>

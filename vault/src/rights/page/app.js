@@ -1,27 +1,13 @@
-/** The page of a data subject: sign in, see, grant, revoke, export, erase. */
+/** The page of a data subject: sign in, see, add receipts, grant, revoke, export, erase. */
+import { showHeld } from './held.js';
 import { beginLogin, endLogin } from './login.js';
+import { showDividends, showEarned } from './earned.js';
+import { closeReceipt, connectReceipts, showReceipts } from './receipts.js';
 import { Session } from './session.js';
 import { newSeed } from './signing.js';
-import { button, element, orNothing, table, time, usageText, usedText } from './show.js';
-
-const at = (id) => document.getElementById(id);
-const say = (text) => at('status').replaceChildren(text);
-/** Runs what a person asked for, and says how it went. */
-const doing = (work, done) => {
-  say('One moment …');
-  Promise.resolve()
-    .then(work)
-    .then(
-      () => say(done),
-      (error) => say(error.message),
-    );
-};
-/** Where the keyboard goes next. */
-const moveTo = (id) => {
-  const target = at(id);
-  target.setAttribute('tabindex', '-1');
-  target.focus();
-};
+import { at, button, doing, download, element, moveTo, save, say } from './show.js';
+import { showRules, showUses } from './uses.js';
+import { domainText, keeperOf, timeText, usageText } from './words.js';
 
 const showConsents = (session, { consents }) => {
   const row = ({ usage, state }) => {
@@ -43,69 +29,17 @@ const showConsents = (session, { consents }) => {
   at('consents').replaceChildren(...consents.map(row));
 };
 
-const save = (blob, name) => {
-  const link = element('a', { href: URL.createObjectURL(blob), download: name });
-  link.click();
-  URL.revokeObjectURL(link.href);
-};
-/** Downloads it when it is clicked. */
-const download = (session, text, path, name) =>
-  button(text, () => doing(async () => save(await session.file(path), name), `${name} was downloaded.`));
-
-const showDocuments = (session, { documents }) => {
-  const row = ({ document: id, name, bytes, addedAt, of }) => [
-    time(addedAt),
-    of ? `${of.domain}: ${of.record}` : '',
-    String(bytes),
-    download(session, name, `/v1/documents/${id}`, name),
-  ];
-  const heads = ['Since', 'Record', 'Bytes', 'Download'];
-  at('documents').replaceChildren(...(documents.length === 0 ? [] : [table('Documents', heads, documents.map(row))]));
-};
-const showFeatures = ({ features }) => {
-  const rows = features.flatMap(({ name, usage, expires, values }) =>
-    Object.entries(values).map(([feature, value]) => [`${name}: ${feature}`, String(value), usage, time(expires)]),
-  );
-  const heads = ['Name', 'Value', 'For', 'Kept until'];
-  at('features').replaceChildren(...(rows.length === 0 ? [] : [table('Computed from your records', heads, rows)]));
-};
-const showHeld = ({ domains }) =>
-  at('held').replaceChildren(
-    ...domains.map(({ domain, total, columns, records }) =>
-      orNothing(records, () =>
-        table(
-          `${domain}: ${total} records${records.length < Number(total) ? `, the first ${records.length}` : ''}`,
-          columns,
-          records.map((record) => columns.map((name) => record[name])),
-        ),
-      ),
-    ),
-  );
-
-const showUses = ({ uses, budgets, accesses }) => {
-  const use = ({ task, usage, domain, submitter, reservedAt, releasedAt, state, microRho }) => [
-    submitter.name ?? submitter.address,
-    usage,
-    domain,
-    time(reservedAt),
-    state === 'committed' ? `used ${releasedAt === null ? '' : time(releasedAt)}` : 'under way',
-    microRho,
-    task,
-  ];
-  const heads = ['Who', 'For', 'Domain', 'Asked', 'Result', 'Charge (micro-rho)', 'Task'];
-  at('uses').replaceChildren(orNothing(uses, () => table('Tasks', heads, uses.map(use))));
-  const budget = (of) => [of.domain, of.usage, usedText(of), of.spent, of.reserved, of.limit];
-  at('budgets').replaceChildren(table('Budgets (micro-rho)', ['Domain', 'For', 'Used', 'Spent', 'Reserved', 'Limit'], budgets.map(budget)));
-  const access = ({ time: when, what, by }) => [time(when), what, by];
-  at('accesses').replaceChildren(orNothing(accesses, () => table('Looks at your data', ['When', 'What', 'By'], accesses.map(access))));
-};
-
 const showExports = (session, { domains }) => {
   at('exports').replaceChildren(
     download(session, 'Download all (JSON)', '/v1/export', 'export.json'),
     ...domains.flatMap((domain) => [
       ' ',
-      download(session, `Download ${domain} (CSV)`, `/v1/export?format=csv&domain=${encodeURIComponent(domain)}`, `${domain}.csv`),
+      download(
+        session,
+        `Download ${domainText(domain)} records (CSV)`,
+        `/v1/export?format=csv&domain=${encodeURIComponent(domain)}`,
+        `${domain}.csv`,
+      ),
     ]),
   );
 };
@@ -115,13 +49,13 @@ const showKeys = (session, { keys }) => {
     const remove = () =>
       doing(async () => {
         showKeys(session, await session.ask('DELETE', `/v1/keys/${publicKey}`));
-        moveTo('keys-title');
+        moveTo(at('keys-title'));
       }, 'The key was removed.');
     return element(
       'li',
       {},
       element('code', {}, publicKey),
-      ` since ${time(since)} `,
+      ` since ${timeText(since)} `,
       button('Remove', remove, { 'aria-label': `Remove key ${publicKey.slice(0, 8)}` }),
     );
   };
@@ -129,14 +63,14 @@ const showKeys = (session, { keys }) => {
 };
 
 const refresh = async (session, service) => {
-  const [consents, held, uses, keys] = await Promise.all(
-    ['consents', 'held', 'uses', 'keys'].map((name) => session.ask('GET', `/v1/${name}`)),
-  );
+  const names = ['consents', 'held', 'uses', 'keys', 'words', ...(service.receipts ? ['receipts'] : [])];
+  const [consents, held, uses, keys, words, receipts] = await Promise.all(names.map((name) => session.ask('GET', `/v1/${name}`)));
   showConsents(session, consents);
-  showHeld(held);
-  showDocuments(session, held);
-  showFeatures(held);
-  showUses(uses);
+  if (receipts) showReceipts(session, receipts, () => refresh(session, service));
+  showEarned(session, receipts);
+  showHeld(session, held, { attributes: words.attributes, keeper: keeperOf(service), receipts: receipts?.receipts ?? [] });
+  showUses(uses, keeperOf(service));
+  showRules(words);
   showKeys(session, keys);
   showExports(session, service);
 };
@@ -144,15 +78,17 @@ const enter = async (session, service) => {
   await refresh(session, service);
   at('sign-in').hidden = true;
   at('data').hidden = false;
-  moveTo('consents-title');
+  at('sign-out').hidden = false;
+  moveTo(at(service.receipts ? 'receipts-title' : 'consents-title'));
 };
 const leave = (session) => {
   session.signOut();
   at('data').hidden = true;
   at('sign-in').hidden = false;
-  for (const id of ['consents', 'held', 'documents', 'features', 'uses', 'budgets', 'accesses', 'keys', 'exports'])
-    at(id).replaceChildren();
-  moveTo('sign-in-title');
+  at('sign-out').hidden = true;
+  closeReceipt();
+  for (const part of document.querySelectorAll('[data-personal]')) part.replaceChildren();
+  moveTo(at('sign-in-title'));
 };
 
 const onSubmit = (form, work, done) =>
@@ -205,6 +141,8 @@ const connect = (session, service) => {
     leave(session);
     say('You are signed out.');
   });
+  at('dividends-button').addEventListener('click', () => doing(() => showDividends(session), ''));
+  if (service.receipts) connectReceipts(session, service.receipts, () => refresh(session, service));
   at('login-button').addEventListener('click', () => doing(() => beginLogin(service.login), ''));
 };
 
@@ -213,7 +151,7 @@ const start = async () => {
   if (!response.ok) throw new Error('The Vault does not answer. Come again later.');
   const service = await response.json();
   const session = new Session(service, Date.parse(response.headers.get('date')));
-  at('vault').replaceChildren(`At Vault ${service.vault}`);
+  at('vault').replaceChildren(`Kept by ${keeperOf(service)}, in the Vault ${service.vault}`);
   at('login').hidden = !service.login;
   at('key-form').hidden = !service.subjectKeys;
   at('sign-in').hidden = false;

@@ -18,6 +18,9 @@ export class Session {
   async useSeed(seed) {
     this.#identity = { headers: {}, signers: { sig: await keyOf(seed) } };
   }
+  get hasKey() {
+    return this.#identity?.signers.sig !== undefined;
+  }
   signOut() {
     this.#identity = undefined;
   }
@@ -28,16 +31,20 @@ export class Session {
     return { ...headers, ...(await signedHeaders(all, this.#service.publicKey, request, Date.now() + this.#aheadMs)) };
   }
 
-  /** The reply. Throws an Error with a sentence for people. */
+  /** The reply. Throws an Error with a sentence for people, and the Vault's code as its cause. */
   async #send(method, path, content, signers = {}) {
-    const body = content === undefined ? undefined : JSON.stringify(content);
+    const identity = this.#identity;
+    const isFile = content instanceof Blob;
+    const body = isFile ? content : JSON.stringify(content);
     const signed = await this.#headersOf({ method, path, body }, signers);
-    const type = body === undefined ? {} : { 'content-type': 'application/json' };
+    const type = body === undefined ? {} : { 'content-type': isFile ? 'application/octet-stream' : 'application/json' };
     const response = await fetch(path, { method, body, headers: { ...signed, ...type }, credentials: 'omit' }).catch(() => undefined);
+    // On a shared device, a late answer must not show up for the next person.
+    if (this.#identity !== identity) throw new Error('You are signed out.');
     if (!response) throw new Error('The Vault can’t be reached. Try again.');
     if (response.ok) return response;
     const problem = await response.json().catch(() => ({}));
-    throw new Error(problem.detail ?? 'The Vault did not answer as it should.');
+    throw new Error(problem.detail ?? 'The Vault did not answer as it should.', { cause: problem.code });
   }
   async ask(method, path, content) {
     return (await this.#send(method, path, content)).json();

@@ -10,32 +10,52 @@ export const element = (tag, properties = {}, ...children) => {
 };
 export const button = (text, click, properties = {}) => element('button', { type: 'button', click, ...properties }, text);
 
-/** A table that scrolls by itself on narrow screens, by keyboard too. */
-export const table = (caption, heads, rows) =>
-  element(
-    'div',
-    { class: 'scroll', role: 'region', tabindex: '0', 'aria-label': caption },
-    element(
-      'table',
-      {},
-      element('caption', {}, caption),
-      element('thead', {}, element('tr', {}, ...heads.map((head) => element('th', { scope: 'col' }, head)))),
-      element('tbody', {}, ...rows.map((cells) => element('tr', {}, ...cells.map((cell) => element('td', {}, cell ?? ''))))),
-    ),
-  );
-export const orNothing = (rows, made) => (rows.length === 0 ? element('p', {}, 'Nothing so far.') : made());
-export const time = (text) => (text === null ? 'unknown' : new Date(text).toLocaleString());
-
-const sentences = {
-  personal: 'Personal: services for you',
-  marketing: 'Marketing: offers and campaigns',
-  analytics: 'Analytics: statistics over many people',
-  training: 'Training: improving models',
+export const at = (id) => document.getElementById(id);
+export const say = (text) => at('status').replaceChildren(text);
+/** Runs what a person asked for, and says how it went: by `done`, or by what the work returns. */
+export const doing = (work, done) => {
+  say('One moment …');
+  Promise.resolve()
+    .then(work)
+    .then(
+      (said) => say(done ?? said),
+      (error) => say(error.message),
+    );
 };
-export const usageText = (usage) => sentences[usage] ?? usage;
+/** Where the keyboard goes next. */
+export const moveTo = (target) => {
+  target.setAttribute('tabindex', '-1');
+  target.focus();
+};
 
-/** How much of a budget is gone, rounded up: never better than it is. */
-export const usedText = ({ limit, reserved, spent }) => {
-  const [all, used] = [BigInt(limit), BigInt(reserved) + BigInt(spent)];
-  return all === 0n ? 'nothing is allowed' : `${(used * 100n + all - 1n) / all} % used`;
+export const save = (blob, name) => {
+  const link = element('a', { href: URL.createObjectURL(blob), download: name });
+  link.click();
+  URL.revokeObjectURL(link.href);
+};
+export const download = (session, text, path, name) =>
+  button(text, () => doing(async () => save(await session.file(path), name), `${name} was downloaded.`));
+
+export const hint = (...text) => element('p', { class: 'hint' }, ...text);
+/** One line that opens to more. */
+export const opening = (line, ...more) => element('details', {}, element('summary', {}, line), ...more);
+export const factList = (facts) =>
+  element('dl', {}, ...facts.flatMap(({ label, text }) => [element('dt', {}, label), element('dd', {}, text)]));
+
+const FIRST = 5;
+const MORE = 50;
+/** A list that begins short, and makes further rows when somebody asks for them. */
+export const rows = (label, items, rowOf) => {
+  if (items.length === 0) return hint('Nothing so far.');
+  const list = element('ul', { class: 'rows', 'aria-label': label });
+  const add = (count) => {
+    const shown = list.children.length;
+    list.append(...items.slice(shown, shown + count).map((item) => element('li', {}, rowOf(item))));
+    more.hidden = list.children.length === items.length;
+    more.textContent = `Show ${Math.min(MORE, items.length - list.children.length)} more`;
+    return list.children[shown];
+  };
+  const more = button('', () => moveTo(add(MORE)));
+  add(FIRST);
+  return element('div', {}, list, more);
 };

@@ -20,7 +20,7 @@ export const keyOf = async (seed) => {
 /** Headers that sign one request by each of `signers`, keys by the label of their signature; `nowMs` is the Vault's time. */
 export const signedHeaders = async (signers, vaultKey, { method, path, body }, nowMs) => {
   const created = Math.floor(nowMs / 1000);
-  const digest = `sha-256=:${base64Of(await crypto.subtle.digest('SHA-256', utf8(body ?? '')))}:`;
+  const digest = `sha-256=:${base64Of(await crypto.subtle.digest('SHA-256', await new Blob([body ?? '']).arrayBuffer()))}:`;
   const at = path.indexOf('?');
   const covered = [
     `"@method": ${method}`,

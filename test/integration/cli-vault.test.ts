@@ -1,0 +1,119 @@
+/** `kubectl symphony vault` against the Vault's own program and store. A script stands in for the way that kubectl exec takes into the pod. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { silent } from '@scs/proto/testing/loggers.ts';
+import { activationDoor } from '@scs/vault/activation/door.ts';
+import { socketPath, startAdmin } from '@scs/vault/admin/socket.ts';
+import { KeyKeeper } from '@scs/vault/keys/key-file.ts';
+import { SecretSource } from '@scs/vault/keys/secret-source.ts';
+import { consentsBy, heldBy } from '@scs/vault/store/subject-view.ts';
+import type { VaultStore } from '@scs/vault/store/vault-store.ts';
+import { aFolder, bought, DOMAIN, fill, openStore, VAULT } from '@scs/vault/testing/a-store.ts';
+import { Upkeep } from '@scs/vault/upkeep.ts';
+import { forbidden, notFound, testApiServer } from '../../cli/src/testing/api-server.ts';
+import { symphony, type RunOptions } from '../../cli/src/testing/cli.ts';
+import { ensureKubectl } from '../cluster/cluster.ts';
+
+const MAIN = join(import.meta.dirname, '../../vault/src/main.ts');
+const cleanup = new AsyncDisposableStack();
+let folder: string;
+let store: VaultStore;
+const at = (name: string): string => join(folder, name);
+
+/** `link` carries the input to the pod. */
+const writeKubectl = (link = 'cat') =>
+  writeFile(
+    at('kubectl'),
+    `#!/bin/sh
+echo "$@" > '${at('audit')}'
+while [ "$1" != /app/main.mjs ]; do shift; done; shift
+${link} | SCS_DATA='${at('data')}' '${process.execPath}' '${MAIN}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`,
+    { mode: 0o755 },
+  );
+
+beforeAll(async () => {
+  ({ folder } = cleanup.adopt(await aFolder(), ({ remove }) => remove()));
+  store = cleanup.adopt(await openStore(folder), (open) => open.close());
+  await fill(store, [bought('ann'), bought('bob')], []);
+  const keeper = new KeyKeeper(at('data'), { preferred: new SecretSource(at('key'), VAULT), others: [] });
+  const common = { store, manifest: {}, log: silent, now: Date.now };
+  const upkeep = new Upkeep({ ...common, keeper, place: undefined });
+  const activation = activationDoor({ ...common, keyFolder: undefined });
+  cleanup.adopt(await startAdmin({ store, upkeep, activation }, socketPath(at('data')), silent), (admin) => admin.close());
+  const rows = Array.from({ length: 150 }, (_, i) => `cy,0x${String(i + 1).padStart(64, 'a')},2017-03-01,tea\n`);
+  await writeFile(at('sales.csv'), `subject,producer,purchase.day,purchase.commodity\n${rows.join('')}`);
+});
+beforeEach(() => writeKubectl());
+afterAll(() => cleanup.disposeAsync());
+
+const vault = (verb: string, args: readonly string[] = [], options: RunOptions = {}) =>
+  symphony(['vault', verb, 'shoppers', '-n', 'alder', ...args], { environment: { PATH: `${folder}:/usr/bin:/bin` }, ...options });
+const held = async (subject: string) => (await heldBy(store, subject, 1))[0]!.total;
+
+test('a file is imported whole or not at all, and its report is short', async () => {
+  const load = () => vault('import', ['--domain', DOMAIN, '-f', at('sales.csv')]);
+  await writeKubectl('head -n 20');
+  expect([(await load()).err, await held('cy')]).toEqual([expect.stringContaining('bytes arrived, so nothing was stored'), 0n]);
+  await writeKubectl();
+  expect([(await load()).err, await held('cy')]).toEqual(['', 150n]);
+  expect((await vault('imports')).out).toMatch(
+    /sales.csv\n {2}stored: 150 of 150 rows, 0 duplicates\n.*the 100 largest producers, 66 % complete$/s,
+  );
+});
+
+test("C4: consents come as CSV on standard input, or one by one with the subject's name in no argument", async () => {
+  const input = 'subject,usage,state,time\nann,marketing,granted,2017-01-01T00:00:00Z\n';
+  expect(await vault('import', ['--consents'], { input })).toMatchObject({ code: 0, err: '' });
+  expect((await vault('consent', ['--subject', 'ann', '--usage', 'training', '--state', 'granted'])).out).toBe(
+    'Recorded: ann has granted training.',
+  );
+  expect((await consentsBy(store, 'ann')).history.map(({ usage }) => usage)).toEqual(['marketing', 'training']);
+  expect(await readFile(at('audit'), 'utf8')).toBe(
+    'exec --stdin --namespace=alder vault-shoppers-0 --container=vault -- /usr/local/bin/node /app/main.mjs consent --usage=training --state=granted --subject=-\n',
+  );
+});
+
+test('a document comes back byte for byte', async () => {
+  const bytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+  await writeFile(at('scan.png'), bytes);
+  const { out: id } = await vault('document', ['--subject', 'ann', '-f', at('scan.png')]);
+  expect((await vault('document', ['--subject', 'ann', '--document', id])).out).toBe(bytes.toString('latin1'));
+});
+
+test('C4: erase asks, and answers', async () => {
+  const erase = (options: RunOptions) => vault('erase', ['--subject', 'bob'], options);
+  expect((await erase({})).err).toContain('Add --yes.');
+  expect([(await erase({ ask: async () => '' })).err, await held('bob')]).toEqual(['Nothing was erased. (NotConfirmed)', 1n]);
+  expect([(await erase({ ask: async () => 'y' })).out, await held('bob')]).toEqual([expect.stringContaining('are erased'), 0n]);
+});
+
+test.each([
+  ['backup', [], 'Vault shoppers: the manifest has no spec.backup: name a bucket or a volume claim there. (BackupNotConfigured)'],
+  ['import', [], 'Give either --domain DOMAIN or --consents.'],
+  ['import', ['--consents', '-f', '/no/file'], "/no/file can't be read"],
+  ['import', ['--consents', '-f', '.'], '. is a folder.'],
+  ['erase', ['--subject', 'ann\nbob', '--yes'], "--subject takes the subject's name"],
+])('%s %j is refused', async (verb, args, sentence) => {
+  expect(await vault(verb, args)).toMatchObject({ out: '', err: expect.stringContaining(sentence) });
+});
+
+test('without kubectl', async () => {
+  expect((await vault('backups', [], { environment: { PATH: '/no/folder' } })).err).toContain('(KubectlMissing)');
+});
+
+const POD = { name: 'pods', singularName: 'pod', kind: 'Pod', namespaced: true, verbs: ['get'] };
+const DISCOVERY = new Map<string, object>([
+  ['/api', { versions: ['v1'] }],
+  ['/apis', { groups: [] }],
+  ['/api/v1', { groupVersion: 'v1', resources: [POD] }],
+]);
+test.each([
+  ['No Vault shoppers runs in this namespace.', notFound('pods', 'vault-shoppers-0')],
+  ['to create pods/exec', forbidden('pods "vault-shoppers-0" is forbidden')],
+])('through the real kubectl: %s', async (sentence, answer) => {
+  await using server = await testApiServer((path) => (DISCOVERY.has(path) ? { body: DISCOVERY.get(path)! } : answer));
+  await writeFile(at('kubeconfig'), server.kubeconfig);
+  const environment = { PATH: dirname(await ensureKubectl()) };
+  expect((await vault('backups', ['--kubeconfig', at('kubeconfig')], { environment })).err).toContain(sentence);
+});
