@@ -65,7 +65,8 @@ describe('K4: what an enclave claims of a receipt', () => {
 
 describe('parse.batch', () => {
   test('K4: a receipt scores once, in whichever Vault it comes again', () => {
-    const world = aWorld();
+    const genesis = aReadingGenesis();
+    const world = aWorld({ ...genesis, policy: { ...genesis.policy, epoch: { lengthMs: 90 * 86_400_000 } } });
     const old = aReceipt({ date: sure('2020-01-01') });
     expect(log(world, alder, [at('08:00'), at('08:00'), old])).toEqual(['Scored 9000', 'Duplicate 0', 'Unclaimed 0']);
     expect(log(world, birch, [at('08:00'), at('09:00')])).toEqual(['Duplicate 0', 'Scored 9000']);

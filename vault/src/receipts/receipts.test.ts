@@ -214,6 +214,10 @@ test.each(['volume', 'bucket'])(
       expect(`${first},`).toContain(part);
     expect((await recordsOf('ann')).map((record) => record['receipt.item'])).toEqual(expect.arrayContaining(['latte', 'Steamed bun']));
     expect(await recordsOf('ben')).toEqual([]);
+    // A person earns by a receipt that waited for them, and not by one that the enterprise has claimed.
+    expect((await scene.keep('ann', aReceipt(), ANN.address)).reward.message).toContain('not yours');
+    await scene.keep('ben', blurred, BEN.address);
+    expect((await scene.receipts.list('ben')).account).toBe(BEN.address);
     await store.erase('ann');
     for (const subject of ['ann', 'cleo']) await store.consent({ subject, usage: 'personal', state: 'granted', time: 2 });
     expect(await pass()).toMatch(/6 files, 3 of them read before[^]*done: 3 of 3.*1 kept as documents/);

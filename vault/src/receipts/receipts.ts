@@ -21,7 +21,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { Desk, type Parsed } from './desk.ts';
 import { corrected, fieldsOf, isSure } from './fields.ts';
 import { isKeptAlready, keepReceipt, receiptOf, receiptsOf, type Keeping } from './shelf.ts';
-import { claimReward, DAY_MS, noteTask, noteVerdicts, sendBatch } from './tasks.ts';
+import { claimReward, DAY_MS, noteTask, noteVerdicts, sendBatch, type Claimant } from './tasks.ts';
 
 export interface ReceiptsOptions {
   readonly store: VaultStore;
@@ -186,15 +186,14 @@ export class Receipts {
     const twin = (await isKeptAlready(sql, { id, subject, fields })) ? new Refused('ReceiptKnown').detail : null;
     const [state, message] = reading.kind === 'receipt' ? ['read', twin] : ['document', reading.message];
     await sql.append('receipts', [[id, subject, state, message, JSON.stringify(fields), null, JSON.stringify(reading), nonce]]);
-    if (producer !== undefined && twin === null && isSure(fields)) await this.#keep(sql, { id, subject, fields }, producer);
+    if (producer !== undefined && twin === null && isSure(fields))
+      await this.#keep(sql, { id, subject, fields }, { account: producer, byPerson: false });
     return (await receiptOf(sql, subject, document))!.receipt;
   }
 
-  async #keep(sql: Sql, receipt: Omit<Keeping, 'producer'>, account: string | undefined): Promise<void> {
+  async #keep(sql: Sql, receipt: Omit<Keeping, 'producer'>, claimant: Claimant | undefined): Promise<void> {
     const { store, manifest } = this.#o;
-    if (account !== undefined) await claimReward(sql, receipt.id, account);
-    const [task] = await sql.rows('SELECT account FROM parse_tasks WHERE id = $id::BIGINT', { id: receipt.id });
-    const producer = account ?? (task?.['account'] as string | null) ?? manifest.enterprise;
+    const producer = (await claimReward(sql, receipt.id, claimant)) ?? manifest.enterprise;
     await keepReceipt(sql, { ...receipt, producer }, store.catalogue, store.columnsOf(RECEIPT_DOMAIN));
   }
 
@@ -206,7 +205,8 @@ export class Receipts {
       const subject = await consenting(sql, name);
       const found = await receiptOf(sql, subject, document);
       if (!found) throw new Refused('NotFound');
-      await this.#keep(sql, { id: found.id, subject, fields: corrected(found.receipt.fields, correction) }, correction.account);
+      const claimant = correction.account === undefined ? undefined : { account: correction.account, byPerson: true };
+      await this.#keep(sql, { id: found.id, subject, fields: corrected(found.receipt.fields, correction) }, claimant);
       return (await receiptOf(sql, subject, document))!.receipt;
     });
   }

@@ -14,7 +14,7 @@ import { recordsOf } from './fields.ts';
 
 const SHOWN = 100;
 const OF_SUBJECT = `SELECT d.id, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,
-    t.earned, t.claimed IS NOT NULL AS claims
+    t.earned, t.by_person, t.claimed IS NOT NULL AS claims
   FROM (FROM receipts WHERE subject = $subject::BIGINT) r JOIN documents d USING (id) JOIN parse_tasks t USING (id)`;
 
 const NOTHING: Readonly<Record<string, string>> = {
@@ -23,7 +23,8 @@ const NOTHING: Readonly<Record<string, string>> = {
   Lapsed: 'It reached the masters too late for a reward.',
   Rejected: 'The masters no longer accept the reader that read it, so it earns no reward.',
 };
-const rewardOf = ({ claims, account, verdict, score, earned }: Row): Receipt['reward'] => {
+const rewardOf = ({ claims, account, verdict, score, earned, by_person: byPerson }: Row): Receipt['reward'] => {
+  if (byPerson === false && account !== null) return { state: 'none', message: 'The enterprise handed it in, so its reward is not yours.' };
   if (claims !== true) {
     const needs = `shop, date and total can be read in the picture, and it is at most ${REWARDED_DAYS} days old`;
     return { state: 'none', message: `It earns no reward. Where a Vault pays rewards, a receipt earns one if ${needs}.` };

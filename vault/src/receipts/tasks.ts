@@ -32,8 +32,19 @@ export const noteTask = (sql: Sql, { bare, claimed, enclave }: Parsed, { subject
   const undecided = [null, null, null, null, null, null];
   return sql.append('parse_tasks', [[bare.task, subject, id, BigInt(time), byPerson, BigInt(due), ...evidence, ...undecided]]);
 };
-export const claimReward = (sql: Sql, id: bigint, account: string): Promise<void> =>
-  sql.run('UPDATE parse_tasks SET account = $account, due = 0 WHERE id = $id::BIGINT AND verdict IS NULL', { id, account });
+export interface Claimant {
+  readonly account: string;
+  readonly byPerson: boolean;
+}
+/** Gives the account that earns by the receipt's records. What the enterprise has claimed stays its own. */
+export const claimReward = async (sql: Sql, id: bigint, claimant: Claimant | undefined): Promise<string | undefined> => {
+  const [task] = await sql.rows('SELECT account, by_person FROM parse_tasks WHERE id = $id::BIGINT', { id });
+  const before = (task?.['account'] as string | null) ?? undefined;
+  if (!claimant || (before !== undefined && task?.['by_person'] === false)) return before;
+  const claim = 'UPDATE parse_tasks SET account = $account, by_person = $byPerson, due = 0 WHERE id = $id::BIGINT AND verdict IS NULL';
+  await sql.run(claim, { id, ...claimant });
+  return claimant.account;
+};
 
 /** Notes the verdicts of the last decided batch. Throws MastersUnavailable and StoreError. */
 export const noteVerdicts = async ({ store, masters }: Logging): Promise<ParseRecord | undefined> => {
