@@ -41,8 +41,9 @@ const askedOf = ({ text, required }: Invocation) => {
 
 /** The name of the Task that holds the doubted result; undefined while there is none. */
 const holderOf = ({ metadata, status }: Task, round: number | undefined): string | undefined => {
-  const verified = status?.training?.rounds?.filter(({ outcome }) => outcome === 'verified');
-  if (verified && round !== undefined) return verified[round - 1]?.task;
+  const rounds = status?.training?.rounds;
+  const verified = rounds?.filter(({ outcome }) => outcome === 'verified');
+  if (rounds && round !== undefined) return verified?.find((one) => one === rounds[round - 1])?.task;
   return status?.result && (verified?.at(-1)?.task ?? metadata.name);
 };
 /** A window may be short, so the command can be started before it opens. */

@@ -32,7 +32,7 @@ const taskOf = (state: Readable, { task: name, taskUid, target, round }: Challen
   if (task?.name !== name) return no('TaskUnknown', `The masters know no task ${name} with uid ${taskUid}.`);
   if (isParent(task)) {
     const verified = task.training.rounds.filter(({ sealedResult }) => sealedResult !== undefined);
-    const found = verified.at((round ?? 0) - 1);
+    const found = round === undefined ? verified.at(-1) : task.training.rounds[round - 1];
     return found ? state.must('task', found.uid) : no('NoResult', `Training ${name} has ${verified.length} verified rounds.`);
   }
   const fits = round === undefined ? target !== 'round' || task.spec.round : round === task.spec.round?.number;

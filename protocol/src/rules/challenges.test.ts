@@ -12,6 +12,7 @@ import { aTrainTask, aWorldForTraining, roundCommand } from '../testing/rounds.t
 import { aggregateCommand, enclaveKey } from '../testing/statements.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
+import { slotTime } from './due-index.ts';
 import { accusationIn } from './offences.ts';
 
 const VAULT = 'alder/shoppers';
@@ -94,6 +95,17 @@ describe('a confirmed challenge', () => {
     expect(rounds.map((uid) => world.task(uid).state)).toEqual(['completed', 'rejected', done === 3 ? 'completed' : 'rejected']);
     expect(escrow(world).locked).toBe(0n);
     expect(under(world, 'model/')).toEqual([]);
+  });
+
+  test('H2: of a round leaves the other rounds their numbers', () => {
+    const world = aWorldForTraining();
+    const parent = world.submit(aTrainTask());
+    const rounds = [1, 2, 3].map(() => world.runTo(world.submit(roundCommand(world, parent)), 'awaiting_settlement').uid);
+    challenge(world, parent, { ...SLICE, round: 1 });
+    replay(world, rounds[0]!, VAULT, 'ReplayDiffers');
+    expect(steps(world, challenge(world, parent, { target: 'round', round: 1 }))).toEqual(['refused AlreadyChallenged']);
+    challenge(world, parent, { target: 'round', round: 2 });
+    expect(rounds.map((uid) => world.task(uid).state)).toEqual(['rejected', 'challenged', 'awaiting_settlement']);
   });
 
   test('T3: is opened by the masters for a sum that fails their own check', () => {
@@ -217,6 +229,18 @@ describe('a review', () => {
     expect(steps(world, id)[2]).toBe('confirmed ReviewMissed');
     expect(slashes(world)).toMatchObject([{ offender: world.address('alder'), offence: 'liveness' }]);
     expect(escrow(world)).toMatchObject(UNTOUCHED);
+  });
+
+  test("K2: of a round waits no longer than its training's lock is safe", () => {
+    const world = aWorldForTraining();
+    const parent = world.submit(aTrainTask());
+    world.advance(10_000);
+    const rounds = [1, 2].map(() => world.runTo(world.submit(roundCommand(world, parent)), 'awaiting_settlement').uid);
+    for (const uid of rounds) challenge(world, uid, SLICE);
+    const { chain, policy } = world.genesis;
+    const ripe = world.task(parent).history[0]!.time + Number(chain.escrowDelaySeconds) * 1000;
+    const deadline = slotTime(ripe - policy.settlement.maxDelayMs - 3 * executionMs);
+    expect(world.task(rounds[1]!).reviews).toMatchObject([{ stage: 'waiting', deadline }]);
   });
 
   test('H4: waits for its turn, and lapses without blame if no enclave is free in time', () => {

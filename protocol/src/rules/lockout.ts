@@ -48,6 +48,8 @@ const times: Check = ({ windows, epoch, settlement }, { genesis }) => {
     windows.maxTaskMs < 10_000 && 'windows.maxTask must be at least 10s, the shortest deadline that a task can name',
     windows.maxTaskMs + windows.challengeMs >= escrowDelay &&
       `windows.maxTask and windows.challenge together must stay below the contract's escrow delay of ${printSpan(escrowDelay)}`,
+    windows.maxTaskMs + windows.challengeMs + settlement.maxDelayMs >= escrowDelay &&
+      `a submitter could empty its escrow before its batch: keep windows.maxTask, windows.challenge and settlement.maxDelay together below ${printSpan(escrowDelay)}`,
   ];
 };
 

@@ -96,6 +96,7 @@ describe('G5: refusals', () => {
     [setting({ 'windows.answer': 'none' }), 'windows.answer needs a value'],
     [setting({ 'windows.clockBound': '1ms' }), "can't go below the 300ms of the genesis"],
     [setting({ 'windows.challenge': '80d' }), 'escrow delay of 1d'],
+    [setting({ 'settlement.maxDelay': '1d' }), 'could empty its escrow before its batch'],
     [setting({ 'windows.maxTask': '9s' }), 'the shortest deadline that a task can name'],
     [setting({ 'epoch.length': '1s' }), 'which makes 6s'],
     [setting({ 'settlement.maxEscrowAge': '1s' }), 'which makes 6s'],

@@ -11,7 +11,7 @@
 import { AGGREGATION, isRunning, type Finding, type Review } from '../challenge.ts';
 import type { TaskRecord } from '../state.ts';
 import { moveChallenge } from './challenge-life.ts';
-import { policyOf, type RuleContext } from './context.ts';
+import { policyInForce, policyOf, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { slotTime } from './due-index.ts';
 import { moved, saveTask } from './lifecycle.ts';
@@ -59,8 +59,11 @@ const moveLineOn = (draft: Draft, vault: string, ctx: RuleContext): void => {
 
 /** A review waits for as long as it can still end before the submitter could empty the escrow (K2). */
 const lastStart = (task: TaskRecord, ctx: RuleContext): number => {
-  const ripe = task.history[0]!.time + Number(ctx.genesis.chain.escrowDelaySeconds) * 1000;
-  return slotTime(Math.max(ctx.time + periodMs(task, ctx), ripe - 3 * periodMs(task, ctx)));
+  // A round's fee was locked when its training was admitted.
+  const { history } = task.spec.round ? ctx.state.must('task', task.spec.round.of) : task;
+  const ripe = history[0]!.time + Number(ctx.genesis.chain.escrowDelaySeconds) * 1000;
+  const lastEnd = ripe - policyInForce(ctx).settlement.maxDelayMs;
+  return slotTime(Math.max(ctx.time + periodMs(task, ctx), lastEnd - 3 * periodMs(task, ctx)));
 };
 
 export const askForReviews = (draft: Draft, task: TaskRecord, challenge: string, steps: readonly Doubted[], ctx: RuleContext): void => {
