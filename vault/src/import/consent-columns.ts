@@ -22,10 +22,15 @@ const choice = (name: string, choices: readonly string[]): Expected => {
 const A_DATE = '\\s*[0-9]{4}[^0-9][0-9]{1,2}[^0-9][0-9]{1,2}\\s*';
 /** Text without an offset: `2024-03-01`, `2024/03/01 21:30`. */
 const LOCAL_TIME = `${A_DATE}T?[0-9:.\\s]*`;
+/** DuckDB wants seconds before an offset, and no space. Snowflake and SQL Server write one. */
+const respelled = (cell: string): string =>
+  `regexp_replace(regexp_replace(${cell}, ' (Z|[+-][0-9:]+)$', '\\1'), '([T ][0-9]+:[0-9]+)(Z|[+-][0-9:]+)$', '\\1:00\\2')`;
 const timeOf = (type: string, now: number, offsets: readonly Offsets[] | undefined): Read => {
   const cell = cellOf('time');
   const isLocal = type === 'VARCHAR' ? matches(cell, LOCAL_TIME) : String(type !== INSTANT);
-  let instant = `epoch_ms(try_cast(${cell} AS TIMESTAMPTZ))`;
+  const spellings = type === 'VARCHAR' ? [cell, respelled(cell)] : [cell];
+  const zoned = `coalesce(${spellings.map((text) => `try_cast(${text} AS TIMESTAMPTZ)`).join(', ')})`;
+  let instant = `epoch_ms(${zoned})`;
   if (offsets !== undefined && type !== INSTANT) {
     const written = `epoch_ms(try_cast(${cell} AS TIMESTAMP))`;
     const isDate = type === 'VARCHAR' ? matches(cell, A_DATE) : String(type === 'DATE');
@@ -40,12 +45,19 @@ const timeOf = (type: string, now: number, offsets: readonly Offsets[] | undefin
     wrong: isLocal,
     says: 'a time with its offset from UTC, as 2024-03-01T21:30:00-05:00. If the file has local times, say of which time zone: import --consents --time-zone America/New_York',
   };
+  // DuckDB takes BST for Bangladesh, which puts a revocation in London five hours back.
+  const abbreviated: Check = {
+    reason: 'TypeInvalid',
+    wrong: `regexp_matches(${cell}, '\\s[A-Za-z]{3,5}\\s*$') AND NOT regexp_matches(${cell}, '(?i)UTC|GMT')`,
+    says: 'an offset such as +01:00, or a zone such as Europe/London; abbreviations such as BST or CST stand for several zones',
+  };
   return {
     value: `make_timestamptz(1000 * ${instant})`,
     checks: [
       { reason: 'Missing', wrong: `${cell} IS NULL` },
       ...(offsets === undefined ? [withoutOffset] : []),
-      { reason: 'TypeInvalid', wrong: `NOT coalesce(isfinite(try_cast(${cell} AS TIMESTAMPTZ)), false)` },
+      ...(type === 'VARCHAR' ? [abbreviated] : []),
+      { reason: 'TypeInvalid', wrong: `NOT coalesce(isfinite(${zoned}), false)` },
       { reason: 'OutOfRange', wrong: `coalesce(NOT ${instant} BETWEEN 0 AND ${now}, true)` },
     ],
   };

@@ -97,3 +97,17 @@ test('a file that came in with one time zone comes in with another', async () =>
   expect(await say(rows, 'America/New_York')).toMatchObject({ fresh: true });
   expect(await consents('hal')).toBe(false);
 });
+
+test.each(['BST', 'CST', 'ist '])('C4: a time in %s is refused, because several zones are called so', async (zone) => {
+  await expect(say(`una,marketing,revoked,2024-07-01 21:30:00 ${zone}`, 'Europe/London')).rejects.toThrow('stand for several zones');
+});
+
+test.each(['05:00:00.000 -0700', '14:00:00 +02:00', '07:00-05:00', '12:00Z', '12:00:00 UTC', '13:00:00 Europe/London'])(
+  'C4: %s is noon in UTC',
+  async (time) => {
+    const row = `uma,marketing,revoked,2024-07-01 ${time}`;
+    const noon = Date.parse('2024-07-01T12:00:00Z');
+    await expect(say(row, undefined, noon - 1)).rejects.toThrow('between 1970 and now');
+    expect(await say(row, undefined, noon)).toMatchObject({ rows: 1n });
+  },
+);
