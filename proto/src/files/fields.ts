@@ -32,6 +32,8 @@ export interface FileColumn {
 export type Unmatched = 'Missing' | 'TypeInvalid' | 'OutOfRange' | 'TooLong' | 'ValueUnknown' | 'Erased' | 'RevokedBySubject';
 export const MAX_TEXT_LENGTH = 4096;
 export const MAX_NAME_LENGTH = 256;
+/** What a report has in place of a person, in its last row. */
+const SUM_ROWS = ['Total', 'TOTAL', 'Totals', 'Grand Total', 'Sum', 'Summe'];
 
 const formatProblem = (format: string, timeZone: string | undefined): string | undefined => {
   const counted = COUNTED_DATES.get(format);
@@ -94,7 +96,7 @@ export const fieldsOf = (domain: string, attributes: readonly Attribute[], mappi
   const field = (name: string, from: string, kind: Field['kind']): Field => ({ name, from, kind, markers });
   return [
     ...attributes.map(ofAttribute),
-    field('subject', mapping?.subject ?? 'subject', 'name'),
+    { ...field('subject', mapping?.subject ?? 'subject', 'name'), doubtful: SUM_ROWS.filter((name) => !markers.includes(name)) },
     ...(mapping?.producer === undefined ? [field('producer', mapping?.producerColumn ?? 'producer', 'address')] : []),
     ...(mapping?.key === undefined ? [] : [field('key', mapping.key, 'name')]),
     ...(mapping?.keyWith ?? []).map((from, i) => field(`key/${i}`, from, 'part')),

@@ -8,8 +8,9 @@ export const CELL_NOTES = {
   floated: 'end in .0, and so differ from the same number without it; export the column as text',
 } as const;
 export type CellNote = keyof typeof CELL_NOTES;
-export const cellNote = ({ from }: Field, note: CellNote, rows: bigint | number): string =>
-  `column ${from}: ${rows} rows ${CELL_NOTES[note]}`;
+const SUM_ROW = 'look like a row of totals, and are stored for a person; to leave them out, use mapping.missing and unmatched: skip';
+export const cellNote = ({ from, kind }: Field, note: CellNote, rows: bigint | number): string =>
+  `column ${from}: ${rows} rows ${note === 'doubtful' && kind === 'name' ? SUM_ROW : CELL_NOTES[note]}`;
 
 export const absentNotes = (fields: readonly Field[], found: readonly unknown[]): readonly string[] => {
   const absent = fields.filter(({ optional }, i) => optional === 'unmapped' && found[i] === undefined).map(({ name }) => name);

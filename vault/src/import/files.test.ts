@@ -92,6 +92,12 @@ test('markers are missing values, and the report says what was changed', async (
   expect(await held()).toEqual(['ann:', 'bob:NA', 'cem:NULL', 'dan:']);
 });
 
+test('a row of totals is told of, and can be left out', async () => {
+  await load(`${FILE}Total,2\n`, { missing: ['Total'], unmatched: 'skip' });
+  expect(await held()).toEqual(BOTH);
+  expect((await load(`${FILE}Total,\n`)).notes.join()).toContain('column who: 1 rows look like a row of totals');
+});
+
 test('Parquet with binary text, NaN and a column that hides the numbers of rows', async () => {
   const path = await parquetOf(
     store,
