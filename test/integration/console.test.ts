@@ -67,8 +67,24 @@ test('the link opens the page and leaves the address bar; without it the page sh
   await using stranger = await visit(page.url());
   await expectText(stranger, 'This page needs its link');
   expect(await stranger.content()).not.toContain('roastery');
+});
+
+test('K1, B4, S2: price, noise and budget follow the form, and the manifest is one that the plugin takes', async () => {
   await system.submit('wide', aWideTask().epsilon('0.3'));
   await system.submit('refused', aTask().asking({ where: [{ attribute: 'product_group', in: [MARKUP] }] }));
+  await go('ask');
+  await expectText(card('What to expect'), /5\.25 SYM.*±10.*4 such questions/s);
+  await page.getByLabel('Epsilon').fill('0.25');
+  await expectText(card('What to expect'), /4\.25 SYM.*±20.*16 such questions/s);
+  await button('Copy YAML').click();
+  expect(await system.command(['resolve', '-f', '-'], await page.evaluate('navigator.clipboard.readText()'))).toContain('0.25 a Vault');
+  await button('Purchase day').click();
+  await expectText(card('Manifest'), 'purchase_day');
+  await expectUsable('ask');
+  await page.getByLabel('From', { exact: true }).fill('2017-03-01');
+  await page.getByLabel('Until before').fill('2017-03-03');
+  await expectText(card('What to expect'), /Granularity exceeded.*7 days/s);
+  expect(await button('Submit').count()).toBe(0);
 });
 
 test.each([

@@ -1,5 +1,6 @@
 /** `console`: the plugin as a web page on this machine. */
 import type { Command } from '../command.ts';
+import { runConsole } from '../console/console.ts';
 import { UsageError } from '../errors.ts';
 import { GENESIS_HELP, genesisOptions } from '../genesis-file.ts';
 import { kubeOptions } from '../kube.ts';
@@ -32,7 +33,6 @@ ${GENESIS_HELP}
   run: async (invocation) => {
     const port = Number(invocation.required('port'));
     if (port !== 0 && !(Number.isInteger(port) && port >= 1024 && port <= 65_535)) throw new UsageError('--port takes 1024 to 65535.');
-    const { runConsole } = await import('../console/console.ts');
     await runConsole(invocation, port);
   },
 };

@@ -1,7 +1,6 @@
 /** Puts the console together: each route of `Api`, the page, and the feed of tasks. */
 import { inspect } from 'node:util';
 import { z } from 'zod';
-import { pageFiles } from '../../page-files.ts';
 import type { Invocation } from '../command.ts';
 import { readAccount } from '../money/account-view.ts';
 import { openChain } from '../money/money.ts';
@@ -62,6 +61,8 @@ export const runConsole = async (invocation: Invocation, port: number): Promise<
   const routes = Object.entries(routesOf(sources, feed)).map(
     ([name, route]) => [`/api/${name}`, (input: unknown) => sources.tried<unknown>(() => route(input))] as const,
   );
+  // Only the page is imported late: esbuild wraps all that a late import reaches, which slows the start of every command.
+  const { pageFiles } = await import('../../page-files.ts');
   const onDefect = (cause: unknown) => invocation.err(inspect(cause));
   const { link, close } = await serve({ port, files: new Map(await pageFiles()), routes: new Map(routes), onDefect });
   invocation.out(link);
