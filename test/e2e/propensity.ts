@@ -1,12 +1,13 @@
 /** The story of examples/propensity: train, get the model, score, keep an audience, send the coupon. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { TaskState } from '@scs/protocol';
 import { scorer } from '@scs/protocol/models/score.ts';
 import { TrainedModel } from '@scs/protocol/models/spec.ts';
 import { exactAuc, trainOn } from '@scs/protocol/testing/training.ts';
+import { ensureKubectl } from '../cluster/cluster.ts';
 import { enterprises, type Enterprise } from '../demo/data.ts';
 import { repository } from '../demo/folders.ts';
 import type { Group } from '../demo/group.ts';
@@ -71,8 +72,13 @@ export const propensityStory = (scene: () => Scene): void => {
     test('each Vault keeps its best thousandth, and its operator sends them the coupon', async () => {
       const { kubectl, data } = scene();
       const { metadata } = await submitUntil('audience.yaml', 'likely-redeemers', 'completed');
-      const activate = ['/usr/local/bin/node', '/app/main.mjs', 'activate', '--task', metadata.uid!, '--message', 'A coupon'];
-      await Promise.all(enterprises.map((name) => kubectl('exec', '-n', name, 'vault-shoppers-0', '-c', 'vault', '--', ...activate)));
+      const asOperator = { KUBECONFIG: kubectl.kubeconfig, PATH: `${dirname(await ensureKubectl())}:${process.env['PATH']}` };
+      const vault = (name: string, verb: string, ...more: string[]) =>
+        scene().group.trySymphony(['vault', verb, 'shoppers', '-n', name, ...more], asOperator);
+      expect(await vault('alder', 'audiences')).toMatchObject({ code: 0, stdout: expect.stringContaining(metadata.uid!) });
+      const sent = await Promise.all(enterprises.map((name) => vault(name, 'activate', '--task', metadata.uid!, '--message', 'A coupon')));
+      expect(sent.filter(({ code }) => code !== 0)).toEqual([]);
+      expect(await vault('alder', 'rotate-key')).toMatchObject({ code: 0, stdout: expect.stringContaining('under a new data key') });
       const reached = (await activations(kubectl)).flatMap(({ body }) => (JSON.parse(body) as { subjects: string[] }).subjects);
       // Fewer than a thousand households of each Vault consent.
       expect(reached).toHaveLength(3);
