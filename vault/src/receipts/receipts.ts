@@ -4,7 +4,7 @@
  * transaction. The masters hear of it afterwards, in bulk.
  */
 import { readFile } from 'node:fs/promises';
-import { attestationFault, decodeRecord, guestOf, sha256Hex, type Genesis, type Policy, type VaultSpec } from '@scs/protocol';
+import { attestationFault, decodeRecord, guestOf, sha256Hex, type Actor, type Genesis, type Policy, type VaultSpec } from '@scs/protocol';
 import { dayOf, parseQuota, readerIdentity, RECEIPT_DOMAIN, type ReaderEnclave } from '@scs/protocol/parse.ts';
 import { THIRD_PROTOCOL } from '@scs/protocol/protocol-version.ts';
 import type { MastersPort } from '@scs/proto';
@@ -44,6 +44,8 @@ export interface Upload {
 /** What the masters had certified when the Vault last looked. */
 interface Terms {
   readonly policy: Policy;
+  /** The enterprise with its chips: no master has seen a reader before it gets pictures. */
+  readonly member: Actor;
   readonly isServed: boolean;
   /** Tasks that the log still takes in this epoch, and the number of the next batch. */
   readonly room: number;
@@ -95,14 +97,24 @@ export class Receipts {
     const policy = await policyAt(masters, genesis, policyVersion);
     const record = await noteVerdicts(this.#o);
     const room = parseQuota(policy) - (record?.epoch === epoch ? record.tasksInEpoch : 0);
-    return (this.#terms = { policy, isServed: protocolVersion >= THIRD_PROTOCOL, room, number: (record?.batches ?? 0) + 1 });
+    const member = this.#terms?.member ?? (await this.#member());
+    return (this.#terms = { policy, member, isServed: protocolVersion >= THIRD_PROTOCOL, room, number: (record?.batches ?? 0) + 1 });
+  }
+
+  async #member(): Promise<Actor> {
+    const { masters, genesis, manifest } = this.#o;
+    const founder = genesis.actors.find(({ address }) => address === manifest.enterprise);
+    if (founder) return founder;
+    const leaf = await masters.getLeaf(`actor/${manifest.enterprise}`, { timeoutMs: 10_000 });
+    if (!leaf) throw new Refused('Unavailable');
+    return decodeRecord('actor', leaf.value);
   }
 
   async #problemOf(enclave: ReaderEnclave): Promise<string | undefined> {
     const { store, genesis, genesisDigest, manifest, now } = this.#o;
-    const { policy } = this.#terms ?? (await this.#look());
+    const { policy, member } = this.#terms ?? (await this.#look());
     const period = { from: now(), until: now() };
-    const bad = attestationFault(enclave.attestation, readerIdentity(enclave, store.vault, genesisDigest), genesis, policy, period);
+    const bad = attestationFault(enclave.attestation, readerIdentity(enclave, store.vault, genesisDigest), genesis, policy, period, member);
     if (bad) return bad.problem;
     const guest = guestOf(enclave.attestation, period);
     if (typeof guest === 'string') return guest;
