@@ -18,6 +18,17 @@ const urlOf = (url: string, params: unknown): URL => {
   return target;
 };
 
+const headersOf = (request: Pick<ClientRequest<unknown>, 'headers'>): Headers => {
+  try {
+    const headers = new Headers();
+    for (const [name, value] of Object.entries(request.headers ?? {})) if (value !== undefined) headers.set(name, String(value));
+    return headers;
+  } catch {
+    // What is thrown quotes the value, which must not reach a log.
+    throw new TransportError('the API key has a line break, or another character that no header can hold');
+  }
+};
+
 const bodyOf = (body: unknown): string | Uint8Array<ArrayBuffer> | undefined =>
   body === undefined || body === null ? undefined : body instanceof Uint8Array ? new Uint8Array(body) : JSON.stringify(body);
 
@@ -44,8 +55,7 @@ const parsed = (text: string): unknown => {
 /** Throws TransportError when no whole answer came in `timeoutMs`. */
 export const aptosTransport = (timeoutMs: number): Client => ({
   provider: async <Req, Res>(request: ClientRequest<Req>): Promise<ClientResponse<Res>> => {
-    const headers = new Headers();
-    for (const [name, value] of Object.entries(request.headers ?? {})) if (value !== undefined) headers.set(name, String(value));
+    const headers = headersOf(request);
     const body = bodyOf(request.body);
     try {
       const response = await fetch(urlOf(request.url, request.params), {

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { AptosFullnode, tooOften } from '@scs/proto/testing/aptos-fullnode.ts';
 import { aptosChain } from './aptos-chain.ts';
-import { apiKeyOf } from './aptos-node.ts';
+import { apiKeyOf, AptosNode } from './aptos-node.ts';
 import { batchOf, certifiedBatch, contractGenesis } from './testing/chain-contract.ts';
 
 test('P4: a master sends its key with each request, and none at all until Retry-After has passed', async () => {
@@ -32,3 +32,12 @@ test.each([
   ['a,b', ['a', 'b']],
   ['a,', ['a', undefined]],
 ])('the keys %j go to two nodes as %j', (keys, expected) => expect([0, 1].map((node) => apiKeyOf(keys, node).apiKey)).toEqual(expected));
+
+test('a key that no header can hold is not repeated in the error, which is logged', async () => {
+  const node = new AptosFullnode({ contract: `0x${'0c'.repeat(32)}`, genesis: contractGenesis });
+  onTestFinished(() => node.stop());
+  const asking = new AptosNode({ url: await node.start(), chainId: 4, apiKey: 'secret-one\nsecret-two' });
+  const said = await asking.ledger().catch(String);
+  expect(said).not.toContain('secret');
+  expect(said).toContain('a line break');
+});
