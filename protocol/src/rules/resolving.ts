@@ -8,6 +8,7 @@ import { loadRejection } from './compute-load.ts';
 import { fault, policyOf, type Fault, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
 import { endTask } from './ending.ts';
+import { roomRejection } from './evidence-room.ts';
 import { moved, saveTask } from './lifecycle.ts';
 import { reserveOdometers, useOf } from './odometer.ts';
 import { priceOf } from './pricing.ts';
@@ -56,7 +57,9 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   if (!selection.ok) return end(draft, task, selection.rejection, ctx);
   const bands = selection.vaults.map(({ sizeBand }) => sizeBand);
   const tooMuch =
-    loadRejection(plan, bands, task.spec.deadlineSeconds, policy) ?? feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
+    roomRejection(draft, selection.vaults, ctx.genesis) ??
+    loadRejection(plan, bands, task.spec.deadlineSeconds, policy) ??
+    feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
   if (tooMuch) return end(draft, task, tooMuch, ctx);
   const warned = { ...task, ...(warnings.length > 0 && { warnings }) };
   const quotes = roundPlans(plan, policy).map((round) => priceOf(policy, selection.vaults, round));
