@@ -8,8 +8,11 @@
  */
 import {
   audienceCommitment,
+  guestOf,
   outputCommitment,
+  periodOf,
   sliceEvidenceDigest,
+  type Attestation,
   type SliceEvidence,
   type SnapshotInput,
   type TaskRecord,
@@ -45,8 +48,14 @@ const openInputs = async (session: SliceSession, record: TaskRecord, part: Relea
   }
 };
 
+/** The attested program. On hardware, the host data pin its images. */
+const releaseOf = (attestation: Attestation, record: TaskRecord): string => {
+  const guest = guestOf(attestation, periodOf(record));
+  return typeof guest === 'string' ? guest : `${guest.measurement} ${guest.hostData}`;
+};
+
 /** What it returns after the session's signal has aborted means nothing. */
-const replay = async (session: SliceSession, record: TaskRecord): Promise<Finding> => {
+const replay = async (session: SliceSession, record: TaskRecord, own: Attestation): Promise<Finding> => {
   const part = survivingParts(record).find(({ vault }) => vault === session.subject)!;
   const opened = await openInputs(session, record, part);
   const evidence = opened?.kind === 'snapshot' && evidenceFor(opened.input, part);
@@ -59,16 +68,17 @@ const replay = async (session: SliceSession, record: TaskRecord): Promise<Findin
   };
   const first = await run(0);
   if (first === [evidence.outputCommitment, evidence.audienceCommitment].join()) return 'ReplayMatches';
-  // H3: only work that gives the same bytes each time can cost a stake.
+  // H3: only the same program, giving the same bytes each time, can cost a stake.
+  if (releaseOf(own, record) !== releaseOf(evidence.attestation, record)) return 'ReleaseDiffers';
   return first === (await run(1)) ? 'ReplayDiffers' : 'ReplayUnstable';
 };
 
 const review = async (session: SliceSession, record: TaskRecord): Promise<void> => {
   const { task, subject: vault, keys, clock, signal } = session;
-  const { decided } = await becomeReady(session, (now) => runningReview(now, vault)?.enclave?.sealKey === keys.sealKey);
+  const { decided, attestation } = await becomeReady(session, (now) => runningReview(now, vault)?.enclave?.sealKey === keys.sealKey);
   if (decided !== 'decided') return;
   const began = monotonic(clock);
-  const finding = await replay(session, record);
+  const finding = await replay(session, record, attestation);
   await session.warm.drop();
   // B4: the time that a replay takes is public, so it is rounded up as that of a release is.
   const tookMs = monotonic(clock) - began;

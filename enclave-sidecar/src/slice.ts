@@ -182,7 +182,9 @@ export const count = async (
   await using files = await writeSliceFiles(session.scratch, round, opened.eligible);
   const { snapshot } = opened;
   const { eligible } = files;
-  const limits = { memoryLimitBytes: session.executorMemoryBytes, timeoutMs: taskPolicy(session).windows.executionMs };
+  // A review has two periods, so work that only just fitted into one does not fail its replay.
+  const timeoutMs = taskPolicy(session).windows.executionMs * (session.role === 'review' ? 2 : 1);
+  const limits = { memoryLimitBytes: session.executorMemoryBytes, timeoutMs };
   const { sizeBand } = partOf(session.view.latest!, expected.vault)!;
   const program = expected.plan.compute && {
     module: await fetchModule(session, expected.plan, wanted),

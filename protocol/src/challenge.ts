@@ -14,7 +14,7 @@ import { Address, DigestHex, PublicKey } from './resources/common.ts';
 export const AGGREGATION = 'aggregation';
 
 /** What a fresh enclave can find of a slice, the masters of a sum, and a deadline of either. */
-const replayFindings = ['ReplayMatches', 'ReplayDiffers', 'ReplayUnstable', 'InputsWithheld'] as const;
+const replayFindings = ['ReplayMatches', 'ReplayDiffers', 'ReplayUnstable', 'ReleaseDiffers', 'InputsWithheld'] as const;
 export const proofFindings = ['ProofHolds', 'ProofFails', 'DisclosureUnfit'] as const;
 const Finding = z.enum([...replayFindings, ...proofFindings, 'ReviewMissed', 'ReviewLapsed']);
 export type Finding = z.infer<typeof Finding>;

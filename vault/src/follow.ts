@@ -9,6 +9,7 @@ import { returnText } from '@scs/protocol/rules/replenishment.ts';
 import type { MastersPort } from '@scs/proto';
 import { sleep } from '@scs/proto/program/clock.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
+import { withdrawAudience } from './activation/activate.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, isFinished, partOf } from './duty.ts';
 import { limitOf, nonceOf, replenishedHere, taskPolicy, taskRefusal } from './judge.ts';
@@ -70,6 +71,7 @@ export class Follower {
     if (duty.kind === 'give back') await store.release(record.uid);
     if (duty.kind === 'send receipt') await decideRelease(stored!, reservation!, this.#options);
     if (duty.kind !== 'nothing' && duty.kind !== 'answer') onDone?.(duty.kind);
+    if (record.rejection?.code === 'ChallengeConfirmed' && record.plan?.audience) await withdrawAudience(store, record.uid);
     if (isFinished(record) && reservation && !reservation.ended) await store.end(record.uid);
   }
 

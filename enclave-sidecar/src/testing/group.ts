@@ -17,6 +17,7 @@ import { runAggregator } from '../aggregator.ts';
 import { simulatedTee, type Tee } from '../attest.ts';
 import { generateKeys, type EnclaveKeys } from '../keys.ts';
 import { serveExecutor } from '../local-server.ts';
+import { runReview } from '../review.ts';
 import type { Ending, Phase, Session } from '../session.ts';
 import { runSlice } from '../slice.ts';
 import { followTask } from '../task-view.ts';
@@ -50,9 +51,10 @@ interface RunningSlice extends Running {
   readonly scratch: string;
 }
 interface Overrides {
+  readonly role?: 'slice' | 'review';
   readonly tee?: Tee;
   /** Exact cells that the executor finds, by content of the snapshot. */
-  readonly cells?: (snapshot: string) => readonly bigint[] | Promise<readonly bigint[]>;
+  readonly cells?: (snapshot: string, timeoutMs: number) => readonly bigint[] | Promise<readonly bigint[]>;
   /** Who is in the audience. */
   readonly audience?: Uint8Array;
   /** No executor comes. */
@@ -74,7 +76,7 @@ const executor = async (
       const work = await client.getWork({}, { timeoutMs: 60_000, signal });
       const snapshot = await readFile(work.snapshot, 'utf8');
       await readFile(work.eligible);
-      const found = await cells(snapshot);
+      const found = await cells(snapshot, work.timeoutMs);
       const reply = await client.finish(
         { cells: found.map(String), audience, program: digestOf('executor'), round: work.round },
         { timeoutMs: 60_000, signal },
@@ -197,14 +199,14 @@ export class TestGroup implements AsyncDisposable {
 
   async slice(
     vault: string,
-    { tee, cells = () => [100n, 50n, 3n], audience = new Uint8Array(), idle = false, scratch: before }: Overrides = {},
+    { role = 'slice', tee, cells = () => [100n, 50n, 3n], audience = new Uint8Array(), idle = false, scratch: before }: Overrides = {},
   ): Promise<RunningSlice> {
     const enterprise = vault.split('/')[0]!;
     const stop = new AbortController();
     const phases: Phase[] = [];
     const { genesis } = this.world;
     const { session, close } = await this.#session(
-      'slice',
+      role,
       vault,
       enterprise,
       tee ?? simulatedTee(genesis, chipOf(enterprise), MEASUREMENT),
@@ -222,7 +224,8 @@ export class TestGroup implements AsyncDisposable {
         this.#addresses.vaults.get(vault)!,
         clientCredentials(files, authoritiesOf(genesis), enterpriseIdentity(address)),
       );
-    const ended = runSlice({ ...session, desk, connectVault, scratch, warm: new WarmSnapshot(scratch), executorMemoryBytes: 100_000_000n });
+    const run = role === 'review' ? runReview : runSlice;
+    const ended = run({ ...session, desk, connectVault, scratch, warm: new WarmSnapshot(scratch), executorMemoryBytes: 100_000_000n });
     const running: RunningSlice = {
       keys: session.keys,
       ended,

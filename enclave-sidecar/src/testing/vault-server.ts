@@ -37,6 +37,7 @@ import {
   type SliceChange,
   type SealKeyPair,
 } from '@scs/proto';
+import { runningReview } from '@scs/protocol/challenge.ts';
 import type { TlsFiles } from '@scs/proto/tls.ts';
 import { bind, type MastersServer } from './masters-server.ts';
 
@@ -85,7 +86,7 @@ export class VaultServer {
   async #input(task: string, held = ''): Promise<SliceInput> {
     const record = this.masters.world.task(task);
     const envelope = record.envelope!;
-    if (this.stored) return { kind: 'stored', envelope, vault: this.vault, ...this.stored };
+    if (this.stored && record.state !== 'challenged') return { kind: 'stored', envelope, vault: this.vault, ...this.stored };
     this.#seal ??= await generateSealKey();
     const [nonce, receipt] = [digestOf(`nonce ${this.snapshot}`), 'abcd'];
     const snapshot = this.file('snapshot');
@@ -100,11 +101,13 @@ export class VaultServer {
       consent: { commitment: consentCommitment(nonce, receipt), nonce, receipt },
       eligibleBytes: this.file('eligible').length,
       vaultSealKey: this.#seal.publicKey,
+      ...(this.stored && { released: this.stored.evidence }),
     };
   }
 
   async #send(request: OpenSliceRequest, send: (chunk: SealedChunk) => void): Promise<void> {
-    const part = this.masters.world.task(request.task).parts.find(({ vault }) => vault === this.vault);
+    const record = this.masters.world.task(request.task);
+    const part = runningReview(record, this.vault) ?? record.parts.find(({ vault }) => vault === this.vault);
     if (part?.enclave?.sealKey !== request.sealKey) throw new Error('not the decided enclave');
     const input = await this.#input(request.task, request.held);
     const snapshot = input.kind === 'snapshot' && !input.snapshot.held ? [this.file('snapshot')] : [];

@@ -1,5 +1,5 @@
 /**
- * challenge.open (rules H2, H4). Whatever an actor has signed becomes a record: `opened` with its
+ * challenge.open (rules H2, H4). What an actor has signed becomes a record: `opened` with its
  * bond locked, or `refused` with the reason and at no cost.
  */
 import { formatSym, parseSym } from '../amounts.ts';
@@ -116,9 +116,26 @@ const accept = (
   return undefined;
 };
 
+/** Of one actor in one epoch. A refusal costs nothing, so further ones stay out of the log. */
+const MOST_REFUSALS = 20;
+
+const refuse = (draft: Draft, { namespace, name, spec }: Open, refusal: Refusal, ctx: RuleContext): Fault | undefined => {
+  const [index, epoch] = [`refused/${spec.challenger}`, String(draft.must('meta').epoch)];
+  const [countedIn, counted] = draft.get('index', index) ?? [];
+  const count = countedIn === epoch ? Number(counted) : 0;
+  if (count >= MOST_REFUSALS)
+    return fault(
+      'TooManyRefusals',
+      `it is refused with ${refusal.reason}, after ${MOST_REFUSALS} other refusals of this actor in this epoch`,
+    );
+  draft.put('index', index, [epoch, String(count + 1)]);
+  beginChallenge(draft, { namespace, name, spec }, { state: 'refused', ...refusal }, ctx);
+  return undefined;
+};
+
 export const openChallenge = (draft: Draft, command: Open, ctx: RuleContext): Fault | undefined => {
   if (!isSince(draft, THIRD_PROTOCOL)) return tooEarly('a challenge', THIRD_PROTOCOL);
-  const { namespace, name, spec } = command;
+  const { name, spec } = command;
   const { challenger, signature } = spec;
   if (challenger === undefined || signature === undefined)
     return fault('SignatureInvalid', 'the challenge is not signed; kubectl symphony challenge --dry-run writes a signed one');
@@ -130,6 +147,5 @@ export const openChallenge = (draft: Draft, command: Open, ctx: RuleContext): Fa
   const task = taskOf(draft, spec);
   if ('state' in task && task.state === 'verifying') return fault('NotDue', `the window of task ${task.name} opens with the next tick`);
   const refusal = 'reason' in task ? task : accept(draft, command, challenger, task, ctx);
-  if (refusal) beginChallenge(draft, { namespace, name, spec }, { state: 'refused', ...refusal }, ctx);
-  return undefined;
+  return refusal && refuse(draft, command, refusal, ctx);
 };

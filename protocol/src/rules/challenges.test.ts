@@ -8,11 +8,13 @@ import { decodeSlash } from '../staking.ts';
 import { NOTHING } from '../sums/curve.ts';
 import { challenge, challengeCommand, replay, replayedCommand, reviewerCommand } from '../testing/challenges.ts';
 import { aGenesis, vaultNames } from '../testing/genesis.ts';
+import { closeEpoch } from '../testing/proposals.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../testing/rounds.ts';
 import { aggregateCommand, enclaveKey } from '../testing/statements.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { slotTime } from './due-index.ts';
+import { economyIn } from './economy.ts';
 import { accusationIn } from './offences.ts';
 
 const VAULT = 'alder/shoppers';
@@ -68,6 +70,20 @@ describe('a confirmed challenge', () => {
     expect(slashes(world)).toHaveLength(count);
     expect(world.state.must('actor', world.address('alder')).state).toBe(state);
     for (const id of ids) expect(world.state.must('challenge', id).state).toBe('penalty_recorded');
+  });
+
+  test.each([
+    ['before', 4_000n],
+    ['after', 10_000n],
+  ])('K7: %s the end of its epoch leaves %i of 10000 in node rewards', (when, rewarded) => {
+    const { world, uid } = scene();
+    world.mint(10_000n);
+    world.observe();
+    challenge(world, uid, SLICE);
+    if (when === 'after') closeEpoch(world);
+    replay(world, uid, VAULT, 'ReplayDiffers');
+    closeEpoch(world);
+    expect([economyIn(world.state).rewarded, under(world, 'work/')]).toEqual([rewarded, []]);
   });
 
   test('G3: withholding again after a penalty climbs', () => {
@@ -188,6 +204,16 @@ describe('H2, H4: a challenge is refused at no cost', () => {
   test('NoResult: of a task that never released', () => {
     const world = World.ready();
     expect(steps(world, challenge(world, world.submit(aTask())))).toEqual(['refused NoResult']);
+  });
+
+  test('twenty times an epoch in the log, which holds up no other actor and no bonded challenge', () => {
+    const { world, uid } = scene();
+    const unfit = (i: number, by?: string) => challengeCommand(world, uid, { taskUid: `abc${i}` }, by);
+    expect(world.propose(...Array.from({ length: 21 }, (_, i) => unfit(i)))).toEqual(['TooManyRefusals']);
+    expect(under(world, 'challenge/')).toHaveLength(20);
+    expect(world.propose(unfit(0, 'stranger'), challengeCommand(world, uid))).toEqual([]);
+    closeEpoch(world);
+    expect(world.propose(unfit(21))).toEqual([]);
   });
 
   test('and stays out of the log if it is altered or presented again', () => {

@@ -28,6 +28,7 @@ export type FaultCode =
   | 'EnterpriseNotActive'
   | 'RegistrationInvalid'
   | 'TooManyRegistrations'
+  | 'TooManyRefusals'
   | 'NamespaceMismatch'
   | 'DomainUnknown'
   | 'DomainFull'

@@ -8,10 +8,12 @@ import { statementFits } from '../evidence.ts';
 import type { Dismissal } from '../membership.ts';
 import { THIRD_PROTOCOL } from '../protocol-version.ts';
 import type { Records, VaultRecord } from '../state.ts';
-import { fault, type Fault, type RuleContext } from './context.ts';
+import { isActiveEnterprise } from './active.ts';
+import { fault, policyInForce, type Fault, type RuleContext } from './context.ts';
 import { domainNames, offeringIndex } from './domain-index.ts';
 import type { Draft, Readable } from './draft.ts';
 import { dueBefore } from './due-index.ts';
+import { AGGREGATORS } from './genesis-state.ts';
 import { addToIndex, numberFault } from './joining.ts';
 import { isTerminal } from './lifecycle.ts';
 import { withdrawOffer } from './registration.ts';
@@ -44,10 +46,14 @@ export const leave = (draft: Draft, { statement, signature }: Leave, ctx: RuleCo
 };
 
 /** The change `dismiss`. A sentence refuses it. */
-export const dismissEnterprise = (draft: Draft, { enterprise }: Dismissal): string | undefined => {
+export const dismissEnterprise = (draft: Draft, { enterprise }: Dismissal, ctx: RuleContext): string | undefined => {
   if (!isSince(draft, THIRD_PROTOCOL)) return tooEarly('dismiss', THIRD_PROTOCOL).message;
   const actor = draft.get('actor', enterprise);
-  return actor?.enterprise ? beginToLeave(draft, actor) : `${enterprise} is no enterprise: kubectl get actors lists them`;
+  if (!actor?.enterprise) return `${enterprise} is no enterprise: kubectl get actors lists them`;
+  const aggregators = draft.must('index', AGGREGATORS).filter((address) => isActiveEnterprise(draft, address, policyInForce(ctx)));
+  return aggregators.length === 1 && aggregators[0] === enterprise
+    ? `${actor.name} is the last enterprise that aggregates, so no task could run; admit another first`
+    : beginToLeave(draft, actor);
 };
 
 const vaultsOf = (state: Readable, enterprise: string): readonly VaultRecord[] =>

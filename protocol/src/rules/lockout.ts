@@ -50,6 +50,9 @@ const times: Check = ({ windows, epoch, settlement }, { genesis }) => {
       `windows.maxTask and windows.challenge together must stay below the contract's escrow delay of ${printSpan(escrowDelay)}`,
     windows.maxTaskMs + windows.challengeMs + settlement.maxDelayMs >= escrowDelay &&
       `a submitter could empty its escrow before its batch: keep windows.maxTask, windows.challenge and settlement.maxDelay together below ${printSpan(escrowDelay)}`,
+    // A review that is asked for at the end of the window waits for one period, and runs for two.
+    windows.maxTaskMs + windows.challengeMs + 3 * windows.executionMs + settlement.maxDelayMs >= escrowDelay &&
+      `a submitter could empty its escrow during a review: keep windows.maxTask, windows.challenge, three times windows.execution and settlement.maxDelay together below ${printSpan(escrowDelay)}`,
   ];
 };
 

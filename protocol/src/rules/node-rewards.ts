@@ -24,13 +24,21 @@ export const noteWork = (draft: Draft, task: TaskRecord, epoch: number, { genesi
     if (!known) draft.put('index', workersIndex(epoch), [...(draft.get('index', workersIndex(epoch)) ?? []), account]);
   }
 };
+/** An invalid task earns nothing, unless its epoch has closed and paid already. */
+export const forgetWork = (draft: Draft, task: TaskRecord, { genesis }: Pick<RuleContext, 'genesis'>): void => {
+  for (const account of contributorsOf(task, genesis).executors) {
+    const name = `${task.verifiedEpoch}/${account}`;
+    const known = draft.get('work', name);
+    if (known) draft.put('work', name, { done: known.done - 1 });
+  }
+};
 /** Forgets the epoch's work. */
 const takeWork = (draft: Draft, epoch: number): readonly { account: string; weight: bigint }[] => {
   const accounts = draft.get('index', workersIndex(epoch)) ?? [];
   const work = accounts.map((account) => ({ account, weight: BigInt(draft.must('work', `${epoch}/${account}`).done) }));
   for (const account of accounts) draft.drop('work', `${epoch}/${account}`);
   if (accounts.length > 0) draft.drop('index', workersIndex(epoch));
-  return work;
+  return work.filter(({ weight }) => weight > 0n);
 };
 
 const given = (amount: bigint, parts: readonly { account: string; weight: bigint }[]): Transfer[] =>

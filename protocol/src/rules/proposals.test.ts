@@ -97,6 +97,7 @@ describe('G5: refusals', () => {
     [setting({ 'windows.clockBound': '1ms' }), "can't go below the 300ms of the genesis"],
     [setting({ 'windows.challenge': '80d' }), 'escrow delay of 1d'],
     [setting({ 'settlement.maxDelay': '1d' }), 'could empty its escrow before its batch'],
+    [setting({ 'windows.execution': '8h' }), 'could empty its escrow during a review'],
     [setting({ 'windows.maxTask': '9s' }), 'the shortest deadline that a task can name'],
     [setting({ 'epoch.length': '1s' }), 'which makes 6s'],
     [setting({ 'settlement.maxEscrowAge': '1s' }), 'which makes 6s'],
@@ -115,6 +116,14 @@ describe('G5: refusals', () => {
     [{ kind: 'protocol', version: 4 }, 'has not announced version 4'],
     [{ kind: 'catalogue', changes: [{ kind: 'approveCrossDomain', name: 'x', from: 'retail', why: 'w' }] }, 'no query attribute x'],
   ])('%j', (change, sentence) => expect(problem(world, change)).toContain(sentence));
+
+  test('the last enterprise that aggregates is not dismissed', () => {
+    const own = aWorld();
+    const dismiss = (name: string): Change => ({ kind: 'dismiss', enterprise: own.address(name) });
+    enact(own, dismiss('alder'));
+    accept(own, dismiss('birch'));
+    expect(problem(own, dismiss('cedar'))).toContain('cedar is the last enterprise that aggregates');
+  });
 
   test('what contradicts an accepted proposal waits for the next epoch', () => {
     const own = aWorld();

@@ -13,6 +13,7 @@ import { slotTime } from './due-index.ts';
 import { endTask } from './ending.ts';
 import { changeLock } from './escrow.ts';
 import { moved, saveTask } from './lifecycle.ts';
+import { forgetWork } from './node-rewards.ts';
 import { penalize, type Sentence } from './offences.ts';
 import { dropModel } from './review-inputs.ts';
 import { roundInvalid } from './training.ts';
@@ -25,6 +26,7 @@ const findings: Readonly<Record<Finding, readonly [weight: Weight, sentence: (st
   InputsWithheld: ['liveness', (steps) => `The reviewing enclave did not get the committed inputs of ${steps}.`],
   ReviewMissed: ['liveness', (steps) => `No enclave replayed ${steps} by the deadline.`],
   ReplayUnstable: ['undecided', (steps) => `Two replays of ${steps} differ from each other, which proves nothing.`],
+  ReleaseDiffers: ['undecided', (steps) => `Another release replayed ${steps} and got another output, which proves nothing.`],
   ReviewLapsed: ['undecided', (steps) => `The review of ${steps} could not take place in time, by no fault of the enterprise.`],
   DisclosureUnfit: ['unfounded', () => 'The disclosed key does not open the result.'],
   ReplayMatches: ['unfounded', (steps) => `The replay of ${steps} gives the released output, byte for byte.`],
@@ -87,6 +89,7 @@ const invalidate = (draft: Draft, task: TaskRecord, rejection: Rejection, ctx: R
   changeLock(draft, task.spec.submitter, -task.locked);
   saveTask(draft, { ...moved(task, 'rejected', ctx, rejection.code), rejection, charge: 0n, locked: 0n });
   dropModel(draft, task);
+  forgetWork(draft, task, ctx);
   const running = roundInvalid(draft, task, rejection, ctx);
   const problem = `It starts from the model of task ${task.name}, which is invalid.`;
   if (running !== undefined) endTask(draft, draft.must('task', running), 'rejected', { code: 'ChallengeConfirmed', problem }, ctx);

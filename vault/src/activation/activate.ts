@@ -7,6 +7,7 @@ import type { Logger } from '@scs/proto/program/logger.ts';
 import { packNumbers } from '../journal/numbers.ts';
 import { noteAccess } from '../store/access-log.ts';
 import {
+  dropAudience,
   dueMembers,
   markActivated,
   markBatch,
@@ -35,6 +36,10 @@ export const MAX_MESSAGE = 500;
 
 export const audiences = ({ store, now }: Pick<ActivationContext, 'store' | 'now'>): Promise<readonly AudienceSummary[]> =>
   store.database.read((sql) => readyAudiences(sql, now()));
+
+/** Of a task whose result is invalid (H3). An activation that runs stops before its next batch. */
+export const withdrawAudience = (store: VaultStore, task: string): Promise<void> =>
+  store.write('activate', (sql) => dropAudience(sql, task));
 
 /** Who goes together is kept before anything leaves: whatever happens to the answer, they stay together. False when nobody is left. */
 const makeBatch = (task: string, { store, now }: ActivationContext): Promise<boolean> =>
@@ -73,7 +78,7 @@ export const activate = async (task: string, message: string, context: Activatio
       return {
         ok: false,
         code: 'AudienceUnknown',
-        message: 'this Vault keeps no audience of that task: not released, expired, or none asked for',
+        message: 'this Vault keeps no audience of that task: not released, found invalid, expired, or none asked for',
       };
     const batch = await store.database.read((sql) => openBatch(sql, task));
     if (!batch) {

@@ -11,7 +11,7 @@ import { aGroup, OTHERS, OURS, type WorldMasters } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { bought, fill, granted } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
-import { activate } from './activate.ts';
+import { activate, audiences } from './activate.ts';
 
 let store: VaultStore;
 let masters: WorldMasters;
@@ -57,6 +57,17 @@ test('T1: the Vault’s operator reaches who was selected, once the masters deci
   expect(await activated(uid)).toEqual({ ok: true, activated: 2 });
   expect(sent).toHaveLength(2);
   expect(masters.world.task(uid).parts.find(({ vault }) => vault === OURS)!.state).toBe('released');
+});
+
+test.each([
+  [{ state: 'completed' }, 1],
+  [{ state: 'rejected', rejection: { code: 'ChallengeConfirmed', problem: 'A slice lied.' } }, 0],
+] as const)('H3: a task that ends as %j leaves %i audiences to activate', async (end, left) => {
+  const { uid, enclave, input } = await opened();
+  await release(await enclave.compute(uid, input, [3n, 0n, 0n], audience(input, '00')), context);
+  await follower.settle({ ...masters.world.task(uid), ...end });
+  expect(await audiences({ store, now: Date.now })).toHaveLength(left);
+  expect((await activated(uid)).ok).toBe(left > 0);
 });
 
 test.each([

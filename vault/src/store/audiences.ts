@@ -43,7 +43,7 @@ export const keepAudience = async (sql: Sql, task: string, expires: bigint, char
   );
 };
 
-/** Of a task that pays and whose output never left; `forgetAudiences` takes the members. */
+/** Of a task whose output never left, or is invalid; `forgetAudiences` takes the members. */
 export const dropAudience = (sql: Sql, task: string): Promise<void> => sql.run('DELETE FROM audiences WHERE task = $task', { task });
 
 /** Ready to be activated: released by the masters' word, not expired. */

@@ -79,6 +79,8 @@ export class ChallengeReconciler {
     if (!object) return undefined;
     const found = this.#judge(object);
     if ('type' in found) return verb === 'present' && !(await this.#o.log.propose(found)).ok ? AGAIN : undefined;
+    // It may have become unfit for the log while it waited, and then no block announces it.
+    if (verb === 'present' && !object.status) this.#inTurn(`show/${first}/${second}`);
     const { cluster, genesis, genesisDigest } = this.#o;
     if (verb === 'show' && !sameStatus(object.status, found, genesisDigest, committeeOf(genesis)))
       await writeStatus(cluster, 'Challenge', object, found);
