@@ -34,6 +34,7 @@ import {
   chargedBy,
   earns,
   leavesOf,
+  noteEmptyPot,
   noteNothing,
   noteNumber,
   noteShare,
@@ -109,7 +110,7 @@ export class Dividends {
     const pot = await this.#pot(epoch);
     if (pot?.total === undefined) return;
     if (pot.quality) await noteVerdicts(this.#o);
-    if (pot.total === 0n) return store.database.write((sql) => noteEarned(sql, pot));
+    if (pot.total === 0n) return store.database.write((sql) => noteEarned(sql, pot).then(() => noteEmptyPot(sql, epoch)));
     const root = await this.#promised(epoch, { ...pot, total: pot.total });
     if (root === undefined) return;
     if (pot.root === undefined) {

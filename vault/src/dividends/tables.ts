@@ -35,12 +35,17 @@ export const noteShare = (sql: Sql, { task, epoch, share }: TaskShare): Promise<
   sql.run('INSERT INTO dividend_tasks VALUES ($task, $epoch::BIGINT, $share::BIGINT) ON CONFLICT DO NOTHING', { task, epoch, share });
 export const noteNothing = (sql: Sql, task: string): Promise<void> => noteShare(sql, { task, epoch: NONE, share: 0n });
 
-/** Epochs with shares or scores whose root has no number yet. */
+/** Scored receipts count as a task without a share. It names nobody, so no erasure leaves their pot without a root. */
+const scoresOf = (epoch: number): string => `receipts/${epoch}`;
+export const noteScored = (sql: Sql, epoch: number): Promise<void> => noteShare(sql, { task: scoresOf(epoch), epoch, share: 0n });
+export const noteEmptyPot = (sql: Sql, epoch: number): Promise<void> =>
+  sql.run(`UPDATE dividend_tasks SET epoch = ${NONE} WHERE task = $task`, { task: scoresOf(epoch) });
+
+/** Epochs with shares, scores or a promise whose root has no number yet. */
 export const openEpochs = async (sql: Sql): Promise<readonly number[]> =>
   (
     await sql.rows(
-      `SELECT epoch FROM (SELECT epoch FROM dividend_tasks
-           UNION SELECT epoch FROM parse_tasks WHERE score > 0 AND account IS NOT NULL AND earned IS NULL)
+      `SELECT epoch FROM (SELECT epoch FROM dividend_tasks UNION SELECT epoch FROM dividend_roots)
          WHERE epoch >= 0 AND epoch NOT IN (SELECT epoch FROM dividend_roots WHERE number IS NOT NULL) ORDER BY epoch LIMIT 32`,
     )
   ).map((row) => Number(row['epoch']));

@@ -12,7 +12,7 @@ import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import type { Progress } from '../import/import.ts';
 import { namesBelow, within, type SourcePlaces } from '../import/sources.ts';
 import { Refused } from '../rights/problem.ts';
-import { MAX_DOCUMENT_BYTES, MAX_NAME_LENGTH } from '../store/documents.ts';
+import { MAX_DOCUMENT_BYTES, MAX_NAME_LENGTH, wasWithdrawn } from '../store/documents.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Receipts } from './receipts.ts';
 
@@ -147,9 +147,10 @@ export class Folders {
     if (this.#unreadable.has(key)) return left(this.#unreadable.get(key)!);
     try {
       await receipts.requireConsent(subject);
-      const { state } = await receipts.add({ subject, name, content: await file.read(), producer: folder.producer ?? enterprise });
+      const upload = { subject, name, content: await file.read(), producer: folder.producer ?? enterprise };
+      const receipt = (await wasWithdrawn(store, subject, upload.content)) ? undefined : await receipts.add(upload);
       await store.database.write((sql) => sql.append('receipt_files', [[key]]));
-      return { outcome: state };
+      return receipt ? { outcome: receipt.state } : left('It was removed or erased here before.');
     } catch (error) {
       const code = errorCode(error);
       if (['EACCES', 'FileMissing', 'CloudMissing'].includes(code)) return left(`The Vault can't open it (${code}).`);

@@ -8,6 +8,8 @@ import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aReader, aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts';
 import { S3Bucket } from '../cloud/s3.ts';
 import { Dividends } from '../dividends/dividends.ts';
+import { openEpochs } from '../dividends/tables.ts';
+import { Export } from '../rights/api.ts';
 import { Receipt } from '../rights/receipts-api.ts';
 import { ENTERPRISE, OURS } from '../testing/a-group.ts';
 import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
@@ -80,6 +82,11 @@ describe("the person's way", () => {
     expect(await recordsOf('ann')).toMatchObject([
       { 'receipt.item': 'bubble tea', 'receipt.merchant': 'Luckin Coffee', 'receipt.day': '2025-12-30', importedFrom: 'IMG_1.jpg' },
     ]);
+    await put({ account: ANN.address });
+    expect(Export.parse((await ask({ path: '/v1/export' })).json).receipts).toMatchObject([
+      { document: read.document, state: 'kept', reading: aReceipt(), fields: { total: { value: 700 } }, account: ANN.address },
+    ]);
+    expect((await ask({ path: '/v1/export' }, BEN)).json).toMatchObject({ receipts: [] });
     expect((await ask({ method: 'DELETE', path })).json).toEqual({ receipts: [], total: 0, earned: '0' });
     expect([await recordsOf('ann'), await readdir(store.folders.documents)]).toEqual([[], []]);
   });
@@ -170,6 +177,39 @@ describe('as a task', () => {
   });
 });
 
+describe('an epoch in which a Vault has scores and no paid task', () => {
+  const aClosedEpoch = async (surplus: bigint) => {
+    const scene = await aScene();
+    const { keep, receipts, world, genesis } = scene;
+    await keep('ann', aReceipt(), ANN.address);
+    await receipts.turn();
+    const { epoch } = world.state.must('meta');
+    world.leaveOver(surplus);
+    world.mint(1n);
+    world.observe();
+    world.advance(genesis.policy.epoch.lengthMs);
+    return { ...scene, dividends: new Dividends(scene), pot: () => world.state.must('pot', `${epoch}/${OURS}`) };
+  };
+
+  test.each([0n, 10_000n])('K4: is settled with a surplus of %s, though its only producer is erased', async (surplus) => {
+    const { store, receipts, dividends, pot } = await aClosedEpoch(surplus);
+    await store.erase('ann');
+    await dividends.turn();
+    await receipts.turn();
+    expect(pot().root !== undefined).toBe(surplus > 0n);
+    expect(await store.database.read(openEpochs)).toEqual([]);
+  });
+
+  test('B8: can be claimed from a Vault that has only what the journal tells', async () => {
+    const { store, dividends } = await aClosedEpoch(10_000n);
+    await dividends.turn();
+    for (const loss of ['DELETE FROM parse_tasks', 'DELETE FROM dividend_tasks', 'UPDATE dividend_roots SET number = NULL'])
+      await store.database.write((sql) => sql.run(loss));
+    await dividends.turn();
+    expect((await dividends.earnedBy(ANN.address)).claims).toMatchObject([{ amount: 5_000n }]);
+  });
+});
+
 test.each(['volume', 'bucket'])(
   "T1: an enterprise's folder on a %s is read once, and says what it left out",
   { timeout: 120_000 },
@@ -222,5 +262,10 @@ test.each(['volume', 'bucket'])(
     for (const subject of ['ann', 'cleo']) await store.consent({ subject, usage: 'personal', state: 'granted', time: 2 });
     expect(await pass()).toMatch(/6 files, 3 of them read before[^]*done: 3 of 3.*1 kept as documents/);
     expect(await recordsOf('ann')).toEqual([]);
+    // A restored Vault has the journal, and not the list of files that were read since its backup.
+    await scene.receipts.remove('ben', (await scene.add('ben', blurred)).document);
+    await store.database.write((sql) => sql.run('DELETE FROM receipt_files'));
+    expect(await pass()).toMatch(/done: 6 of 6.*2 kept as documents/);
+    expect([await recordsOf('ann'), (await scene.receipts.list('ben')).total]).toEqual([[], 1]);
   },
 );

@@ -7,6 +7,7 @@ import { decodeRecord, signStatement, type PotRecord, type Transfer } from '@scs
 import { MOST_IN_BATCH, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/parse.ts';
 import { qualityRewards } from '@scs/protocol/quality.ts';
 import type { MastersPort } from '@scs/proto';
+import { noteScored } from '../dividends/tables.ts';
 import { quoted, type Sql } from '../store/database.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Parsed } from './desk.ts';
@@ -52,13 +53,14 @@ export const noteVerdicts = async ({ store, masters }: Logging): Promise<ParseRe
   if (!leaf) return undefined;
   const record = decodeRecord('parse', leaf.value);
   const verdicts = record.last.map(({ task, verdict, score }) => `(${quoted(task)}, ${quoted(verdict)}, ${score})`);
-  await store.database.write((sql) =>
-    sql.run(
+  await store.database.write(async (sql) => {
+    if (record.last.some(({ score }) => score > 0)) await noteScored(sql, record.epoch);
+    await sql.run(
       `UPDATE parse_tasks t SET verdict = v.verdict, score = v.score, epoch = $epoch::BIGINT, height = $height::BIGINT, enclave = NULL
          FROM (VALUES ${verdicts.join(', ')}) v(task, verdict, score) WHERE t.task = v.task AND t.verdict IS NULL`,
       { epoch: record.epoch, height: record.height },
-    ),
-  );
+    );
+  });
   return record;
 };
 

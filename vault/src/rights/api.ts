@@ -7,7 +7,7 @@ import { usages } from '@scs/protocol';
 import { consentStates } from '@scs/protocol/rules/consent.ts';
 import { Words } from './words-api.ts';
 import { MAX_DOCUMENT_BYTES } from '../store/documents.ts';
-import { Correction, Picture, PictureName, Receipt, ReceiptList } from './receipts-api.ts';
+import { Correction, ExportedReceipt, Picture, PictureName, Receipt, ReceiptList } from './receipts-api.ts';
 
 const Usage = z.enum(usages);
 const Time = z.iso.datetime();
@@ -124,6 +124,7 @@ export const Export = z
     domains: z.array(Held),
     documents: Documents,
     features: Features,
+    receipts: z.array(ExportedReceipt),
   })
   .meta({ description: 'All that is held of the subject; documents are named, and taken one by one.' });
 

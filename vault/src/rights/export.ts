@@ -29,7 +29,7 @@ const paged = <From, To>(schema: z.ZodArray<z.ZodType<To>>, pages: Pages<From>, 
   };
   return new Paged(shaped());
 };
-const { consents, uses, domains } = Export.shape;
+const { consents, uses, domains, receipts } = Export.shape;
 
 const jsonParts = (held: SubjectExport, subject: string, context: RightsContext): AsyncIterable<string> =>
   jsonOf({
@@ -50,6 +50,7 @@ const jsonParts = (held: SubjectExport, subject: string, context: RightsContext)
     })),
     documents: documentsShape(held.documents),
     features: held.features,
+    receipts: paged(receipts, held.receipts, (receipt) => receipt),
   });
 const csvParts = async function* (columns: readonly string[], records: Pages<SubjectRecord>): AsyncGenerator<string, void> {
   yield csvRow(columns);

@@ -133,6 +133,19 @@ export const removeDocument = async (store: VaultStore, subject: string, documen
   if (removed) await store.removeOrphans();
   return removed;
 };
+/** Whether the subject had this content, and it was removed or erased since. The journal tells, so a restored Vault knows it too. */
+export const wasWithdrawn = (store: VaultStore, subject: string, content: Uint8Array): Promise<boolean> =>
+  store.database.read(async (sql) => {
+    const id = await subjectId(sql, subject);
+    if (id === undefined) return false;
+    const [last] = await sql.rows(
+      `SELECT contains(decode(entry), '"added":false') OR sequence < (SELECT max(sequence) FROM erasures WHERE id = $id::BIGINT) AS gone
+         FROM journal WHERE kind = 'document' AND contains(decode(entry), $document) AND contains(decode(entry), $account)
+         ORDER BY sequence DESC LIMIT 1`,
+      { id, document: documentName(store, content), account: `"account":"#${id}"` },
+    );
+    return last?.['gone'] === true;
+  });
 const rowOf = async (sql: Sql, subject: bigint, document: string): Promise<Row | undefined> =>
   (await sql.rows('SELECT * FROM documents WHERE subject = $subject::BIGINT AND document = $document', { subject, document }))[0];
 const heldOf = (row: Row): HeldDocument => ({

@@ -32,6 +32,7 @@ export interface SubjectExport extends Pick<SubjectConsents, 'consents'>, Pick<S
   /** Named only: each is a file of its own. */
   readonly documents: readonly HeldDocument[];
   readonly features: readonly HeldFeatures[];
+  readonly receipts: Pages<unknown>;
   readonly domains: readonly (Omit<HeldRecords, 'records'> & { readonly records: Pages<SubjectRecord> })[];
   /** Forgets what was set aside. */
   close(): Promise<void>;
@@ -39,6 +40,10 @@ export interface SubjectExport extends Pick<SubjectConsents, 'consents'>, Pick<S
 const PAGE = 2_000;
 /** Of nobody. */
 const NO_ACCOUNT = -1n;
+
+const RECEIPTS = `SELECT d.time, json_object('document', d.document, 'state', r.state, 'fields', r.fields::JSON, 'reading', r.reading::JSON,
+    'account', if(t.by_person, t.account, NULL), 'earned', if(t.by_person, t.earned::VARCHAR, NULL))::VARCHAR AS receipt
+  FROM receipts r JOIN documents d USING (id) JOIN parse_tasks t USING (id) WHERE r.subject = $id::BIGINT`;
 
 const pagesOf = async function* <T>(
   rows: Aside<unknown>['rows'],
@@ -61,6 +66,7 @@ export const exportOf = async (store: VaultStore, subject: string, domains: read
     await keep('history', HISTORY, 'time');
     await keep('uses', USES, 'number');
     await keep('accesses', ACCESSES, 'time');
+    await keep('readings', RECEIPTS, 'ALL');
     const totals: bigint[] = [];
     for (const [i, domain] of domains.entries()) {
       await keep(`held_${i}`, recordsHeld(store, domain), 'ALL');
@@ -81,6 +87,7 @@ export const exportOf = async (store: VaultStore, subject: string, domains: read
     history: pagesOf(rows, 'history', saidOf),
     uses: pagesOf(rows, 'uses', useOf),
     accesses: pagesOf(rows, 'accesses', accessOf),
+    receipts: pagesOf(rows, 'readings', (row): unknown => JSON.parse(String(row['receipt']))),
     domains: domains.map((domain, i) => ({
       domain,
       total: totals[i]!,
