@@ -2,11 +2,8 @@
  * Keeps out of a bundle what its program would load for nothing. The plugin starts for each command, and a slice's programs for each
  * task, so the time to load them counts.
  */
-import { dirname, resolve } from 'node:path';
 import type { Plugin } from 'esbuild';
 
-/** Folders whose modules only declare things, so that those without a used export can go. */
-const DECLARING = ['protocol', 'proto'].map((name) => resolve(import.meta.dirname, '..', name, 'src'));
 /** The Aptos SDK needs these hashes for keyless accounts alone, and they unpack their constants as they load. */
 const POSEIDON = Array.from({ length: 16 }, (_, i) => `poseidon${i + 1}`)
   .map((name) => `export const ${name} = (...inputs) => require('./${name}.js').${name}(...inputs);`)
@@ -15,9 +12,6 @@ const POSEIDON = Array.from({ length: 16 }, (_, i) => `poseidon${i + 1}`)
 export const leanBundle: Plugin = {
   name: 'lean',
   setup: (build) => {
-    build.onResolve({ filter: /^\..*\.ts$/ }, ({ path, importer }) =>
-      DECLARING.some((folder) => importer.startsWith(folder)) ? { path: resolve(dirname(importer), path), sideEffects: false } : undefined,
-    );
     // gRPC loads it for its channelz and ORCA services alone, which no program here offers.
     build.onResolve({ filter: /^@grpc\/proto-loader$/ }, () => ({ external: true }));
     build.onLoad({ filter: /\/poseidon-lite\/index\.js$/ }, () => ({ contents: POSEIDON }));

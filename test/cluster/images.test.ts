@@ -34,6 +34,11 @@ test('a bundle runs modules that use require and __dirname, and those that decla
   expect(execFileSync(process.execPath, [file], { encoding: 'utf8' })).toBe('string a/b string /x\n');
 });
 
+test('A2: the sidecar is the same bytes each time, as its measurement rests on them', async () => {
+  const bundles = await Promise.all([1, 2, 3, 4].map(() => bundleProgram({ name: 'sidecar', entry: 'enclave-sidecar/src/main.ts' })));
+  expect(new Set(bundles.map(String)).size).toBe(1);
+});
+
 test('the libraries of a program are found in what ldd prints', () => {
   const printed = `	linux-vdso.so.1 (0x00007f9342a34000)
 	libdl.so.2 => /lib/x86_64-linux-gnu/libdl.so.2 (0x00007f9342a1e000)
