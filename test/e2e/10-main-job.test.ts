@@ -25,7 +25,6 @@ import {
   signedManifest,
   slicePods,
   submit,
-  taskOf,
   type PodSeen,
   type Scene,
 } from '../demo/scenario.ts';

@@ -15,8 +15,8 @@ import { example, followTo, followToEnd, manifestFile, setUp, slicePods, submit,
 import { diagnose, importFile, installEnterprise, SYSTEM, until } from '../demo/system.ts';
 import { challengeStory } from './challenges/story.ts';
 import { approve, publicPorts } from './governance.ts';
-import { joinsAndLeaves } from './joining.ts';
-import { receiptsAreRead } from './receipts.ts';
+import { expectJoiningAndLeaving } from './joining.ts';
+import { expectReceiptsRead } from './receipts.ts';
 import { activationKey, activations, ask, startCoupons, type Request } from './sovereignty/coupons.ts';
 import { NAMED, RECEIPTS, trueAudience, trueSpending, type People } from './sovereignty/people.ts';
 import { issuer, script } from './sovereignty/script.ts';
@@ -293,12 +293,12 @@ test('everything settles; no subject in logs, status or events', async () => {
 describe('joining', () => {
   test('N3: a fourth enterprise is voted in while a task runs, serves, is paid, and leaves', async ({ onTestFailed }) => {
     onTestFailed(async () => void process.stderr.write(await diagnose(scene.kubeconfig)));
-    await joinsAndLeaves(scene, coffees('marketing', '0.1'));
+    await expectJoiningAndLeaving(scene, coffees('marketing', '0.1'));
   });
 });
 
 describe('receipts', () => {
-  test('T1, K4: readers read what people upload, and a receipt scores at one Vault alone', () => receiptsAreRead(scene));
+  test('T1, K4: readers read what people upload, and a receipt scores at one Vault alone', () => expectReceiptsRead(scene));
 });
 
 // It comes last, because it leaves lying images and slashed stakes behind.

@@ -4,7 +4,7 @@ import { asNewcomer, joinByVote, leaveInOrder, releasedBy, type JoiningScene } f
 import type { TaskManifest } from '../demo/scenario.ts';
 import { NEWCOMER } from '../demo/system.ts';
 
-export const joinsAndLeaves = async (scene: JoiningScene, question: TaskManifest): Promise<void> => {
+export const expectJoiningAndLeaving = async (scene: JoiningScene, question: TaskManifest): Promise<void> => {
   const { group, chainUrl } = scene;
   let said = '';
   const say = (text: string): void => void (said += text);

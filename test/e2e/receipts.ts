@@ -14,7 +14,7 @@ const READING = [
   { op: 'add', path: '/spec/receipts', value: { digestSecret: 'receipt-marks' } },
 ];
 
-export const receiptsAreRead = async ({ kubectl }: Pick<Scene<unknown>, 'kubectl'>): Promise<void> => {
+export const expectReceiptsRead = async ({ kubectl }: Pick<Scene<unknown>, 'kubectl'>): Promise<void> => {
   const tasks = await kubectl('get', 'tasks', '-A', '-o', 'name');
   for (const name of ['alder', 'birch']) {
     await kubectl('create', 'secret', 'generic', 'receipt-marks', '-n', name, `--from-literal=key=${MARKS_KEY}`);
@@ -37,7 +37,7 @@ export const receiptsAreRead = async ({ kubectl }: Pick<Scene<unknown>, 'kubectl
     await asks('PUT', 'consents/personal', '{"state":"granted"}');
     const { document, fields } = Receipt.parse(await asks('POST', 'receipts?name=coffee.pdf', pdfOf([rows], font).toString()));
     expect([fields.date?.value, fields.total?.value]).toEqual([date, 1050]);
-    const items = fields.items.map(({ confidence: _, ...item }) => item);
+    const items = fields.items.map(({ confidence: _confidence, ...item }) => item);
     await asks('PUT', `receipts/${document}`, JSON.stringify({ date, total: 1050, items, account: testKey(name).address }));
     expect(await asks('GET', 'held')).toMatchObject({ domains: [{ total: '2' }], documents: [{ name: 'coffee.pdf' }] });
     return until(`the masters' verdict at ${name}`, WAIT_MS, async () => {

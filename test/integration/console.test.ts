@@ -1,14 +1,20 @@
 /** The console in Chromium, served by the bundled plugin, before real masters and Vaults. The tests are one story, in order. */
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import type { TaskChanges } from '@scs/cli/console/api.ts';
+import { formatSym, fromHex, parseSym } from '@scs/protocol';
+import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
+import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
+import { publishScs } from '../../contracts/publish.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { openBrowser } from './browser/chromium.ts';
 import { lineTo } from './console/line.ts';
 import { barriersOn } from './console/looks.ts';
 import { aWideTask, startSystem, type System } from './console/system.ts';
+import { until } from './masters/group.ts';
 
 const MARKUP = '<img src=x>';
 const ending = new AsyncDisposableStack();
@@ -58,7 +64,8 @@ beforeAll(async () => {
   ({ link } = await system.startConsole('-n', 'roastery'));
   page = await visit(link);
 });
-afterEach(() => expect(errors.splice(0)).toEqual([]));
+const expectNoErrors = () => expect(errors.splice(0)).toEqual([]);
+afterEach(expectNoErrors);
 afterAll(() => ending.disposeAsync());
 
 test('the link opens the page and leaves the address bar; without it the page shows nothing', async () => {
@@ -178,6 +185,64 @@ test('10,000 tasks are filtered, and only the first are in the document', async 
   expect(await tab.locator('.task').count()).toBe(50);
 });
 
+test('without the result key and without a chain, the page says so and checks the rest of the proof', async () => {
+  await until('all is settled', async () =>
+    (await system.tasks()).every(({ status, metadata }) => status?.state === (metadata.name === 'refused' ? 'rejected' : 'completed')),
+  );
+  using line = await lineTo(system.group.plane.server);
+  line.cut();
+  await using other = await anotherConsole('--keys', system.at('alder'), '--chain-url', `${line.server}/v1`);
+  await openTask('count-', other.tab);
+  await expectText(other.tab, 'The key to this result is elsewhere');
+  await button('Check the proof', other.tab).click();
+  await expectText(card('Proof', other.tab), /checks hold; \d could not be made.*The chain does not answer/s);
+  await expectUsable('proof', other.tab);
+});
+
+test('K2, K3: money adds up, and an enterprise without rights to Tasks learns the same from the masters', async () => {
+  const { genesis, genesisDigest: digest, plane } = system.group;
+  const devnet = ending.adopt(await startDevnet(), (running) => running.stop());
+  const publisher = Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(fromHex(testKey('publisher').seed)) });
+  await devnet.aptos.fundAccount({ accountAddress: publisher.accountAddress, amount: 1e10, options: { waitForIndexer: false } });
+  const allocations = genesis.actors.map(({ address, allocation }) => ({ address, amount: allocation }));
+  const keys = { masters: genesis.masters.map(({ publicKey }) => publicKey), recoveryKeys: genesis.recoveryKeys };
+  const terms = { treasuryReserve: 100n, escrowDelaySeconds: 4000n, escrowWindowSeconds: 600n };
+  await publishScs({ aptos: devnet.aptos, publisher, genesis: { ...terms, ...keys, digest, simulated: true, allocations } });
+
+  const charges = (await system.tasks()).filter(({ spec }) => !spec?.round).map(({ status }) => parseSym(status?.fee?.charged ?? '0'));
+  await go('money');
+  await expectText(card('Your tasks'), new RegExp(`Locked\\s+0 SYM.*Spent\\s+${formatSym(charges.reduce((a, b) => a + b, 0n))} SYM`, 's'));
+  await expectUsable('money');
+
+  const asAlder = ['--keys', system.at('alder'), '--chain-url', `${devnet.url}/v1`];
+  const masters = [0, 1, 2].map((i) => system.group.environmentOf(i, '')['SCS_LISTEN']).join(',');
+  const published = 'policyversions,epochs,settlements,actors,domains,canonicalattributes,queryattributes';
+  await kubectl('create', 'clusterrole', 'public', '--verb=get,list', `--resource=${published}`);
+  await kubectl('create', 'clusterrolebinding', 'public', '--clusterrole=public', '--user=alder');
+  await using wide = await anotherConsole(...asAlder);
+  await using narrow = await anotherConsole(...asAlder, '--kubeconfig', plane.user('alder'), '--masters', masters);
+  await expectText(narrow.tab, /You lack a right.*cannot list resource "tasks"/s);
+  for (const { tab } of [wide, narrow]) {
+    await go('money', tab);
+    await expectText(tab, /Balance\s+1,000 SYM.*Eligibility.*roastery, for training/s);
+  }
+  const sumsOn = (tab: Page) => card('Your Vaults', tab).locator('.meter').allInnerTexts();
+  expect(await sumsOn(narrow.tab)).toEqual(await sumsOn(wide.tab));
+  await expectUsable('earned', wide.tab);
+
+  await go('run', narrow.tab);
+  await expectText(narrow.tab, /You lack a right.*birch\/shoppers.*Ledger version.*Final on the chain/s);
+  await expectUsable('run', narrow.tab);
+});
+
+test('a task that waits says for what, and until when', async () => {
+  await system.stopVaults();
+  await system.submit('waits', aTask().epsilon('0.1'));
+  await openTask('waits');
+  await expectText(card('Timeline'), /0 of 3 Vaults have answered.*Until .* at the latest/s);
+  await expectUsable('waits');
+});
+
 test('the page names an expired certificate, a cluster that is away and a plugin that has ended, and it catches up', async () => {
   const { plane } = system.group;
   const file = system.at('changing.kubeconfig');
@@ -202,4 +267,22 @@ test('the page names an expired certificate, a cluster that is away and a plugin
   await expectText(other.tab, /^Tasks(?!.*(refused|does not answer))/s);
   await other.stop();
   await expectText(other.tab, /The plugin does not answer.*wide/s);
+});
+
+test('N6: a status that somebody changed fails the proof', async () => {
+  await Promise.all([0, 1, 2].map((i) => system.group.stopMaster(i)));
+  const name = await openTask('count-');
+  await kubectl(
+    'patch',
+    'task',
+    name,
+    '-n',
+    'roastery',
+    '--subresource=status',
+    '--type=merge',
+    '-p',
+    '{"status":{"fee":{"charged":"1"}}}',
+  );
+  await button('Check the proof').click();
+  await expectText(card('Proof'), 'Do not rely on this result');
 });

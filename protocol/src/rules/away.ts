@@ -13,8 +13,7 @@ export const isAway = ({ away }: Pick<VaultRecord, 'away'>): boolean => away !==
 
 /** Height and log time at which the task asked its Vaults. */
 const asked = ({ history }: TaskRecord): HistoryEntry => history.find(({ state }) => state === 'resolving')!;
-const answersEnd = (task: TaskRecord, ctx: RuleContext): number =>
-  asked(task).time + policyOf(ctx, task.policyVersion).windows.answerMs;
+const answersEnd = (task: TaskRecord, ctx: RuleContext): number => asked(task).time + policyOf(ctx, task.policyVersion).windows.answerMs;
 
 const wasAway = (state: Readable, { vault }: VaultPart, height: bigint): boolean => {
   const away = state.get('vault', vault)?.away;
