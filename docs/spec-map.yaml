@@ -1104,8 +1104,10 @@ G5:
 G6:
   says: >-
     Governance sets parameters and processes no task.
-  pending: >-
-    This waits for proposals as objects (G5).
+  code:
+    - protocol/src/rules/proposals.ts#castVote
+  test:
+    - protocol/src/rules/proposals.test.ts
 G7:
   says: >-
     One genesis file names the masters' keys, the policy, the actors, the catalogue and the

@@ -218,3 +218,14 @@ test.each([1, 2])('X4: a group of version %i allows the next image once all mast
   expect(problem(world, cheaper.change)).toBeUndefined();
   expect(world.runTo(running, 'completed').state).toBe('completed');
 });
+
+test('G6: votes and the boundary at which they act leave a running task as it is', () => {
+  const world = aWorld();
+  world.advance(HOUR - 1_000);
+  world.observe();
+  const running = world.runTo(world.submit(aTask()), 'dispatched');
+  accept(world, setting({ 'fees.query.base': '0.5' }));
+  world.advance(1_000);
+  expect(policyInForce(world).version).toBe(2);
+  expect(world.task(running.uid)).toEqual(running);
+});
