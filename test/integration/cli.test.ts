@@ -146,7 +146,9 @@ describe('submit', () => {
       environment: { SCS_GENESIS: join(folder, 'genesis.bin'), SCS_KEYS: join(folder, 'roastery') },
     });
     expect(code).toBe(1);
-    expect(err).toMatch(/^The API server refused task roastery\/x: .*User "nobody" cannot create resource "tasks".*\(Forbidden\)$/);
+    const [warning, refusal] = err.split('\n');
+    expect(warning).toMatch(/^Warning: this goes by the policy of the genesis\./);
+    expect(refusal).toMatch(/^The API server refused task roastery\/x: .*User "nobody" cannot create resource "tasks".*\(Forbidden\)$/);
   });
   test('an API server that is not there', async () => {
     const file = join(folder, 'away.kubeconfig');
@@ -272,7 +274,7 @@ describe('a task from submission to the chain', () => {
     const { world, record } = settled;
     const log = {
       state: () => world.state,
-      leaf: (key: string) => certifiedLeaf(world, key),
+      leaf: (key: string) => world.state.map.get(key) && certifiedLeaf(world, key),
     };
     await writeStatus(cluster, 'Task', object, taskStatus(record, log.leaf(`task/${record.uid}`)));
     const evidence = evidenceIn(record, world.blocks[Number(evidenceHeight(record)) - 1]!);
