@@ -9,7 +9,7 @@ import { step } from '../cluster/progress.ts';
 import { campaign, followTo, submit } from '../demo/scenario.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { digits, median, seconds, times } from './figures.ts';
-import { stageOf } from './latency.ts';
+import { stageOf, USAGE } from './latency.ts';
 import { processorMs } from './machine.ts';
 import type { Report } from './report.ts';
 
@@ -84,7 +84,10 @@ export const review = async (quick: boolean, attach: boolean): Promise<Report> =
     await submit(
       { group, as: { roastery: submitter, stranger: '' } },
       name,
-      campaign((spec) => void (spec.privacy.epsilon = '0.02')),
+      campaign((spec) => {
+        spec.privacy.epsilon = '0.02';
+        spec.usage = USAGE;
+      }),
     );
     await followTo({ kubectl }, name, 'awaiting_settlement', 300_000);
     const start = Date.now();

@@ -17,6 +17,8 @@ import { digits, median, milliseconds, seconds, times } from './figures.ts';
 import type { Report } from './report.ts';
 
 const EPSILON = '0.02';
+/** The demo's refusals use up the budget of the campaign's own. */
+export const USAGE = 'analytics';
 const LOOK_MS = 50;
 
 interface Stage {
@@ -48,7 +50,7 @@ interface Measured {
 const signedTask = async ({ group }: Stage, name: string): Promise<unknown> => {
   const file = join(group.folder, 'bench-task.yaml');
   const text = readFileSync(join(repository, 'examples/campaign/task.yaml'), 'utf8').replace(/epsilon: .*/, `epsilon: "${EPSILON}"`);
-  writeFileSync(file, text);
+  writeFileSync(file, text.replace(/usage: .*/, `usage: ${USAGE}`));
   return parse(await group.symphony('sign', '-f', file, '--name', name, '--keys', group.keys('submitter-roastery'))) as unknown;
 };
 
