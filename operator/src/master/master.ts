@@ -52,9 +52,10 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
     if (block.commands.some((c) => c.type === 'chain.observed' || c.type === 'actor.register')) reader.drop();
   });
 
+  const isAlone = (): boolean => log.condition()?.code === 'PeersAway';
   const doors = await openDoors(o, {
     peers: { log, about: { register: o.register.address, genesis: genesisDigest }, blobs, archive },
-    masters: { log, tasks, blobs, streams, index, genesis: genesisDigest, links: () => linksOf(genesis, log) },
+    masters: { log, tasks, blobs, streams, index, genesis: genesisDigest, links: () => linksOf(genesis, log), isAlone },
   });
   log.start();
   projector.start();
@@ -64,6 +65,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
   const loops = Promise.all([
     sweep({ ...o, ...after, objects, proposer }, signal),
     ...[probe, archivist, reader, effects, gas].map((part) => part.run(signal)),
+    streams.endWhile(isAlone, signal),
     followProposals({ ...o, log }, signal),
     takeRegistrations({ ...o, log }, signal),
     keepAnnounced({ ...o, state: () => log.state(), propose: log.propose.bind(log) }, signal),

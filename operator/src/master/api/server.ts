@@ -87,10 +87,12 @@ export interface MastersApi {
   readonly genesis: string;
   /** Who the masters were and are since genesis. */
   readonly links: () => Succession;
+  /** Whether this master hears no other. */
+  readonly isAlone: () => boolean;
 }
 
 export const mastersService = (
-  { log, tasks, blobs, streams, index, genesis, links }: MastersApi,
+  { log, tasks, blobs, streams, index, genesis, links, isAlone }: MastersApi,
   context: CallContext,
 ): UntypedServiceImplementation => {
   const mustSee = (identity: string, key: string): void => {
@@ -107,6 +109,7 @@ export const mastersService = (
       const command = submitted(bytes);
       const caller = enterpriseOf(identity);
       if (caller && !speaksFor(caller, command, (uid) => tasks.record(uid))) throw denied('that is for another enterprise to say');
+      if (isAlone()) return { code: 'Unavailable', message: 'this master hears no other' };
       const putBack = room(identity, bytes.length);
       if (!putBack) throw tooMuch('too many commands of yours wait already');
       try {

@@ -83,3 +83,14 @@ test('N7: a stream that nobody reads ends with a status, so that its reader asks
   tell({ block: world.blocks.at(-1)!, certificate: { head, votes: [] }, state: world.state, touched: [`task/${uid}`] });
   expect((await ended)[0]).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
 });
+
+test.each([true, false])('N1: a master ends its streams if it is alone: %s', async (isAlone) => {
+  const streams = setup(new World());
+  const ended: string[] = [];
+  for (const uid of ['', 'ab']) streams.open(Object.assign(aCall(uid).call, { end: () => ended.push(uid) }), 'x', undefined);
+  const stop = new AbortController();
+  const running = streams.endWhile(() => isAlone, stop.signal);
+  stop.abort();
+  await running;
+  expect(ended).toEqual(isAlone ? ['', 'ab'] : []);
+});

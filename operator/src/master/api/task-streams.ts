@@ -21,6 +21,7 @@ interface Stream {
 /** A task's, or empty for all. */
 const UID = /^[0-9a-f-]{0,64}$/;
 const SLOW_MS = 30_000;
+const LOOK_MS = 1_000;
 const STREAMS_EACH = 4_096;
 
 export class TaskStreams {
@@ -63,6 +64,15 @@ export class TaskStreams {
     });
     for (const task of uid === '' ? this.#tasks.unfinished() : [uid]) if (this.#sees(stream, task)) stream.pending.add(task);
     this.#pump(stream);
+  }
+
+  /** A master that is cut off has no news, while the others may go on. It ends its streams, so that their readers ask another. */
+  async endWhile(isAlone: () => boolean, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const streams = isAlone() ? [this.#ofAll, ...this.#ofOne.values()].flatMap((group) => [...group]) : [];
+      for (const { call } of streams) call.end();
+      await this.#clock.sleep(LOOK_MS, signal);
+    }
   }
 
   #close(stream: Stream, identity: string, uid: string): void {
