@@ -31,8 +31,8 @@ beforeAll(async () => {
   // A replacement takes effect at the end of an epoch, and a task's windows outlast the minute without a chain.
   const genesis = demoScript.files.genesis
     .replace('epoch: { length: 10m }', 'epoch: { length: 20s }')
-    .replace('answer: 60s', 'answer: 180s')
-    .replace('aggregatorReplace: 60s', 'aggregatorReplace: 150s')
+    .replace('answer: 60s, execution: 180s', 'answer: 300s, execution: 300s')
+    .replace('aggregatorReplace: 60s', 'aggregatorReplace: 280s')
     .replace('maxDelay: 6s', 'maxDelay: 1s');
   const files = { ...demoScript.files, genesis };
   scene = await setUp('e2e', undefined, { ...demoScript, files });
@@ -170,10 +170,16 @@ stage("G5, P5: another durable key takes a master's seat, by the runbook; each t
   await proven(stream.submitted[0]!);
 });
 
-stage('N9: recovered by offline keys, by the runbook, the group goes on in another generation', async () => {
+stage('N9: recovered by offline keys, by the runbook, the group goes on with the tasks that were running', async () => {
   const place = { scene, masters, image: images.next.ref };
+  // Without one agent, a task stays in the others' enclaves until the recovery is over.
+  const agents = (replicas: number) => scene.kubectl('scale', '-n', 'alder', 'deployment/scs-agent', `--replicas=${replicas}`);
+  await agents(0);
+  await scene.kubectl('wait', '-n', 'alder', 'pod', '-l', 'app.kubernetes.io/name=scs-agent', '--for=delete', '--timeout=300s');
+  await stream.dispatched();
   const next = await recover(place);
   goOnWith(next);
+  await agents(1);
   await upgradeEnterprises(scene, next);
   expect(await whole()).toHaveLength(3);
   await proven(stream.submitted[0]!);

@@ -78,6 +78,8 @@ export interface AgentConfig {
   readonly initdataFile: string | undefined;
   /** Annotations for Kata, once the initdata has been read. */
   readonly guest?: Readonly<Record<string, string>>;
+  /** How often the group was recovered, once the genesis file has been read. */
+  readonly recoveries?: number;
   /** Fields of every pod that the agent makes. */
   readonly placement?: z.infer<typeof Placement>;
   readonly deployment: string;

@@ -4,6 +4,7 @@ import type { Pod } from '../kube/objects.ts';
 import { decideSlice } from './decide-slice.ts';
 import { SLICE_LABEL, slicePod, sliceName, NODE_LABELS } from './slice-objects.ts';
 import { readConfig } from './config.ts';
+import { missedRecovery } from './recoveries.ts';
 
 const enterprise = `0x${'a'.repeat(64)}`;
 const other = `0x${'b'.repeat(64)}`;
@@ -146,4 +147,14 @@ test.each([
   const of = slice('slice', 1);
   const review: Slice = { ...of, metadata: { ...of.metadata, name: 'review-coffee-u1-shoppers' }, spec: { ...of.spec, role: 'review' } };
   expect(decideSlice({ slice: review, record: challenged, enterprise, pod: undefined, notBefore: 0 }, 0).pod).toBe(pod);
+});
+
+test.each([
+  [0, 0, 'keep'],
+  [0, 1, 'delete'],
+  [1, 1, 'keep'],
+  [1, 2, 'delete'],
+])('N9: a running pod that knows %i of %i recoveries: %s', (known, recoveries, act) => {
+  const running = { ...slicePod(slice(), 1, { ...config, recoveries: known }, enterprise, true), status: { phase: 'Running' } };
+  expect(decide({ pod: running, missedRecovery: missedRecovery(running, { ...config, recoveries }) }).pod).toBe(act);
 });

@@ -19,6 +19,8 @@ export interface SliceInput {
   readonly pod: Pod | undefined;
   /** Whether the pod was made from other images than the agent would use now. */
   readonly outdated?: boolean;
+  /** Whether the pod was made before the group was recovered. */
+  readonly missedRecovery?: boolean;
   /** Attempts that the status may not tell of yet. */
   readonly made?: number;
   /** Civil time before which no further attempt is made. */
@@ -69,6 +71,10 @@ export const decideSlice = (input: SliceInput, now: number): SliceDecision => {
   if (pod && isOver(pod)) {
     const trouble = podTrouble(pod) ?? anyEnd(pod) ?? { reason: 'PodEnded', message: 'The pod ended while its task still runs.' };
     return decision(input, now, { state: 'Failed', ...trouble }, 'delete', attempt, 1_000);
+  }
+  if (pod && input.missedRecovery) {
+    const message = 'The pod is made again with the genesis file that names the recovered masters.';
+    return decision(input, now, { state: 'Pending', reason: 'GroupRecovered', message }, 'delete', attempt, 1_000);
   }
   // What never started may have an image that doesn't exist: the mended one takes its place.
   if (pod && input.outdated && pod.status?.phase === 'Pending')

@@ -27,6 +27,7 @@ import type { VaultHealth } from './decide-vault.ts';
 import { removeGoneVaults } from './gone-vaults.ts';
 import { withGuest } from './guest.ts';
 import { termsOfEnterprise } from './membership.ts';
+import { recoveriesOf } from './recoveries.ts';
 import { SLICE_LABEL, TASK_LABEL, WORKER_PORT } from './slice-objects.ts';
 import { reconcileTask, SliceReconciler } from './slice-reconciler.ts';
 import { CertifiedTasks } from './tasks.ts';
@@ -128,8 +129,9 @@ const quietly = (ms: number, say: (master: number, code: string) => void) => {
 };
 
 const run = async (signal: AbortSignal): Promise<void> => {
-  const config = await withGuest(readConfig(process.env));
-  const identity = await loadIdentity(config);
+  const settings = await withGuest(readConfig(process.env));
+  const identity = await loadIdentity(settings);
+  const config = { ...settings, recoveries: recoveriesOf(identity.genesis) };
   const kubeConfig = new KubeConfig();
   kubeConfig.loadFromDefault();
   const cluster = createCluster(kubeConfig, { fieldManager: 'scs-agent', userAgent: 'scs-agent' });

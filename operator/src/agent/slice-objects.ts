@@ -17,6 +17,7 @@ import {
   tlsVolume,
   type Container,
 } from './pod-parts.ts';
+import { recoveryMark } from './recoveries.ts';
 import { vaultAddress } from './vault-objects.ts';
 
 /** Where a warm pod hears which task comes next. */
@@ -83,7 +84,7 @@ export const slicePod = (slice: Slice, attempt: number, config: AgentConfig, ent
     metadata: {
       name: podName(slice.metadata.name, attempt),
       namespace: slice.metadata.namespace!,
-      labels: { ...sliceLabels(role), [TASK_LABEL]: taskUid, [SLICE_LABEL]: slice.metadata.name },
+      labels: { ...sliceLabels(role), ...recoveryMark(config), [TASK_LABEL]: taskUid, [SLICE_LABEL]: slice.metadata.name },
       ...(config.guest && { annotations: config.guest }),
       ownerReferences: [
         ownerReference(

@@ -10,6 +10,7 @@ import { ownerUid } from '../kube/owner.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import type { AgentConfig } from './config.ts';
 import { decideSlice, isOver, waitingStatus, type SliceDecision } from './decide-slice.ts';
+import { missedRecovery } from './recoveries.ts';
 import { hasOtherImages, podName, SLICE_LABEL, sliceName, sliceObject, slicePod } from './slice-objects.ts';
 import { NEWS_MS, SliceNews } from './slice-status.ts';
 import type { CertifiedTasks } from './tasks.ts';
@@ -89,6 +90,7 @@ export class SliceReconciler {
       enterprise,
       pod,
       outdated: pod !== undefined && hasOtherImages(pod, config),
+      missedRecovery: pod !== undefined && missedRecovery(pod, config),
       made: Math.max(this.#attempts.get(uid)?.made ?? 0, pod ? attemptOf(pod) : 0),
       notBefore: this.#attempts.get(uid)?.notBefore ?? 0,
     };

@@ -23,6 +23,7 @@ const ORDINARY: ReadonlySet<string> = new Set([
   'PodCreated',
   'PodStarting',
   'ImagesChanged',
+  'GroupRecovered',
   'WaitingForAttestation',
   'EnclaveReady',
   'OutputReleased',

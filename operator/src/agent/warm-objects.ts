@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { OwnerReference, Pod } from '../kube/objects.ts';
 import type { AgentConfig } from './config.ts';
+import { recoveryMark } from './recoveries.ts';
 import { partName, sliceLabels, slicePodSpec } from './slice-objects.ts';
 
 /** Lets the agent in, by the chart's NetworkPolicy. */
@@ -43,7 +44,7 @@ export const warmPod = ({ vault, config, enterprise, simulated, genesisFileDiges
     metadata: {
       name: `${partName(vault)}-warm-${mark}`,
       namespace: config.namespace,
-      labels: { ...sliceLabels(role), [WARM]: 'true', [PLACE]: partName(vault) },
+      labels: { ...sliceLabels(role), ...recoveryMark(config), [WARM]: 'true', [PLACE]: partName(vault) },
       annotations: { ...config.guest, [TEMPLATE]: template, ...(vault !== undefined && { [VAULT]: vault }) },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
     },

@@ -23,7 +23,7 @@ export class TaskStream {
   readonly #waiting = new Set<() => void>();
   /** Names in the order of their submission. */
   readonly submitted: string[] = [];
-  /** What a person was told when a task could not be submitted. */
+  /** Tasks that could not be submitted, or ended without a result. */
   readonly failures: string[] = [];
   #workers: Promise<unknown> = Promise.resolve();
   #stopping = false;
@@ -49,6 +49,7 @@ export class TaskStream {
   #heard(line: string): void {
     const [name = '', state = ''] = line.split(' ');
     this.#states.set(name, state);
+    if (ENDED.has(state) && state !== 'completed') this.failures.push(`${name} is ${state}`);
     for (const wake of this.#waiting) wake();
   }
   async #work(): Promise<void> {
@@ -81,6 +82,12 @@ export class TaskStream {
   async answered(): Promise<string> {
     const name = await this.#submit();
     await this.#until(() => ANSWERED.has(this.#states.get(name) ?? ''));
+    return name;
+  }
+  /** One task more, which the caller keeps from going further than its dispatch. */
+  async dispatched(): Promise<string> {
+    const name = await this.#submit();
+    await this.#until(() => this.#states.get(name) === 'dispatched');
     return name;
   }
   /** Submits no more, and waits until each has ended. */
