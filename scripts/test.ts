@@ -155,8 +155,9 @@ for (const name of wanted.length > 0 ? wanted : everything) {
   total.skipped += count.skipped;
   say(`==> ${name}: ${count.passed} passed, ${count.failed} failed, ${count.skipped} skipped in ${seconds(began)}`);
 }
-for (const failure of failures) say(`\n${failure}`);
 if (times.length > 0) say(`\nThe slowest files:\n${slowest().join('\n')}`);
+for (const failure of failures) say(`\n${failure}`);
+if (failures.length > 0) say(`\nIn short:\n${failures.flatMap((failure) => failure.split('\n', 2)).join('\n')}`);
 say(`\n${interrupted ? 'Interrupted' : 'Done'} after ${seconds(start)}.`);
 say(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
 process.exitCode = interrupted ? 130 : total.failed > 0 || total.passed === 0 ? 1 : 0;
