@@ -50,6 +50,18 @@ const untilState = (name: string, state: string, timeoutMs = 120_000): Promise<T
     },
     timeoutMs,
   );
+/** Holds a new task in `dispatched` until the fault has struck. A quick one would pass that state before its status shows it. */
+const whileDispatched = async (name: string, fault: () => Promise<unknown>): Promise<void> => {
+  const struck = Promise.withResolvers<void>();
+  for (const agent of agents) agent.held = struck.promise;
+  try {
+    await submit(name);
+    await untilState(name, 'dispatched');
+    await fault();
+  } finally {
+    struck.resolve();
+  }
+};
 const logOf = (index: number): AnchoredLog => group.masters[index]!.log;
 const settled = async (name: string): Promise<void> => {
   const task = await untilState(name, 'completed');
@@ -92,9 +104,7 @@ test('N7: the master that does the effects goes in the middle of a task, and com
 
 test('two masters go and come back: what was begun ends', async () => {
   const [a, b] = [1, 2];
-  await submit('two');
-  await untilState('two', 'dispatched');
-  await Promise.all([group.stopMaster(a), group.stopMaster(b)]);
+  await whileDispatched('two', () => Promise.all([group.stopMaster(a), group.stopMaster(b)]));
   await group.startMaster(a);
   await group.startMaster(b);
   await settled('two');
@@ -113,9 +123,7 @@ test('N9: the chain is away for a while: nothing is decided, nothing is lost, an
 });
 
 test('all masters stop at once in the middle of a task, and finish it', async () => {
-  await submit('five');
-  await untilState('five', 'dispatched');
-  await Promise.all([0, 1, 2].map((i) => group.stopMaster(i)));
+  await whileDispatched('five', () => Promise.all([0, 1, 2].map((i) => group.stopMaster(i))));
   await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
   await healthy();
   await settled('five');

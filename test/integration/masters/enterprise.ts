@@ -22,6 +22,8 @@ export class Enterprise {
   readonly #done = new Set<string>();
   #sequence = 1n;
   #running: Promise<void> | undefined;
+  /** Its slices release nothing before this has resolved. */
+  held: Promise<void> = Promise.resolve();
   /** What was refused, by code. */
   readonly refusals: string[] = [];
   /** Steps that it does not take, to see what happens. */
@@ -54,6 +56,7 @@ export class Enterprise {
 
   async #submit(key: string, command: Command): Promise<void> {
     if (this.#done.has(key) || this.#silent.has(command.type)) return;
+    if (command.type === 'slice.release') await this.held;
     const decided = await this.#masters.submit(command);
     if (decided.ok || decided.code === 'AlreadyDecided') this.#done.add(key);
     else this.refusals.push(`${command.type} ${decided.code}`);
