@@ -68,7 +68,7 @@ const run = async (config: MasterConfig): Promise<void> => {
   const { chainId, contract } = genesis.chain;
   const { SCS_CHAIN_URL: urls, SCS_CHAIN_API_KEY: apiKey, SCS_REGISTER: address = contract } = config;
   const ways = urls.map((url, i) => {
-    const node = new AptosNode({ url, chainId, ...apiKeyOf(apiKey, i) });
+    const node = new AptosNode({ url, chainId, ...apiKeyOf(apiKey, urls, i) });
     return { node, sender: new AptosSender(node, { gasKey }) };
   });
   const { node, sender } = ways[0]!;

@@ -31,9 +31,11 @@ export interface AptosNodeConfig {
   readonly clock?: Clock;
 }
 
-/** `keys` has one for all of a master's nodes, or one for each with commas between; an empty one is not sent. */
-export const apiKeyOf = (keys: string | undefined, node: number): Pick<AptosNodeConfig, 'apiKey'> => {
-  const apiKey = (keys?.includes(',') ? keys.split(',')[node] : keys)?.trim();
+/** `keys` has one for each of `urls`, with commas between; an empty one is not sent. A single key stays with the first URL's origin. */
+export const apiKeyOf = (keys: string | undefined, urls: readonly string[], node: number): Pick<AptosNodeConfig, 'apiKey'> => {
+  const each = keys?.split(',') ?? [];
+  const isShared = each.length === 1 && new URL(urls[node]!).origin === new URL(urls[0]!).origin;
+  const apiKey = each[isShared ? 0 : node]?.trim();
   return apiKey ? { apiKey } : {};
 };
 

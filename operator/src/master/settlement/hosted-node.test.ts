@@ -27,11 +27,16 @@ test('P4: a master sends its key with each request, and none at all until Retry-
 });
 
 test.each([
-  [undefined, [undefined, undefined]],
-  ['a\n', ['a', 'a']],
-  ['a,b', ['a', 'b']],
-  ['a,', ['a', undefined]],
-])('the keys %j go to two nodes as %j', (keys, expected) => expect([0, 1].map((node) => apiKeyOf(keys, node).apiKey)).toEqual(expected));
+  [undefined, 'https://b.example/v1', [undefined, undefined]],
+  ['a\n', 'https://a.example/second/v1', ['a', 'a']],
+  ['a\n', 'https://b.example/v1', ['a', undefined]],
+  ['a', 'http://a.example/v1', ['a', undefined]],
+  ['a,b', 'https://b.example/v1', ['a', 'b']],
+  ['a,', 'https://a.example/second/v1', ['a', undefined]],
+  [',b', 'https://b.example/v1', [undefined, 'b']],
+])('the keys %j go to a.example and %s as %j', (keys, second, expected) =>
+  expect([0, 1].map((node) => apiKeyOf(keys, ['https://a.example/v1', second], node).apiKey)).toEqual(expected),
+);
 
 test('a key that no header can hold is not repeated in the error, which is logged', async () => {
   const node = new AptosFullnode({ contract: `0x${'0c'.repeat(32)}`, genesis: contractGenesis });
