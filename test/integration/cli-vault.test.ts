@@ -1,14 +1,19 @@
 /** `kubectl symphony vault` against the Vault's own program and store. A script stands in for the way that kubectl exec takes into the pod. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { aReadingGenesis, aReceipt } from '@scs/protocol/testing/parse.ts';
 import { silent } from '@scs/proto/testing/loggers.ts';
 import { activationDoor } from '@scs/vault/activation/door.ts';
 import { socketPath, startAdmin } from '@scs/vault/admin/socket.ts';
+import { FolderPlace } from '@scs/vault/backup/place.ts';
 import { KeyKeeper } from '@scs/vault/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/keys/secret-source.ts';
+import { Folders } from '@scs/vault/receipts/folders.ts';
 import { consentsBy, heldBy } from '@scs/vault/store/subject-view.ts';
 import type { VaultStore } from '@scs/vault/store/vault-store.ts';
+import { aCannedReader, aReadingVault } from '@scs/vault/testing/a-reading-vault.ts';
 import { aFolder, bought, DOMAIN, fill, openStore, VAULT } from '@scs/vault/testing/a-store.ts';
 import { Upkeep } from '@scs/vault/upkeep.ts';
 import { forbidden, notFound, testApiServer } from '../../cli/src/testing/api-server.ts';
@@ -22,13 +27,13 @@ let store: VaultStore;
 const at = (name: string): string => join(folder, name);
 
 /** `link` carries the input to the pod. */
-const writeKubectl = (link = 'cat') =>
+const writeKubectl = (link = 'cat', data = at('data')) =>
   writeFile(
     at('kubectl'),
     `#!/bin/sh
 echo "$@" > '${at('audit')}'
 while [ "$1" != /app/main.mjs ]; do shift; done; shift
-${link} | SCS_DATA='${at('data')}' '${process.execPath}' '${MAIN}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`,
+${link} | SCS_DATA='${data}' '${process.execPath}' '${MAIN}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`,
     { mode: 0o755 },
   );
 
@@ -49,6 +54,11 @@ afterAll(() => cleanup.disposeAsync());
 
 const vault = (verb: string, args: readonly string[] = [], options: RunOptions = {}) =>
   symphony(['vault', verb, 'shoppers', '-n', 'alder', ...args], { environment: { PATH: `${folder}:/usr/bin:/bin` }, ...options });
+const printed = async (verb: string, ...args: string[]): Promise<string> => {
+  const { code, out, err } = await vault(verb, args);
+  expect([code, err]).toEqual([0, '']);
+  return out;
+};
 const held = async (subject: string) => (await heldBy(store, subject, 1))[0]!.total;
 
 test('a file is imported whole or not at all, and its report is short', async () => {
@@ -79,6 +89,43 @@ test('a document comes back byte for byte', async () => {
   await writeFile(at('scan.png'), bytes);
   const { out: id } = await vault('document', ['--subject', 'ann', '-f', at('scan.png')]);
   expect((await vault('document', ['--subject', 'ann', '--document', id])).out).toBe(bytes.toString('latin1'));
+  expect(JSON.parse(await printed('documents', '--subject', 'ann'))).toMatchObject({ name: 'scan.png' });
+  expect(await printed('document', '--subject', 'ann', '--document', id, '--remove')).toBe('The document was removed.');
+});
+
+test("C4: a key is added, which the subject's data shows, and is taken back", async () => {
+  const { publicKey } = actorKey('phone');
+  expect(await printed('key', '--subject', 'ann', '--key', publicKey)).toBe('The key signs for ann.');
+  expect(JSON.parse(await printed('subject', '--subject', 'ann'))).toMatchObject({
+    records: { [DOMAIN]: [{ 'purchase.commodity': 'coffee' }] },
+    accesses: expect.arrayContaining([expect.objectContaining({ what: 'key added', by: 'operator' })]),
+  });
+  expect(await printed('key', '--subject', 'ann', '--key', publicKey, '--remove')).toBe('The key no longer signs for ann.');
+});
+
+test('a Vault reads its folder of receipts, takes a new key, and is backed up', async () => {
+  const spec = { importVolumeClaim: 'files', receipts: { folders: [{ path: 'in' }] }, backup: { volumeClaim: 'backups' } };
+  const own = { ...(await aReadingVault(aReadingGenesis(), spec)), now: Date.now };
+  await aCannedReader(own, () => aReceipt());
+  for (const name of ['in/ann', 'backups']) await mkdir(at(name), { recursive: true });
+  await writeFile(at('in/ann/a.jpg'), 'a picture');
+  await writeFile(at('key'), 'ab'.repeat(32));
+  const data = join(own.folder, 'data');
+  const source = new SecretSource(at('key'), VAULT);
+  const keeper = new KeyKeeper(data, { preferred: source, others: [], legacy: () => source.key() });
+  const upkeep = new Upkeep({ ...own, keeper, place: new FolderPlace(at('backups')) });
+  const places = { folder, bucket: () => expect.unreachable() };
+  const folders = new Folders({ ...own, spec: own.manifest.receipts!, enterprise: own.world.address('alder'), places });
+  const activation = activationDoor({ ...own, keyFolder: undefined });
+  const admin = await startAdmin({ ...own, upkeep, folders, activation }, socketPath(data), silent);
+  onTestFinished(() => admin.close());
+  await writeKubectl('cat', data);
+
+  expect(await printed('receipts')).toMatch(/done: 1 of 1, 1 kept$/);
+  await printed('rotate-key');
+  expect((await keeper.open()).dataKey).not.toBe(await source.key());
+  const { out: id } = await vault('backup');
+  expect([await printed('backups'), await upkeep.backups()]).toEqual([id, [id]]);
 });
 
 test('C4: erase asks, and answers', async () => {

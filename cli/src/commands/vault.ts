@@ -4,8 +4,10 @@ import { UsageError } from '../errors.ts';
 import { formatOf } from '../options.ts';
 import { importLines } from '../vault/import-lines.ts';
 import { fileSent } from '../vault/input.ts';
-import { vaultCommand } from '../vault/verb.ts';
+import { eachLine, vaultCommand } from '../vault/verb.ts';
 import { subjectCommands } from './vault-subject.ts';
+
+const BACKUP_ID = /^\d{8}T\d{6}Z$/;
 
 const listing = (verb: string, summary: string, about: string): Command =>
   vaultCommand({
@@ -82,7 +84,11 @@ export const vaultCommands: readonly Command[] = [
     verb: 'backup',
     summary: 'back up a Vault now',
     about: 'Writes an encrypted backup to the place in spec.backup, and prints its id.',
-    run: (_invocation, vault) => vault.call(),
+    run: ({ out, err }, vault) =>
+      vault.call(
+        [],
+        eachLine((line) => (BACKUP_ID.test(line) ? out(line) : err(line))),
+      ),
   }),
   listing('backups', "list a Vault's backups", 'Prints the id of each backup at the place in spec.backup, oldest first.'),
   vaultCommand({

@@ -35,7 +35,7 @@ const vaultName = (word: string | undefined): string => {
   return name;
 };
 
-const eachLine =
+export const eachLine =
   (take: (line: string) => void): VaultCall['read'] =>
   async (input) => {
     for await (const line of createInterface({ input })) take(line);
