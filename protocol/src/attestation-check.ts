@@ -51,7 +51,7 @@ export const guestOf = (attestation: Attestation, period: Period | undefined): G
   return period ? tdxGuest(attestation, period) : 'TDX quotes are not verified by this protocol version; use SEV-SNP';
 };
 
-const isolated: Check = ({ guest }) => guest.isolated();
+const isolated: Check = ({ guest, policy }) => guest.isolated(policy.enclave);
 const measured: Check = ({ guest, policy }) =>
   policy.enclave.measurements.includes(guest.measurement) ? undefined : `measurement ${guest.measurement} is not in the policy`;
 const bound: Check = ({ guest, expected }) =>

@@ -130,6 +130,11 @@ export const Policy = z.strictObject({
       .strictObject({
         /** The least `tcbEvaluationDataNumber` of Intel's collateral. */
         minimumEvaluation: z.int().min(0).exactOptional(),
+        /** Values of MRSERVICETD that count beside zero. */
+        serviceTds: z
+          .array(z.string().regex(/^[0-9a-f]{96}$/))
+          .max(8)
+          .exactOptional(),
         /** Intel's ratings that count beside UpToDate. */
         tolerate: z
           .array(

@@ -62,12 +62,13 @@ export const checkMachine = async (path: string, invocation: Invocation): Promis
       .filter((one) => issuedBy(one, one))
       .map(String);
   const genuine = roots.length === 0 ? `${folder} holds no root certificate of the maker` : guest.genuine({ kind: 'hardware', roots });
-  const upToDate = guest.upToDate(genesis?.policy.enclave ?? { minimumTcb: 0n });
+  const policy = genesis?.policy.enclave ?? { minimumTcb: 0n };
+  const upToDate = guest.upToDate(policy);
   const findings: readonly Finding[] = [
     ['genuine', genuine],
     // AMD rates no firmware; only a policy does.
     ...(genesis || attestation.kind === 'tdx' ? [['up to date', upToDate] as const] : []),
-    ['isolated', guest.isolated()],
+    ['isolated', guest.isolated(policy)],
     ...(genesis ? ofGroup(guest, genesis) : []),
   ];
 

@@ -21,7 +21,7 @@ export interface Guest {
   /** Versions of the firmware, for people. */
   readonly tcb: string;
   /** The host can neither debug the guest nor move it. */
-  isolated(): string | undefined;
+  isolated(policy: FirmwarePolicy): string | undefined;
   /** Its firmware and keys are still trusted. */
   upToDate(policy: FirmwarePolicy): string | undefined;
   /** The signatures lead to a root that genesis pins. */

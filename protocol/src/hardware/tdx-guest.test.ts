@@ -23,10 +23,18 @@ test.each<[string, TdxChanges]>([
   ['a machine whose neighbour is revoked', { revoked: [intel.stranger] }],
 ])('A5: a quote of %s holds', (_, changes) => expect(problem(quoted(changes))).toBeUndefined());
 
+test('A5: a service TD counts where the policy lists it', () => {
+  const listing = onHardware([TDX_ROOT], [PPID], { tdx: { serviceTds: ['5d'.repeat(48)] } });
+  const problems = ['00', '5d', '5e'].map((byte) => problem(quoted({ version: 5, body: { 600: byte.repeat(48) } }), listing));
+  expect(problems).toEqual([undefined, undefined, expect.stringContaining('MRSERVICETD')]);
+});
+
 test.each<[string, TdxChanges, RegExp]>([
   ['debugging', { body: { 120: '01' } }, /allow debugging/],
   ['profiling', { body: { 120: '10' } }, /allow debugging/],
   ['migration', { body: { 120: '00000030' } }, /allow migration/],
+  ['exceptions that the host can raise', { body: { 120: '00000040' } }, /lack SEPT_VE_DISABLE/],
+  ['a service TD', { version: 5, body: { 647: '01' } }, /^MRSERVICETD 0{95}1 /],
   ['other report data', { body: { 583: '01' } }, /does not bind these keys/],
   ['other virtual firmware', { body: { 137: '00' } }, /^measurement/],
   ['another kernel', { body: { 376: '00' } }, /^measurement/],

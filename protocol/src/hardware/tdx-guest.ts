@@ -10,12 +10,18 @@ import { ecdsaFits, issuedBy, keyOf, P256, p256Key } from './x509.ts';
 
 /** TD attributes (TDX module ABI): any bit of the first byte lets the host debug or profile the guest. */
 const UNDER_DEBUG = 0xff;
+/** Without it, the host can take a private page away and so raise an exception in the guest at any instruction. */
+const SEPT_VE_DISABLE = 1 << 28;
 const MIGRATABLE = 1 << 29;
 
-const isolationProblem = (quote: TdxQuote): string | undefined => {
+const isolationProblem = (quote: TdxQuote, serviceTds: readonly string[] = []): string | undefined => {
   const attributes = littleEndian(bodyField(quote, 'tdAttributes').subarray(0, 4));
   if ((attributes & UNDER_DEBUG) !== 0) return 'the TD attributes allow debugging';
-  return (attributes & MIGRATABLE) === 0 ? undefined : 'the TD attributes allow migration';
+  if ((attributes & MIGRATABLE) !== 0) return 'the TD attributes allow migration';
+  if ((attributes & SEPT_VE_DISABLE) === 0) return 'the TD attributes lack SEPT_VE_DISABLE; start the guest with sept-ve-disable=on';
+  // The host chooses a service TD, which may read and write some of the guest's control fields.
+  const bound = hex(bodyField(quote, 'mrServiceTd'));
+  return /^0*$/.test(bound) || serviceTds.includes(bound) ? undefined : `MRSERVICETD ${bound} is not in the policy's tdx.serviceTds`;
 };
 
 const signatureProblem = (quote: TdxQuote, { pck, authority, root }: TdxPlatform, roots: readonly string[]): string | undefined => {
@@ -45,7 +51,7 @@ export const tdxGuest = ({ report, collateral }: Attestation, period: Period): G
     hostData: hex(bodyField(quote, 'mrConfigId').subarray(0, 32)),
     chip: asChip(platform.ppid),
     tcb: hex(bodyField(quote, 'teeTcbSvn')),
-    isolated: () => isolationProblem(quote),
+    isolated: ({ tdx }) => isolationProblem(quote, tdx?.serviceTds),
     upToDate: ({ tdx }) => collateralProblem(collateral, { ...platform, quote, period, policy: tdx }),
     genuine: (enclave) => signatureProblem(quote, platform, enclave.kind === 'hardware' ? enclave.roots : []),
   };

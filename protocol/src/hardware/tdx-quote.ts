@@ -76,6 +76,8 @@ const BODY = {
   mrConfigId: [184, 48],
   rtmr0To2: [328, 144],
   reportData: [520, 64],
+  /** Empty in a body of TDX 1.0. */
+  mrServiceTd: [600, 48],
 } as const;
 const QE = {
   miscSelect: [16, 4],

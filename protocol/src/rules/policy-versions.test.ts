@@ -16,6 +16,7 @@ import { policyInForce } from './context.ts';
 const under = (part: string, values: Readonly<Record<string, string | number>>) =>
   Object.fromEntries(Object.entries(values).map(([name, value]) => [`${part}.${name}`, value]));
 const EVERYTHING = {
+  'enclave.tdx.serviceTds': '5d'.repeat(48),
   ...under('semantics', { promotionEnterprises: 3 }),
   ...under('fees.query', { base: 2, perVault: '0.25', perSizeBand: '1,1,1,1', perEpsilon: 2 }),
   ...under('fees.compute', { perUnit: 3 }),
