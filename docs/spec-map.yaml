@@ -632,6 +632,7 @@ A2:
   code:
     - protocol/src/attestation-check.ts#attestationFault
     - vault/src/open-slice.ts#openSlice
+    - cli/src/source/rebuild.ts#rebuildProblem
     - enclave-sidecar/src/warm-snapshot.ts#WarmSnapshot
     - proto/src/program/fresh-process.ts#FreshProcesses
   test:

@@ -22,18 +22,50 @@ const issueText = (issue: z.core.$ZodIssue): string => {
   return issue.code === 'custom' ? `${name}: ${issue.message}` : `${name} can't have that value`;
 };
 
-const withImages = (policy: Policy, { allow = [], retire = [] }: ChangeOf<'policy'>): Policy | string => {
-  const { measurements: before, sources: named, ...rest } = policy.enclave;
-  const unlisted = retire.find((measurement) => !before.includes(measurement));
-  if (unlisted) return `measurement ${unlisted} is not allowed, so it can't be retired`;
-  if (allow.some(({ measurement }) => retire.includes(measurement))) return 'it allows and retires the same measurement';
-  const measurements = [...new Set([...before, ...allow.map(({ measurement }) => measurement)])].filter((m) => !retire.includes(m));
-  if (measurements.length === 0) return 'no measurement would be left, so no enclave could run; allow the next image with it';
-  const sources = measurements.flatMap((measurement) => {
-    const source = allow.find((image) => image.measurement === measurement)?.source ?? named?.[measurement];
-    return source === undefined ? [] : [[measurement, source] as const];
+const relisted = (what: string, before: readonly string[], allow: readonly string[], retire: readonly string[]): string[] | string => {
+  const unlisted = retire.find((value) => !before.includes(value));
+  if (unlisted) return `${what} ${unlisted} is not allowed, so it can't be retired`;
+  if (allow.some((value) => retire.includes(value))) return `it allows and retires the same ${what}`;
+  const after = [...new Set([...before, ...allow])].filter((value) => !retire.includes(value));
+  return after.length === 0 && before.length > 0
+    ? `no ${what} would be left, so no enclave could run; allow the next image with it`
+    : after;
+};
+
+const withImages = (policy: Policy, change: ChangeOf<'policy'>): Policy | string => {
+  const { set = {}, allow = [], retire = [], allowHostData = [], retireHostData = [] } = change;
+  if ('enclave.hostData' in set && allowHostData.length + retireHostData.length > 0)
+    return 'it sets enclave.hostData as a list and changes single values of it; do one or the other';
+  const { enclave } = policy;
+  const measurements = relisted(
+    'measurement',
+    enclave.measurements,
+    allow.map((one) => one.measurement),
+    retire,
+  );
+  if (typeof measurements === 'string') return measurements;
+  const hostData = relisted(
+    'host data',
+    enclave.hostData ?? [],
+    allowHostData.map((one) => one.hostData),
+    retireHostData,
+  );
+  if (typeof hostData === 'string') return hostData;
+  return { ...policy, enclave: { ...enclave, measurements, ...(hostData.length > 0 && { hostData }) } };
+};
+
+/** The policy with the commits that `allow` and `allowHostData` name, and with none for a value that it does not list. */
+export const withSources = (
+  policy: Policy,
+  { allow = [], allowHostData = [] }: Pick<ChangeOf<'policy'>, 'allow' | 'allowHostData'>,
+): Policy => {
+  const { sources: named, ...enclave } = policy.enclave;
+  const sources = [...enclave.measurements, ...(enclave.hostData ?? [])].flatMap((value) => {
+    const given = allow.find((one) => one.measurement === value) ?? allowHostData.find((one) => one.hostData === value);
+    const source = given?.source ?? named?.[value];
+    return source === undefined ? [] : [[value, source] as const];
   });
-  return { ...policy, enclave: { ...rest, measurements, ...(sources.length > 0 && { sources: Object.fromEntries(sources) }) } };
+  return { ...policy, enclave: { ...enclave, ...(sources.length > 0 && { sources: Object.fromEntries(sources) }) } };
 };
 
 /** The policy after the change, under the same number; or why that would be no policy. */
@@ -52,18 +84,20 @@ export const changedPolicy = (policy: Policy, change: ChangeOf<'policy'>): Polic
     }
   }
   const { data, error } = Policy.safeParse(next);
-  return error ? issueText(error.issues[0]!) : data;
+  return error ? issueText(error.issues[0]!) : withSources(data, change);
 };
 
-/** Each allowed measurement, with its source. */
-export const imagesOf = ({ enclave: { measurements, sources } }: Policy): readonly string[] =>
-  measurements.map((m) => `${m}, ${sources?.[m] ? `built from commit ${sources[m]}` : 'whose source is not named'}`);
+/** Host data without a commit shows in the parameter `enclave.hostData` alone. */
+const imagesOf = ({ enclave: { measurements, hostData = [], sources } }: Policy): readonly string[] => [
+  ...measurements.map((m) => `measurement ${m}, ${sources?.[m] ? `built from commit ${sources[m]}` : 'whose source is not named'}`),
+  ...hostData.flatMap((digest) => (sources?.[digest] ? [`host data ${digest}, built from commit ${sources[digest]}`] : [])),
+];
 
 export const policyDifference = (before: Policy, after: Policy): readonly string[] => [
   ...parameters().flatMap((parameter) => {
     const [was, is] = [printedValue(before, parameter), printedValue(after, parameter)];
     return was === is ? [] : [`${parameter.name}: ${was} -> ${is}${isAmount(parameter) && is !== NONE ? ' SYM' : ''}`];
   }),
-  ...imagesOf(after).flatMap((image) => (imagesOf(before).includes(image) ? [] : [`allows measurement ${image}`])),
+  ...imagesOf(after).flatMap((image) => (imagesOf(before).includes(image) ? [] : [`allows ${image}`])),
   ...before.enclave.measurements.flatMap((m) => (after.enclave.measurements.includes(m) ? [] : [`retires measurement ${m}`])),
 ];

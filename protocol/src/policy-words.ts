@@ -1,7 +1,6 @@
 /** A policy in plain words, for the people whose data it is about (rules G1, G5). */
 import { formatEpsilon } from './amounts.ts';
 import type { Genesis } from './genesis.ts';
-import { imagesOf } from './policy-change.ts';
 import { usages, type Policy } from './policy.ts';
 import type { PolicyRecord } from './proposal.ts';
 
@@ -22,8 +21,10 @@ const uses = ({ privacy, epoch, fees }: Policy): readonly string[] => {
   const limits = privacy.subjectLimitMicroRho;
   const [open, closed] = [usages.filter((usage) => limits[usage] > 0n), usages.filter((usage) => limits[usage] === 0n)];
   return [
+    'Three operators, called masters, set these rules. A change needs the votes of two.',
     "A person's data is used only for purposes to which that person has consented.",
     'Whoever asks gets totals or a trained model, with random noise in them, and never the records.',
+    'A task may also pick people for a message. The company that holds their data sends it, and whoever asked gets no names.',
     `A group that counts fewer than ${privacy.minimumResultCardinality} people, noise included, is left out of a result.`,
     `One task may spend a privacy loss (epsilon) of at most ${formatEpsilon(privacy.maxEpsilonPerTask)}; less means more noise.`,
     `Each person has a privacy budget (rho) for each purpose: ${listed(open.map((usage) => `${formatEpsilon(limits[usage])} for ${usage}`))}.`,
@@ -35,11 +36,26 @@ const uses = ({ privacy, epoch, fees }: Policy): readonly string[] => {
   ];
 };
 
-const programs = (policy: Policy, { enclave }: Pick<Genesis, 'enclave'>): readonly string[] => [
-  'A task reads the data only in an enclave that proves, by a measurement, which program it runs.',
-  ...imagesOf(policy).map((image) => `The policy allows the program with the measurement ${image}.`),
-  "A submitter's own code runs only in a sandbox within that program, and only where the Vault allows it.",
-  ...(enclave.kind === 'simulated' ? ['The enclaves of this group are simulated: no hardware keeps out whoever runs the machine.'] : []),
+const program = (fingerprint: string, commit: string | undefined): string =>
+  commit
+    ? `One allowed program has the fingerprint ${fingerprint}. The masters say that it was built from commit ${commit} of the source code. Anybody with that code can build it again and compare.`
+    : `One allowed program has the fingerprint ${fingerprint}. The policy does not say from which source code it was built.`;
+
+const programs = (
+  { enclave: { measurements, hostData = [], sources } }: Policy,
+  { enclave }: Pick<Genesis, 'enclave'>,
+): readonly string[] => [
+  'A task reads the data only in an enclave: a sealed part of a computer that proves, by a fingerprint, which program it runs.',
+  ...(enclave.kind === 'simulated'
+    ? [
+        'The enclaves of this group are simulated: no hardware keeps out whoever runs the machine.',
+        ...measurements.map((measurement) => program(measurement, sources?.[measurement])),
+      ]
+    : [
+        ...hostData.map((digest) => program(digest, sources?.[digest])),
+        ...measurements.map((measurement) => `A program may run on the operating system with the fingerprint ${measurement}.`),
+      ]),
+  "A submitter's own code runs only in a sandbox within such a program, and only where the Vault allows it.",
 ];
 
 const voters = ({ name, reason, votes }: PolicyRecord['proposals'][number]): string => {
@@ -66,6 +82,6 @@ export const explainPolicy = (
     sentences:
       proposals.length > 0
         ? [...proposals.map(voters), `All else is as in version ${policy.version - 1}.`]
-        : ['Nobody voted: the three masters, who run the group, founded it with this policy.'],
+        : ['Nobody voted: the three masters founded the group with this policy.'],
   },
 ];

@@ -113,8 +113,10 @@ export const Policy = z.strictObject({
       .array(z.string().regex(/^[0-9a-f]{96}$/))
       .min(1)
       .max(32),
-    /** By measurement, the commit of the source that its image was built from. */
-    sources: z.record(z.string().regex(/^[0-9a-f]{96}$/), z.string().regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/)).exactOptional(),
+    /** The commit that images were built from: by host data on hardware, by measurement in simulation (ADR 0052). */
+    sources: z
+      .record(z.string().regex(/^(?:[0-9a-f]{64}|[0-9a-f]{96})$/), z.string().regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/))
+      .exactOptional(),
     /** TCB_VERSION as in the report (little endian); each of its eight components must be reached. */
     minimumTcb: z
       .bigint()

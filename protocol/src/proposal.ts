@@ -23,7 +23,12 @@ export const Change = z.discriminatedUnion('kind', [
       .array(z.strictObject({ measurement: hex(48), source: commit.exactOptional() }))
       .max(32)
       .exactOptional(),
+    allowHostData: z
+      .array(z.strictObject({ hostData: hex(32), source: commit.exactOptional() }))
+      .max(32)
+      .exactOptional(),
     retire: z.array(hex(48)).max(32).exactOptional(),
+    retireHostData: z.array(hex(32)).max(32).exactOptional(),
   }),
   z.strictObject({ kind: z.literal('catalogue'), changes: z.array(CatalogueChange).min(1).max(200) }),
   z.strictObject({ kind: z.literal('replenish'), usage: z.enum(usages) }),

@@ -114,6 +114,15 @@ const withAgents = (genesis: string): string => {
   return stringify({ ...file, enterprises });
 };
 
+/** Images from a tree with changes, or from a copy without git, are of no commit. */
+const cleanCommit = async (): Promise<string | undefined> => {
+  if (!existsSync(join(repository, '.git'))) return undefined;
+  const status = await attempt('git', ['-C', repository, 'status', '--porcelain=v2', '--branch', '--untracked-files=normal']).catch(
+    () => undefined,
+  );
+  return /^# branch\.oid (\w+)\n(?:#.*\n)*$/.exec(status?.stdout ?? '')?.[1];
+};
+
 const make = async (folder: string, genesisFile: string, measurement: string, files: GroupFiles): Promise<void> => {
   const keys = join(folder, 'keys');
   rmSync(keys, { recursive: true, force: true });
@@ -131,6 +140,16 @@ const make = async (folder: string, genesisFile: string, measurement: string, fi
   await Promise.all(identities.enterprises.map((name) => keygen('agent', '--enterprise', join(keys, `enterprise-${name}`))));
   writeFileSync(join(folder, 'genesis.yaml'), withAgents(files.genesis));
   copyFileSync(files.catalogue, join(folder, 'catalogue.yaml'));
-  const build = ['genesis', 'build', '-f', join(folder, 'genesis.yaml'), '--out', genesisFile, '--measurement', measurement];
+  const commit = await cleanCommit();
+  const build = [
+    'genesis',
+    'build',
+    '-f',
+    join(folder, 'genesis.yaml'),
+    '--out',
+    genesisFile,
+    '--allow',
+    commit ? `${measurement}=${commit}` : measurement,
+  ];
   await plugin(build, process.env);
 };

@@ -309,10 +309,11 @@ describe('a task from submission to the chain', () => {
     expect([code, err]).toEqual([0, '']);
     const lines = out.split('\n');
     expect(lines[0]).toBe(`genesis from ${join(folder, 'genesis.bin')}`);
-    expect(lines.slice(1, -2).filter((line) => !line.startsWith('ok '))).toEqual([]);
-    expect(lines.slice(1, -2)).toHaveLength(26);
-    expect(lines.at(-2)).toMatch(/^Without trusting any enclave hold: manifest, .* masks, sum, numbers, /);
-    expect(lines.at(-1)).toMatch(/^On attestation alone rest: slice alder\/shoppers, .*aggregate\./);
+    expect(lines.slice(1, -3).filter((line) => !line.startsWith('ok '))).toEqual([]);
+    expect(lines.slice(1, -3)).toHaveLength(26);
+    expect(lines.at(-3)).toMatch(/^Without trusting any enclave hold: manifest, .* masks, sum, numbers, /);
+    expect(lines.at(-2)).toMatch(/^On attestation alone rest: slice alder\/shoppers, .*aggregate\./);
+    expect(lines.at(-1)).toMatch(/^Source: the policy names no commit for measurement /);
   });
   test('verify: what it could not check, it says', async () => {
     const { out } = await scs(['verify', `task/${NAME}`, '-n', 'roastery', '-o', 'json'], { SCS_KEYS: '' });
@@ -322,6 +323,7 @@ describe('a task from submission to the chain', () => {
       { name: 'opening', skipped: 'no --keys given' },
       { name: 'numbers', skipped: 'no --keys given' },
       { name: 'chain', skipped: 'no --chain-url given' },
+      { name: 'source', skipped: expect.stringContaining('names no commit') },
     ]);
   });
   test('verify: the genesis of the cluster is said to be believed', async () => {
@@ -341,7 +343,7 @@ describe('a task from submission to the chain', () => {
       binaryData: { 'result.sealed': sealed.toString('base64') },
     } as KubeObject);
     const { code, out, err } = await verify();
-    expect([code, err]).toEqual([1, '3 of 26 checks failed: sealed-result, opening, numbers. (VerificationFailed)']);
+    expect([code, err]).toEqual([1, '3 of 27 checks failed: sealed-result, opening, numbers. (VerificationFailed)']);
     expect(out).toMatch(/^FAIL sealed-result/m);
     expect((await scs(['result', `task/${NAME}`, '-n', 'roastery'])).err).toContain('(ResultMismatch)');
     await cluster.delete(map);

@@ -131,6 +131,7 @@ test(
     for (const line of await page.locator('summary').all()) await line.tap();
     const words = await page.locator('main').innerText();
     expect(words).toMatch(/Age band\s+25-34.*Version 1 of the policy/s);
+    expect(words).toMatch(/What may be done.*consented.*By which programs.*fingerprint.*Since when.*Who voted for it.*founded/s);
     expect(words).not.toMatch(/micro-rho|purchase\.day|importedAt/);
     expect(await page.evaluate<boolean>('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
     expect(await page.title()).toBe('Your data');

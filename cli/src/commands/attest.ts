@@ -1,9 +1,7 @@
 /** `attest initdata` and `attest check` (rules A2, A5): for those who bring confidential machines into a group. */
-import { writeFile } from 'node:fs/promises';
 import type { Command } from '../command.ts';
-import { CliError, UsageError } from '../errors.ts';
-import { hostDataOf, initdataOf } from '../hardware/initdata.ts';
-import { readText } from '../text-file.ts';
+import { UsageError } from '../errors.ts';
+import { hostDataOf, writeInitdata } from '../hardware/initdata.ts';
 
 export const attestInitdata: Command = {
   words: ['attest', 'initdata'],
@@ -20,9 +18,7 @@ chart (hardware.initdata) take the same file.
   run: async ({ required, texts, out }) => {
     const [policy, file, images] = [required('policy'), required('out'), texts('image')];
     if (images.length === 0) throw new UsageError('--image is required, once for each image that runs in an enclave.');
-    await writeFile(file, initdataOf(await readText(policy, 'a policy in Rego'), policy, images)).catch((cause: unknown) => {
-      throw new CliError('FileUnwritable', `${file} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`);
-    });
+    await writeInitdata(file, policy, images);
     out(`host data    ${await hostDataOf(file)}`);
   },
 };

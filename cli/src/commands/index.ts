@@ -13,6 +13,7 @@ import { importCheck } from './import.ts';
 import { join, leave, register } from './joining.ts';
 import { keygen } from './keygen.ts';
 import { masters } from './masters.ts';
+import { measure } from './measure.ts';
 import { newTask } from './new.ts';
 import { programNew, programTest } from './program.ts';
 import { proposals, propose, vote } from './proposals.ts';
@@ -36,6 +37,7 @@ import { version } from './version.ts';
 export const commands: readonly Command[] = [
   keygen,
   keygenSecrets,
+  measure,
   genesisBuild,
   genesisShow,
   attestInitdata,

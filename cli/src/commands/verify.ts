@@ -3,7 +3,7 @@ import { decodeBatch, fromHex, type Genesis, type Task } from '@scs/protocol';
 import { Ledger } from '../chain/ledger.ts';
 import type { Bundle } from '../bundle.ts';
 import type { Command, Invocation } from '../command.ts';
-import { CliError } from '../errors.ts';
+import { CliError, UsageError } from '../errors.ts';
 import { findGenesis, GENESIS_HELP, genesisOptions, type FoundGenesis } from '../genesis-file.ts';
 import { connect, KUBE_HELP, kubeOptions } from '../kube.ts';
 import { openWithFolder } from '../open-result.ts';
@@ -12,20 +12,24 @@ import { chainUrlOf } from '../money/money.ts';
 import { proofOf, savedOption, SAVED_HELP, type Proof } from '../proof.ts';
 import { failed, held, type Check } from '../verify/check.ts';
 import { verifyTraining } from '../verify/rounds.ts';
+import { buildsOf, SOURCE, sourceNamed, sourceRebuilt, sourceUnknown } from '../verify/source.ts';
 import type { ChainFacts, Opening, VerifyInput } from '../verify/subject.ts';
 import { verifyTask } from '../verify/verify-task.ts';
 
 export const verify: Command = {
   words: ['verify'],
   summary: 'check the chain of proof of a task, from manifest to transaction',
-  help: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL]
+  help: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL] [--rebuild REPOSITORY]
 kubectl symphony verify -f FILE --genesis FILE
 
 Checks everything here: signatures, certificates, Merkle paths, the plan, attestations, the sum, the fee, the settlement.
 Exit code 1 if a line fails. Masters are believed only where two of three signed.
+The last line names the commit that the enclaves were built from.
 
   --keys FOLDER         the submitter's key folder, to check the opening too (or $SCS_KEYS)
   --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL), to check the settlement there
+  --rebuild REPOSITORY  build that commit from this git folder or URL, and compare. This runs the commit's code as you
+  --initdata FILE       with --rebuild on hardware: the group's initdata; repeatable
 ${SAVED_HELP}
   -o, --output FORMAT   text or json
 ${GENESIS_HELP}
@@ -36,12 +40,16 @@ ${KUBE_HELP}`,
     ...keysOptions,
     ...savedOption,
     'chain-url': { type: 'string' },
+    rebuild: { type: 'string' },
+    initdata: { type: 'string', multiple: true },
     output: { type: 'string', short: 'o', default: 'text' },
   },
   arguments: 1,
   run: async (invocation) => {
     const find = proofOf(invocation);
     const format = formatOf(invocation, ['text', 'json']);
+    if (invocation.text('rebuild') === '') throw new UsageError('--rebuild takes a git repository: a folder or a URL.');
+    if (invocation.texts('initdata').length > 0 && !invocation.text('rebuild')) throw new UsageError('--initdata goes with --rebuild.');
     const kube = () => connect(invocation);
     const found = await findGenesis(invocation, kube);
     const checks = await checksOf(invocation, await find(kube), found.genesis);
@@ -58,8 +66,14 @@ const checksOf = async (invocation: Invocation, proof: Proof, genesis: Genesis):
     const [opening, chain] = await Promise.all([opened(invocation, bundle, task), chainFacts(invocation, bundle, task, genesis)]);
     return { task, genesis, bundle, opening, chain };
   };
-  if (!proof.training) return verifyTask(await inputOf(proof));
-  return verifyTraining(proof.training.parent, await Promise.all([...proof.training.earlier, proof].map(inputOf)));
+  const inputs = await Promise.all([...(proof.training?.earlier ?? []), proof].map(inputOf));
+  const checks = proof.training ? verifyTraining(proof.training.parent, inputs) : inputs.flatMap(verifyTask);
+  // A proof that fails must not choose the code that --rebuild runs.
+  if (failed(checks).length > 0) return [...checks, sourceUnknown];
+  const [builds, repository] = [buildsOf(inputs), invocation.text('rebuild')];
+  if (!repository) return [...checks, sourceNamed(builds, genesis)];
+  const { rebuildProblem } = await import('../source/rebuild.ts');
+  return [...checks, sourceRebuilt(builds, genesis, await rebuildProblem(builds, repository, invocation))];
 };
 
 const opened = async (invocation: Invocation, bundle: Bundle, task: Task): Promise<Opening> => {
@@ -97,7 +111,8 @@ const headingOf = ({ round }: Check, before: Check | undefined): string[] =>
 const markOf = ({ problem, skipped }: Check): string => (problem !== undefined ? 'FAIL' : skipped !== undefined ? '-   ' : 'ok  ');
 
 /** One line a check, and what the proof does not cover. Pure. */
-export const report = (checks: readonly Check[], { source, pinned }: Pick<FoundGenesis, 'source' | 'pinned'>): string[] => {
+const report = (all: readonly Check[], { source, pinned }: Pick<FoundGenesis, 'source' | 'pinned'>): string[] => {
+  const checks = all.filter((c) => c.name !== SOURCE);
   const width = Math.max(...checks.map((c) => c.name.length));
   const free = held(checks).filter((c) => c.basis !== 'attestation');
   const resting = held(checks).filter((c) => c.basis === 'attestation');
@@ -113,5 +128,6 @@ export const report = (checks: readonly Check[], { source, pinned }: Pick<FoundG
           `Without trusting any enclave hold: ${namesOf(free)}.`,
           `On attestation alone rest: ${namesOf(resting)}. Certificates are two masters' word: they hold though one of the three lies.`,
         ]),
+    ...all.filter((c) => c.name === SOURCE).map((c) => (c.problem ? `FAIL ${SOURCE}  ${c.problem}.` : `Source: ${c.skipped ?? c.proves}.`)),
   ];
 };

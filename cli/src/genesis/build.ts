@@ -3,9 +3,11 @@ import { dirname, resolve } from 'node:path';
 import { Genesis, THIRD_PROTOCOL, type Policy } from '@scs/protocol';
 import { readCatalogue } from '../catalogue-file.ts';
 import { DEFAULT_ECONOMY } from '@scs/protocol/economy.ts';
+import { withSources } from '@scs/protocol/policy-change.ts';
 import { CliError } from '../errors.ts';
 import { hostDataOf } from '../hardware/initdata.ts';
 import { aKind, readPublic, type PublicFile } from '../keys/key-folder.ts';
+import type { Allowed } from '../source/allowed.ts';
 import { readText } from '../text-file.ts';
 import { checked, checkedYaml } from '../yaml-file.ts';
 import { checkAuthority, isIntels, vendorRoot } from './certificates.ts';
@@ -53,6 +55,15 @@ const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): 
     throw new CliError(CODE, `tdx, minimumTurinTcb and clouds need protocolVersion: ${THIRD_PROTOCOL}.`);
 };
 
+const checkSources = ({ enclave: { measurements, hostData, sources = {} } }: Policy, more: Allowed, { kind }: Genesis['enclave']): void => {
+  const stray = Object.keys(sources).find((value) => !measurements.includes(value) && !hostData?.includes(value));
+  if (stray) throw new CliError(CODE, `policy.enclave.sources names a commit for ${stray}, which the policy does not allow.`);
+  if (kind === 'simulated' && more.allowHostData)
+    throw new CliError(CODE, '--allow names host data, which simulated enclaves lack. Run kubectl symphony measure without --policy.');
+  if (kind === 'hardware' && more.allow?.some(({ source }) => source))
+    throw new CliError(CODE, 'On hardware no measurement comes from the images. Run kubectl symphony measure with --policy or --initdata.');
+};
+
 const policyOf = (
   config: GenesisConfig['policy'],
   measurements: readonly string[],
@@ -85,7 +96,9 @@ const policyOf = (
     minimumTcb,
     ...(config.enclave.minimumTurinTcb !== undefined && { minimumTurinTcb: config.enclave.minimumTurinTcb }),
     ...(config.enclave.tdx && { tdx: config.enclave.tdx }),
-    ...((config.enclave.hostData || ofInitdata.length > 0) && { hostData: [...(config.enclave.hostData ?? []), ...ofInitdata] }),
+    ...((config.enclave.hostData || ofInitdata.length > 0) && {
+      hostData: [...new Set([...(config.enclave.hostData ?? []), ...ofInitdata])],
+    }),
   },
 });
 
@@ -143,8 +156,8 @@ const actorsOf = async ({ enterprises, submitters }: GenesisConfig, at: (path: s
   )),
 ];
 
-/** `measurements`: allowed besides the file's. Throws CliError that names what is wrong and where. */
-export const buildGenesis = async (file: string, measurements: readonly string[], now: Date): Promise<Genesis> => {
+/** `measurements` and `more`: allowed besides the file's. Throws CliError that names what is wrong and where. */
+export const buildGenesis = async (file: string, measurements: readonly string[], more: Allowed, now: Date): Promise<Genesis> => {
   const at = (path: string) => resolve(dirname(file), path);
   const config = checkedYaml(GenesisConfig, await readText(file, 'YAML'), file, CODE);
   const [masters, recovery, publisher, actors] = await Promise.all([
@@ -171,13 +184,20 @@ export const buildGenesis = async (file: string, measurements: readonly string[]
   checkVersion(config);
   const enclave = await enclaveOf(config, at);
   const ofInitdata = await Promise.all(config.policy.enclave.initdata.map(at).map(hostDataOf));
+  const policy = policyOf(
+    config.policy,
+    [...measurements, ...(more.allow ?? []).map(({ measurement }) => measurement)],
+    minimumTcbOf(config, enclave),
+    [...ofInitdata, ...(more.allowHostData ?? []).map(({ hostData }) => hostData)],
+  );
+  checkSources(policy, more, enclave);
   const genesis = {
     protocolVersion: config.protocolVersion,
     name: config.name,
     time: config.time ? Date.parse(config.time) : Math.floor(now.getTime() / 1000) * 1000,
     masters: masters.map((m) => ({ publicKey: m.publicKey, tlsAuthority: m.tlsAuthority, rewardAddress: m.gasAddress })),
     recoveryKeys: recovery.map((r) => r.publicKey),
-    policy: policyOf(config.policy, measurements, minimumTcbOf(config, enclave), ofInitdata),
+    policy: withSources(policy, more),
     actors,
     catalogue: readCatalogue(await readText(at(config.catalogue), 'YAML'), config.catalogue, CODE),
     chain: {

@@ -5,6 +5,7 @@ import { readApproval } from '../approval.ts';
 import type { Invocation, Options } from '../command.ts';
 import { UsageError } from '../errors.ts';
 import { readManifestFile } from '../manifest-file.ts';
+import { ALLOW_HELP, allowed, retired } from '../source/allowed.ts';
 import { parseYaml } from '../yaml-file.ts';
 
 export const changeOptions = {
@@ -18,8 +19,8 @@ export const changeOptions = {
   file: { type: 'string', short: 'f' },
 } as const satisfies Options;
 export const CHANGE_HELP = `  --set NAME=VALUE      a parameter of the policy; explain policy --parameters lists them
-  --allow HEX[=COMMIT]  an image's measurement, and the commit that it was built from
-  --retire HEX          a measurement that is no longer allowed. These three repeat and combine
+${ALLOW_HELP}
+  --retire HEX          a measurement or host data that is no longer allowed. These three repeat and combine
   --replenish USAGE     spent privacy budgets of that usage come back
   --protocol VERSION    the next version of the protocol
   --dismiss ADDRESS     that enterprise finishes its tasks and leaves
@@ -36,16 +37,12 @@ const setOf = (pairs: readonly string[]): Readonly<Record<string, string>> => {
   }
   return Object.fromEntries(set);
 };
-const imageOf = (text: string): object => {
-  const [measurement, ...source] = text.toLowerCase().split('=');
-  return { measurement, ...(source.length > 0 && { source: source.join('=') }) };
-};
 const policyChange = ({ texts }: Invocation): object | false => {
-  const [set, allow, retire] = [texts('set'), texts('allow'), texts('retire')];
+  const set = texts('set');
   const parts = {
     ...(set.length > 0 && { set: setOf(set) }),
-    ...(allow.length > 0 && { allow: allow.map(imageOf) }),
-    ...(retire.length > 0 && { retire: retire.map((measurement) => measurement.toLowerCase()) }),
+    ...allowed(texts('allow')),
+    ...retired(texts('retire')),
   };
   return Object.keys(parts).length > 0 && { kind: 'policy', ...parts };
 };

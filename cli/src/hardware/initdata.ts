@@ -3,9 +3,9 @@
  * MRCONFIGID, and the guest refuses another document (Confidential Containers, "Initdata Specification").
  */
 import { hash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { CliError } from '../errors.ts';
-import { unreadable } from '../text-file.ts';
+import { readText, unreadable } from '../text-file.ts';
 
 const CODE = 'InitdataInvalid';
 /** The guest compares the reference as it is written, after it has filled in a missing registry. */
@@ -21,7 +21,7 @@ const checkPolicy = (text: string, path: string): void => {
 };
 
 /** Kata's generated policy does not look at which image a guest pulls, so the guest's image puller gets a list too. Throws CliError. */
-export const initdataOf = (policy: string, path: string, images: readonly string[]): string => {
+const initdataOf = (policy: string, path: string, images: readonly string[]): string => {
   checkPolicy(policy, path);
   if (policy.includes("'''")) throw new CliError(CODE, `${path} has three apostrophes in a row, which would end its text in TOML.`);
   const loose = images.find((image) => !BY_DIGEST.test(image));
@@ -44,6 +44,22 @@ image_security_policy = '${JSON.stringify({ default: [{ type: 'reject' }], trans
 ${policy.trimEnd()}
 '''
 `;
+};
+
+/** From the file `policy`. Throws CliError. */
+export const writeInitdata = async (file: string, policy: string, images: readonly string[]): Promise<void> =>
+  writeFile(file, initdataOf(await readText(policy, 'a policy in Rego'), policy, images)).catch((cause: unknown) => {
+    throw new CliError('FileUnwritable', `${file} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`);
+  });
+
+/** Takes only a file that `initdataOf` gives byte for byte, because any other could let more images in. Throws CliError. */
+export const readInitdata = async (path: string): Promise<{ readonly hostData: string; readonly images: readonly string[] }> => {
+  const hostData = await hostDataOf(path);
+  const [, puller = '', , policy] = (await readText(path, 'initdata in TOML')).split("'''\n");
+  const images = puller.split('"').filter((word) => BY_DIGEST.test(word));
+  if (!policy || images.length === 0 || hash('sha256', initdataOf(policy, path, images), 'hex') !== hostData)
+    throw new CliError(CODE, `${path} is not as this plugin writes initdata, so the plugin can't tell which images it allows.`);
+  return { hostData, images };
 };
 
 /** Of the file's very bytes, hex of 32 bytes. Throws CliError. */

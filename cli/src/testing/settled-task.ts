@@ -142,6 +142,8 @@ const statusOf = (record: TaskRecord): NonNullable<Task['status']> => ({
 export interface SettleOptions {
   readonly name?: string;
   readonly genesis?: Genesis;
+  /** Of the world, before anything else happens in it. */
+  readonly prepare?: (world: World) => void;
   readonly resultKey?: SettledTask['resultKey'];
   /** A task that was submitted elsewhere; else one is made and signed. */
   readonly admit?: AdmitCommand;
@@ -160,8 +162,9 @@ export interface SettleOptions {
 }
 
 /** The world that a task is about to enter, and that ends in. */
-const startedWorld = ({ genesis = aGenesis(), at, changes, attributes, admit }: SettleOptions): World => {
+const startedWorld = ({ genesis = aGenesis(), at, changes, attributes, admit, prepare }: SettleOptions): World => {
   const world = World.ready(genesis);
+  prepare?.(world);
   if (admit?.spec.compute) offerCompute(world);
   if (attributes) {
     world.block(registerCommand(world, anOffer(vaultNames[0]!, { revision: 1, attributes })));
@@ -240,6 +243,7 @@ export const settledTask = async (options: SettleOptions = {}): Promise<SettledT
       'batch.leaf': encodeCanonical(batch),
       'settlement.json': settlementFile(world, record),
       ...(options.changes && { 'catalogue.json': world.state.map.get(`catalogue/${record.semanticVersion}`)! }),
+      ...(record.policyVersion > 1 && { 'policy.leaf': encodeCanonical(certifiedLeaf(world, `policy/${record.policyVersion}`)) }),
       ...(own && { 'own.leaf': encodeCanonical(certifiedLeaf(world, `own/${vaultNames[0]!}`)) }),
     },
     chain: {

@@ -66,6 +66,9 @@ const capacity: Check = (policy) => [buysBudget(policy) && BUYS_BUDGET];
 
 const enclaves: Check = ({ enclave }, { genesis }) => [
   genesis.enclave.kind === 'hardware' && !enclave.hostData && 'without enclave.hostData every hardware enclave is refused',
+  genesis.enclave.kind === 'simulated' &&
+    enclave.hostData?.includes('0'.repeat(64)) === false &&
+    'simulated enclaves have no host data, so each would be refused; allow a measurement',
 ];
 
 const bandsOf = (policy: Policy): string =>

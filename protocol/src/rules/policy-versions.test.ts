@@ -6,10 +6,12 @@ import { parameters, printedValue } from '../policy-parameters.ts';
 import { explainPolicy } from '../policy-words.ts';
 import { batchKey, decodeBatch } from '../settlement-layout.ts';
 import { aGenesis, aPolicy, enterprises, MEASUREMENT, vaultNames } from '../testing/genesis.ts';
+import { onHardware } from '../testing/hardware.ts';
 import { masterKey } from '../testing/keys.ts';
 import { enact } from '../testing/proposals.ts';
 import { sliceReadyCommand } from '../testing/statements.ts';
 import { aTask } from '../testing/task.ts';
+import { PPID, TDX_ROOT } from '../testing/tdx.ts';
 import { World } from '../testing/world.ts';
 import { policyInForce } from './context.ts';
 
@@ -102,6 +104,25 @@ test('G1: a policy says in words what it allows, by which programs, since when, 
   for (const words of ['fewer than 50 people', '1.2 for marketing', 'comes back every day', `commit ${NEXT_IMAGE.source}`, 'with epoch 1'])
     expect(text).toContain(words);
   expect(text).toMatch(/a yes from master 0 \(key \w{8}\) and master 1 \(key \w{8}\)\./);
+});
+
+test('A2: on hardware a commit stands beside host data, and goes when that goes', () => {
+  const [first, next] = [
+    { hostData: 'aa'.repeat(32), source: 'a'.repeat(40) },
+    { hostData: 'bb'.repeat(32), source: 'b'.repeat(40) },
+  ];
+  const world = World.ready(onHardware([TDX_ROOT], [PPID], { sources: { [first.hostData]: first.source } }));
+  const name = enact(world, { kind: 'policy', allowHostData: [next] });
+  expect(world.state.must('proposal', name).difference).toContain(`allows host data ${next.hostData}, built from commit ${next.source}`);
+  const words = explainPolicy(world.state.must('policy', '2'), world.genesis)[1]!.sentences.join('\n');
+  for (const { hostData, source } of [first, next]) expect(words).toMatch(new RegExp(`${hostData}.*commit ${source}`));
+  const after = (change: object) => changedPolicy(policyInForce(world), { kind: 'policy', ...change });
+  const set = { 'enclave.hostData': next.hostData };
+  for (const change of [{ retireHostData: [first.hostData] }, { set }])
+    expect(after(change)).toHaveProperty('enclave.sources', { [next.hostData]: next.source });
+  expect(after({ retireHostData: [first.hostData, next.hostData] })).toContain('no host data would be left');
+  expect(after({ set, allowHostData: [first] })).toContain('one or the other');
+  expect(() => enact(aWorld(), { kind: 'policy', allowHostData: [next] })).toThrow('simulated enclaves have no host data');
 });
 
 test('any value of any parameter gives a sentence, or a policy that differs in it alone', () => {

@@ -17,8 +17,9 @@ const nextVersion = ({ state }: Pick<Group, 'state'>): number => state.must('met
 const latestPolicy = (group: Group): Policy => group.state.get('policy', String(nextVersion(group)))?.policy ?? policyInForce(group);
 
 export const policyKind: Kind<ChangeOf<'policy'>> = {
-  about: ({ set = {}, allow = [], retire = [] }) => [
+  about: ({ set = {}, allow = [], retire = [], allowHostData, retireHostData }) => [
     ...Object.keys(set).toSorted(),
+    ...(allowHostData || retireHostData ? ['enclave.hostData'] : []),
     ...[...allow.map(({ measurement }) => measurement), ...retire].map((measurement) => `measurement ${measurement}`),
   ],
   enact: (draft, change, ctx, { proposal: { name, reason }, votes }) => {

@@ -1,0 +1,94 @@
+/** The images that run in enclaves, read from the OCI archives of a release (rule A2). */
+import { hash } from 'node:crypto';
+import { createReadStream, existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { extract } from 'tar-stream';
+import { z } from 'zod';
+import { CliError } from '../errors.ts';
+import { unreadable } from '../text-file.ts';
+import { COMMIT } from './allowed.ts';
+
+export const ENCLAVE_IMAGES = ['scs-enclave-sidecar', 'scs-executor', 'scs-reader'] as const;
+const [SIDECAR, , READER] = ENCLAVE_IMAGES;
+export interface Image {
+  readonly name: string;
+  /** Of its manifest, as `sha256:HEX`. */
+  readonly digest: string;
+  /** What the archive says that it was built from. The digest does not cover this. */
+  readonly commit: string | undefined;
+}
+
+const PROGRAM = 'app/main.mjs';
+/** The layers of Node and of native libraries are larger. The manifest's digest stands for them. */
+const LARGEST_READ = 32 * 1024 ** 2;
+const Descriptor = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });
+const REVISION = 'org.opencontainers.image.revision';
+const Annotations = z.object({ [REVISION]: z.string().regex(COMMIT).optional().catch(undefined) });
+const Index = z.object({ manifests: z.tuple([Descriptor.extend({ annotations: Annotations.optional() })]) });
+const Manifest = z.object({ layers: z.array(Descriptor).min(1) });
+
+const archiveOf = (release: string, name: string): string => join(release, 'images', `${name}.tar`);
+const invalid = (file: string, why: string): CliError =>
+  new CliError('ImageInvalid', `${file} is not an image as make images writes it: ${why}.`);
+
+const smallFiles = async (tar: Readable, file: string): Promise<ReadonlyMap<string, Buffer>> => {
+  const [files, entries] = [new Map<string, Buffer>(), extract()];
+  tar.on('error', (cause) => entries.destroy(cause)).pipe(entries);
+  try {
+    for await (const entry of entries)
+      if (entry.header.type === 'file' && entry.header.size <= LARGEST_READ) files.set(entry.header.name, await buffer(entry));
+      else entry.resume();
+    return files;
+  } catch (cause) {
+    throw cause instanceof Error && 'syscall' in cause
+      ? unreadable(cause, file, 'an OCI archive')
+      : invalid(file, 'it is no whole tar archive');
+  } finally {
+    tar.destroy();
+  }
+};
+
+const open = async (file: string, name: string) => {
+  const files = await smallFiles(createReadStream(file, { highWaterMark: 1024 ** 2 }), file);
+  const blob = (digest: string): Buffer => {
+    const bytes = files.get(`blobs/${digest.replace(':', '/')}`);
+    if (!bytes || `sha256:${hash('sha256', bytes)}` !== digest) throw invalid(file, `its part ${digest} is missing or altered`);
+    return bytes;
+  };
+  const read = <T>(schema: z.ZodType<T>, json: Buffer | undefined, otherwise: string): T => {
+    try {
+      return schema.parse(JSON.parse(String(json)));
+    } catch {
+      throw invalid(file, otherwise);
+    }
+  };
+  const [{ digest, annotations }] = read(Index, files.get('index.json'), 'it has no index.json with one image').manifests;
+  const { layers } = read(Manifest, blob(digest), 'its manifest lists no layers');
+  return { image: { name, digest, commit: annotations?.[REVISION] }, lastLayer: () => blob(layers.at(-1)!.digest) };
+};
+
+/** The sidecar's image, and the measurement that it reports in simulation. Throws CliError. */
+export const simulatedSidecar = async (release: string): Promise<{ readonly image: Image; readonly measurement: string }> => {
+  const file = archiveOf(release, SIDECAR);
+  const { image, lastLayer } = await open(file, SIDECAR);
+  const program = (await smallFiles(Readable.from([lastLayer()]), file)).get(PROGRAM);
+  if (!program) throw invalid(file, `its last layer has no ${PROGRAM}`);
+  return { image, measurement: hash('sha384', program) };
+};
+
+/** The reader's image may be absent. Throws CliError. */
+export const enclaveImages = async (release: string): Promise<readonly Image[]> => {
+  const images: Image[] = [];
+  for (const name of ENCLAVE_IMAGES) {
+    const file = archiveOf(release, name);
+    if (name !== READER || existsSync(file)) images.push((await open(file, name)).image);
+  }
+  return images;
+};
+
+export const refersTo = (reference: string, { digest }: Image): boolean => reference.endsWith(`@${digest}`);
+/** The first reference to an image that is none of `images`. */
+export const foreignImage = (references: readonly string[], images: readonly Image[]): string | undefined =>
+  references.find((reference) => !images.some((image) => refersTo(reference, image)));

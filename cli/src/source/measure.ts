@@ -1,0 +1,58 @@
+/** What a policy must list so that the images of a release may run, and which commit the release names (ADR 0052). */
+import type { Invocation } from '../command.ts';
+import { CliError, UsageError } from '../errors.ts';
+import { readInitdata, writeInitdata } from '../hardware/initdata.ts';
+import { formatOf } from '../options.ts';
+import { enclaveImages, foreignImage, refersTo, simulatedSidecar, type Image } from './images.ts';
+
+interface Measured {
+  readonly images: readonly Image[];
+  readonly field: keyof typeof WORDS;
+  readonly value: string;
+}
+const WORDS = {
+  measurement: ['measurement', "This is for simulated enclaves, and covers the sidecar's program alone. For hardware, see --help."],
+  hostData: [
+    'host data',
+    "The policy also needs the measurement of Kata's firmware and kernel, which kubectl symphony attest check prints.",
+  ],
+} as const;
+
+const measured = async (release: string, { text, required }: Invocation): Promise<Measured> => {
+  const given = text('initdata');
+  const writes = ['policy', 'registry', 'out'].some((option) => text(option) !== undefined);
+  if (writes && given !== undefined)
+    throw new UsageError('Give --initdata to check a file, or --policy, --registry and --out to write one.');
+  const file = writes ? required('out') : given;
+  if (file === undefined) {
+    const { image, measurement } = await simulatedSidecar(release);
+    return { images: [image], field: 'measurement', value: measurement };
+  }
+  const images = await enclaveImages(release);
+  if (writes) {
+    const references = images.map(({ name, digest }) => `${required('registry').replace(/\/$/, '')}/${name}@${digest}`);
+    await writeInitdata(file, required('policy'), references);
+  }
+  const { hostData, images: pinned } = await readInitdata(file);
+  const foreign = foreignImage(pinned, images);
+  if (foreign) throw new CliError('ImageForeign', `${file} allows ${foreign}, which is no enclave image of ${release}.`);
+  return { images: images.filter((image) => pinned.some((one) => refersTo(one, image))), field: 'hostData', value: hostData };
+};
+
+/** Throws CliError. */
+export const measureRelease = async (release: string, invocation: Invocation): Promise<void> => {
+  const { out, err } = invocation;
+  const format = formatOf(invocation, ['text', 'value', 'json']);
+  const { images, field, value } = await measured(release, invocation);
+  const [named, ...others] = new Set(images.map((image) => image.commit));
+  const commit = others.length === 0 ? named : undefined;
+  if (!commit) err('Warning: the images do not all name one commit. Build them together, in a git checkout without changes.');
+  const allow = commit ? `${value}=${commit}` : value;
+  if (format === 'value') return out(allow);
+  if (format === 'json') return out(JSON.stringify({ images, [field]: value, commit, allow }, null, 2));
+  const [label, limit] = WORDS[field];
+  for (const { name, digest } of images) out(`image        ${name}@${digest}`);
+  out(`${label.padEnd(12)} ${value}`);
+  if (commit) out(`commit       ${commit}, as the archives say`);
+  out(`\nGive this to genesis build or to propose:\n  --allow ${allow}\n${limit}`);
+};

@@ -1,0 +1,86 @@
+/** `verify --rebuild`: builds the commits that a policy names, and compares the images with what enclaves attested (ADR 0052). */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Invocation } from '../command.ts';
+import { CliError } from '../errors.ts';
+import { readInitdata } from '../hardware/initdata.ts';
+import { unnamed, type Build } from '../verify/source.ts';
+import { wholeCommit } from './allowed.ts';
+import { ENCLAVE_IMAGES, enclaveImages, foreignImage, simulatedSidecar } from './images.ts';
+
+type Around = Pick<Invocation, 'err' | 'signal' | 'texts'>;
+/** The user's keys are not the build's business, and an outer git or make would point it at other folders. */
+const NOT_PASSED = /^(SCS_(KEYS|CHAIN_API_KEY)|KUBECONFIG|GIT_(DIR|WORK_TREE|INDEX_FILE)|MAKEFLAGS|MAKELEVEL)$/;
+const QUIET_MS = 15_000;
+
+/** The program's lines go to standard error. Throws CliError, with the sentence `otherwise` if the program fails. */
+const run = async (program: string, args: readonly string[], otherwise: string, { err, signal }: Around): Promise<void> => {
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_PASSED.test(name)));
+  const child = spawn(program, args, { env, signal, stdio: ['ignore', 'pipe', 'pipe'] });
+  const waiting = setInterval(() => err(`  ${program} is still at work`), QUIET_MS);
+  for (const input of [child.stdout, child.stderr])
+    createInterface({ input }).on('line', (line) => {
+      waiting.refresh();
+      err(`  ${line}`);
+    });
+  const started = await once(child, 'close').catch(() => false);
+  clearInterval(waiting);
+  if (signal.aborted) throw new CliError('Interrupted', 'Interrupted.');
+  if (!started) throw new CliError('RebuildFailed', `--rebuild runs ${program}, which is not on the PATH.`);
+  if (child.exitCode !== 0) throw new CliError('RebuildFailed', otherwise);
+};
+
+/** `pinned`: the images that the attested initdata allows; undefined in simulation. */
+const difference = async (
+  release: string,
+  { commit, value }: Build,
+  pinned: readonly string[] | undefined,
+): Promise<string | undefined> => {
+  if (pinned) {
+    const foreign = foreignImage(pinned, await enclaveImages(release));
+    return foreign && `the attested initdata allows ${foreign}, which commit ${commit} does not give`;
+  }
+  const { measurement } = await simulatedSidecar(release);
+  return measurement === value ? undefined : `commit ${commit} gives the measurement ${measurement}, but an enclave attested ${value}`;
+};
+
+const pinnedBy = async (hostData: string, { texts }: Around): Promise<readonly string[]> => {
+  const found = (await Promise.all(texts('initdata').map(readInitdata))).find((one) => one.hostData === hostData);
+  if (!found) throw new CliError('InitdataMissing', `Give --initdata FILE: the group's initdata whose SHA-256 is ${hostData}.`);
+  return found.images;
+};
+
+const rebuild = async (build: Build, repository: string, around: Around): Promise<string | undefined> => {
+  const commit = wholeCommit(build.commit ?? '');
+  const pinned = build.field === 'host data' ? await pinnedBy(build.value, around) : undefined;
+  const names = pinned ? ENCLAVE_IMAGES.join(' ') : ENCLAVE_IMAGES[0];
+  const folder = await mkdtemp(join(tmpdir(), 'scs-rebuild-'));
+  try {
+    around.err(`Building ${names} from commit ${commit}, in ${folder}`);
+    // A clone holds what branches and tags reach. A fetch by commit would also get a stranger's commit in a fork.
+    const clone = ['clone', '--quiet', '--no-local', '--no-checkout', '--config=core.autocrlf=false', '--', repository, folder];
+    await run('git', clone, "git can't clone the repository that --rebuild names.", around);
+    await run(
+      'git',
+      ['-C', folder, 'switch', '--quiet', '--detach', commit],
+      `No branch or tag of that repository has commit ${commit}.`,
+      around,
+    );
+    const make = ['--no-print-directory', '-C', folder, 'images', `IMAGES=${names}`, 'DIST=dist'];
+    await run('make', make, `make images fails in commit ${commit}, so nothing was compared.`, around);
+    return await difference(join(folder, 'dist'), build, pinned);
+  } finally {
+    await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+  }
+};
+
+/** undefined if each commit gives what was attested. Throws CliError where a build can't be made, which is no verdict. */
+export const rebuildProblem = async (builds: readonly Build[], repository: string, around: Around): Promise<string | undefined> => {
+  let problem = unnamed(builds);
+  for (const build of builds) problem ??= await rebuild(build, repository, around);
+  return problem;
+};

@@ -1,0 +1,64 @@
+/** The last line of `verify`: from which commit the enclaves of a task were built, and on whose word (ADR 0052). */
+import type { Genesis } from '@scs/protocol';
+import { guestOf, periodOf } from '@scs/protocol/attestation-check.ts';
+import { policyOf } from '@scs/protocol/rules/context.ts';
+import { skip, type Check } from './check.ts';
+import { subjectOf, type VerifyInput } from './subject.ts';
+
+/** The attested value that depends on the images, and the commit that the task's policy names beside it. */
+export interface Build {
+  readonly field: 'measurement' | 'host data';
+  readonly value: string;
+  readonly commit: string | undefined;
+  readonly policyVersion: number;
+}
+
+/** Of slices and aggregators, each build once. The other lines of these tasks must hold. */
+export const buildsOf = (tasks: readonly VerifyInput[]): readonly Build[] => {
+  const all = tasks.map(subjectOf).flatMap(({ bundle, record, context, genesis }) =>
+    [...bundle.evidence.slices, bundle.evidence.aggregate].map(({ evidence }): Build => {
+      const guest = guestOf(evidence.attestation, periodOf(record()));
+      if (typeof guest === 'string') throw new Error(guest);
+      const { policyVersion } = record();
+      const isSimulated = genesis.enclave.kind === 'simulated';
+      const value = isSimulated ? guest.measurement : guest.hostData;
+      const commit = policyOf(context, policyVersion).enclave.sources?.[value];
+      return { field: isSimulated ? 'measurement' : 'host data', value, commit, policyVersion };
+    }),
+  );
+  return [...new Map(all.map((build) => [`${build.value} ${build.commit}`, build])).values()];
+};
+
+export const SOURCE = 'source';
+const WOULD_PROVE = 'the enclaves that ran were built from a commit that the policy names';
+const each = (words: readonly string[]): string => [...new Set(words)].join(' and ');
+const builtFrom = (builds: readonly Build[]): string =>
+  `the enclaves that ran were built from ${each(builds.map(({ commit }) => `commit ${commit}`))}`;
+const LIMITS = {
+  simulated: "They are simulated, so this covers the sidecar's program alone, and their hosts could have run another",
+  hardware: "This covers their images, and not Kata's firmware, kernel and agent policy",
+} as const;
+
+/** A sentence if the policy names no commit for one of the builds. */
+export const unnamed = (builds: readonly Build[]): string | undefined => {
+  const values = builds.filter(({ commit }) => !commit).map(({ field, value }) => `${field} ${value}`);
+  if (values.length === 0) return undefined;
+  return `the policy names no commit for ${each(values)}. The enclaves attested what the policy allows, but nothing links that to source code`;
+};
+
+export const sourceUnknown = skip(SOURCE, 'certificate', WOULD_PROVE, 'unknown, because the proof does not hold');
+
+export const sourceNamed = (builds: readonly Build[], { policy, enclave }: Genesis): Check => {
+  const missing = unnamed(builds);
+  if (missing) return skip(SOURCE, 'certificate', WOULD_PROVE, missing);
+  const whose = builds.map(({ policyVersion: n }) => (n === policy.version ? 'the genesis' : `two masters (policy version ${n})`));
+  const proves = `${builtFrom(builds)}, on the word of ${each(whose)}; verify --rebuild checks it. ${LIMITS[enclave.kind]}`;
+  return { name: SOURCE, basis: 'certificate', proves };
+};
+
+export const sourceRebuilt = (builds: readonly Build[], { enclave }: Genesis, problem: string | undefined): Check => ({
+  name: SOURCE,
+  basis: 'recomputation',
+  proves: problem ? WOULD_PROVE : `${builtFrom(builds)}: a build on this machine gives what they attested. ${LIMITS[enclave.kind]}`,
+  problem,
+});
