@@ -55,6 +55,26 @@ const write = (value: Canonical | undefined): string => {
 /** Canonical bytes. Absent and undefined fields are the same. Throws RangeError on floats and undefined list items. */
 export const encodeCanonical = (value: unknown): Uint8Array => utf8(write(value as Canonical));
 
+const hasBackslashInKey = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && Object.entries(value).some(([key, item]) => key.includes('\\') || hasBackslashInKey(item));
+/**
+ * Once JSON.parse of Node 24 has read `{"a":1,"\\":1}`, it reads `{"a":1,"\n":1}` as the same: it compares keys that it knows with the
+ * text before unescaping. Such a wrong key always has a backslash, so then the text is read again with numbers in place of its keys.
+ */
+const parseJson = (text: string): unknown => {
+  const value: unknown = JSON.parse(text);
+  if (!text.includes('\\') || !hasBackslashInKey(value)) return value;
+  const keys: unknown[] = [];
+  const numbered = text.replaceAll(/("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g, (whole, key: string, colon?: string) =>
+    colon ? `"${keys.push(JSON.parse(key)) - 1}":` : whole,
+  );
+  return JSON.parse(numbered, (_, item: unknown): unknown =>
+    typeof item === 'object' && item !== null && !Array.isArray(item)
+      ? Object.fromEntries(Object.entries(item).map(([number, field]) => [keys[Number(number)], field]))
+      : item,
+  );
+};
+
 const revived = (text: string): string | bigint => {
   if (!text.startsWith('#')) return text;
   if (text.startsWith('##')) return text.slice(1);
@@ -81,13 +101,13 @@ const revive = (value: unknown): unknown => {
  */
 export const decodeCanonicalAs = <T>(parse: (value: unknown) => T, bytes: Uint8Array): T => {
   const text = fromUtf8(bytes);
-  const value = parse(revive(JSON.parse(text)));
+  const value = parse(revive(parseJson(text)));
   if (write(value as Canonical) !== text) throw new RangeError('not in canonical form');
   return value;
 };
 
 /** For bytes that `encodeCanonical` is known to have made, such as an entry of one's own state. */
-export const decodeOwn = (bytes: Uint8Array): unknown => revive(JSON.parse(fromUtf8(bytes)));
+export const decodeOwn = (bytes: Uint8Array): unknown => revive(parseJson(fromUtf8(bytes)));
 
 /** Inverse of `encodeCanonical`; throws RangeError or SyntaxError on anything that is not the one canonical spelling. */
 export const decodeCanonical = (bytes: Uint8Array): unknown => decodeCanonicalAs((value) => value, bytes);
