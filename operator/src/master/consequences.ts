@@ -61,7 +61,7 @@ export const consequencesOf = (o: ConsequencesOptions): Consequences => {
     ...o,
     offences: () => disk.offenceProofs(16).flatMap((stored) => equivocationIn(stored, genesisDigest, committee) ?? []),
     replacements: replacementsOf(genesis),
-    onLanded: () => reader.request(),
+    onLanded: () => reader.landed(),
     onFault: (code) => metrics.chainFault(code),
   });
   const gas = new GasWatch({

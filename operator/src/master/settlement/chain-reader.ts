@@ -49,6 +49,7 @@ export class ChainReader {
   readonly #o: ChainReaderOptions;
   #candidate: Observed | undefined;
   #asked = false;
+  #standsIn = false;
   #stir = new AbortController();
   #lastReadAt = 0;
   #economyReadAt = 0;
@@ -72,6 +73,11 @@ export class ChainReader {
     this.#asked = true;
     this.#stir.abort();
   }
+  /** This master has landed something. If it did so in the primary's place, it also reads until the log knows. */
+  landed(): void {
+    this.#standsIn = !this.#o.active();
+    this.request();
+  }
   /** Civil time of the last successful reading; 0 before the first. */
   lastReadAt(): number {
     return this.#lastReadAt;
@@ -84,7 +90,7 @@ export class ChainReader {
     const { clock, everyMs = 1_500, soonestMs = 250 } = this.#o;
     while (!signal.aborted) {
       this.#lastTurnAt = clock.now();
-      if (this.#o.active() && !this.#candidate) await this.#read();
+      if ((this.#standsIn || this.#o.active()) && !this.#candidate) await this.#read();
       await clock.sleep(soonestMs, signal);
       if (this.#stir.signal.aborted) this.#stir = new AbortController();
       if (!this.#asked) await clock.sleep(everyMs - soonestMs, AbortSignal.any([signal, this.#stir.signal]));
@@ -102,6 +108,7 @@ export class ChainReader {
       this.#lastReadAt = clock.now();
       this.#candidate = this.#worthTelling(state(), reading, settled, asked, economy);
       if (this.#candidate) this.#o.onReading();
+      else if (!this.#asked) this.#standsIn = false;
     } catch (thrown) {
       logger.warn(errorFields(thrown), 'the chain could not be read');
     }

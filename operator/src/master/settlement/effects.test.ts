@@ -65,20 +65,22 @@ const processOn = (world: World, chain: SimulatedChain, change: { primary?: bool
   };
   return { effects, turns, faults };
 };
-/** What a reader would tell the log of the chain, decided. */
-const observe = async (world: World, chain: SimulatedChain): Promise<void> => {
-  const clock = fakeClock(world.time);
-  const reader = new ChainReader({
+const readerOn = (world: World, chain: SimulatedChain, clock: ReturnType<typeof fakeClock>, active = true): ChainReader =>
+  new ChainReader({
     chain,
     genesis: world.genesis,
     accounts: [actorKey('roastery').address],
     state: () => world.state,
-    active: () => true,
+    active: () => active,
     maxAgeMs: () => genesis.policy.settlement.maxEscrowAgeMs,
     clock,
     logger: silent,
     onReading: () => {},
   });
+/** What a reader would tell the log of the chain, decided. */
+const observe = async (world: World, chain: SimulatedChain): Promise<void> => {
+  const clock = fakeClock(world.time);
+  const reader = readerOn(world, chain, clock);
   reader.request();
   const over = new AbortController();
   const running = reader.run(over.signal);
@@ -132,6 +134,32 @@ describe('the way of a leaf', () => {
     expect(chain.economyOutside.landed()).toEqual(before);
     await turns(3);
     expect(chain.economyOutside.landed()).toEqual(expect.arrayContaining([...leavesOfTwoEpochs, ...before]));
+  });
+
+  test("N7: who lands in the primary's place reads the chain until the log knows, and no longer", async () => {
+    const { world, chain } = await busyWorld();
+    await processOn(world, chain, { primary: false }).turns(4);
+    chain.advance(BigInt(EPOCH));
+    const [clock, over] = [fakeClock(world.time), new AbortController()];
+    const reader = readerOn(world, chain, clock, false);
+    const turn = async (): Promise<void> => {
+      for (const _ of ['soonest', 'rest']) {
+        clock.advance(1_500);
+        await clock.untilSleeping();
+      }
+    };
+    reader.landed();
+    const running = reader.run(over.signal);
+    await clock.untilSleeping();
+    world.block(reader.candidate()!);
+    expect(world.state.must('settlement', 'node-rewards-1').state).toBe('finalized');
+    reader.drop();
+    await turn();
+    const last = reader.lastReadAt();
+    await turn();
+    expect([reader.candidate(), reader.lastReadAt()]).toEqual([undefined, last]);
+    over.abort();
+    await running;
   });
 
   test('P4: whatever fails before or after its effect, and whoever takes over, all lands once', () =>
