@@ -7,12 +7,13 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['vault/src/{crash,main,store/revocation-race,store/budget-walk,store/ledger}.test.ts', 600],
   // Real databases, processes and servers; a fresh machine fetches some of them first.
   ['{vault,executor,test,charts}/**', 180],
-  ['enclave-sidecar/src/{enclave,masked-sum}.test.ts', 60],
+  ['enclave-sidecar/src/{enclave,masked-sum,review}.test.ts', 60],
   ['proto/src/{connection,masters-*}.test.ts', 60],
   ['operator/src/master/{api,log,settlement}/**', 60],
-  ['cli/{build,src/verify/*}.test.ts', 60],
+  ['cli/{build,src/source/*,src/verify/*}.test.ts', 60],
   // Statistics, and properties over many generated cases.
   ['protocol/src/{noise,attestation-check,hardware/*,mechanisms/*,programs/sandbox}.test.ts', 120],
+  ['protocol/src/rules/{challenges,replacement,replenishment}.test.ts', 60],
   ['protocol/src/rules/{apply,budget-walk,compute,earlier-versions,hostile,mask-set,places,properties,training,vault-part}.test.ts', 120],
 ];
 

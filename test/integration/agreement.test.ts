@@ -94,7 +94,7 @@ test('N1, T2: a query goes through; its certificates are those that everybody ch
 test('N7: the master that does the effects goes in the middle of a task, and comes back', async () => {
   await submit('one');
   await untilState('one', 'awaiting_settlement');
-  const gone = group.holder()!;
+  const gone = await until('a primary', () => group.holder());
   await group.stopMaster(gone);
   await settled('one');
   await group.startMaster(gone);
@@ -108,6 +108,7 @@ test('two masters go and come back: what was begun ends', async () => {
   await group.startMaster(a);
   await group.startMaster(b);
   await settled('two');
+  expect(await provable('two')).toBe(true);
 });
 
 test('N9: the chain is away for a while: nothing is decided, nothing is lost, and work goes on by itself', async () => {

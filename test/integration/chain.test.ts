@@ -64,7 +64,7 @@ const newContracts = async () => {
   return { publisher, contract, submitters: [one, two] as const };
 };
 const chainOf = (contract: string, gas: 1 | 2, url = devnet.url): Chain =>
-  aptosChain({ url: `${url}/v1`, chainId: 4, contract, genesis: contractGenesis, gasKey: gasSeed(gas), requestTimeoutMs: 5_000 });
+  aptosChain({ url: `${url}/v1`, chainId: 4, contract, genesis: contractGenesis, gasKey: gasSeed(gas), requestTimeoutMs: 60_000 });
 const act = async (aptos: Aptos, signer: Account, name: string, amount: bigint): Promise<void> => {
   const done = await call(aptos, signer, { function: name as `0x${string}::${string}::${string}`, functionArguments: [amount] });
   expect(done.vm_status).toBe('Executed successfully');

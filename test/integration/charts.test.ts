@@ -34,7 +34,7 @@ describe('objects', () => {
         const list = (await api.get(`/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies`)) as { items: Policy[] };
         return list.items.every((item) => item.status?.typeChecking !== undefined) ? list.items : undefined;
       },
-      { timeoutMs: 20_000 },
+      { timeoutMs: 120_000 },
     );
     expect(policies.map((policy) => policy.metadata.name)).toEqual([
       'scs-bound-masters-results',

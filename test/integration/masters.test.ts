@@ -74,7 +74,7 @@ describe('one query', () => {
   test('T2, N1: goes through every state to completed although its proposer stops on the way; status, events, result and proof are there', async () => {
     await submit(aTask().named('coffee'));
     await untilState('coffee', 'awaiting_settlement');
-    const gone = group.holder()!;
+    const gone = await until('a primary', () => group.holder());
     await group.stopMaster(gone);
     const task = await untilState('coffee', 'completed');
     await group.startMaster(gone);
@@ -111,13 +111,14 @@ describe('one query', () => {
     ]);
     expect(decodeCanonical(utf8(files.data!['evidence.json']!))).toMatchObject({ aggregate: {}, slices: [{}, {}, {}] });
     expect(files.metadata.ownerReferences?.[0]?.uid).toBe(task.metadata.uid);
-    const events = await group.admin.list<KubeObject & { reason?: string; regarding?: { name?: string } }>(
-      { group: 'events.k8s.io', version: 'v1', plural: 'events', kind: 'Event', namespaced: true },
-      { namespace: 'roastery' },
-    );
-    expect(events.items.filter((e) => e.regarding?.name === 'coffee').map((e) => e.reason)).toEqual(
-      expect.arrayContaining(['Accepted', 'Dispatched', 'AwaitingSettlement', 'Completed']),
-    );
+    const events = () =>
+      group.admin.list<KubeObject & { reason?: string; regarding?: { name?: string } }>(
+        { group: 'events.k8s.io', version: 'v1', plural: 'events', kind: 'Event', namespaced: true },
+        { namespace: 'roastery' },
+      );
+    await expect
+      .poll(async () => (await events()).items.filter((e) => e.regarding?.name === 'coffee').map((e) => e.reason))
+      .toEqual(expect.arrayContaining(['Accepted', 'Dispatched', 'AwaitingSettlement', 'Completed']));
   });
 
   test('T7, B2: no master has it in memory now, and an enterprise that asks later gets its certified record', async () => {

@@ -107,6 +107,8 @@ beforeAll(async () => {
   await group.stopMaster(proposer);
   await group.startMaster(proposer);
   await Promise.all(['tea', 'few', 'own'].map(untilStopped));
+  // A parent's status may be written before that of its round.
+  await until('each Task shows its outcome', async () => (await tasks()).every(({ status }) => status?.result ?? status?.reason));
 });
 afterAll(async () => {
   for (const stop of stops.toReversed()) await stop();

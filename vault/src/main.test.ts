@@ -2,7 +2,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -12,6 +11,7 @@ import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { grpcClient, VaultNode, type GrpcClient } from '@scs/proto';
 import { createAuthority, issue, type TlsIdentity } from '@scs/proto/authority.ts';
 import { authoritiesOf, clientCredentials, enterpriseIdentity } from '@scs/proto/tls.ts';
+import { freePort } from '@scs/proto/testing/ports.ts';
 import { httpfsExtension } from '../scripts/fetch-httpfs.ts';
 import { Moto, REGION } from './testing/moto.ts';
 import { manifestOf } from './testing/a-group.ts';
@@ -27,13 +27,6 @@ let tls: Record<string, TlsIdentity>;
 let environment: Record<string, string>;
 const running: ChildProcess[] = [];
 
-const freePort = async (): Promise<number> => {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  return typeof address === 'object' && address ? address.port : 0;
-};
 const identitiesOf = async (names: readonly string[]) => {
   const made: Record<string, TlsIdentity> = {};
   const authorities: Record<string, string> = {};

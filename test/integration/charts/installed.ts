@@ -8,6 +8,7 @@ import { type Api, apiOf } from '../../cluster/api.ts';
 import { type ControlPlane, startControlPlane } from '../../cluster/control-plane.ts';
 import { readAccess } from '../../cluster/kubeconfig.ts';
 import { type Kubectl, kubectlOf } from '../../cluster/kubectl.ts';
+import { untilStamped } from '../crds/stamped.ts';
 import { type Helm, openHelm, type Rendered } from './helm.ts';
 
 export const scp = 'scp.symphony.foundation';
@@ -58,6 +59,7 @@ export const installCharts = async (name: string, genesis: Genesis = aGenesis())
       ...(await Promise.all(enterprises.map((each) => helm.installed('agent', each, plane.kubeconfig)))).flat(),
     ];
     await kubectl('create', 'rolebinding', 'submitters', '-n', SUBMITTERS, '--clusterrole=scs-submitter', '--group=submitters');
+    await untilStamped(clusterOf(plane.user('probe', ['submitters'])), SUBMITTERS);
     return { plane, cluster, api, kubectl, helm, rendered, stop };
   } catch (error) {
     await stop();

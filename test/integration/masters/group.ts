@@ -35,6 +35,7 @@ import { type Master, startMaster } from '@scs/operator/master/master.ts';
 import { simulatedChain, type SimulatedChain } from '@scs/operator/master/settlement/testing/simulated-chain.ts';
 import { type ControlPlane, startControlPlane } from '../../cluster/control-plane.ts';
 import { freePorts } from '../../cluster/ports.ts';
+import { untilStamped } from '../crds/stamped.ts';
 import { stampPolicies } from './policies.ts';
 
 const YEARS = 1;
@@ -47,7 +48,8 @@ const fastPolicy = (clockBoundMs: number, epochMs: number): Genesis['policy'] =>
     ...policy,
     epoch: { lengthMs: epochMs },
     windows: { ...policy.windows, challengeMs: 20 * clockBoundMs, clockBoundMs },
-    settlement: { ...policy.settlement, maxDelayMs: 3_000 },
+    // The simulated chain's clock stands still, so one reading of the escrows must last for a whole file.
+    settlement: { ...policy.settlement, maxDelayMs: 3_000, maxEscrowAgeMs: 3_000_000 },
   };
 };
 
@@ -123,6 +125,7 @@ export class Group {
       await group.admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
     await group.untilServed();
     for (const { object, kind } of stampPolicies) await group.admin.apply(object, { kind });
+    await untilStamped(group.admin, 'roastery');
     return group;
   }
 

@@ -72,6 +72,8 @@ const stateOf = (store: VaultStore) =>
     journal: await sql.rows('SELECT sequence, head FROM journal ORDER BY sequence'),
   }));
 const people = ['ann', 'bob', 'cem'];
+/** Long enough not to occur in sealed bytes by chance. */
+const [SUBJECT, TASK] = ['a-subject-by-name', 'a-task-by-name'];
 const copied = (store: VaultStore, to: string): Promise<void> =>
   stop(store).then(() => cp(join(folder, 'a'), join(folder, to), { recursive: true }));
 /** Charges, consents and an erasure that a backup made before them lacks. */
@@ -173,15 +175,15 @@ describe('in a bucket', () => {
 
   test('B8: an object that is not what was stored is refused; so is a bucket that is away, or emptied', async () => {
     const store = await start('a');
-    await fill(store, people.map(bought), people.map(granted));
-    await store.reserve(ask('t1'));
+    await fill(store, [bought(SUBJECT)], [granted(SUBJECT)]);
+    await store.reserve(ask(TASK));
     const { keys } = store;
     await copied(store, 'behind');
     const bucket = new S3Bucket({ bucket: `journal-${buckets}`, prefix: 'a-vault/', region: REGION, endpoint: moto.endpoint }, access);
     const names: string[] = [];
     for await (const { name } of bucket.list('journal/')) names.push(name);
     const bytes = await bucket.get(names.at(-1)!, 10_000);
-    for (const word of ['t1', 'ann', 'marketing']) expect(Buffer.from(bytes).includes(word)).toBe(false);
+    for (const word of [TASK, SUBJECT, 'marketing']) expect(Buffer.from(bytes).includes(word)).toBe(false);
     await bucket.put(names.at(-1)!, [bytes.with(100, bytes[100]! ^ 1)]);
     const read = async (): Promise<void> => {
       for await (const { sequence } of copyOf(keys).read(0n)) expect(sequence).toBeGreaterThan(0n);
@@ -293,14 +295,14 @@ test('B8: with the journal lost, nothing opens until its operator says so; then 
 
 test('B8: the copy is sealed: no subject, task or usage in it; altered, cut or of another Vault, it is refused', async () => {
   const store = await start('a');
-  await fill(store, people.map(bought), people.map(granted));
-  await store.reserve(ask('a-task-by-name'));
+  await fill(store, [bought(SUBJECT)], [granted(SUBJECT)]);
+  await store.reserve(ask(TASK));
   const { keys } = store;
   await copied(store, 'behind');
   const [name] = await readdir(join(folder, 'copy'));
   const path = join(folder, 'copy', name!);
   const bytes = await readFile(path);
-  for (const word of ['ann', 'a-task-by-name', 'marketing', 'granted', DOMAIN]) expect(bytes.includes(word)).toBe(false);
+  for (const word of [SUBJECT, TASK, 'marketing', 'granted', DOMAIN]) expect(bytes.includes(word)).toBe(false);
   const all = async (copy: JournalCopy): Promise<number> => {
     let entries = 0;
     for await (const { sequence } of copy.read(0n)) entries = Number(sequence);

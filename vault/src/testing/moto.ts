@@ -2,12 +2,12 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { CreateKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
+import { freePort } from '@scs/proto/testing/ports.ts';
 import { clientSettings, type CloudAccess } from '../cloud/aws.ts';
 
 const MOTO = 'moto[server,s3,kms]==5.2.1';
@@ -34,13 +34,6 @@ const motoPath = async (): Promise<string | undefined> => {
     await rm(partial, { recursive: true });
   });
   return folder;
-};
-const freePort = async (): Promise<number> => {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  return typeof address === 'object' && address ? address.port : 0;
 };
 
 export const REGION = 'eu-central-1';

@@ -1,0 +1,4 @@
+/** Runs before each test file: a property without a seed of its own tries the same cases in every run. SCS_SEED chooses others. */
+import fc from 'fast-check';
+
+fc.configureGlobal({ seed: Number(process.env['SCS_SEED'] ?? 1) });
