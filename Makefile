@@ -49,6 +49,15 @@ bench: node_modules ## Figures beside their baselines, into docs/benchmarks.md
 plugin: node_modules ## The kubectl plugin as one file, in cli/build
 	@node cli/build.ts
 
+DIST ?= dist
+.PHONY: release images release-test
+release: node_modules ## Plugin, charts, images, bill of materials and provenance, into dist (docs/releases.md)
+	@node release/main.ts all --out "$(DIST)" $(if $(URL),--url "$(URL)") $(if $(KEY),--key "$(KEY)")
+images: node_modules ## The images alone, or those in IMAGES, into dist/images
+	@node release/main.ts images --out "$(DIST)" $(IMAGES)
+release-test: release ## Build the last commit twice and compare, then follow docs/install.md on a fresh cluster
+	@node test/release/main.ts "$(DIST)"
+
 .PHONY: devnet
 devnet: node_modules ## The embedded Aptos-compatible devnet alone, on 127.0.0.1:8080
 	@node contracts/devnet/main.ts --indexer

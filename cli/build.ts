@@ -4,7 +4,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { build } from 'esbuild';
+import { build, type Metafile } from 'esbuild';
 import { leanBundle } from './lean-bundle.ts';
 import { builtPage } from './page-files.ts';
 
@@ -19,27 +19,34 @@ if (scsMajor < 22 || (scsMajor === 22 && scsMinor < 15)) {
   process.exit(69);
 }`;
 
-/**
- * `interpreter`: absolute path of a Node for its first line, where that of the PATH may be too old; left to the PATH when the
- * path can't stand in a first line (spaces, or too long for the kernel). Returns `file`.
- */
-export const buildPlugin = async (file: string, interpreter?: string): Promise<string> => {
-  const { outputFiles } = await build({
+/** The plugin's code without its first line. A single executable takes CommonJS only, and brings its own Node. */
+export const bundlePlugin = async (format: 'esm' | 'cjs'): Promise<{ code: string; metafile: Metafile }> => {
+  const { outputFiles, metafile } = await build({
     absWorkingDir: repository,
     entryPoints: ['cli/src/main.ts'],
     write: false,
     bundle: true,
     platform: 'node',
-    format: 'esm',
+    format,
+    metafile: true,
     target: 'node22',
     logLevel: 'error',
+    logOverride: { 'empty-import-meta': 'error' },
     legalComments: 'none',
     plugins: [builtPage, leanBundle],
-    banner: { js: prelude },
+    banner: { js: format === 'esm' ? prelude : '' },
   });
-  const [, ...code] = outputFiles[0]!.text.split('\n');
+  return { code: outputFiles[0]!.text.replace(/^#!.*\n/, ''), metafile };
+};
+
+/**
+ * `interpreter`: absolute path of a Node for its first line, where that of the PATH may be too old; left to the PATH when the
+ * path can't stand in a first line (spaces, or too long for the kernel). Returns `file`.
+ */
+export const buildPlugin = async (file: string, interpreter?: string): Promise<string> => {
+  const { code } = await bundlePlugin('esm');
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, [firstLine(interpreter), ...code].join('\n'), { mode: 0o755 });
+  writeFileSync(file, `${firstLine(interpreter)}\n${code}`, { mode: 0o755 });
   return file;
 };
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { build, type Plugin } from 'esbuild';
+import { build, type Metafile, type Plugin } from 'esbuild';
 
 /** The sections of docs/troubleshooting.md, by reason. */
 const runbooks = (): string => {
@@ -10,20 +10,27 @@ const runbooks = (): string => {
   return JSON.stringify(sections.map((section) => /^(\w+)\n(.+)/s.exec(section.trim())?.slice(1)).filter(Boolean));
 };
 
-/** Each file's name, and its gzip in base64. */
-export const pageFiles = async (): Promise<(readonly [string, string])[]> => {
-  const { outputFiles } = await build({
+const bundlePage = () =>
+  build({
     absWorkingDir: join(import.meta.dirname, 'page'),
     entryPoints: ['index.html', 'icon.svg', 'main.tsx', 'style.css'],
     loader: { '.html': 'copy', '.svg': 'copy' },
     outdir: 'build',
     write: false,
+    metafile: true,
     bundle: true,
     splitting: true,
     minify: true,
     format: 'esm',
     logLevel: 'error',
   });
+
+/** What went into the page, by paths from cli/page. */
+export const pageInputs = async (): Promise<Metafile> => (await bundlePage()).metafile;
+
+/** Each file's name, and its gzip in base64. */
+export const pageFiles = async (): Promise<(readonly [string, string])[]> => {
+  const { outputFiles } = await bundlePage();
   const files = [...outputFiles, { path: 'runbooks.json', text: runbooks() }];
   return files.map(({ path, text }) => [basename(path), gzipSync(text, { level: 9 }).toString('base64')]);
 };

@@ -73,7 +73,7 @@ export const setUp = async (input: {
 };
 
 const required = (value: string | undefined, name: string): string => {
-  if (value === undefined) throw new Error(`--${name} is required. The head of contracts/set-up.ts has an example.`);
+  if (value === undefined) throw new Error(`--${name} is required. docs/install.md has an example.`);
   return value;
 };
 

@@ -1,6 +1,6 @@
 /**
  * Our images, for the embedded cluster (test/cluster/images.ts builds them without Docker) and for the Dockerfiles beside this
- * file, which hold the same. Production images carry no non-free code; `scs-devnet` is for development and tests only.
+ * file, which hold the same. Production images carry no Move VM; `scs-devnet` is for development and tests only.
  */
 import { join } from 'node:path';
 import { mkdirSync, readdirSync } from 'node:fs';

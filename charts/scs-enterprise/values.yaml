@@ -32,6 +32,8 @@ tolerations: []
 priorityClassName: ""
 
 image:
+  # Registry and path, such as registry.example/scs. It is put before each image below that has no slash.
+  registry: ""
   # Image of the agent, by digest in production.
   # @schema {minLength: 1}
   agent: scs-agent:0.1.0

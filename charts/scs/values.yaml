@@ -23,6 +23,8 @@ tolerations: []
 priorityClassName: ""
 
 image:
+  # Registry and path, such as registry.example/scs. It is put before each image below that has no slash.
+  registry: ""
   # Image of the masters, by digest in production.
   # @schema {minLength: 1}
   master: scs-master:0.1.0
@@ -45,7 +47,7 @@ chain:
   # Address of the Move module `order`, which orders the masters' log; empty: that of the contracts.
   # @schema {pattern: "^(0x[0-9a-f]{64})?$"}
   register: ""
-  # Name of a Secret with the fullnode's API key under `apiKey`, or with chain.urls under `apiKey-0`, `apiKey-1` and `apiKey-2`; empty: none is sent. A master with two nodes takes two keys with a comma between them.
+  # Name of a Secret with the fullnode's API key under `apiKey`, or with chain.urls under `apiKey-0`, `apiKey-1` and `apiKey-2`; empty: none is sent. A master with two nodes takes two keys with a comma between them. A single key goes to the first node's host alone.
   # @schema {maxLength: 253}
   apiKeySecret: ""
 

@@ -28,7 +28,9 @@ const ask = async (question: string): Promise<string> => {
   for await (const answer of terminal) return answer;
   return '';
 };
-const exitCode = await run(process.argv.slice(2), {
+// A single executable can't await at the top level. A command that never comes to its end has failed.
+process.exitCode = 1;
+void run(process.argv.slice(2), {
   out: (line) => void process.stdout.write(`${line}\n`),
   outBytes: (bytes) => {
     if (process.stdout.isTTY) throw new UsageError('This output is binary. Send it into a file: add > FILE.');
@@ -40,8 +42,8 @@ const exitCode = await run(process.argv.slice(2), {
   signal: abort.signal,
   input: async () => decodeText(await buffer(process.stdin), 'standard input'),
   ...(isatty(0) ? { ask } : { piped: () => process.stdin }),
+}).then((exitCode) => {
+  // A call that was cut off may still hold its socket: an interrupted process doesn't wait for it.
+  if (abort.signal.aborted) process.exit(130);
+  process.exitCode = exitCode;
 });
-
-// A call that was cut off may still hold its socket: an interrupted process doesn't wait for it.
-if (abort.signal.aborted) process.exit(130);
-process.exitCode = exitCode;

@@ -1,8 +1,10 @@
 import { createRequire } from 'node:module';
-import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
 import { build as bundle, type Plugin } from 'esbuild';
 import { leanBundle } from '../../cli/lean-bundle.ts';
+import { bundledPackages, legalFiles } from '../../images/components.ts';
+import { runtimeFiles } from '../../images/system.ts';
 import { librariesOf } from './libraries.ts';
 import { pauseImage } from './node-config.ts';
 import { type Image, storeImage, storeLayer } from './oci.ts';
@@ -59,13 +61,14 @@ const replacing = (instead: Readonly<Record<string, string>>): Plugin => {
   };
 };
 
-/** The program of an image in one file of JavaScript. Throws with the bundler's messages. */
-export const bundleProgram = async (spec: ImageSpec): Promise<Buffer> => {
+/** A program in one file of JavaScript, and the folders of the packages in it. Throws with the bundler's messages. */
+export const bundleWithPackages = async (spec: ImageSpec): Promise<{ program: Buffer; packages: string[] }> => {
   const result = await bundle({
     absWorkingDir: repository,
     entryPoints: [spec.entry],
     outfile: 'main.mjs',
     write: false,
+    metafile: true,
     bundle: true,
     platform: 'node',
     format: 'esm',
@@ -83,8 +86,10 @@ export const bundleProgram = async (spec: ImageSpec): Promise<Buffer> => {
   });
   const [output] = result.outputFiles;
   if (output === undefined) throw new Error(`nothing came out of bundling ${spec.entry}`);
-  return Buffer.from(output.contents);
+  return { program: Buffer.from(output.contents), packages: bundledPackages(result.metafile) };
 };
+
+export const bundleProgram = async (spec: ImageSpec): Promise<Buffer> => (await bundleWithPackages(spec)).program;
 
 /** The folder of an installed package, wherever npm put it. */
 const packageFolder = (name: string): string => {
@@ -119,53 +124,40 @@ export const packageEntries = (item: string | { name: string; only: RegExp }): E
 
 const isBinary = (entry: Entry): entry is Entry & { file: string } => 'file' in entry && /\.(node|so)(\.\d+)*$/.test(entry.path);
 
-const nodeBinary = (): string => {
-  const local = join(packageFolder(`node-linux-${process.arch}`), 'bin', 'node');
-  return existsSync(local) ? local : process.execPath;
-};
-
-const certificateBundles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/cert.pem'];
-
 const text = (path: string, content: string): Entry => ({ path, mode: 0o644, bytes: Buffer.from(content) });
 
-const systemFiles = (): Entry[] => {
-  const certificates = certificateBundles.find((file) => existsSync(file));
-  return [
-    text('etc/passwd', `root:x:0:0:root:/:/sbin/nologin\nscs:x:${userId}:${userId}:scs:/home/scs:/sbin/nologin\n`),
-    text('etc/group', `root:x:0:\nscs:x:${userId}:\n`),
-    text('etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n'),
-    { path: 'tmp', mode: 0o1777, folder: true },
-    { path: 'home/scs', mode: 0o755, owner: userId, folder: true },
-    ...(certificates === undefined ? [] : [text('etc/ssl/certs/ca-certificates.crt', readFileSync(certificates, 'utf8'))]),
-  ];
-};
+const systemFiles = (): Entry[] => [
+  text('etc/passwd', `root:x:0:0:root:/:/sbin/nologin\nscs:x:${userId}:${userId}:scs:/home/scs:/sbin/nologin\n`),
+  text('etc/group', `root:x:0:\nscs:x:${userId}:\n`),
+  text('etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n'),
+  { path: 'tmp', mode: 0o1777, folder: true },
+  { path: 'home/scs', mode: 0o755, owner: userId, folder: true },
+];
 
-const nodeLayer = async (): Promise<Entry[]> => {
-  const node = nodeBinary();
-  return [...systemFiles(), { path: 'usr/local/bin/node', mode: 0o755, file: realpathSync(node) }, ...(await librariesOf([node]))];
-};
+const nodeLayer = async (): Promise<Entry[]> => [...systemFiles(), ...(await runtimeFiles())];
 
-/** Builds one of our images into the store of the cache. The same sources on the same machine give the same digest. */
-export const buildImage = async (spec: ImageSpec): Promise<Image> => {
+/** Builds one of our images into the store of the cache, and names the folders of its npm packages. The same sources give the same digest. */
+export const buildImage = async (spec: ImageSpec): Promise<Image & { packages: readonly string[] }> => {
   const base = await nodeLayer();
-  const packages = (spec.packages ?? []).flatMap(packageEntries);
-  const inBase = new Set(base.map(({ path }) => path));
+  const bundled = await bundleWithPackages(spec);
+  const copied = spec.packages ?? [];
+  const packages = [...bundled.packages, ...copied.map((item) => relative(repository, packageFolder(packageName(item))))];
   const extra = (spec.files ?? []).map((file): Entry => {
     const path = file.path.replace(/^\/+/, '');
     if ('text' in file) return { path, mode: 0o644, bytes: Buffer.from(file.text) };
     const source = resolve(repository, file.source);
     return { path, mode: statSync(source).mode & 0o111 ? 0o755 : 0o644, file: source };
   });
-  const needed = await librariesOf([...packages, ...extra].filter(isBinary).map(({ file }) => file));
   // Libraries have a layer of their own: they seldom change, programs often.
-  const native = [...packages, ...extra.filter(isBinary), ...needed.filter(({ path }) => !inBase.has(path))];
+  const native = [...copied.flatMap(packageEntries), ...extra.filter(isBinary)];
   const app: Entry[] = [
-    { path: 'app/main.mjs', mode: 0o644, bytes: await bundleProgram(spec) },
+    { path: 'app/main.mjs', mode: 0o644, bytes: bundled.program },
+    ...legalFiles('app/', packages).filter(({ path }) => !extra.some((entry) => entry.path === path)),
     ...extra.filter((entry) => !isBinary(entry)),
     ...(spec.folders ?? []).map((folder): Entry => ({ path: folder.replace(/^\/+/, ''), mode: 0o755, owner: userId, folder: true })),
   ];
   const layers = [base, ...(native.length > 0 ? [native] : []), app].map((entries) => storeLayer(entries));
-  return storeImage(
+  const image = storeImage(
     spec.ref ?? `scs.local/${spec.name}:dev`,
     {
       entrypoint: ['/usr/local/bin/node', '/app/main.mjs'],
@@ -174,6 +166,7 @@ export const buildImage = async (spec: ImageSpec): Promise<Image> => {
     },
     layers,
   );
+  return { ...image, packages };
 };
 
 /** An image of one program of this machine and its libraries. */

@@ -8,14 +8,21 @@ import { complete, type Entry, tarOf } from './tar.ts';
 export type Descriptor = { mediaType: string; digest: string; size: number };
 
 /** An image in the store: enough to write it out as an OCI archive. */
-export type Image = { ref: string; digest: string; manifest: Descriptor; blobs: readonly Descriptor[] };
+export type Image = {
+  ref: string;
+  digest: string;
+  manifest: Descriptor;
+  blobs: readonly Descriptor[];
+  /** For an archive's index, and so outside of the digest. */
+  annotations?: Readonly<Record<string, string>>;
+};
 
 const layerType = 'application/vnd.oci.image.layer.v1.tar';
 const configType = 'application/vnd.oci.image.config.v1+json';
 const manifestType = 'application/vnd.oci.image.manifest.v1+json';
 
 const storeFolder = (): string => join(cacheFolder(), 'images');
-const blobFile = (digest: string): string => join(storeFolder(), 'blobs', digest.replace(':', '-'));
+export const blobFile = (digest: string): string => join(storeFolder(), 'blobs', digest.replace(':', '-'));
 
 const sha256 = (bytes: Buffer | string): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
@@ -122,9 +129,13 @@ export const archiveEntries = (images: readonly Image[], present: ReadonlySet<st
   const index = {
     schemaVersion: 2,
     mediaType: 'application/vnd.oci.image.index.v1+json',
-    manifests: images.map(({ ref, manifest }) => ({
+    manifests: images.map(({ ref, manifest, annotations }) => ({
       ...manifest,
-      annotations: { 'io.containerd.image.name': ref, 'org.opencontainers.image.ref.name': ref.slice(ref.lastIndexOf(':') + 1) },
+      annotations: {
+        'io.containerd.image.name': ref,
+        'org.opencontainers.image.ref.name': ref.slice(ref.lastIndexOf(':') + 1),
+        ...annotations,
+      },
     })),
   };
   return complete([

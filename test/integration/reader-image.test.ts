@@ -1,5 +1,5 @@
 /** The reader's image has all that it needs, and no other image pays for it. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { request, type IncomingMessage } from 'node:http';
@@ -11,16 +11,39 @@ import { aMadeUpReceipt } from '../../executor/src/testing/made-up-receipts.ts';
 import { pdfOf } from '../../executor/src/testing/receipt-pictures.ts';
 import { layOut } from '../../images/lay-out.ts';
 import { imageSpec } from '../../images/specs.ts';
-import { bundleProgram } from '../cluster/images.ts';
+import { buildImage, bundleProgram, type ImageSpec } from '../cluster/images.ts';
+import { blobFile } from '../cluster/oci.ts';
 
-test("the image's files read receipts without a network, and leave nothing behind", async () => {
+/** Each fills a folder, and says what `unshare` runs there. The first has no /proc, of which ONNX Runtime warns. */
+const ways = {
+  "the image's layers, as the root folder,": async (spec: ImageSpec, folder: string) => {
+    const layers = (await buildImage(spec)).blobs.filter(({ mediaType }) => mediaType.endsWith('.tar'));
+    for (const { digest } of layers) execFileSync('tar', ['-xf', blobFile(digest), '--no-same-owner', '-C', folder]);
+    return [`--root=${folder}`, '/usr/local/bin/node'];
+  },
+  "the Dockerfile's files": async (spec: ImageSpec, folder: string) => {
+    await layOut(spec, folder);
+    return [process.execPath];
+  },
+};
+
+test.each(Object.entries(ways))('%s read receipts without a network, and leave nothing behind', async (_, fill) => {
   const folder = mkdtempSync(join(tmpdir(), 'reader-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  await layOut(await imageSpec('scs-reader'), folder);
+  const command = await fill(await imageSpec('scs-reader'), folder);
+  const files = () => readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted();
+  const before = files();
   const socketPath = join(folder, 'reader.sock');
-  const env = { PATH: process.env['PATH'], HOME: folder, TMPDIR: folder, SCS_SOCKET: socketPath, SCS_MODELS: 'app/models' };
+  const inside = command.includes(`--root=${folder}`) ? '/' : folder;
+  const env = {
+    PATH: process.env['PATH'],
+    HOME: inside,
+    TMPDIR: inside,
+    SCS_SOCKET: join(inside, 'reader.sock'),
+    SCS_MODELS: 'app/models',
+  };
   const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-  const child = spawn('unshare', [...user, '--net', process.execPath, 'app/main.mjs'], {
+  const child = spawn('unshare', [...user, '--net', ...command, 'app/main.mjs'], {
     cwd: folder,
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -33,7 +56,7 @@ test("the image's files read receipts without a network, and leave nothing behin
     const [response] = (await once(request({ socketPath, method: 'POST' }).end(file), 'response')) as [IncomingMessage];
     expect(await json(response)).toMatchObject({ total: { value: truth.total } });
   }
-  expect(readdirSync(folder)).toEqual(['app', 'reader.sock']);
+  expect(files()).toEqual([...before, 'reader.sock'].toSorted());
 });
 
 test("the executor's program has nothing of the reader", async () =>

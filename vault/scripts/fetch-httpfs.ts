@@ -10,6 +10,8 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 export const HTTPFS_VERSION = '1.5.5';
+/** Of the extension for Linux on x64. A release refuses another. */
+export const HTTPFS_SHA256 = '887c392b1e49128d11667c81e3698d8b00dfdeb456771acf66d05a0f74f7b7d8';
 const FILE = 'httpfs.duckdb_extension';
 
 const cacheFolder = (): string =>

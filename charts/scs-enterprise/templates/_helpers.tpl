@@ -37,3 +37,10 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 {{- toJson $set }}
 {{- end -}}
+
+{{/* The full name of an image, from a list of the root and the image's key in the values. */}}
+{{- define "scs-enterprise.image" -}}
+{{- $images := (first .).Values.image -}}
+{{- $name := get $images (last .) -}}
+{{- if and $images.registry (not (contains "/" $name)) }}{{ trimSuffix "/" $images.registry }}/{{ end }}{{ $name }}
+{{- end -}}

@@ -114,7 +114,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: agent
-          image: {{ .Values.image.agent }}
+          image: {{ include "scs-enterprise.image" (list . "agent") }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
             - { name: SCS_NAMESPACE, value: {{ .Release.Namespace | quote }} }
@@ -122,11 +122,11 @@ spec:
             - { name: SCS_KEYS, value: /etc/scs/keys }
             - { name: SCS_TLS, value: /etc/scs/tls }
             - { name: SCS_MASTERS, value: {{ join "," .Values.masters | quote }} }
-            - { name: SCS_IMAGE_VAULT, value: {{ .Values.image.vault | quote }} }
-            - { name: SCS_IMAGE_SIDECAR, value: {{ .Values.image.sidecar | quote }} }
-            - { name: SCS_IMAGE_EXECUTOR, value: {{ .Values.image.executor | quote }} }
-            {{- with .Values.image.reader }}
-            - { name: SCS_IMAGE_READER, value: {{ . | quote }} }
+            - { name: SCS_IMAGE_VAULT, value: {{ include "scs-enterprise.image" (list . "vault") | quote }} }
+            - { name: SCS_IMAGE_SIDECAR, value: {{ include "scs-enterprise.image" (list . "sidecar") | quote }} }
+            - { name: SCS_IMAGE_EXECUTOR, value: {{ include "scs-enterprise.image" (list . "executor") | quote }} }
+            {{- if .Values.image.reader }}
+            - { name: SCS_IMAGE_READER, value: {{ include "scs-enterprise.image" (list . "reader") | quote }} }
             {{- end }}
             - { name: SCS_IMAGE_PULL_POLICY, value: {{ .Values.image.pullPolicy | quote }} }
             - { name: SCS_RUNTIME_CLASS, value: {{ .Values.runtimeClassName | quote }} }

@@ -117,3 +117,10 @@ v1/Pod: there the Kubernetes version decides (--kube-version).
 {{- end }}
 {{- toJson $set }}
 {{- end -}}
+
+{{/* The full name of an image, from a list of the root and the image's key in the values. */}}
+{{- define "scs.image" -}}
+{{- $images := (first .).Values.image -}}
+{{- $name := get $images (last .) -}}
+{{- if and $images.registry (not (contains "/" $name)) }}{{ trimSuffix "/" $images.registry }}/{{ end }}{{ $name }}
+{{- end -}}

@@ -30,7 +30,7 @@ spec:
       securityContext: {{- include "scs.podSecurity" . | nindent 8 }}
       containers:
         - name: devnet
-          image: {{ .Values.image.devnet }}
+          image: {{ include "scs.image" (list . "devnet") }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: ["--listen", "0.0.0.0:8080", "--data", "/var/lib/devnet", "--chain-id", {{ $g.chain.chainId | toString | quote }}{{ if .Values.devnet.timeTravel }}, "--allow-time-travel"{{ end }}]
           ports: [{ name: http, containerPort: 8080 }]

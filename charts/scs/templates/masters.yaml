@@ -60,7 +60,7 @@ spec:
                 labelSelector: { matchLabels: { app.kubernetes.io/name: scs-master } }
       containers:
         - name: master
-          image: {{ $root.Values.image.master }}
+          image: {{ include "scs.image" (list $root "master") }}
           imagePullPolicy: {{ $root.Values.image.pullPolicy }}
           env:
             - { name: SCS_MASTER_INDEX, value: {{ $i | quote }} }

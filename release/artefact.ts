@@ -1,0 +1,54 @@
+/** One file of a release. Archives have no times and no owners, and their modes and order don't come from the disk. */
+import { createHash } from 'node:crypto';
+import { createReadStream, createWriteStream, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import type { Component } from '../images/components.ts';
+import manifest from '../package.json' with { type: 'json' };
+import { complete, tarOf, type Entry } from '../test/cluster/tar.ts';
+
+export const repository = join(import.meta.dirname, '..');
+export const { version } = manifest;
+
+export interface Artefact {
+  /** Within the release's folder. */
+  readonly path: string;
+  readonly sha256: string;
+  readonly components: readonly Component[];
+  readonly image?: { readonly name: string; readonly digest: string };
+}
+
+export const sha256Of = async (file: string): Promise<string> => {
+  const hash = createHash('sha256');
+  await pipeline(createReadStream(file), hash);
+  return hash.digest('hex');
+};
+
+export const textEntry = (path: string, text: string, mode = 0o644): Entry => ({ path, mode, bytes: Buffer.from(text) });
+
+/** The files below a folder of the repository, through links, without hidden ones, tests and what compilers leave. */
+export const folderEntries = (folder: string, at: string): Entry[] =>
+  readdirSync(join(repository, folder))
+    .filter((name) => !/^\.|^build$|\.(ts|log)$/.test(name))
+    .flatMap((name) => {
+      const [file, path] = [join(repository, folder, name), `${at}/${name}`];
+      return statSync(file).isDirectory() ? folderEntries(join(folder, name), path) : [{ path, mode: 0o644, file }];
+    });
+
+/** Text as it is; entries as a tar archive, which is compressed unless `path` ends in .tar. */
+export const writeArtefact = async (
+  out: string,
+  path: string,
+  content: string | readonly Entry[],
+  components: readonly Component[] = [],
+): Promise<Artefact> => {
+  const file = join(out, path);
+  mkdirSync(dirname(file), { recursive: true });
+  if (typeof content === 'string') writeFileSync(file, content);
+  else if (path.endsWith('.tar')) await pipeline(tarOf(complete(content)), createWriteStream(file));
+  else await pipeline(tarOf(complete(content).filter((entry) => !('folder' in entry))), createGzip(), createWriteStream(file));
+  return { path, sha256: await sha256Of(file), components };
+};
+
+export const json = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`;

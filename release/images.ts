@@ -1,0 +1,38 @@
+/** The images that the tests run, each as an OCI archive. */
+import { WHEEL_SHA256, WHEEL_VERSION } from '../executor/scripts/fetch-models.ts';
+import { npmComponent, type Component } from '../images/components.ts';
+import { imageSpec } from '../images/specs.ts';
+import { runtimeComponents } from '../images/system.ts';
+import { buildImage } from '../test/cluster/images.ts';
+import { archiveEntries } from '../test/cluster/oci.ts';
+import { HTTPFS_SHA256, HTTPFS_VERSION, httpfsExtension } from '../vault/scripts/fetch-httpfs.ts';
+import { sha256Of, version, writeArtefact, type Artefact } from './artefact.ts';
+
+const ofPypi = (name: string, number: string, licence: string, sha256: string, subpath = ''): Component => ({
+  name,
+  version: number,
+  purl: `pkg:pypi/${name}@${number}${subpath}`,
+  licence,
+  digest: { sha256 },
+});
+
+/** Where the further files of an image come from. */
+const sourcesOfFiles = async (name: string): Promise<Component[]> => {
+  if (name === 'scs-reader') return [ofPypi('rapidocr', WHEEL_VERSION, 'Apache-2.0', WHEEL_SHA256)];
+  if (name === 'scs-devnet') return [{ ...npmComponent('node_modules/@initia/builder.js'), licence: 'BUSL-1.1' }];
+  if (name !== 'scs-vault') return [];
+  const file = await httpfsExtension();
+  if ((await sha256Of(file)) !== HTTPFS_SHA256)
+    throw new Error(`${file} lacks the checksum that vault/scripts/fetch-httpfs.ts names. Remove it, and it is fetched again.`);
+  const subpath = `#duckdb_extension_httpfs/extensions/v${HTTPFS_VERSION}/httpfs.duckdb_extension`;
+  return [ofPypi('duckdb-extension-httpfs', HTTPFS_VERSION, 'MIT', HTTPFS_SHA256, subpath)];
+};
+
+/** The commit stands in the archive's index only, so an image keeps its digest for as long as its content stays. */
+export const releaseImage = async (out: string, name: string, commit: string | undefined): Promise<Artefact> => {
+  const image = await buildImage({ ...(await imageSpec(name)), ref: `scs.local/${name}:${version}` });
+  const components = [...runtimeComponents(), ...image.packages.map(npmComponent), ...(await sourcesOfFiles(name))];
+  const annotations = commit === undefined ? {} : { 'org.opencontainers.image.revision': commit };
+  const archive = await writeArtefact(out, `images/${name}.tar`, archiveEntries([{ ...image, annotations }]), components);
+  return { ...archive, image: { name, digest: image.digest } };
+};

@@ -1,0 +1,55 @@
+/** `make release-test`: the trials of a release that are too long for `make test`. They take the release of the last commit. */
+import assert from 'node:assert/strict';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { repository, version } from '../../release/artefact.ts';
+import { say, step } from '../cluster/progress.ts';
+import { run } from '../cluster/run.ts';
+import { followPage } from './page.ts';
+
+const sumsIn = (release: string): string => readFileSync(join(release, 'SHA256SUMS'), 'utf8');
+
+/** As near to another machine as one machine comes: nothing of the first build is taken, not even the tools' cache. */
+const rebuild = async (release: string, folder: string): Promise<void> => {
+  const { predicate } = JSON.parse(readFileSync(join(release, 'provenance.intoto.json'), 'utf8')) as {
+    predicate: { buildDefinition: { externalParameters: { commit?: string; url: string } } };
+  };
+  const { commit, url } = predicate.buildDefinition.externalParameters;
+  assert.ok(commit, 'The release names no commit. Commit your changes, and build it again.');
+  const script = 'umask 077 && git clone --quiet "$0" elsewhere && cd elsewhere && git checkout --quiet "$1" && make release URL="$2"';
+  const env = {
+    ...process.env,
+    MAKEFLAGS: '',
+    DIST: 'dist',
+    KEY: '',
+    TZ: 'Pacific/Chatham',
+    LANG: 'tr_TR.UTF-8',
+    XDG_CACHE_HOME: join(folder, 'cache'),
+  };
+  await run('sh', ['-c', script, repository, commit, url], { cwd: folder, env });
+  assert.equal(sumsIn(join(folder, 'elsewhere/dist')), sumsIn(release));
+};
+
+const fromGit = async (_: string, folder: string): Promise<void> => {
+  await run('npm', ['install', '--global', '--prefix', folder, `git+${pathToFileURL(repository).href}`], { cwd: folder });
+  assert.ok((await run(join(folder, 'bin/kubectl-symphony'), ['version'], { cwd: folder })).startsWith(`kubectl symphony ${version},`));
+};
+
+const trials = [
+  { name: 'rebuild', title: 'the same bytes from another folder, cache, time zone, locale and umask', work: rebuild },
+  { name: 'git', title: 'the plugin from a git URL', work: fromGit },
+  { name: 'install', title: 'docs/install.md on a fresh cluster', work: followPage },
+];
+
+const [release, ...chosen] = process.argv.slice(2);
+const names = trials.map(({ name }) => name);
+if (release === undefined || chosen.some((name) => !names.includes(name))) {
+  say(`usage: node test/release/main.ts RELEASE [${names.join('] [')}]`);
+  process.exit(2);
+}
+for (const { title, work } of trials.filter(({ name }) => chosen.length === 0 || chosen.includes(name))) {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-release-'));
+  await step(title, () => work(resolve(release), folder.path));
+}
