@@ -586,8 +586,8 @@ B7:
     - protocol/src/mechanisms/accounting.test.ts
     - protocol/src/mechanisms/privacy-audit.test.ts
   missing: >-
-    Slices do not share noise. While the aggregator sees each output (M3), a slice whose own noise
-    is short of its epsilon would tell more than is charged.
+    Slices do not share noise. Each adds the whole noise for its epsilon, so that a Vault's privacy
+    does not depend on the others.
 B8:
   says: >-
     A Vault keeps budgets, consents and erasures in one hash-chained journal, and a copy of each
