@@ -3,6 +3,7 @@ import { NEWEST_PROTOCOL, type Genesis } from '@scs/protocol';
 import { apply, applyBlock } from '@scs/protocol/rules/apply.ts';
 import { nextCommands } from '@scs/protocol/rules/due.ts';
 import { initialState } from '@scs/protocol/rules/genesis-state.ts';
+import { awaitsMore } from './awaits-more.ts';
 import { DiskError } from './log/disk.ts';
 import type { Applied, Rules } from './log/rules-port.ts';
 
@@ -26,4 +27,5 @@ export const rulesOf = (genesis: Genesis, genesisDigest: string, newest = NEWEST
   apply: (state, command, { time, height }) => orFault(() => apply(state, command, { genesis, genesisDigest, time, height, newest })),
   applyBlock: (state, block) => orFault(() => applyBlock(state, block, { genesis, genesisDigest, newest })),
   next: (state, nowMs) => nextCommands(state, nowMs, genesis),
+  awaitsMore,
 });

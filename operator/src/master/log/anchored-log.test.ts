@@ -85,6 +85,25 @@ describe('three masters', () => {
     await until(() => [0, 1, 2].every((master) => names(master).length === 1_000), 500);
     expect((await Promise.all(decisions)).every(({ ok }) => ok)).toBe(true);
   });
+  test('put a command that awaits more into the block of the next one, and decide it alone when none comes', async () => {
+    begin(1);
+    await msFor(0, ['first']);
+    const part = group.log(0)!.propose(toyCommand('part one'));
+    void group.clock.sleep(250).then(() => group.log(0)!.propose(toyCommand('the rest')));
+    await until(() => names(0).length === 3);
+    expect(await part).toEqual({ ok: true, height: 2n });
+    expect(group.log(0)!.height()).toBe(2n);
+    expect(await msFor(0, ['part two'])).toBeLessThan(2_000);
+  });
+  test('stop asking their chain nodes once these show the last block', async () => {
+    begin(1);
+    void group.log(0)!.propose(toyCommand('only'));
+    await until(() => [0, 1, 2].every((master) => names(master).length === 1));
+    const reads = group.nodes.map((node) => vi.spyOn(node, 'read'));
+    const since = group.clock.monotonic();
+    await until(() => group.clock.monotonic() - since > 1_500);
+    for (const read of reads) expect(read.mock.calls.length).toBeLessThanOrEqual(2);
+  });
   test('look only at some of the waiting commands again after each block', async () => {
     begin(1);
     const apply = vi.spyOn(toyRules, 'apply');

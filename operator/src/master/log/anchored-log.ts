@@ -236,7 +236,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       const called = this.#commands.called().map(({ command }) => command);
       this.#neighbours.bring([...called, ...due].slice(0, BRING_MOST));
     }
-    if (this.#mayPropose(this.#o.index) && !this.#neighbours.allAway()) this.#offer(dueMs);
+    if (this.#mayPropose(this.#o.index) && !this.#neighbours.allAway() && !this.#proposing.lingers(due, dueMs)) this.#offer(dueMs);
   }
   /** Others may take their time with an answer, and the chain may take another block meanwhile: nothing waits for this. */
   #offer(dueMs: number): void {
@@ -296,6 +296,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.#refusals = 0;
     this.#hindered = undefined;
     this.#votes.forget();
+    this.#watch.ask(this.height());
     const called = this.#commands.called().slice(0, LOOKED_AT_AGAIN);
     this.#refuseCalled(called.map(({ command }) => command));
     this.wake();
@@ -363,7 +364,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     const last = this.certificate();
     const certificate = head.height < this.height() ? this.#o.disk.block(head.height)?.certificate : last;
     if (certificate?.head.height === head.height) return { certificate };
-    if (isNew) this.#watch.ask();
+    if (isNew) {
+      this.#watch.ask(head.height);
+      this.wake();
+    }
     const own = this.#votes.own(head.height);
     return own ? { vote: own } : {};
   }

@@ -40,10 +40,15 @@ const again = { baseMs: 50, capMs: 400 };
 /** So often another master may say that it can't tell whether a command is true; then the block goes on without that one. */
 const TRIES_TO_TELL = 4;
 
+/** A block is put off for `mostMs` at most: after a crowded one, for `eachMs` a command beyond `from`. */
+const LINGER = { mostMs: 400, from: 4, eachMs: 50 } as const;
+
 export class Proposing {
   readonly #o: ProposingOptions;
+  #lastCommands = 0;
   constructor(options: ProposingOptions) {
     this.#o = options;
+    options.replica.onDecided(({ block }) => (this.#lastCommands = block.commands.length));
   }
 
   /** Commands that this master has gathered or that the state calls for, and that others may not have seen. */
@@ -51,6 +56,19 @@ export class Proposing {
     const { rules, replica, candidates, clock } = this.#o;
     const now = Math.max(clock.now(), replica.time());
     return [...rules.next(replica.state(), now), ...candidates.take(replica.state(), now)];
+  }
+
+  /**
+   * Whether more commands are on their way, and worth the wait: each block costs a transaction, and whatever comes a moment after it
+   * waits until the chain has taken it. `dueMs` is how long there has been something to decide.
+   */
+  lingers(due: readonly Command[], dueMs: number): boolean {
+    const { rules, replica, commands, clock } = this.#o;
+    if (dueMs >= LINGER.mostMs) return false;
+    // Counted from the last block's time, so a chain that takes longer than this has done the waiting.
+    const crowdedMs = Math.min(LINGER.mostMs, (this.#lastCommands - LINGER.from) * LINGER.eachMs);
+    if (Math.abs(clock.now() - replica.time()) < crowdedMs) return true;
+    return rules.awaitsMore(replica.state(), [...due, ...commands.all()]);
   }
 
   /** `triedMs`: for how long this height has been tried. */

@@ -45,7 +45,8 @@ export class RegisterWatch {
   #unpaid: Condition | undefined;
   #under: Promise<void> | undefined;
   #asked = new AbortController();
-  #askedAt = -Infinity;
+  /** The last height that others are known to have seen, and since when. */
+  #heard = { height: 0n, at: -Infinity };
   #usualMs = LATEST_MS;
 
   constructor(options: RegisterWatchOptions) {
@@ -70,10 +71,14 @@ export class RegisterWatch {
     return [...this.#open.values()].some((block) => block.height === height);
   }
 
-  /** Another master has seen a new block: the next look is now, and more follow soon, as this master's node may be a little behind. */
-  ask(): void {
-    this.#askedAt = monotonic(this.#o.clock);
+  /** Another master has seen a block of this height. This master's node may be a little behind, so it is asked until it shows one. */
+  ask(height: bigint): void {
+    if (this.#shown() >= height) return;
+    this.#heard = { height, at: monotonic(this.#o.clock) };
     this.#asked.abort(WOKEN);
+  }
+  #shown(): bigint {
+    return this.#reading?.head?.height ?? 0n;
   }
   /** A reading that began after this call, or none when the node does not answer. */
   async look(): Promise<void> {
@@ -106,13 +111,13 @@ export class RegisterWatch {
       await this.look();
       this.#noteLag();
       const soon = Math.min(LATEST_MS, Math.max(SOONEST_MS, this.#usualMs / LOOKS));
-      const isDue = this.#open.size > 0 || monotonic(clock) - this.#askedAt < IDLE_MS;
+      const isDue = this.#open.size > 0 || (this.#shown() < this.#heard.height && monotonic(clock) - this.#heard.at < IDLE_MS);
       await clock.sleep(isDue ? soon : IDLE_MS, AbortSignal.any([signal, this.#asked.signal]));
       if (this.#asked.signal.aborted) this.#asked = new AbortController();
     }
   }
   #noteLag(): void {
-    const shown = this.#reading?.head?.height ?? 0n;
+    const shown = this.#shown();
     if (this.#awaited && shown < this.#awaited.height) return;
     const height = this.#o.decided();
     this.#awaited = shown < height ? { height, since: monotonic(this.#o.clock) } : undefined;

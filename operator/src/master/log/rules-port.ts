@@ -16,4 +16,6 @@ export interface Rules {
   applyBlock(state: State, block: Block): Applied;
   /** Follow-ups that the state itself calls for at this log time. */
   next(state: State, nowMs: number): readonly Command[];
+  /** Whether nothing follows from these commands before others have come, so that one block may as well hold them all. */
+  awaitsMore(state: State, commands: readonly Command[]): boolean;
 }

@@ -29,6 +29,9 @@ export const voteFor = async (o: VotingOptions, anchored: Anchored): Promise<Rou
   const decide = (certificate: Certificate | undefined): void => {
     if (certificate && !isDecided()) replica.decide(bytes, certificate);
   };
+  // The others were told of this master's vote in an earlier round, and get it in answer to theirs.
+  if (votes.own(head.height)) decide(votes.certificate(head));
+  if (isDecided()) return { kind: 'decided' };
   const vote = votes.give(evaluation.evaluated);
   // told even when it is decided here: the others may lack this vote
   const asked = peers.map(async (peer) => {

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
-import { z } from 'zod';
+import * as z from 'zod';
 import { decodeCanonical, decodeCanonicalAs, digest, encodeCanonical, type Certificate } from '@scs/protocol';
 import type { StoredBlock } from '../disk.ts';
 

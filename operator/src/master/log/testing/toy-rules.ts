@@ -1,4 +1,4 @@
-/** Rules small enough to think about: a command is a name that may be applied once; names that begin with "bad" never. */
+/** Rules small enough to think about: a command is a name that may be applied once; names that begin with "bad" never. A "part" awaits more. */
 import { decodeCanonical, encodeCanonical, fromHex, fromUtf8, hex, State, utf8, type Block, type Command } from '@scs/protocol';
 import type { Applied, Rules } from '../rules-port.ts';
 
@@ -31,4 +31,5 @@ export const toyRules: Rules = {
     return { ok: true, state: at.state.putRaw('meta/', encodeCanonical({ height: block.height, time: block.time })) };
   },
   next: () => [],
+  awaitsMore: (_state, commands) => commands.every((command) => nameOf(command).startsWith('part')),
 };
