@@ -53,6 +53,15 @@ test('a slice is stored by its Vault’s enterprise, here and at a peer', async 
   expect(stored.get(sliceName(world))).toEqual(bytes);
 });
 
+test('a letter that a peer has brought is not sent back, but another one of its name is', async () => {
+  const { world, stored, blobs } = setup();
+  blobs.take(uid, sliceName(world), bytes);
+  expect(await blobs.put(address('alder'), uid, sliceName(world), bytes)).toBe(blobDigest(bytes));
+  expect(stored.size).toBe(0);
+  await blobs.put(address('alder'), uid, sliceName(world), utf8('the true one'));
+  expect([blobs.local(uid, sliceName(world)), stored.get(sliceName(world))]).toEqual([utf8('the true one'), utf8('the true one')]);
+});
+
 test('M3: an aggregator that asks a moment early gets the blob as it arrives', async () => {
   const { world, blobs } = setup();
   const asked = blobs.get(address('birch'), uid, sliceName(world));

@@ -1,6 +1,6 @@
 /** Sealed blobs of tasks (rules M3, M5, H5): bounded by what was decided of the task, held by at least two masters, dropped with it. */
 import { EventEmitter, once } from 'node:events';
-import { blobDigest, MAX_OUTPUT_VALUES, type TaskRecord } from '@scs/protocol';
+import { blobDigest, equalBytes, MAX_OUTPUT_VALUES, type TaskRecord } from '@scs/protocol';
 import { mailboxOf } from '@scs/protocol/sums/letters.ts';
 import { type Logger, errorFields } from '@scs/proto/program/logger.ts';
 import type { Disk, StoredBlob } from '../log/disk.ts';
@@ -38,6 +38,17 @@ const sliceFolder = (vault: string): string => `slice/${vault}/`;
 /** Sealed to the aggregator's enclave that is decided now, for the present set. */
 const isCurrent = (record: TaskRecord, name: BlobName | undefined): boolean => name?.kind === 'slice' && name.mailbox === mailboxOf(record);
 
+/** Throws Refusal unless the blob is this enterprise's to put now. */
+const mustOwn = (enterprise: string, record: TaskRecord, name: BlobName): void => {
+  if (name.kind === 'result') {
+    if (record.aggregators?.[record.aggregator ?? 0] !== enterprise) throw denied('another enterprise aggregates this task');
+    return;
+  }
+  const part = record.parts.find((p) => p.vault === name.vault);
+  if (part?.enterprise !== enterprise) throw denied(`${name.vault} is not a Vault of yours in this task`);
+  if (!isCurrent(record, name)) throw notNow('that is not the current aggregator’s seal key and set, as far as this master knows');
+};
+
 /** The first that is something, without waiting for the others, one of which may stand still; undefined when none is. They never reject. */
 const firstOf = <T>(asked: readonly Promise<T | undefined>[]): Promise<T | undefined> => {
   const { promise, resolve } = Promise.withResolvers<T | undefined>();
@@ -64,17 +75,16 @@ export class Blobs {
   /** From an enterprise: checked against the decided task, stored here and at one other master at least. Throws Refusal. */
   async put(enterprise: string, task: string, name: string, bytes: Uint8Array): Promise<string> {
     const { record, parsed } = this.#acceptable(task, name, bytes);
-    if (parsed.kind === 'slice') {
-      const part = record.parts.find((p) => p.vault === parsed.vault);
-      if (part?.enterprise !== enterprise) throw denied(`${parsed.vault} is not a Vault of yours in this task`);
-      if (!isCurrent(record, parsed)) throw notNow('that is not the current aggregator’s seal key and set, as far as this master knows');
-      this.#disk.dropBlobs(task, sliceFolder(parsed.vault));
-    } else {
-      if (record.aggregators?.[record.aggregator ?? 0] !== enterprise) throw denied('another enterprise aggregates this task');
+    mustOwn(enterprise, record, parsed);
+    // A caller puts each letter to two masters, and the first has handed it on. Results stay for long, so both hand them on.
+    const held = parsed.kind === 'slice' && this.local(task, name);
+    if (held && equalBytes(held, bytes)) return blobDigest(bytes);
+    this.#disk.transaction(true, () => {
+      if (parsed.kind === 'slice') this.#disk.dropBlobs(task, sliceFolder(parsed.vault));
       // nothing is decided yet, and whoever aggregates now must find room: what filled it is of no use any more
-      if (this.#results(task, name) >= MOST_RESULTS) this.#disk.dropBlobs(task, 'result/');
-    }
-    this.#store({ task, name, bytes });
+      else if (this.#results(task, name) >= MOST_RESULTS) this.#disk.dropBlobs(task, 'result/');
+      this.#store({ task, name, bytes });
+    });
     const stored = await firstOf(this.#peers.map((peer) => this.#copyTo(peer, task, name, bytes)));
     if (!stored) throw notNow('no other master could store the blob');
     return blobDigest(bytes);
@@ -99,7 +109,8 @@ export class Blobs {
   take(task: string, name: string, bytes: Uint8Array): string {
     const { record, parsed } = this.#acceptable(task, name, bytes);
     if (parsed.kind === 'result' && this.#results(task, name) >= MOST_RESULTS) throw tooMuch('too many results of one task');
-    this.#keep(record, parsed, { task, name, bytes });
+    // The master that was given a letter has synced it, and this copy is synced with the next block.
+    this.#disk.transaction(parsed.kind === 'result', () => this.#keep(record, parsed, { task, name, bytes }));
     return blobDigest(bytes);
   }
 
