@@ -122,13 +122,20 @@ export const resultFiles = (
   };
 };
 
-export const resultMap = (task: TaskObject, record: TaskRecord, files: Pick<ResultMap, 'data' | 'binaryData'>): ResultMap => ({
+/** It keeps the labels and annotations that others gave to the one `found`. */
+export const resultMap = (
+  task: TaskObject,
+  record: TaskRecord,
+  files: Pick<ResultMap, 'data' | 'binaryData'>,
+  found?: ResultMap,
+): ResultMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: {
+    ...found?.metadata,
     name: resultName(record.name),
     namespace: record.namespace,
-    labels: { [TASK_LABEL]: record.uid },
+    labels: { ...found?.metadata.labels, [TASK_LABEL]: record.uid },
     ownerReferences: [
       {
         apiVersion: 'scp.symphony.foundation/v1alpha1',

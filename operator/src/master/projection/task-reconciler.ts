@@ -2,6 +2,7 @@
 import { API_VERSION, isTerminal, type Block, type Committee, type Policy, type TaskRecord, type TaskStatus } from '@scs/protocol';
 import type { Clock } from '@scs/proto/program/clock.ts';
 import type { Cluster } from '../../kube/client.ts';
+import { isApiError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import { ConfigMap, scpKind } from '../../kube/kinds.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
@@ -34,15 +35,16 @@ export interface TaskReconcilerOptions {
 }
 
 /** How often a result's ConfigMap is looked at while it is new, and later: it has no watch, it would fill memory. */
-const LOOK_MS = { fresh: 60_000, old: 600_000 } as const;
+const LOOK_MS = { raced: 200, fresh: 60_000, old: 600_000 } as const;
 const FRESH_MS = 3_600_000;
 /** A Task that isn't in the log after this long is told why. */
 const PATIENCE_MS = 5_000;
 const PASSING: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 
-/** When a result's ConfigMap was last found right, and for which digest of the record. */
+/** When a result's ConfigMap was last found right, in which version, and for which digest of the record. */
 interface Looked {
   readonly record: string | undefined;
+  readonly version: string | undefined;
   readonly at: number;
 }
 
@@ -123,23 +125,41 @@ export class TaskReconciler {
 
   /** The result and its proof; milliseconds until the next look. */
   async #result(object: TaskObject, record: TaskRecord): Promise<number | undefined> {
-    const { cluster, log, blobs, genesis, committee, clock } = this.#o;
+    const { cluster, log, clock } = this.#o;
     if (!record.sealedResult) return undefined;
     const now = clock.now();
     const everyMs = now - (record.history.at(-1)?.time ?? 0) > FRESH_MS ? LOOK_MS.old : LOOK_MS.fresh;
     const digest = log.state().map.digestOf(`task/${record.uid}`);
     const looked = this.#looked.get(record.uid);
     if (looked?.record === digest && looked !== undefined && now < looked.at + everyMs) return looked.at + everyMs - now;
-    const sealed = await blobs.find(record.uid, `result/${record.sealedResult}`);
-    if (!sealed) return everyMs; // no master has it any more; the ConfigMap, if there, is all there is
     const found = await cluster.get<ResultMap>({ kind: ConfigMap, namespace: record.namespace, name: resultName(record.name) });
-    const evidence = await this.#evidence(record, found);
-    if (evidence === undefined) return everyMs; // its block is not here (yet): another master writes it, or the ConfigMap is all there is
-    const wanted = resultFiles(record, sealed, evidence, log, found);
-    if (found && !isOurs(found, record.uid)) this.#tellTaken(object);
-    else if (!found || !sameFiles(found, wanted, genesis, committee)) await this.#writeResult(object, record, found, wanted);
-    this.#looked.set(record.uid, { record: digest, at: now });
+    const isAsBefore = found !== undefined && looked?.record === digest && looked?.version === found.metadata.resourceVersion;
+    const right = isAsBefore ? found : await this.#mend(object, record, found);
+    if (right === 'raced') return LOOK_MS.raced;
+    if (right !== 'lacking') this.#looked.set(record.uid, { record: digest, version: right?.metadata.resourceVersion, at: now });
     return everyMs;
+  }
+
+  /**
+   * The ConfigMap as it should be; undefined when somebody else's has its name. `lacking`: the sealed result or its block is not here, so
+   * another master writes it, or the ConfigMap is all there is. `raced`: somebody has written since `found` was read.
+   */
+  async #mend(object: TaskObject, record: TaskRecord, found?: ResultMap): Promise<ResultMap | undefined | 'lacking' | 'raced'> {
+    const { cluster, log, blobs, genesis, committee } = this.#o;
+    const sealed = await blobs.find(record.uid, `result/${record.sealedResult}`);
+    const evidence = sealed && (await this.#evidence(record, found));
+    if (!sealed || evidence === undefined) return 'lacking';
+    if (found && !isOurs(found, record.uid)) return this.#tellTaken(object);
+    const wanted = resultFiles(record, sealed, evidence, log, found);
+    if (found && sameFiles(found, wanted, genesis, committee)) return found;
+    const map = resultMap(object, record, wanted, found);
+    try {
+      // A server-side apply would make the API server parse the whole result as YAML, twice.
+      return await (found ? cluster.replace(map) : cluster.create(map));
+    } catch (thrown) {
+      if (isApiError(thrown, 'AlreadyExists') || isApiError(thrown, 'Conflict')) return 'raced';
+      throw thrown;
+    }
   }
 
   async #evidence(record: TaskRecord, found: ResultMap | undefined): Promise<string | undefined> {
@@ -150,7 +170,7 @@ export class TaskReconciler {
     return block && evidenceIn(record, block);
   }
 
-  #tellTaken(object: TaskObject): void {
+  #tellTaken(object: TaskObject): undefined {
     const { name, namespace } = object.metadata;
     this.#o.events.record({
       regarding: { ...object, apiVersion: API_VERSION, kind: 'Task' },
@@ -159,17 +179,6 @@ export class TaskReconciler {
       action: 'Deliver',
       note: `ConfigMap ${namespace}/${resultName(name)} is somebody else's. Delete or rename it; the sealed result takes its place.`,
     });
-  }
-
-  async #writeResult(
-    object: TaskObject,
-    record: TaskRecord,
-    found: ResultMap | undefined,
-    wanted: Pick<ResultMap, 'data' | 'binaryData'>,
-  ): Promise<void> {
-    const { cluster, genesis, committee } = this.#o;
-    const written = await cluster.apply<ResultMap>(resultMap(object, record, wanted));
-    if (found && !sameFiles(written, wanted, genesis, committee)) await cluster.replace<ResultMap>({ ...written, ...wanted });
   }
 
   /** T7: what has ended goes after its time; milliseconds until then. */
