@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
-import { z } from 'zod';
+import * as z from 'zod';
 import { decodeCanonical, decodeGenesisFile, genesisDigest, LocalAttribute, type Genesis, type Slice, type Vault } from '@scs/protocol';
 import { grpcClient, VaultNode, Worker } from '@scs/proto';
 import { createMasters } from '@scs/proto/masters-client.ts';
@@ -28,7 +28,8 @@ import { removeGoneVaults } from './gone-vaults.ts';
 import { withGuest } from './guest.ts';
 import { termsOfEnterprise } from './membership.ts';
 import { recoveriesOf } from './recoveries.ts';
-import { SLICE_LABEL, TASK_LABEL, WORKER_PORT } from './slice-objects.ts';
+import { SliceIndex } from './slice-index.ts';
+import { SLICE_LABEL, WORKER_PORT } from './slice-objects.ts';
 import { reconcileTask, SliceReconciler } from './slice-reconciler.ts';
 import { CertifiedTasks } from './tasks.ts';
 import { reconcileVault, type Refusal } from './vault-reconciler.ts';
@@ -170,11 +171,15 @@ const run = async (signal: AbortSignal): Promise<void> => {
       queue.add(warmKey(object.metadata.name));
     },
   });
+  const sliceIndex = new SliceIndex();
   const slices = startInformer<Slice & Pod>({
     ...inNamespace,
     kind: kinds.scpKind('Slice'),
     observer: informerMetrics(health.registry, 'Slice'),
-    onChange: ({ object }) => void queue.add(`slice:${object.metadata.name}`),
+    onChange: (change) => {
+      sliceIndex.take(change);
+      queue.add(`slice:${change.object.metadata.name}`);
+    },
   });
   const pods = startInformer<Pod>({
     ...inNamespace,
@@ -223,7 +228,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     simulated: identity.genesis.enclave.kind === 'simulated',
     owner,
     now: Date.now,
-    slices: () => slices.list(),
+    slices: sliceIndex,
     pods: () => pods.list(),
   };
   const sliceReconciler = new SliceReconciler(sliceContext);
@@ -259,7 +264,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     if (!task) return;
     await policies.learn(task.record.policyVersion);
     await reconcileTask(sliceContext, task.record, stop);
-    for (const slice of slices.list()) if (slice.metadata.labels?.[TASK_LABEL] === name) queue.add(`slice:${slice.metadata.name}`);
+    for (const slice of sliceIndex.of(name)) queue.add(`slice:${slice}`);
   };
 
   health.watchLoop({ name: 'queue', lastProgressAt: () => queue.lastProgressAt(), maxAgeMs: STUCK_MS });

@@ -52,7 +52,7 @@ const reconcileWith = async (
     simulated: true,
     owner,
     now: () => 0,
-    slices: () => [slice],
+    slices: { of: () => new Set([slice.metadata.name]) },
     pods: () => [],
     warm: { find: async () => undefined, take: async () => (warm ? made : undefined), passOver, leave: async () => undefined },
   };

@@ -11,6 +11,7 @@ import type { Requeue } from '../kube/work-queue.ts';
 import type { AgentConfig } from './config.ts';
 import { decideSlice, isOver, waitingStatus, type SliceDecision } from './decide-slice.ts';
 import { missedRecovery } from './recoveries.ts';
+import type { SliceIndex } from './slice-index.ts';
 import { hasOtherImages, podName, SLICE_LABEL, sliceName, sliceObject, slicePod } from './slice-objects.ts';
 import { NEWS_MS, SliceNews } from './slice-status.ts';
 import type { CertifiedTasks } from './tasks.ts';
@@ -26,7 +27,7 @@ export interface SliceContext {
   readonly simulated: boolean;
   readonly owner: OwnerReference;
   readonly now: () => number;
-  readonly slices: () => readonly Slice[];
+  readonly slices: Pick<SliceIndex, 'of'>;
   readonly pods: () => readonly Pod[];
   readonly warm: Pick<WarmPods, 'find' | 'take' | 'passOver' | 'leave'>;
 }
@@ -43,11 +44,7 @@ export const reconcileTask = async (
 ): Promise<void> => {
   if ((record.state !== 'dispatched' && record.state !== 'challenged') || !record.envelope) return;
   const role = record.state === 'challenged' ? 'review' : 'slice';
-  const existing = new Set(
-    slices()
-      .filter((s) => s.spec.taskUid === record.uid)
-      .map((s) => s.metadata.name),
-  );
+  const existing = slices.of(record.uid);
   const ours = record.parts
     .filter((p) => p.vault.startsWith(`${config.namespace}/`) && ['reserved', 'ready', 'released'].includes(p.state))
     .filter((p) => role === 'slice' || runningReview(record, p.vault))

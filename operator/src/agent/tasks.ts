@@ -18,7 +18,7 @@ export class CertifiedTasks {
   readonly #masters: Source;
   readonly #known = new Map<string, KnownTask>();
   readonly #dispatched = new Map<string, TaskRecord>();
-  readonly #lines = new Map<string, readonly InLine[]>();
+  readonly #lines = new Map<string, { readonly place: Place; readonly line: readonly InLine[] }>();
   readonly #now: () => number;
   constructor(masters: Source, now: () => number) {
     this.#masters = masters;
@@ -44,11 +44,11 @@ export class CertifiedTasks {
     return leaf && this.#remember(leaf);
   }
 
-  /** Each waiting slice asks for it, so it is kept until a task changes. */
+  /** Each waiting slice asks for it, so it is kept until a task joins or leaves it. */
   line(place: Place): readonly InLine[] {
     const key = JSON.stringify(place);
-    const line = this.#lines.get(key) ?? lineAt([...this.#dispatched.values()], place);
-    this.#lines.set(key, line);
+    const line = this.#lines.get(key)?.line ?? lineAt([...this.#dispatched.values()], place);
+    this.#lines.set(key, { place, line });
     return line;
   }
 
@@ -56,11 +56,18 @@ export class CertifiedTasks {
     const task = { record: decodeRecord('task', leaf.value), heardAt: this.#now() };
     this.#known.delete(task.record.uid);
     this.#known.set(task.record.uid, task);
-    if (task.record.state === 'dispatched') this.#dispatched.set(task.record.uid, task.record);
-    else this.#dispatched.delete(task.record.uid);
-    this.#lines.clear();
+    this.#noteDispatch(task.record);
     if (this.#known.size > MAX_KNOWN) this.#forgetOldestFinished();
     return task;
+  }
+
+  #noteDispatch(record: TaskRecord): void {
+    const before = this.#dispatched.get(record.uid);
+    const now = record.state === 'dispatched' ? record : undefined;
+    if (now) this.#dispatched.set(record.uid, now);
+    else this.#dispatched.delete(record.uid);
+    const since = (one: TaskRecord | undefined, place: Place): number | undefined => one && lineAt([one], place)[0]?.since;
+    for (const [key, { place }] of this.#lines) if (since(before, place) !== since(now, place)) this.#lines.delete(key);
   }
 
   #forgetOldestFinished(): void {

@@ -52,7 +52,7 @@ function agentPool(secure: boolean, maxSockets: number): (tls: Tls) => http.Agen
   let madeFor: Tls | undefined;
   return (tls) => {
     if (agent === undefined || !isDeepStrictEqual(tls, madeFor)) {
-      const options = { keepAlive: true, keepAliveMsecs: 30_000, maxSockets, maxFreeSockets: 8 };
+      const options = { keepAlive: true, keepAliveMsecs: 30_000, maxSockets, maxFreeSockets: connectionsAtMost };
       agent = secure ? new https.Agent({ ...options, ...tls }) : new http.Agent(options);
       madeFor = tls;
     }
