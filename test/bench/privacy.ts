@@ -3,7 +3,7 @@
  * 10,000 races of a revocation with a release (C2), and whole tasks on pairs of data sets (B4).
  */
 import { resolve } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { discreteGaussian, discreteLaplace } from '@scs/protocol';
 import { chiSquareLimit, chiSquareOf } from '@scs/protocol/testing/goodness-of-fit.ts';
 import { walkBudget } from '@scs/protocol/testing/budget-walk.ts';

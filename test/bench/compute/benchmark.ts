@@ -1,7 +1,7 @@
 /** One rule over a million subjects: built in and as a module, beside bare DuckDB and wasmtime. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { StartedDatabase } from '@scs/executor/locked-database.ts';
 import { runPlan, type Files } from '@scs/executor/run-plan.ts';
 import { aComputePlan, aFeature, aProgram, withoutWaiting } from '@scs/executor/testing/compute-plans.ts';

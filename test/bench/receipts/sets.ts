@@ -1,7 +1,7 @@
 /** Pictures of receipts with what they truly say: made-up ones, and public sets that whoever measures has put into a folder. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, parse } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { aReceiptPicture } from '../../../executor/src/testing/receipt-pictures.ts';
 import { dataFolder } from '../../demo/folders.ts';
 

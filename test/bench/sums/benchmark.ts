@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { openingOf } from '@scs/protocol';
 import { addMasked, unmask } from '@scs/protocol/sums/adding.ts';
 import { addPoints, commitTo, NOTHING, plus, zeros } from '@scs/protocol/sums/curve.ts';

@@ -50,14 +50,19 @@ const measure = async (count: number): Promise<Outcome> => {
   }
 };
 
+const blocksOf = ({ tasks }: Run): number => {
+  const heights = tasks.flatMap(({ history }) => history.map(({ height }) => Number(height)));
+  return Math.max(...heights) - Math.min(...heights) + 1;
+};
 const overall = (outcomes: readonly Outcome[]): Table => ({
-  head: ['tasks', 'applied in', 'all completed in', 'tasks/s', 'a task, median', 'as many bare Jobs', 'Jobs/s', 'times'],
+  head: ['tasks', 'applied in', 'all completed in', 'tasks/s', 'a task, median', 'blocks', 'as many bare Jobs', 'Jobs/s', 'times'],
   rows: outcomes.map(({ count, run, jobs }) => [
     String(count),
     seconds(run.applying),
     seconds(run.elapsed),
     perSecond(count, run.elapsed),
     seconds(median(run.tasks.map(({ applied, ended }) => ended - applied))),
+    String(blocksOf(run)),
     seconds(jobs),
     perSecond(count, jobs),
     times(run.elapsed, jobs),

@@ -7,6 +7,7 @@ import {
   type Command,
   type EnclaveReady,
   type Plan,
+  type SimulatedChip,
   type SliceOutput,
   type SlicePayload,
   type TaskRecord,
@@ -14,7 +15,7 @@ import {
 import { noiseCells } from '@scs/protocol/testing/noise.ts';
 import { identityOf } from '@scs/protocol/rules/enclave-ready.ts';
 import { attest } from '@scs/protocol/simulated-enclave.ts';
-import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
+import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { generateKeys, type EnclaveKeys } from '../../../enclave-sidecar/src/keys.ts';
 
@@ -32,18 +33,30 @@ export class FakeEnclave {
   readonly subject: string;
   readonly signKey: string;
 
-  private constructor(genesis: string, task: string, role: 'slice' | 'aggregator', subject: string, keys: EnclaveKeys, chip: string) {
+  private constructor(
+    genesis: string,
+    task: string,
+    role: 'slice' | 'aggregator',
+    subject: string,
+    keys: EnclaveKeys,
+    chip: SimulatedChip,
+  ) {
     this.#genesis = genesis;
     this.keys = keys;
     this.task = task;
     this.role = role;
     this.subject = subject;
     this.signKey = keys.signKey;
-    this.attestation = attest(chipOf(chip), identityOf(this.#keys(), genesis), MEASUREMENT);
+    this.attestation = attest(chip, identityOf(this.#keys(), genesis), MEASUREMENT);
   }
 
-  /** `chip`: name of the enterprise whose simulated chip attests. */
-  static async start(genesis: string, task: string, role: 'slice' | 'aggregator', subject: string, chip: string): Promise<FakeEnclave> {
+  static async start(
+    genesis: string,
+    task: string,
+    role: 'slice' | 'aggregator',
+    subject: string,
+    chip: SimulatedChip,
+  ): Promise<FakeEnclave> {
     return new FakeEnclave(genesis, task, role, subject, await generateKeys(), chip);
   }
 

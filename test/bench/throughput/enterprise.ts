@@ -2,7 +2,15 @@
  * One enterprise's Vault and all its enclave sidecars, played by this process over the real gRPC: what they say to the masters, when
  * the certified record and the pods that the real agent made call for it. Nothing here has a way around the masters' checks.
  */
-import { genesisDigest, signStatement, type Command, type Genesis, type SlicePayload, type TaskRecord } from '@scs/protocol';
+import {
+  genesisDigest,
+  signStatement,
+  type Command,
+  type Genesis,
+  type SimulatedChip,
+  type SlicePayload,
+  type TaskRecord,
+} from '@scs/protocol';
 import type { MastersPort } from '@scs/proto';
 import { anOffer, answerCommand, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
@@ -38,6 +46,7 @@ export class Enterprise {
   readonly address: string;
   readonly vault: string;
   readonly #masters: MastersPort;
+  readonly #chip: SimulatedChip;
   readonly #group: { readonly genesis: Genesis; readonly genesisDigest: string };
   readonly #tasks = new Map<string, Progress>();
   /** Pods whose task has not been heard of yet. */
@@ -57,6 +66,7 @@ export class Enterprise {
     this.address = actorKey(name).address;
     this.vault = `${name}/shoppers`;
     this.#masters = masters;
+    this.#chip = chipOf(name);
     this.#group = { genesis, genesisDigest: genesisDigest(genesis) };
   }
 
@@ -162,7 +172,7 @@ export class Enterprise {
     return this.#state((sequence) => answerCommand(this.#group, record, this.vault, sequence));
   }
   async #startSlice(progress: Progress): Promise<void> {
-    progress.slice ??= await FakeEnclave.start(this.#group.genesisDigest, progress.record.uid, 'slice', this.vault, this.name);
+    progress.slice ??= await FakeEnclave.start(this.#group.genesisDigest, progress.record.uid, 'slice', this.vault, this.#chip);
     await this.#submit(progress.slice.ready());
   }
   async #release(progress: Progress): Promise<void> {
@@ -178,7 +188,7 @@ export class Enterprise {
     return during(this.#session(slice!, view), isDispatched, (session) => deliver(session, payload!, session.signal));
   }
   async #startAggregator(progress: Progress): Promise<void> {
-    progress.aggregator ??= await FakeEnclave.start(this.#group.genesisDigest, progress.record.uid, 'aggregator', this.address, this.name);
+    progress.aggregator ??= await FakeEnclave.start(this.#group.genesisDigest, progress.record.uid, 'aggregator', this.address, this.#chip);
     await this.#submit(progress.aggregator.ready());
   }
 
@@ -187,7 +197,7 @@ export class Enterprise {
   }
   /** From the release on, the sidecar's own code does the work. */
   #session({ role, task, subject, keys }: FakeEnclave, view: TaskView): Session {
-    const tee = simulatedTee(this.#group.genesis, chipOf(this.name), MEASUREMENT);
+    const tee = simulatedTee(this.#group.genesis, this.#chip, MEASUREMENT);
     const log = { ...silent, warn: () => this.#count('SidecarWarning') };
     const { signal } = this.#stopping;
     return { ...this.#group, role, task, subject, keys, view, tee, log, signal, masters: this.#masters, clock: realClock, enter: () => {} };

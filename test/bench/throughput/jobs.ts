@@ -8,19 +8,22 @@ import { Lane } from './lane.ts';
 import { AT_A_TIME } from './load.ts';
 
 export const PODS = 4;
-const Job: ResourceKind = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true };
-type JobObject = KubeObject & { readonly spec?: unknown; readonly status?: { conditions?: readonly { type: string; status: string }[] } };
+export const Job: ResourceKind = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true };
+export type JobObject = KubeObject & {
+  readonly spec?: unknown;
+  readonly status?: { conditions?: readonly { type: string; status: string }[] };
+};
 
-const job = (i: number): JobObject => ({
+export const bareJob = (metadata: JobObject['metadata'], pods: number, container: object): JobObject => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
-  metadata: { name: `bench-${i}`, namespace: BARE },
-  spec: {
-    completions: PODS,
-    parallelism: PODS,
-    template: { spec: { restartPolicy: 'Never', containers: [{ name: 'nothing', image: 'scs.local/none' }] } },
-  },
+  metadata,
+  spec: { completions: pods, parallelism: pods, template: { spec: { restartPolicy: 'Never', containers: [container] } } },
 });
+export const isComplete = ({ status }: JobObject): boolean =>
+  status?.conditions?.some((c) => c.type === 'Complete' && c.status === 'True') === true;
+
+const job = (i: number): JobObject => bareJob({ name: `bench-${i}`, namespace: BARE }, PODS, { name: 'nothing', image: 'scs.local/none' });
 
 /** Milliseconds from the first create to the last Job seen complete. */
 export const runJobs = async ({ cluster }: Pick<BenchCluster, 'cluster'>, count: number): Promise<number> => {
@@ -32,8 +35,8 @@ export const runJobs = async ({ cluster }: Pick<BenchCluster, 'cluster'>, count:
     kind: Job,
     namespace: BARE,
     signal: stopping.signal,
-    onChange: ({ object: { metadata, status } }) => {
-      if (status?.conditions?.some((c) => c.type === 'Complete' && c.status === 'True')) complete.add(metadata.name);
+    onChange: ({ object }) => {
+      if (isComplete(object)) complete.add(object.metadata.name);
     },
   });
   try {

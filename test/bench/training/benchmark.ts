@@ -1,6 +1,6 @@
 /** How good a private model is, and what a round costs, beside Opacus and Flower on the same rows. */
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol';
 import { epsilonOfRho } from '@scs/protocol/mechanisms/accounting.ts';
 import { ONE, range } from '@scs/protocol/models/fixed-point.ts';

@@ -1,0 +1,40 @@
+/** Objects of one kind, followed by a watch. A benchmark that asked again and again would take the API server's time from what it measures. */
+import { EventEmitter, once } from 'node:events';
+import { startInformer } from '@scs/operator/kube/informer.ts';
+import type { ResourceKind } from '@scs/operator/kube/kinds.ts';
+import type { KubeObject } from '@scs/operator/kube/objects.ts';
+import { clusterOf } from './throughput/cluster.ts';
+
+const TIMEOUT_MS = 300_000;
+
+export interface Watched<T> extends AsyncDisposable {
+  create(object: T): Promise<T>;
+  /** The object of that name, once `holds` is true of it. Throws after five minutes without a change of it. */
+  until(name: string, holds: (object: T) => boolean): Promise<T>;
+}
+
+export const watched = async <T extends KubeObject>(kubeconfig: string, kind: ResourceKind, namespace: string): Promise<Watched<T>> => {
+  const cluster = clusterOf(kubeconfig, 'scs-bench');
+  const changes = new EventEmitter();
+  const informer = startInformer<T>({
+    logger: console,
+    cluster,
+    kind,
+    namespace,
+    onChange: ({ object }) => void changes.emit(object.metadata.name),
+  });
+  await informer.hasSynced();
+  return {
+    create: (object) => cluster.create(object, { kind }),
+    until: async (name, holds) => {
+      for (;;) {
+        const object = informer.get(namespace, name);
+        if (object && holds(object)) return object;
+        await once(changes, name, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch((cause: unknown) => {
+          throw new Error(`${kind.kind} ${name} has not changed for ${TIMEOUT_MS / 1000} s`, { cause });
+        });
+      }
+    },
+    [Symbol.asyncDispose]: () => informer.stop(),
+  };
+};
