@@ -1,6 +1,7 @@
 /**
  * Keeps out of a bundle what its program would load for nothing. The plugin starts for each command, and a slice's programs for each
- * task, so the time to load them counts.
+ * task, so the time to load them counts. Two habits of the sources help: `import * as z` lets the bundler drop what zod has and we don't
+ * use, and `import()` of a module of ours would make it keep everything that this module's imports export.
  */
 import type { Plugin } from 'esbuild';
 

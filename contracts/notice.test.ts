@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { imageNames, imageSpec } from '../images/specs.ts';
 import { bundleProgram, packageEntries } from '../test/cluster/images.ts';
 

@@ -1,5 +1,5 @@
 /** What masters approve by their durable keys (rule G5): a file that goes from one to the next, and then to the masters. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Command, genesisDigest, publicKeyOf, signStatement, statementFits, type Genesis } from '@scs/protocol';
 import { CliError } from './errors.ts';
 

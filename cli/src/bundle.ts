@@ -9,7 +9,7 @@
  *   own.leaf         certified attributes of the one Vault that was asked, where the task used its own (S3)
  *   settlement.json  canonical {index, count, path}: the task's place under the batch's root, once settled
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Catalogue, decodeCanonical, SignedAggregateEvidence, SignedSliceEvidence, type CertifiedLeaf, type Task } from '@scs/protocol';
 import { CliError } from './errors.ts';
 import type { KubeAccess } from './kube.ts';

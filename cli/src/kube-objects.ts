@@ -1,5 +1,5 @@
 /** What the API server answers is checked like anything from outside: an object that is no Task is nobody's proof. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { DomainStatus, SettlementSpec, SettlementStatus, TaskSpec, TaskStatus, type Task } from '@scs/protocol';
 
 import { CliError } from './errors.ts';

@@ -1,5 +1,5 @@
 /** What the masters would make of a manifest, by the same options for `resolve` and for `submit --dry-run`: both say the same. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { OwnAttribute, ownOfManifest, type Catalogue, type Genesis, type OwnAttributesOf, type TaskSpec } from '@scs/protocol';
 import { readCatalogue } from './catalogue-file.ts';
 import type { Invocation, Options } from './command.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Task } from '@scs/protocol';
 import type { Files } from './bundle.ts';
 import { CliError } from './errors.ts';

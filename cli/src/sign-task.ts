@@ -1,6 +1,6 @@
 /** Completes and signs a Task manifest (rule N5). */
 import { randomBytes } from 'node:crypto';
-import { z } from 'zod';
+import * as z from 'zod';
 import { API_VERSION, authorizationMessage, genesisDigest, sign, TaskSpec, type Genesis, type Task } from '@scs/protocol';
 import { CliError } from './errors.ts';
 import { readPublic, readSeed } from './keys/key-folder.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { moduleDigest, MOST_MODULE_BYTES } from '@scs/protocol';
 import { TrainedModel } from '@scs/protocol/models/spec.ts';
 import { CliError } from './errors.ts';

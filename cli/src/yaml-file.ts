@@ -1,6 +1,6 @@
 /** YAML that people write, read as kubectl reads it, with the line of whatever is wrong; and YAML for kubectl. */
 import { isCollection, isMap, isNode, isScalar, LineCounter, parseAllDocuments, stringify, type Document, type Node } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import { CliError } from './errors.ts';
 
 /** kubectl reads YAML 1.1, in which a plain `no` is false: such texts are quoted. */

@@ -3,7 +3,7 @@
  * transactions in base64, posted over `connections` at once; then an answer.
  */
 import process from 'node:process';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Work = z.object({ url: z.string(), connections: z.number(), bodies: z.array(z.string()) });
 const headers = { 'content-type': 'application/x.aptos.signed_transaction+bcs' };

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { z } from 'zod';
+import * as z from 'zod';
 import { buildPackage } from '../toolchain/move.ts';
 import type { CompiledPackage } from '../toolchain/move.ts';
 import { packageMetadata } from '../toolchain/package-metadata.ts';

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** `node contracts/devnet/fund.ts http://127.0.0.1:8080 0x... 100000000`: devnet gas for an account. */
 const Answer = z.object({ txn_hashes: z.array(z.string()) });

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { z } from 'zod';
+import * as z from 'zod';
 import { openChain } from './chain.ts';
 import { buildFramework, readFramework } from './framework.ts';
 import { serve } from './server.ts';

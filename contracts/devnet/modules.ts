@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { addressBytes, keyOf, sha3 } from './bytes.ts';
 import { parseType, substitute } from './move-types.ts';
 import type { MoveType, StructType } from './move-types.ts';

@@ -1,7 +1,7 @@
 import http from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { z } from 'zod';
+import * as z from 'zod';
 import { accountRoutes } from './api/accounts.ts';
 import { faucetRoutes } from './api/faucet.ts';
 import { ledgerInfo, ledgerRoutes } from './api/ledger.ts';

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { attestData, reportData, type Attestation, type EnclaveIdentity, type Genesis, type SimulatedChip } from '@scs/protocol';
 import { EnclaveFault } from './fault.ts';
-import type { Machine } from './hardware.ts';
+import { hardwareReport, THIS_GUEST, type Machine } from './hardware.ts';
 
 export interface Tee {
   readonly kind: Genesis['enclave']['kind'];
@@ -26,9 +26,6 @@ export const simulatedTee = (genesis: Genesis, chip: SimulatedChip, measurement:
   return teeOf('simulated', (data) => Promise.resolve(attestData(chip, data, measurement)));
 };
 
-/** The real enclave. Its code is loaded with the first report. */
+/** The real enclave. */
 export const hardwareTee = (settings: Pick<Machine, 'collateral' | 'kind'>): Tee =>
-  teeOf('hardware', async (data) => {
-    const { hardwareReport, THIS_GUEST } = await import('./hardware.ts');
-    return hardwareReport(data, { ...THIS_GUEST, ...settings });
-  });
+  teeOf('hardware', (data) => hardwareReport(data, { ...THIS_GUEST, ...settings }));

@@ -1,7 +1,7 @@
 /** Environment and files of one enclave. Everything is bounded and checked before anything starts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { decodeGenesisFile, genesisDigest, SimulatedChip, type Genesis } from '@scs/protocol';
 import type { TlsFiles } from '@scs/proto/tls.ts';
 import { HOST_PORT, LISTEN } from '@scs/proto/program/address.ts';

@@ -9,6 +9,7 @@ import { errorCode } from '@scs/proto/program/logger.ts';
 import { readEnvironment } from './config.ts';
 import { runEnclave } from './enclave-process.ts';
 import { EnclaveFault } from './fault.ts';
+import { runReaderSlice } from './parse.ts';
 import { keepWarm } from './warm-pod.ts';
 
 const FAILED_FOR_GOOD = 3;
@@ -23,7 +24,7 @@ try {
   log.level = environment.SCS_LOG_LEVEL;
   const listen = environment.SCS_WARM_LISTEN;
   if (listen !== undefined && !isFresh()) process.exit(await keepWarm(environment, listen, log, stop.signal));
-  const run = environment.SCS_PARSE ? (await import('./parse.ts')).runReaderSlice : runEnclave;
+  const run = environment.SCS_PARSE ? runReaderSlice : runEnclave;
   const ending = await run(environment, log, stop.signal);
   log.info({ ending }, 'the enclave ends');
   process.exit(0);

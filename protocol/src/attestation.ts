@@ -2,7 +2,7 @@
  * Attestation (rules A1, A2, A4, A5): what an enclave proves of itself. The report is in AMD's SEV-SNP layout (1,184 bytes,
  * SEV-SNP ABI 1.55, table 22) for the simulated enclave too, so that parsing and binding checks are the real ones.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { taggedHash } from './encoding/hash.ts';
 import { hex, concat } from './encoding/bytes.ts';

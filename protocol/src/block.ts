@@ -1,5 +1,5 @@
 /** Blocks: what the masters order (rules T5, N6). */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Head } from './certificate.ts';
 import { Command } from './commands.ts';
 import { decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';

@@ -4,7 +4,7 @@
  *
  *     proposed -> registered -> active -> deprecated -> retired -> superseded
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { attributeStates, CanonicalAttribute, Domain, QueryAttribute, type Catalogue } from './catalogue.ts';
 import { catalogueProblem } from './catalogue-problem.ts';
 

@@ -1,5 +1,5 @@
 /** The semantic catalogue (rules S1, S2, S4, S8): data, in the genesis for now; its digest is the semantic_version. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest, type Digest } from './encoding/hash.ts';
 

@@ -3,7 +3,7 @@
  * for one review of each step that it doubts, and those stand in the task's record, which agents,
  * Vaults and enclaves follow.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Attestation } from './attestation.ts';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest } from './encoding/hash.ts';

@@ -2,7 +2,7 @@
  * Commands: the only inputs of the rules. Whatever comes from outside (an answer, evidence, a ledger version, the time) is in
  * the command itself (X4), so that every master judges the same bytes. Decoding is strict and bounded.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Attestation, enclaveRoles } from './attestation.ts';
 import { decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';
 import { CatalogueChange } from './catalogue-change.ts';

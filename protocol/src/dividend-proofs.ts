@@ -2,7 +2,7 @@
  * The file of dividend proofs that a producer gets from their Vault and hands to the plugin (rule K6): plain JSON, amounts in base
  * units as decimal strings, digests in hex. The Vault writes it, `kubectl symphony claim --dividends FILE` reads it.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { DividendClaim } from './dividends.ts';
 import { fromHex, hex } from './encoding/bytes.ts';
 

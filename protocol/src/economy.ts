@@ -2,7 +2,7 @@
  * The part of a policy version that says who earns what beside fees, and who has to bond how much (rules G1, G3, N3, K4 to K7).
  * A policy may leave it out: then `DEFAULT_ECONOMY` holds, which asks for no bonds. Amounts in base units of SYM.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 
 const sym = z
   .bigint()

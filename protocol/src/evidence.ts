@@ -1,5 +1,5 @@
 /** Evidence (rules A3, B3, M2): what a slice, a Vault and an aggregator sign. No record, no subject, no count, no plain digest of small sets. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Attestation } from './attestation.ts';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { taggedHash, digest, type Digest } from './encoding/hash.ts';

@@ -2,7 +2,7 @@
  * Genesis (rule G7): one file of canonical bytes; its digest is in every certificate. From it everyone knows the masters,
  * the first actors, the policy, the catalogue, the chain, and whether enclaves are simulated (A4).
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { U64_MAX } from './amounts.ts';
 import { Catalogue } from './catalogue.ts';
 import { decodeCanonical, encodeCanonical } from './encoding/canonical.ts';

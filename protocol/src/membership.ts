@@ -1,5 +1,5 @@
 /** What actors say of themselves to join and to leave, and what masters vote on (rules N3, N4). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Address, PublicKey } from './resources/common.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** One parse task between a Vault and the enclave of its reader (rules A3, K4): the order, the answer, and how a receipt is scored. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { fromHex } from './encoding/bytes.ts';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest, sha256Hex } from './encoding/hash.ts';

@@ -2,7 +2,7 @@
  * Class `parse` (rules T1, K1, K4; ADR 0043): what a Vault and its reader slices say to each other,
  * and what the masters hear of it. One task is one picture.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Attestation, type EnclaveIdentity } from './attestation.ts';
 import type { Policy } from './policy.ts';
 

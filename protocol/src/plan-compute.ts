@@ -3,7 +3,7 @@
  * it is eligible and has a record that matches the plan's conditions. The program gives each such
  * subject a row of integers, and the output says what becomes of the rows.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { PlanFeature, PlanModel, PlanTraining } from './models/plan.ts';
 import { PlanPredicate } from './plan-predicate.ts';
 import { ProgramLimits } from './programs/limits.ts';

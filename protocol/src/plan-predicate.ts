@@ -1,5 +1,5 @@
 /** Conditions on records, in canonical terms (rule S6). */
-import { z } from 'zod';
+import * as z from 'zod';
 
 const column = z.string().max(100);
 const key = z.string().regex(/^[0-9a-f]{64}$/);

@@ -1,5 +1,5 @@
 /** The resolved plan of a query (rule S6): all that an executor needs, in canonical terms, with one digest. No names of query attributes remain. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest, type Digest } from './encoding/hash.ts';
 import { PlanWhere } from './plan-predicate.ts';

@@ -2,7 +2,7 @@
  * The parameters of a policy as people spell them (rule G1): `windows.challenge` is `10m`, and
  * `fees.query.base` is `1.5`. They are read off the schema, so that none can be forgotten.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { formatEpsilon, formatSym, parseEpsilon, parseSym } from './amounts.ts';
 import { economyOf } from './economy.ts';
 import { challengePolicy, Policy } from './policy.ts';

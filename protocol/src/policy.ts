@@ -2,7 +2,7 @@
  * Policy versions (rule G1): every configurable number. One version is in force an epoch; a task is judged under the one
  * at its admission for good. Amounts in base units of SYM, times in milliseconds of log time.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Economy } from './economy.ts';
 
 const sym = z

@@ -2,7 +2,7 @@
  * Proposals (rule G5): what may be asked of the masters, their votes, and what the log keeps of both.
  * A proposal is plain JSON, because it travels in a Kubernetes object.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { CatalogueChange } from './catalogue-change.ts';
 import { Admission, Dismissal } from './membership.ts';
 import { usages, type Policy } from './policy.ts';

@@ -1,5 +1,5 @@
 /** What the reader makes of a picture or a PDF (K1). It goes from a slice to its Vault and no further. All numbers are whole. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** A file beyond one of the first three is refused before it is decoded. */
 export const READING_LIMITS = { bytes: 32 * 1024 * 1024, pixels: 64_000_000, pages: 20, items: 1000, name: 200, text: 100_000 } as const;

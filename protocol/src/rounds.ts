@@ -2,7 +2,7 @@
  * A training and its rounds (rules I1, I2). The parent is a task that asks no Vault. Each round is
  * an ordinary task, with the parent's terms and signature, and with `spec.round` beside them.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { encodeCanonical } from './encoding/canonical.ts';
 import { digest } from './encoding/hash.ts';
 import { MOST_ROUNDS } from './models/spec.ts';

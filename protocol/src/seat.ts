@@ -1,5 +1,5 @@
 /** What a new master says of itself (rules N9, P5, G7): signed by its own durable key, as the genesis says as much of the first ones. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { signStatement } from './evidence.ts';
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/);

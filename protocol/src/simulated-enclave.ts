@@ -3,7 +3,7 @@
  * AMD's layout, so all checks but the vendor's chain are the real ones. It proves nothing about the machine, and only a
  * genesis that says `simulated` accepts it.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { reportData, type Attestation, type EnclaveIdentity } from './attestation.ts';
 import { concat, fromHex, hex, utf8 } from './encoding/bytes.ts';
 import { taggedHash } from './encoding/hash.ts';

@@ -10,7 +10,7 @@
  *              enc || ciphertext: canonical `SlicePayload`. A masked task has `sums/letters.ts` in its place.
  *   Blob       `result/<digest>`: purpose task-result, AAD = envelope digest, packed: canonical `TaskResult`.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { concat, fromHex, hex, utf8 } from './encoding/bytes.ts';
 import { decodeCanonical, encodeCanonical } from './encoding/canonical.ts';
 import { digest, sha3, taggedHash, type Digest } from './encoding/hash.ts';

@@ -8,7 +8,7 @@
  * The genesis of a group with successors is the same genesis, with the same digest, and the masters of today: `succeeded` makes that
  * object, `genesisAt` gives the masters of an earlier generation, for blocks and certificates of that time.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { certificateFault, FIRST_GENERATION, MASTERS, type Committee } from './certificate.ts';
 import { concat, fromHex } from './encoding/bytes.ts';
 import { decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { PlanTraining } from '@scs/protocol/models/plan.ts';
 import { ModelSpec } from '@scs/protocol/models/spec.ts';
 import { aFeature, aTraining } from '@scs/protocol/testing/training.ts';

@@ -1,5 +1,5 @@
 /** What a transaction did, or would do, from the events of our contracts: as data, and as a sentence. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { formatSym } from '@scs/protocol';
 
 export interface ChainEvent {

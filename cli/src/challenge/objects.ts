@@ -1,6 +1,6 @@
 /** Challenge objects at the API server. */
 import { CustomObjectsApi } from '@kubernetes/client-node';
-import { z } from 'zod';
+import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol';
 import { ChallengeStatus, type Challenge } from '@scs/protocol/resources/challenge.ts';
 import { hasClosed } from '@scs/protocol/rules/challenge-life.ts';

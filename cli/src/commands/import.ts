@@ -1,5 +1,5 @@
 /** `import --check`: what a Vault would make of a file. The file stays on this machine. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { lineageOf, type Catalogue } from '@scs/protocol';
 import { Mapping } from '@scs/protocol/resources/vault-storage.ts';
 import { checkFile, SAMPLE_ROWS } from '@scs/proto/files/check.ts';

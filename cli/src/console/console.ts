@@ -1,6 +1,6 @@
 /** Puts the console together: each route of `Api`, the page, and the feed of tasks. */
 import { inspect } from 'node:util';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Invocation } from '../command.ts';
 import { readAccount } from '../money/account-view.ts';
 import { openChain } from '../money/money.ts';

@@ -1,5 +1,5 @@
 /** An enterprise's share of the fees (rule K3), by kind of task and by who asked. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { createMasters, MastersUnavailable } from '@scs/proto/masters-client.ts';
 import { ActorSpec, decodeRecord, genesisDigest, settlementLeafOf, SettlementSpec, type TaskRecord } from '@scs/protocol';
 import { contributorsOf } from '@scs/protocol/rules/settle.ts';

@@ -1,5 +1,5 @@
 /** How masters, chain node, Vaults and settlement stand, each with the reason that its runbook goes by. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { SettlementSpec, SettlementStatus, VaultStatus } from '@scs/protocol';
 import { findMasters } from '../commands/masters.ts';
 import { groupNow, type MasterFigures } from '../masters-table.ts';

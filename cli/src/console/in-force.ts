@@ -1,5 +1,5 @@
 /** Catalogue, policy, budgets and epoch as the masters show them now. This is a view: the masters judge a task themselves. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { decodeCanonical, DomainSpec, DomainStatus, EpochSpec, fromHex, Proof, type Genesis } from '@scs/protocol';
 import { CanonicalAttribute, QueryAttribute } from '@scs/protocol/catalogue.ts';
 import { certifiedPolicy } from '../governance/policy.ts';

@@ -3,7 +3,7 @@
  * so nothing is submitted twice, whichever console tries it and however often.
  */
 import { createHash } from 'node:crypto';
-import { z } from 'zod';
+import * as z from 'zod';
 import { API_VERSION, TaskTerms, type TaskSpec } from '@scs/protocol';
 import { NOBODY } from '../commands/resolve.ts';
 import { CliError } from '../errors.ts';

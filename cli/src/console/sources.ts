@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { CustomObjectsApi, type KubeConfig } from '@kubernetes/client-node';
-import { z } from 'zod';
+import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol';
 import type { Command, Invocation } from '../command.ts';
 import { CliError } from '../errors.ts';

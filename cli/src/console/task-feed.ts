@@ -1,6 +1,6 @@
 /** The tasks that the user may see, listed once and then watched. A page asks for what changed since its last look. */
 import { Watch } from '@kubernetes/client-node';
-import { z } from 'zod';
+import * as z from 'zod';
 import { sleep } from '@scs/proto/program/clock.ts';
 import { GROUP, VERSION, type Task } from '@scs/protocol';
 import { CliError } from '../errors.ts';

@@ -1,5 +1,5 @@
 /** What a person writes to `genesis build`; paths are relative to the file. Amounts in SYM, epsilon as a decimal, windows as 5s, 10m, 2h. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { FIRST_PROTOCOL, NEWEST_PROTOCOL, parseEpsilon, parseSym, Policy, usages } from '@scs/protocol';
 import { asChip } from '@scs/protocol/hardware/guest.ts';
 import { cloudAsChip } from '@scs/protocol/hardware/snp-guest.ts';

@@ -1,5 +1,5 @@
 /** The change that the options of `propose` name. Its form is checked by the caller. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Seat } from '@scs/protocol/seat.ts';
 import { readApproval } from '../approval.ts';
 import type { Invocation, Options } from '../command.ts';

@@ -1,6 +1,6 @@
 /** Proposal objects at the API server (rule G5). All of this throws CliError. */
 import { CustomObjectsApi } from '@kubernetes/client-node';
-import { z } from 'zod';
+import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol';
 import type { Proposal } from '@scs/protocol/proposal.ts';
 import { ProposalSpec, ProposalStatus } from '@scs/protocol/resources/proposal.ts';

@@ -1,5 +1,5 @@
 /** A policy version from the cluster (rules G1, N6). What it says counts only with two masters' certificate. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   committeeOf,
   decodeRecord,

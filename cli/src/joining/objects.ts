@@ -1,6 +1,6 @@
 /** Actor and Registration objects at the API server (rules N3, N4). All of this throws CliError. */
 import { AuthenticationV1Api } from '@kubernetes/client-node';
-import { z } from 'zod';
+import * as z from 'zod';
 import { ActorSpec, ActorStatus, API_VERSION, GROUP, VERSION } from '@scs/protocol';
 import { registrationName, RegistrationStatus, type RegistrationSpec } from '@scs/protocol/resources/registration.ts';
 import { sleep } from '@scs/proto/program/clock.ts';

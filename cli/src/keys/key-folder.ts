@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { addressOf } from '@scs/protocol';
 import { CliError } from '../errors.ts';
 import { isErrno, readText } from '../text-file.ts';

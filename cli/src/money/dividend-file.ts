@@ -1,6 +1,6 @@
 /** Dividends by a file of proofs from the Vault (rules K5, K6): where each stands, and the calls that collect what is left. */
 import { MoveVector } from '@aptos-labs/ts-sdk';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   dividendLeaf,
   formatSym,

@@ -1,5 +1,5 @@
 /** One batch from both sides (rules P1-P4): what the chain holds for good, and what the masters say, as far as they prove it. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   decodeCanonical,
   committeeOf,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { extract } from 'tar-stream';
-import { z } from 'zod';
+import * as z from 'zod';
 import { CliError } from '../errors.ts';
 import { unreadable } from '../text-file.ts';
 import { COMMIT } from './allowed.ts';

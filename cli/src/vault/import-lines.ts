@@ -1,5 +1,5 @@
 /** The Vault's report of one import, for a person. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Report = z.object({
   time: z.string(),

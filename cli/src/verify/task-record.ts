@@ -1,5 +1,5 @@
 /** The task's record out of a leaf, field for field: what a certificate would vouch for is still read like anything from outside. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   decodeCanonical,
   EnclaveReady,

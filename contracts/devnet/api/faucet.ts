@@ -8,7 +8,7 @@ import {
   generateSignedTransaction,
   SimpleTransaction,
 } from '@aptos-labs/ts-sdk';
-import { z } from 'zod';
+import * as z from 'zod';
 import { addressBytes } from '../bytes.ts';
 import type { Chain } from '../chain.ts';
 import { faucetAccount } from '../faucet-key.ts';

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Chain } from '../chain.ts';
 import { BcsError } from '../bcs-reader.ts';
 import { MoveJsonError, decodeValue, encodeValue } from '../move-json.ts';

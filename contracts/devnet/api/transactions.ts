@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { hex } from '../bytes.ts';
 import type { Chain } from '../chain.ts';
 import { Refusal, notFound } from '../refusal.ts';

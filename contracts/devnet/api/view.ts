@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { BcsError, BcsReader } from '../bcs-reader.ts';
 import { addressBytes } from '../bytes.ts';
 import type { Chain } from '../chain.ts';

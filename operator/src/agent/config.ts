@@ -1,5 +1,5 @@
 /** The agent's settings, from the environment the chart sets. A wrong one stops the start with its name. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { HOST_PORT } from '@scs/proto/program/address.ts';
 import type { PoolLimits } from './decide-pool.ts';
 

@@ -1,7 +1,7 @@
 import type { KubeConfig } from '@kubernetes/client-node';
 import { backoffMs } from '@scs/proto/program/backoff.ts';
 import { type Clock, realClock } from '@scs/proto/program/clock.ts';
-import { z } from 'zod';
+import * as z from 'zod';
 import { ApiError, isApiError } from './errors.ts';
 import { type ObjectRef, type ResourceKind, collectionPath, kindOf, objectPath, refOf } from './kinds.ts';
 import type { KubeObject } from './objects.ts';

@@ -1,5 +1,5 @@
 /** A master's settings, from the environment the chart sets. A wrong one stops the start with its name. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { HOST_PORT, LISTEN } from '@scs/proto/program/address.ts';
 
 const listen = z.string().regex(LISTEN);

@@ -6,7 +6,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { fromBinary, ScalarType, toBinary, create, type DescMessage } from '@bufbuild/protobuf';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   blobDigest,
   blockDigest,

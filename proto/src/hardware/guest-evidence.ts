@@ -3,7 +3,7 @@
  * comes as its bytes. An SEV-SNP report comes as the fields of the Rust crate `sev` 6, and is put together again here; its signature
  * shows whether that went right.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { encodeSnpReport, hex } from '@scs/protocol';
 import type { Evidence } from './assemble.ts';
 

@@ -1,5 +1,5 @@
 /** TCB info (version 3) and the QE's identity (version 2), as version 4 of Intel's Provisioning Certification Service signs them. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { fromHex, utf8 } from '../encoding/bytes.ts';
 import { ecdsaFits, keyOf, P256, type Certificate } from './x509.ts';
 

@@ -1,5 +1,5 @@
 /** Features and models in canonical terms (rule S6): what an executor and an aggregator need. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { PlanWhere } from '../plan-predicate.ts';
 import { Feature, ModelSpec, MOST_ITEMS, MOST_ROUNDS, Parameters } from './spec.ts';
 

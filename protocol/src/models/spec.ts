@@ -1,5 +1,5 @@
 /** Features and models as a Task names them, in the catalogue's words (rule T1). docs/training.md explains each field. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { attribute, Predicate } from '../resources/predicate.ts';
 
 export const MOST_FEATURES = 32;

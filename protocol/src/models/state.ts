@@ -1,5 +1,5 @@
 /** A model after a round. All of it follows from noised sums, so it costs no budget to pass it on (rules I2, B7). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Parameters } from './spec.ts';
 
 const thousandths = z.int().min(0).max(1000);

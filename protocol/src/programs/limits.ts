@@ -1,5 +1,5 @@
 /** What a task declares of its program, and the time that follows from it (rules K1, B4). */
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const MOST_MODULE_BYTES = 256 * 1024;
 export const PAGE_BYTES = 65_536;

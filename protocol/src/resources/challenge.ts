@@ -1,5 +1,5 @@
 /** Challenge: an actor's signed objection to a verified result (rules H1, H2, H4). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Address, Condition, Decimal, Hex, Proof, Timestamp, type Resource } from './common.ts';
 
 export const challengeTargets = ['slice', 'round', 'aggregation', 'result'] as const;

@@ -1,5 +1,5 @@
 /** What a task of class compute asks for, in the catalogue's words (rule T1). docs/compute.md explains each field. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Feature, MOST_FEATURES, TrainedModel } from '../models/spec.ts';
 import { DEFAULT_PROGRAM_LIMITS, MOST_MODULE_BYTES, ProgramLimits } from '../programs/limits.ts';
 import { DigestHex } from './common.ts';

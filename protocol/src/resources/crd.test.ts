@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { stale } from '../../scripts/generate-crds.ts';
 import { customResourceDefinition, undescribed } from './crd.ts';
 import { definitions, Task } from './definitions.ts';

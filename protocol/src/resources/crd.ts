@@ -1,5 +1,5 @@
 /** From a definition to the CustomResourceDefinition that says it to the API server: a structural schema with bounds, defaults, CEL and texts. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { GROUP, VERSION } from './common.ts';
 import type { Column, Definition, Validation } from './definition.ts';
 

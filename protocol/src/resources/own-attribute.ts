@@ -2,7 +2,7 @@
  * A query attribute of one Vault's own (rules S2, S3): the enterprise promotes a local attribute, a column of its files that is not
  * canonical, so that queries of that Vault alone may use it. Flat, as a manifest has it; `own-attributes.ts` makes a derivation of it.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { attributeStates, MOST_NUMBER } from '../catalogue.ts';
 
 const groupName = z.string().min(1).max(64);

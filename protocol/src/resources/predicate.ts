@@ -1,5 +1,5 @@
 /** A condition on records, in the catalogue's words (rule S2). */
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const attribute = z.string().min(1).max(100).describe('Name of a query attribute of the semantic catalogue.');
 const day = z

@@ -2,7 +2,7 @@
  * Projections (rule G7): what masters show of genesis and log, for the whole cluster. Editing them changes nothing and is repaired;
  * the proof in `status` is what counts (N6).
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { actorStates } from '../membership.ts';
 import { attributeStates } from '../catalogue.ts';
 import { leafKinds } from '../leaf-kinds.ts';

@@ -1,5 +1,5 @@
 /** The Proposal resource (rules G5, G7): it carries a change and the masters' signed votes to the log. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { proposalStates } from '../proposal.ts';
 import { Condition, Hex, Proof, PublicKey, Timestamp } from './common.ts';
 import type { Definition } from './definition.ts';

@@ -1,5 +1,5 @@
 /** How a Vault takes receipts (class `parse`, rules T1, K1, K4). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Address } from './common.ts';
 import { S3Place } from './vault-storage.ts';
 

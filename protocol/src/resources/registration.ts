@@ -1,5 +1,5 @@
 /** Registration: how a signed statement of somebody without a certificate reaches the masters (N4). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Departure, Registration } from '../membership.ts';
 import { Condition, Hex } from './common.ts';
 import type { Definition } from './definition.ts';

@@ -1,5 +1,5 @@
 /** How a Vault serves its data subjects over HTTPS (rule C4): part of the Vault manifest. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { PublicKey } from './common.ts';
 
 const HttpsUrl = z

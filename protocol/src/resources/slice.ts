@@ -1,5 +1,5 @@
 /** Slice: one Vault's part of a task, or its aggregator; made by the enterprise's agent from a certified command (rules M1, N10). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Condition, DigestHex, Proof, Timestamp, type Resource } from './common.ts';
 
 export const SliceSpec = z.object({

@@ -1,5 +1,5 @@
 /** Task: what a submitter asks for (rules T, N5, S2, S5, B). The spec is immutable (T7); status is a certified projection (N6). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { taskClasses, usages } from '../policy.ts';
 import { Address, Condition, Decimal, DigestHex, GROUP, Hex, Proof, PublicKey, Timestamp, type Resource } from './common.ts';
 import { Compute, ModuleCode } from './compute.ts';

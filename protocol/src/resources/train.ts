@@ -1,5 +1,5 @@
 /** What a task of class train asks for, and what it shows of its rounds (rules T1, I1). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { ModelSpec, MOST_ROUNDS } from '../models/spec.ts';
 import { Decimal, DigestHex } from './common.ts';
 import { Compute, Program } from './compute.ts';

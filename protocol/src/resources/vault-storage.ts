@@ -1,5 +1,5 @@
 /** Where a Vault keeps what must not be lost, where its data comes from, and how it is read (rules B8, K4's inputs). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { usages } from '../policy.ts';
 import { Address, Decimal } from './common.ts';
 

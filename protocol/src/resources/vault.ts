@@ -1,5 +1,5 @@
 /** Vault: an enterprise's data, and what it permits (rules C1, C5, B1). Written by the enterprise; narrowed, never widened, by governance. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { taskClasses, usages } from '../policy.ts';
 import { Backup, Encryption, Journal, Quota, Resources, Source } from './vault-storage.ts';
 import { OwnAttribute } from './own-attribute.ts';

@@ -3,7 +3,7 @@
  * set is closed, its keys to the shares. Each is a blob with purpose slice-output. Its size follows
  * from plan, set and evidence, so it needs no padding.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { encodeCanonical } from '../encoding/canonical.ts';
 import { digest } from '../encoding/hash.ts';
 import { SlicePayload } from '../slice-input.ts';

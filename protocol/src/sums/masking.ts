@@ -5,7 +5,7 @@
  *   pair masks   one with each other member; one of the two adds it and the other subtracts it
  *   own mask     while the set may still lose members; a majority of them can take it off
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { fromHex, hex, utf8 } from '../encoding/bytes.ts';
 import { digest, taggedHash } from '../encoding/hash.ts';
 import { streamOf } from '../mechanisms/draw.ts';

@@ -6,7 +6,7 @@
  * of the other places alone. This is Okamoto's proof of a representation (CRYPTO 1992), with a hash
  * for the challenge.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { encodeCanonical } from '../encoding/canonical.ts';
 import { taggedHash } from '../encoding/hash.ts';
 import { MAX_OUTPUT_VALUES } from '../output-layout.ts';

@@ -1,5 +1,5 @@
 /** Numbers modulo the order of ristretto255, and whole numbers as little-endian bytes. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { fromHex, hex } from '../encoding/bytes.ts';
 import { streamOf } from '../mechanisms/draw.ts';
 

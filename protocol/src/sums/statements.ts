@@ -1,5 +1,5 @@
 /** What is public of a masked sum (rule M3): the set, the aggregator's reports, and the proof. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { MOST_MEMBERS } from './masking.ts';
 import { Hex32 } from './scalars.ts';
 

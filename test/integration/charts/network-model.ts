@@ -2,7 +2,7 @@
  * NetworkPolicy as Kubernetes defines it, small: a pod that a policy selects for a direction takes or sends only what some policy of
  * that direction allows. Peers by labels only; what lies outside the cluster, and nodes, are a peer without labels.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Selector = z.strictObject({ matchLabels: z.record(z.string(), z.string()).optional() });
 const Peer = z.strictObject({ podSelector: Selector.optional(), namespaceSelector: Selector.optional() });

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { silent } from '@scs/proto/testing/loggers.ts';
 import { activationDoor } from '../activation/door.ts';
 import { KeyKeeper } from '../keys/key-file.ts';

@@ -1,7 +1,7 @@
 /** Documents at the local door: the content comes as the request's body, and goes as Base64 in the reply; it is never in the clear on the volume. */
 import type http from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   addDocument,
   documentsBy,

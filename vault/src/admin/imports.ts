@@ -2,7 +2,7 @@
 import { rm, stat } from 'node:fs/promises';
 import type http from 'node:http';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { Mapping } from '@scs/protocol/resources/vault-storage.ts';
 import { ImportError } from '@scs/proto/files/import-error.ts';
 import { formatOfFile } from '@scs/proto/files/text.ts';

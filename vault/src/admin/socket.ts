@@ -15,7 +15,7 @@
 import { chmod, rm } from 'node:fs/promises';
 import http from 'node:http';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { usages } from '@scs/protocol';
 import { consentStates } from '@scs/protocol/rules/consent.ts';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';

@@ -14,7 +14,7 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import { RESTORED } from '../journal/keep-up.ts';
 import { newDataKey, type KeyKeeper } from '../keys/key-file.ts';
 import type { Sql } from '../store/database.ts';

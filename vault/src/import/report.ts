@@ -2,7 +2,7 @@
  * What each import brought, what of it did not map and why, and how good what is left of it is. Counts of people's records: for the operator
  * at the local door alone.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Sql } from '../store/database.ts';
 import { qualityBy, type ProducerQuality } from '../store/quality.ts';
 import type { VaultStore } from '../store/vault-store.ts';

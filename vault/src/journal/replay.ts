@@ -2,7 +2,7 @@
  * Doing again what the journal says (rule B8), in a database that is behind it: ledger, consents, erasures, stored outputs. Records
  * are no part of the journal: they are imported again. A reservation that is replayed has no snapshot until it is asked for.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { decodeCanonical, fromHex, usages } from '@scs/protocol';
 import { consentVersion, raiseVersion } from '../store/subjects.ts';
 import { keepPromise, unpackLeaves } from '../dividends/tables.ts';

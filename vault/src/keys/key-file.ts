@@ -9,7 +9,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { fromHex, hex } from '@scs/protocol';
 import { writeDurably } from '../durable-file.ts';
 import { FIRST_FILE } from '../store/files.ts';

@@ -2,7 +2,7 @@
  * What a subject may ask of the Vault over HTTPS (rule C4), and an auditor (B4): every request and reply as a schema. The OpenAPI
  * document is made of this, and the server checks both ways against it.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { usages } from '@scs/protocol';
 import { consentStates } from '@scs/protocol/rules/consent.ts';
 import { Words } from './words-api.ts';

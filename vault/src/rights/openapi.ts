@@ -1,5 +1,5 @@
 /** The OpenAPI 3.1 document of the subjects' service, made of the schemas that it checks by. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { components, File, operations, type Audience, type Operation } from './api.ts';
 import { Picture } from './receipts-api.ts';
 

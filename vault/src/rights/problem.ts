@@ -1,6 +1,6 @@
 /** Refusals of the subjects' service: a stable PascalCase code, an HTTP status and a sentence. Never says whether a subject is known. */
 import { STATUS_CODES } from 'node:http';
-import { z } from 'zod';
+import * as z from 'zod';
 import { Problem } from './api.ts';
 
 export const problems = {

@@ -1,5 +1,5 @@
 /** Receipts in the subjects' service (rules T1, K4): what was read, what a person makes of it, and what it earned. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { Reading, READING_LIMITS } from '@scs/protocol/reading.ts';
 
 const confidence = z.int().min(0).max(100).meta({ description: 'In percent; 100 for what the person confirmed.' });

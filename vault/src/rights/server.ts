@@ -6,7 +6,7 @@ import type http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import { errorCode, type Logger } from '@scs/proto/program/logger.ts';
 import { close, listen } from '@scs/proto/program/server.ts';
 import { ANSWERED_MS } from '../receipts/desk.ts';

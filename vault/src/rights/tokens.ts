@@ -1,6 +1,6 @@
 /** Tokens of the manifest's OpenID Connect issuer: verified with its published keys, and read as the subject of the records. */
 import { createLocalJWKSet, createRemoteJWKSet, customFetch, errors, jwtVerify, type JWTVerifyGetKey } from 'jose';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { RightsSpec } from '@scs/protocol/resources/rights.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects.ts';
 

@@ -1,5 +1,5 @@
 /** Stored proofs that a master signed twice, as the contract takes them (rule G4). What doesn't hold up is left out: it would only abort. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { committeeIn, decodeCanonicalAs, equivocationFault, type Committee, type Equivocation } from '@scs/protocol';
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
