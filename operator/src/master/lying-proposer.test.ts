@@ -18,6 +18,7 @@ import {
 import { aTask, type AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/proto/testing/fake-clock.ts';
+import { buildBlock } from './log/build-block.ts';
 import { judge, type JudgeOptions } from './log/judge.ts';
 import { rulesOf } from './rules.ts';
 import { simulatedChain, type SimulatedChain } from './settlement/testing/simulated-chain.ts';
@@ -235,6 +236,39 @@ describe('tick', () => {
     s.world.time = record(s).finalDeadline;
     expect(await answerTo(s.world, { type: 'tick' }, { ...s.sight, pending: [evidence] })).toBe('EvidencePending');
     expect(await answerTo(s.world, { type: 'tick' }, s.sight)).toBe('taken');
+  });
+  /** What a correct master says to the block that another builds of what both hold. */
+  const answerToBuilt = ({ world, sight }: Scene, commands: Command[]): Promise<string> => {
+    const base = { height: world.height + 1n, generation: 0n, parent: '', time: world.time, proposer: LIAR };
+    const block = buildBlock({ rules: rulesOf(genesis, world.genesisDigest), state: world.state, base, commands, refused: () => {} })!;
+    expect(block.commands).toContainEqual({ type: 'tick' });
+    return answerTo(world, { type: 'tick' }, { ...sight, pending: commands }, { commands: block.commands });
+  };
+  test('T5: releases that wait when their deadline comes go before the tick, so the log goes on', async () => {
+    const s = scene('ready');
+    s.world.time = record(s).deadline;
+    expect(
+      await answerToBuilt(
+        s,
+        vaultNames.map((vault) => releaseCommand(s.world, record(s), vault, 100n)),
+      ),
+    ).toBe('taken');
+  });
+  test('T5: a release that its Vault has overtaken in the same block holds up no tick', async () => {
+    const s = scene('ready');
+    const other = s.world.runTo(s.world.submit(aTask().named('other').signed(genesis)), 'dispatched').uid;
+    s.world.ready(other);
+    const [later, overtaken] = [s.world.task(other), record(s)].map((task, i) =>
+      releaseCommand(s.world, task, vaultNames[0]!, BigInt(101 - i)),
+    );
+    s.world.time = record(s).deadline;
+    expect(await answerToBuilt(s, [later!, overtaken!])).toBe('taken');
+  });
+  test('T5: evidence whose result no master has holds up no tick', async () => {
+    const s = scene('aggregating');
+    const evidence = aggregateCommand(s.world, record(s), record(s).aggregators![0]!);
+    s.world.time = record(s).finalDeadline;
+    expect(await answerTo(s.world, { type: 'tick' }, { ...s.sight, blobs: false, pending: [evidence] })).toBe('taken');
   });
 });
 

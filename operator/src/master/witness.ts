@@ -5,6 +5,7 @@
 import { isTerminal, type Block, type Command, type Genesis, type State } from '@scs/protocol';
 import { payersIn } from '@scs/protocol/rules/members.ts';
 import { isApiError } from '../kube/errors.ts';
+import { evidenceFor } from './log/evidence.ts';
 import type { Testimony, Witness } from './log/log.ts';
 import type { Rules } from './log/rules-port.ts';
 import { ChainError, type Chain } from './settlement/chain.ts';
@@ -114,21 +115,28 @@ export const createWitness = (o: WitnessOptions): Witness => {
       : { code: 'FindingDiffers', message: `this master finds ${own ?? 'nothing'} of the sum of task ${task}` };
   };
 
-  /** T5: a voter who holds evidence refuses the tick that would expire its task. */
-  const expired = (block: Block, before: State, after: State): Finding => {
+  /** T5: a voter who holds evidence that could be decided in the tick's place refuses the tick that would expire its task. */
+  const expired = async (block: Block, tick: number, before: State, after: State): Promise<Finding> => {
+    let atTick: State | undefined;
     for (const command of o.pending()) {
-      const uid =
-        command.type === 'slice.release' ? command.receipt.task : command.type === 'aggregate.evidence' ? command.task : undefined;
+      const uid = evidenceFor(command);
       if (uid === undefined) continue;
       const [was, is] = [before.get('task', uid), after.get('task', uid)];
       if (!was || !is || isTerminal(was.state) || !isTerminal(is.state) || is.cancelRequested) continue;
-      if (o.rules.apply(before, command, { time: block.time, height: block.height }).ok)
-        return { code: 'EvidencePending', message: `evidence of task ${uid} is here and waits to be decided` };
+      atTick ??= stateAt(block, tick, before);
+      if (!o.rules.apply(atTick, command, block).ok || (command.type === 'aggregate.evidence' && (await evidenced(command)))) continue;
+      return { code: 'EvidencePending', message: `evidence of task ${uid} is here and waits to be decided` };
     }
     return undefined;
   };
+  /** Before the command of that index, in a block that the rules have taken. */
+  const stateAt = (block: Block, index: number, before: State): State =>
+    block.commands.slice(0, index).reduce((state, command) => {
+      const applied = o.rules.apply(state, command, block);
+      return applied.ok ? applied.state : state;
+    }, before);
 
-  const look = (command: Command, block: Block, before: State, after: State): Promise<Finding> | Finding => {
+  const look = (command: Command, index: number, block: Block, before: State, after: State): Promise<Finding> | Finding => {
     switch (command.type) {
       case 'task.admit':
         return admitted(command, before);
@@ -139,7 +147,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
       case 'aggregate.evidence':
         return evidenced(command);
       case 'tick':
-        return expired(block, before, after);
+        return expired(block, index, before, after);
       case 'review.checked':
         return checked(command, before);
       case 'actor.register':
@@ -176,7 +184,7 @@ export const createWitness = (o: WitnessOptions): Witness => {
 
   const testify = async (command: Command, index: number, block: Block, before: State, after: State): Promise<Testimony> => {
     try {
-      const finding = await look(command, block, before, after);
+      const finding = await look(command, index, block, before, after);
       return finding ? { kind: 'refused', ...finding, command: index } : FITS;
     } catch (thrown) {
       if (isApiError(thrown)) return { kind: 'unknown', message: `the API server does not tell: ${thrown.code}`, command: index };

@@ -1,6 +1,7 @@
 /** What goes into the next block: what waits, and whatever the rules call for once that is in it, until nothing is left. Pure. */
 import { type Block, type Command, type State } from '@scs/protocol';
 import { bytesOfCommand, commandId } from './command-bytes.ts';
+import { evidenceFor } from './evidence.ts';
 import type { Fault, Rules } from './rules-port.ts';
 
 export interface BuildInput {
@@ -55,7 +56,10 @@ export const buildBlock = ({ rules, state, base, commands, refused }: BuildInput
     const before = chosen.length;
     return some.every(add) && chosen.length > before;
   };
-  let goesOn = addAll([...rules.next(state, base.time), ...commands]);
+  const due = rules.next(state, base.time);
+  // T5: nobody signs a tick that expires a task whose evidence waits.
+  const first = due.some(({ type }) => type === 'tick') ? commands.filter(evidenceFor) : [];
+  let goesOn = addAll([...first, ...due, ...commands]);
   while (goesOn) goesOn = addAll(rules.next(at, base.time));
   return chosen.length === 0 ? undefined : { ...base, commands: chosen };
 };

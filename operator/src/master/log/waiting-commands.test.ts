@@ -1,5 +1,9 @@
 /** N1: what waits for a block, and who waits for it. */
 import { beforeEach, expect, test } from 'vitest';
+import { vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { releaseCommand } from '@scs/protocol/testing/statements.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { World } from '@scs/protocol/testing/world.ts';
 import { bytesOfCommand } from './command-bytes.ts';
 import { nameOf, toyCommand } from './testing/toy-rules.ts';
 import { WaitingCommands } from './waiting-commands.ts';
@@ -32,6 +36,15 @@ test('of a master that brought something untrue one command at a time is offered
   expect(ready()).toEqual(['d']);
   now = 1_000;
   expect(ready()).toEqual(['lie', 'd']);
+});
+test('T5: a release is offered, whatever else its bringer has brought', () => {
+  const world = World.ready();
+  const task = world.runTo(world.submit(aTask()), 'dispatched');
+  world.ready(task.uid);
+  bring('lie', 1);
+  commands.take(bytesOfCommand(releaseCommand(world, world.task(task.uid), vaultNames[0]!, 100n)), 1);
+  commands.doubted(toyCommand('lie'));
+  expect(ready()).toEqual(['slice.release']);
 });
 test('one master can not fill the room of another', () => {
   for (let i = 0; i < 5_000; i += 1) bring(`${i}`, 1);

@@ -4,6 +4,7 @@
  */
 import type { Block, Command } from '@scs/protocol';
 import { commandId, commandOfBytes, bytesOfCommand, idOfBytes } from './command-bytes.ts';
+import { evidenceFor } from './evidence.ts';
 import type { Decision } from './log.ts';
 
 export interface Waiting {
@@ -81,15 +82,16 @@ export class WaitingCommands {
 
   /**
    * What may go into the next block. Of a master that brought an untrue command nothing for a while, then one at a time until one is decided: a
-   * liar must not fill every block with what others refuse, and an honest master must not be kept out for good.
+   * liar must not fill every block with what others refuse, and an honest master must not be kept out for good. Evidence is not
+   * kept out for its bringer's sake, because every deadline would wait with it (T5).
    */
   ready(): readonly Waiting[] {
     const now = this.#now();
     const tried = new Set<number>();
-    return [...this.#entries.values()].filter(({ notBefore, from }) => {
+    return [...this.#entries.values()].filter(({ notBefore, from, command }) => {
       if (notBefore > now) return false;
       const until = this.#doubts.get(from);
-      if (until === undefined) return true;
+      if (until === undefined || evidenceFor(command)) return true;
       if (until > now || tried.has(from)) return false;
       tried.add(from);
       return true;
