@@ -49,7 +49,7 @@ export interface Cluster {
   applyStatus<T extends KubeObject>(object: T, options?: WriteOptions): Promise<T>;
   /** Not repeated when the answer got lost; then it throws `Network` or `Timeout`, and the object may exist. */
   create<T extends KubeObject>(object: T, options?: WriteOptions): Promise<T>;
-  /** Full update, only on top of the object's `resourceVersion` (which is required): a stale one is a `Conflict`. For Leases. */
+  /** Full update, only on top of the object's `resourceVersion` (which is required): a stale one is a `Conflict`. */
   replace<T extends KubeObject>(object: T, options?: WriteOptions): Promise<T>;
   /** The same for the status subresource: the only way to take out what another manager put there. */
   replaceStatus<T extends KubeObject>(object: T, options?: WriteOptions): Promise<T>;

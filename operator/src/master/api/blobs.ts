@@ -72,19 +72,19 @@ export class Blobs {
     this.#logger = logger;
   }
 
-  /** From an enterprise: checked against the decided task, stored here and at one other master at least. Throws Refusal. */
+  /** From an enterprise: checked against the decided task, stored here, and handed on unless it came from a peer. Throws Refusal. */
   async put(enterprise: string, task: string, name: string, bytes: Uint8Array): Promise<string> {
     const { record, parsed } = this.#acceptable(task, name, bytes);
     mustOwn(enterprise, record, parsed);
-    // A caller puts each letter to two masters, and the first has handed it on. Results stay for long, so both hand them on.
     const held = parsed.kind === 'slice' && this.local(task, name);
-    if (held && equalBytes(held, bytes)) return blobDigest(bytes);
     this.#disk.transaction(true, () => {
       if (parsed.kind === 'slice') this.#disk.dropBlobs(task, sliceFolder(parsed.vault));
       // nothing is decided yet, and whoever aggregates now must find room: what filled it is of no use any more
       else if (this.#results(task, name) >= MOST_RESULTS) this.#disk.dropBlobs(task, 'result/');
       this.#store({ task, name, bytes });
     });
+    // A caller puts each letter to two masters, and the first has handed it on. Results stay for long, so both hand them on.
+    if (held && equalBytes(held, bytes)) return blobDigest(bytes);
     const stored = await firstOf(this.#peers.map((peer) => this.#copyTo(peer, task, name, bytes)));
     if (!stored) throw notNow('no other master could store the blob');
     return blobDigest(bytes);
@@ -109,7 +109,7 @@ export class Blobs {
   take(task: string, name: string, bytes: Uint8Array): string {
     const { record, parsed } = this.#acceptable(task, name, bytes);
     if (parsed.kind === 'result' && this.#results(task, name) >= MOST_RESULTS) throw tooMuch('too many results of one task');
-    // The master that was given a letter has synced it, and this copy is synced with the next block.
+    // The two masters that are given a letter sync it, and this copy is synced with the next block.
     this.#disk.transaction(parsed.kind === 'result', () => this.#keep(record, parsed, { task, name, bytes }));
     return blobDigest(bytes);
   }

@@ -45,7 +45,7 @@ export class RegisterWatch {
   #unpaid: Condition | undefined;
   #under: Promise<void> | undefined;
   #asked = new AbortController();
-  /** The last height that others are known to have seen, and since when. */
+  /** The highest height that others are known to have seen, and since when. */
   #heard = { height: 0n, at: -Infinity };
   #usualMs = LATEST_MS;
 
@@ -74,7 +74,7 @@ export class RegisterWatch {
   /** Another master has seen a block of this height. This master's node may be a little behind, so it is asked until it shows one. */
   ask(height: bigint): void {
     if (this.#shown() >= height) return;
-    this.#heard = { height, at: monotonic(this.#o.clock) };
+    this.#heard = { height: height > this.#heard.height ? height : this.#heard.height, at: monotonic(this.#o.clock) };
     this.#asked.abort(WOKEN);
   }
   #shown(): bigint {
@@ -128,6 +128,8 @@ export class RegisterWatch {
     if (this.#open.has(block.block)) return;
     this.#open.set(block.block, block);
     void this.#bring(block, delayMs, signal);
+    // Usually this master has heard of the block by then. If not, it must not wait for its next idle look.
+    void this.#o.clock.sleep(this.#usualMs, signal).then(() => this.#open.has(block.block) && this.#asked.abort(WOKEN));
   }
   async #bring(block: Anchored, delayMs: number, signal: AbortSignal): Promise<void> {
     const { register, clock, random, logger } = this.#o;

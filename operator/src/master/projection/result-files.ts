@@ -122,7 +122,7 @@ export const resultFiles = (
   };
 };
 
-/** It keeps the labels and annotations that others gave to the one `found`. */
+/** It keeps the labels, annotations and owners that others gave to the one `found`. */
 export const resultMap = (
   task: TaskObject,
   record: TaskRecord,
@@ -137,6 +137,7 @@ export const resultMap = (
     namespace: record.namespace,
     labels: { ...found?.metadata.labels, [TASK_LABEL]: record.uid },
     ownerReferences: [
+      ...(found?.metadata.ownerReferences?.filter(({ kind, controller }) => kind !== 'Task' && !controller) ?? []),
       {
         apiVersion: 'scp.symphony.foundation/v1alpha1',
         kind: 'Task',
