@@ -1,4 +1,7 @@
 /** The plugin through a default Aptos fullnode, which has no indexer (rules P2, P4). */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { AptosFullnode, tooOften } from '@scs/proto/testing/aptos-fullnode.ts';
 import { genesisDigest } from '@scs/protocol';
@@ -29,4 +32,20 @@ test('a hosted node gets the key; a short refusal is ridden out, and a long one 
   await expect(ledger.chainId()).rejects.toThrow('wants a valid API key');
   await expect(ledger.chainId()).rejects.toMatchObject({ code: 'ChainBusy' });
   expect([node.asked.length, [...node.authorizations]]).toEqual([4, ['Bearer a-key']]);
+});
+
+test.each([
+  [1, 4],
+  [2, 'ChainUnreachable'],
+])('a node that hangs up %i times is asked twice: %s', async (hangUps, outcome) => {
+  let asked = 0;
+  const server = createServer((request, response) => {
+    if (++asked <= hangUps) request.socket.destroy();
+    else response.setHeader('content-type', 'application/json').end('{"chain_id":4}');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const clock = { now: () => 0, sleep: () => Promise.resolve() };
+  const ledger = new Ledger(`http://127.0.0.1:${(server.address() as AddressInfo).port}/v1`, aGenesis(), { clock });
+  expect([await ledger.chainId().catch(({ code }: { code: string }) => code), asked]).toEqual([outcome, 2]);
 });

@@ -17,6 +17,7 @@ import {
   type UserTransactionResponse,
 } from '@aptos-labs/ts-sdk';
 import { firstVersion } from '@scs/proto/first-version.ts';
+import { realClock, type Clock } from '@scs/proto/program/clock.ts';
 import { rateLimit } from '@scs/proto/rate-limit.ts';
 import { fromHex } from '@scs/protocol';
 import type { Invocation } from '../command.ts';
@@ -60,14 +61,28 @@ const gasLimit = ({ gas_used, max_gas_amount }: UserTransactionResponse): number
 
 /** Of `ASK_MS`, so much may go to pauses that the node asks for. */
 const PATIENCE_MS = 45_000;
-type Caller = Partial<Pick<Invocation, 'signal' | 'err' | 'variable'>>;
+type Caller = Partial<Pick<Invocation, 'signal' | 'err' | 'variable'>> & { readonly clock?: Clock };
 
-const configOf = (fullnode: string, { signal, err, variable }: Caller): AptosConfig => {
+const AFTER_HANG_UP_MS = 2_000;
+/** A node or a proxy may close a kept connection just as it is used again. A transaction is never sent twice, because it may have landed. */
+const mayAskAgain = ({ url }: { readonly url: string }, cause: unknown): boolean =>
+  cause instanceof Error && 'code' in cause && cause.code === 'ECONNRESET' && !url.endsWith('/transactions');
+
+const configOf = (fullnode: string, { signal, err, variable, clock = realClock }: Caller): AptosConfig => {
   const key = variable?.('SCS_CHAIN_API_KEY')?.trim();
   const config = new AptosConfig({ network: Network.CUSTOM, ...(key && { clientConfig: { API_KEY: key } }) });
   const onWait = (seconds: number) => err?.(`The node limits how often it is asked; waiting ${seconds} s.`);
-  const [direct, limited] = [config.client, rateLimit({ patienceMs: PATIENCE_MS, signal, onWait })];
-  const client: Client = { provider: (request) => limited(() => direct.provider(request)) };
+  const [direct, limited] = [config.client, rateLimit({ patienceMs: PATIENCE_MS, signal, onWait, clock })];
+  const provider: Client['provider'] = async (request) => {
+    try {
+      return await direct.provider(request);
+    } catch (cause) {
+      if (!mayAskAgain(request, cause)) throw cause;
+      await clock.sleep(AFTER_HANG_UP_MS, signal);
+      return direct.provider(request);
+    }
+  };
+  const client: Client = { provider: (request) => limited(() => provider(request)) };
   // Given a URL, the SDK's constructor prints a note on standard output, where the command's own answer belongs.
   return Object.assign(config, { fullnode, client });
 };
