@@ -79,6 +79,17 @@ describe('three masters', () => {
     await until(() => names(away).length === wanted.length);
     expect(group.conflicts).toEqual([]);
   });
+  test('agree on whose turn it is when all start anew, though one has yet to read the turns that it let lapse', async () => {
+    begin(3, [0, 2]);
+    await msFor(
+      0,
+      Array.from({ length: 12 }, (_, i) => `n${i}`),
+    );
+    for (const master of [0, 2]) group.crash(master);
+    for (const master of [0, 1, 2]) group.start(master);
+    await until(() => names(1).length === 12);
+    expect([0, 1, 2].map((master) => group.log(master)!.turn())).toEqual([1, 1, 1]);
+  });
   test('tell each other of a thousand commands in a few messages', async () => {
     begin(1);
     const decisions = Array.from({ length: 1_000 }, (_, i) => group.log(i % 3)!.propose(toyCommand(`n${i}`)));

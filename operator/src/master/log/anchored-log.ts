@@ -139,8 +139,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       onEnd: () => this.wake(),
       onFailure: (thrown) => this.#failed(thrown),
     });
+    const startedAt = clock.now();
     this.replica.onDecided(({ block }) => {
-      this.#turns = afterBlock(this.#turns, block.height, block.proposer);
+      // The others may have forgotten older turns. A master that alone passes itself over would neither propose nor land batches.
+      if (block.time >= startedAt) this.#turns = afterBlock(this.#turns, block.height, block.proposer);
       this.#commands.decided(block);
       this.#blockDecided();
     });
