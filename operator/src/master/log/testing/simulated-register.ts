@@ -12,6 +12,8 @@ export class SimulatedChain {
   readonly #now: () => number;
   /** All heads since the register was published: what a lagging node may still show. */
   readonly heads: Anchored[] = [];
+  /** Chain time at which each anchored block was taken. */
+  readonly takenAt = new Map<Anchored | undefined, bigint>();
   away = false;
   /** A node answers within this time. */
   slowMs = 60;
@@ -48,6 +50,7 @@ export class SimulatedChain {
     const fits = block.height === (head?.height ?? 0n) + 1n && block.parent === head?.block && this.seconds() <= block.expires;
     if (!fits || !this.#isSigned('anchor', block)) return;
     this.heads.push(block);
+    this.takenAt.set(block, this.seconds());
     this.taken += 1;
   }
   /** By two masters of the committee that the contracts know, for this register. */
@@ -82,9 +85,11 @@ export class SimulatedNode implements Register {
   async read(): Promise<RegisterReading> {
     await this.#reach();
     const { heads } = this.#chain;
-    const known = heads[Math.max(0, heads.length - 1 - this.lag)];
+    const shown = Math.max(0, heads.length - 1 - this.lag);
+    const known = heads[shown];
     const head = known && this.lies ? { ...known, height: known.height + 1n, parent: known.block } : known;
-    return { ...(head && { head }), seconds: this.#chain.seconds() - BigInt(this.lag) };
+    // Head and time are of one ledger version, so a node that lacks a block shows no time after it.
+    return { ...(head && { head }), seconds: this.#chain.takenAt.get(heads[shown + 1]) ?? this.#chain.seconds() };
   }
   async anchor(block: Anchored): Promise<void> {
     await this.#reach();
