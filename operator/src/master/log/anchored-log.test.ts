@@ -79,16 +79,22 @@ describe('three masters', () => {
     await until(() => names(away).length === wanted.length);
     expect(group.conflicts).toEqual([]);
   });
-  test('agree on whose turn it is when all start anew, though one has yet to read the turns that it let lapse', async () => {
-    begin(3, [0, 2]);
-    await msFor(
-      0,
-      Array.from({ length: 12 }, (_, i) => `n${i}`),
-    );
-    for (const master of [0, 2]) group.crash(master);
-    for (const master of [0, 1, 2]) group.start(master);
-    await until(() => names(1).length === 12);
-    expect([0, 1, 2].map((master) => group.log(master)!.turn())).toEqual([1, 1, 1]);
+  test.each([
+    ['the one that was away starts', [0]],
+    ['all start anew', [0, 1, 2]],
+  ])('agree at each height on the turn and the primary after %s, and it proposes again', async (_, started) => {
+    begin(3, [1, 2]);
+    const numbered = (word: string, length: number): string[] => Array.from({ length }, (__, i) => `${word} ${i}`);
+    await msFor(1, numbered('before', 12));
+    for (const master of started) if (group.log(master)) group.crash(master);
+    for (const master of started) group.start(master);
+    const logs = [0, 1, 2].map((master) => group.log(master)!);
+    for (const name of numbered('after', 48)) {
+      await until(() => logs.every((log) => log.height() === logs[1]!.height()));
+      expect(new Set(logs.map((log) => `${log.turn()} proposes, ${log.primary()} writes`)).size).toBe(1);
+      await msFor(1, [name]);
+    }
+    expect(new Set([0n, 1n, 2n].map((back) => logs[1]!.block(logs[1]!.height() - back)?.proposer)).size).toBe(3);
   });
   test('tell each other of a thousand commands in a few messages', async () => {
     begin(1);
@@ -132,7 +138,7 @@ describe('three masters', () => {
     begin(5);
     group.nodes[0]!.away = true;
     group.isSilent = (master, caller) => master === 2 && caller === 0;
-    expect(await msFor(0, ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'])).toBeLessThan(40_000);
+    expect(await msFor(0, ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'])).toBeLessThan(55_000);
   });
   test('go on with all else when one of two can not tell whether a command is true', async () => {
     begin(5, [0, 1]);

@@ -24,7 +24,7 @@ import { ReplicaError } from './replica.ts';
 import { ReplicaLog } from './replica-log.ts';
 import type { Rules } from './rules-port.ts';
 import { Signing } from './signing.ts';
-import { afterBlock, effectsAt, noTurns, orderAt } from './turns.ts';
+import { afterBlock, effectsAt, orderAt, roundAt, type Round } from './turns.ts';
 import { voteFor } from './voting.ts';
 import { Votes } from './votes.ts';
 import { WaitingCommands } from './waiting-commands.ts';
@@ -76,7 +76,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   /** The state that a master is fetching; its last wish. */
   readonly #snapshots = new Map<number, { readonly height: bigint; readonly map: MerkleMap }>();
   readonly #following: Following;
-  #turns = noTurns;
+  #round: Round;
   /** Since when there is something to decide on the last decided block, and when there last was; by the clock that never steps. */
   #dueSince = -Infinity;
   #dueAt = -Infinity;
@@ -139,10 +139,9 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       onEnd: () => this.wake(),
       onFailure: (thrown) => this.#failed(thrown),
     });
-    const startedAt = clock.now();
+    this.#round = roundAt(this.height(), (height) => this.block(height));
     this.replica.onDecided(({ block }) => {
-      // The others may have forgotten older turns. A master that alone passes itself over would neither propose nor land batches.
-      if (block.time >= startedAt) this.#turns = afterBlock(this.#turns, block.height, block.proposer);
+      this.#round = afterBlock(this.#round, block);
       this.#commands.decided(block);
       this.#blockDecided();
     });
@@ -267,7 +266,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   /** Each master in the order of turns gets one patience more than the one before it. Who asks has something to decide. */
   #mayPropose(master: number): boolean {
     const patienceMs = Math.max(PATIENCE.ms, PATIENCE.anchorings * this.#watch.usualMs());
-    return this.#dueForMs() >= orderAt(this.#turns, this.height() + 1n).indexOf(master) * patienceMs;
+    return this.#dueForMs() >= orderAt(this.#round, this.height() + 1n).indexOf(master) * patienceMs;
   }
   #submit(block: Anchored, delayMs: number): void {
     this.#watch.submit(block, delayMs, this.#stopping.signal);
@@ -345,7 +344,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.wake();
   }
   primary(): number {
-    return effectsAt(this.#turns, this.height());
+    return effectsAt(this.#round, this.height());
   }
   isPrimary(): boolean {
     return !this.#halted && this.primary() === this.#o.index;
@@ -425,7 +424,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   /** Who proposes the next block. */
   turn(): number {
-    return orderAt(this.#turns, this.height() + 1n)[0]!;
+    return orderAt(this.#round, this.height() + 1n)[0]!;
   }
 }
 

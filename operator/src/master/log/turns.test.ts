@@ -1,36 +1,49 @@
-/** N1: turns go round; a master that lets its turns lapse is passed over for longer each time, and counts again once it proposes. */
+/** N1: turns go round; a master that lets its turn lapse is passed over, and counts again once it proposes. */
 import { expect, test } from 'vitest';
-import { afterBlock, effectsAt, noTurns, orderAt, type Turns } from './turns.ts';
+import { afterBlock, effectsAt, orderAt, type Round } from './turns.ts';
 
-/** Blocks from height 1 on, each made by the first in turn of those who are there. */
-const run = (blocks: number, there: readonly number[], from: Turns = noTurns, height = 1): { turns: Turns; lapses: number[] } => {
-  let turns = from;
+/** Blocks from that height on, each made by the first in turn of those who are there. */
+const run = (blocks: number, there: readonly number[], round: Round = [], from = 1) => {
   const lapses: number[] = [];
-  for (let at = height; at < height + blocks; at += 1) {
-    const order = orderAt(turns, BigInt(at));
-    const maker = order.find((master) => there.includes(master))!;
-    if (maker !== order[0]) lapses.push(at);
-    turns = afterBlock(turns, BigInt(at), maker);
+  const makers: number[] = [];
+  for (let at = from; at < from + blocks; at += 1) {
+    const order = orderAt(round, BigInt(at));
+    const proposer = order.find((master) => there.includes(master))!;
+    if (proposer !== order[0]) lapses.push(at);
+    makers.push(proposer);
+    round = afterBlock(round, { height: BigInt(at), proposer });
   }
-  return { turns, lapses };
+  return { round, lapses, makers };
 };
+const madeBy = (...makers: number[]): Round => makers.map((proposer, i) => ({ height: BigInt(7 + i), proposer }));
 
 test('all propose in turn', () => {
-  expect([1n, 2n, 3n, 4n].map((height) => orderAt(noTurns, height)[0])).toEqual([1, 2, 0, 1]);
-  expect(run(100, [0, 1, 2]).lapses).toEqual([]);
+  const { makers, lapses } = run(100, [0, 1, 2]);
+  expect([makers.slice(0, 4), lapses]).toEqual([[1, 2, 0, 1], []]);
 });
-test('a master that is away costs a patience seldom: after 1, 2, 4 ... 64 of its turns', () => {
-  const { lapses } = run(1_000, [0, 2]);
-  const between = lapses.slice(1).map((height, i) => (height - lapses[i]!) / 3 - 1);
-  expect(between.slice(0, 8)).toEqual([1, 2, 4, 8, 16, 32, 64, 64]);
+test('a master that is away costs one patience in 48 blocks', () => {
+  expect(run(200, [0, 2]).lapses).toEqual([1, 49, 97, 145, 193]);
 });
-test('once it makes a block it has its turns as before', () => {
-  const { turns } = run(30, [0, 2]);
-  const back = afterBlock(turns, 31n, 1);
-  expect(run(60, [0, 1, 2], back, 32).lapses).toEqual([]);
+test('a master that is back has its turns again within 48 blocks, and costs nothing meanwhile', () => {
+  const { makers, lapses } = run(24, [0, 1, 2], run(30, [0, 2]).round, 31);
+  expect([makers.slice(-6), lapses]).toEqual([[1, 2, 0, 1, 2, 0], []]);
+});
+test('when another master goes while one is passed over, that one has its turns again at once', () => {
+  const { makers, lapses } = run(12, [0, 1], run(9, [0, 2]).round, 10);
+  expect(makers.slice(-6)).toEqual([1, 0, 0, 1, 0, 0]);
+  expect(lapses.length).toBeLessThanOrEqual(3);
+});
+test('no master has the first turn at three heights in a row, whatever came before', () => {
+  for (let makers = 0; makers < 27; makers += 1) {
+    const round = madeBy(makers % 3, Math.floor(makers / 3) % 3, Math.floor(makers / 9));
+    expect(run(60, [0, 1, 2], round, 10).makers.join('')).not.toMatch(/000|111|222/);
+  }
+});
+test('a master that leapt passes nobody over until it has three blocks in a row', () => {
+  const leapt = afterBlock(madeBy(0, 2, 2), { height: 99n, proposer: 0 });
+  expect([leapt.length, orderAt(leapt, 100n)]).toEqual([1, [1, 2, 0]]);
 });
 test('effects change hands every 64 blocks, and pass over a master that lets its turns lapse', () => {
-  expect([1n, 63n, 64n, 128n, 192n].map((height) => effectsAt(noTurns, height))).toEqual([0, 0, 1, 2, 0]);
-  const { turns } = run(70, [0, 2]);
-  expect(effectsAt(turns, 71n)).toBe(2);
+  expect([1n, 63n, 64n, 128n, 192n].map((height) => effectsAt([], height))).toEqual([0, 0, 1, 2, 0]);
+  expect([70, 96, 97].map((blocks) => effectsAt(run(blocks, [0, 2]).round, BigInt(blocks)))).toEqual([2, 2, 2]);
 });
