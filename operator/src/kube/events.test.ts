@@ -88,6 +88,23 @@ test('repetitions become a series under the same name, written at each doubling'
   expect(api.pending()).toBe(0);
 });
 
+test('what several processes tell has one name, and the first telling stands', async () => {
+  const names: unknown[] = [];
+  for (const instance of ['master-0', 'master-1']) {
+    start({ instance });
+    clock.advance(5_000);
+    recorder.record(admitted({ once: true }));
+    const request = await api.next();
+    expect(request.method).toBe('POST');
+    names.push((request.body as KubeEvent).metadata.name);
+    if (instance === 'master-0') request.json(201, request.body);
+    else request.status(409, 'AlreadyExists');
+    await recorder.flush();
+  }
+  expect(names[1]).toBe(names[0]);
+  expect([recorder.counts().failed, logger.lines]).toEqual([0, []]);
+});
+
 test('after six quiet minutes it is a new event', async () => {
   recorder.record(admitted());
   const first = await accept();

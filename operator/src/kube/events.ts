@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { type Clock, monotonic, realClock } from '@scs/proto/program/clock.ts';
 import { type Logger, errorFields } from '@scs/proto/program/logger.ts';
 import type { Cluster } from './client.ts';
+import { isApiError } from './errors.ts';
 import { Event as eventKind, apiVersionOf } from './kinds.ts';
 import { microTime } from './micro-time.ts';
 import type { KubeEvent, KubeObject } from './objects.ts';
@@ -16,6 +17,8 @@ export interface Occurrence {
   readonly action: string;
   /** For a person; cut at 1 KiB. Never a secret, a record or a count of people. */
   readonly note: string;
+  /** It happens once, and several processes may tell it: the first telling stands. */
+  readonly once?: true;
 }
 
 export interface EventRecorder {
@@ -52,6 +55,7 @@ const stopMs = 2_000;
 
 interface Series {
   readonly event: KubeEvent;
+  readonly once: boolean;
   count: number;
   lastAt: number;
   /** Written counts so far: 1 for the event without a series. */
@@ -101,19 +105,22 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 
   const begin = (key: string, occurrence: Occurrence, now: number): Series => ({
     event: eventFor(key, occurrence, now, controller, instance),
+    once: occurrence.once === true,
     count: 0,
     lastAt: now,
     written: 0,
   });
 
   /** A series is written at its 1st, 2nd, 4th, 8th ... occurrence: the count stays true to a factor of two and the API server unharmed. */
-  const worthWriting = (s: Series): boolean => s.written === 0 || s.count >= s.written * 2;
+  const worthWriting = (s: Series): boolean => s.written === 0 || (!s.once && s.count >= s.written * 2);
 
   const write = async (s: Series): Promise<void> => {
-    const count = s.count;
+    const { count } = s;
+    const { signal } = givingUp;
     const repeated = count < 2 ? {} : { series: { count, lastObservedTime: microTime(s.lastAt) } };
     try {
-      await cluster.apply<KubeEvent>({ ...s.event, ...repeated }, { signal: givingUp.signal });
+      if (s.once) await cluster.create(s.event, { signal }).catch(unlessTold);
+      else await cluster.apply<KubeEvent>({ ...s.event, ...repeated }, { signal });
       s.written = count;
       counts.written += 1;
     } catch (thrown) {
@@ -169,6 +176,10 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   };
 }
 
+const unlessTold = (thrown: unknown): void => {
+  if (!isApiError(thrown, 'AlreadyExists')) throw thrown;
+};
+
 const seriesKey = ({ regarding, type, reason, action, note }: Occurrence): string =>
   createHash('sha256')
     .update(
@@ -188,7 +199,7 @@ const seriesKey = ({ regarding, type, reason, action, note }: Occurrence): strin
 
 function eventFor(
   key: string,
-  { regarding, type, reason, action, note }: Occurrence,
+  { regarding, type, reason, action, note, once }: Occurrence,
   now: number,
   controller: string,
   instance: string,
@@ -198,7 +209,7 @@ function eventFor(
     apiVersion: apiVersionOf(eventKind),
     kind: eventKind.kind,
     // events about cluster-scoped objects live in `default`
-    metadata: { name: `${name.slice(0, 200)}.${now.toString(16)}.${key}`, namespace: namespace ?? 'default' },
+    metadata: { name: `${name.slice(0, 200)}.${once ? 'once' : now.toString(16)}.${key}`, namespace: namespace ?? 'default' },
     eventTime: microTime(now),
     reportingController: cutUtf8(controller, nameBytes),
     reportingInstance: cutUtf8(instance, nameBytes),

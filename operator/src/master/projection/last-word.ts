@@ -3,8 +3,8 @@ import { API_VERSION, type TaskRecord } from '@scs/protocol';
 import type { Occurrence } from '../../kube/events.ts';
 import { taskStatus } from './task-status.ts';
 
-export const lastWord = (record: TaskRecord | undefined): Occurrence | undefined => {
-  if (!record?.cancelRequested) return undefined;
+export const lastWord = (record: TaskRecord): Occurrence | undefined => {
+  if (!record.cancelRequested) return undefined;
   const { name, namespace, uid } = record;
   const { charged, quoted, maximum } = taskStatus(record, undefined).fee!;
   return {
@@ -12,6 +12,8 @@ export const lastWord = (record: TaskRecord | undefined): Occurrence | undefined
     type: 'Normal',
     reason: 'Cancelled',
     action: 'Decide',
+    // Nothing shows whether the primary has said it, so every master does.
+    once: true,
     note:
       charged === undefined
         ? `The task was deleted after Vaults had released output, and will cost at most ${quoted ?? maximum} SYM.`

@@ -1,4 +1,4 @@
-/** The ConfigMap of a result (rules M5, N6), on an API server that keeps versions. */
+/** A result's ConfigMap, and the end of a Task (rules M5, N6, T4, T7), on an API server that keeps versions. */
 import { expect, test } from 'vitest';
 import { committeeOf, utf8 } from '@scs/protocol';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -9,11 +9,11 @@ import type { Occurrence } from '../../kube/events.ts';
 import type { ResultMap } from './result-files.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 
-const scene = () => {
+const scene = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'resolving', isPrimary = true } = {}) => {
   const world = World.ready();
-  const { uid, name, namespace } = world.runTo(world.submit(aTask()), 'awaiting_settlement');
+  const { uid, name, namespace } = world.runTo(world.submit(aTask().with({ ttlSecondsAfterFinished: 60 })), until);
   const clock = fakeClock(world.time);
-  const server = { map: undefined as ResultMap | undefined, writes: 0, meanwhile: (): void => undefined };
+  const server = { map: undefined as ResultMap | undefined, writes: 0, hasTask: true, meanwhile: (): void => undefined };
   const store = (map: ResultMap): ResultMap =>
     (server.map = { ...map, metadata: { ...map.metadata, resourceVersion: String(++server.writes) } });
   const cluster = {
@@ -28,12 +28,13 @@ const scene = () => {
         ? store(map)
         : Promise.reject(new ApiError('Conflict', 409, 'stale')),
     applyStatus: async (object: object) => object,
+    delete: async () => (server.hasTask = false),
   };
   const events: Occurrence[] = [];
   const parts: Record<keyof TaskReconcilerOptions, unknown> = {
     cluster,
-    log: { state: () => world.state, leaf: () => undefined, isPrimary: () => true },
-    tasks: () => ({ byUid: () => ({ metadata: { uid, name, namespace } }) }),
+    log: { state: () => world.state, leaf: () => undefined, isPrimary: () => isPrimary },
+    tasks: () => ({ byUid: () => server.hasTask && { metadata: { uid, name, namespace } } }),
     blobs: { find: async () => utf8('sealed') },
     blockAt: async (height: bigint) => world.blocks.find((block) => block.height === height),
     events: { record: (event: Occurrence) => events.push(event) },
@@ -48,7 +49,7 @@ const scene = () => {
     clock.advance(afterMs);
     return reconciler.reconcile(uid);
   };
-  return { server, store, events, look };
+  return { server, store, events, look, cancel: () => world.block({ type: 'task.cancel', uid }) };
 };
 
 test('N6: a result is written once, and again when it was altered or deleted; labels that others gave it stay', async () => {
@@ -72,4 +73,23 @@ test('a ConfigMap that somebody makes under the name of a result, just after it 
   await look(again!.requeueAfterMs);
   expect(server.map?.data).toEqual({ own: 'words' });
   expect(events.map(({ reason }) => reason)).toContain('ResultNameTaken');
+});
+
+test('T4: a master that is not the primary also says what a deleted Task cost, in one event with the others', async () => {
+  const { server, events, look, cancel } = scene({ until: 'resolving', isPrimary: false });
+  server.hasTask = false;
+  cancel();
+  await look();
+  expect(events).toMatchObject([{ reason: 'Cancelled', once: true, note: expect.stringContaining('cost 0 SYM') as unknown }]);
+  await look(3_600_000); // as a master does that catches up
+  expect(events).toHaveLength(1);
+});
+
+test('T7: an ended Task that the primary leaves is deleted by another master, a little later', async () => {
+  const { server, look, cancel } = scene({ until: 'resolving', isPrimary: false });
+  cancel();
+  await look(62_000);
+  expect(server.hasTask).toBe(true);
+  await look((await look(0))?.requeueAfterMs);
+  expect(server.hasTask).toBe(false);
 });

@@ -36,8 +36,9 @@ export interface TaskReconcilerOptions {
 
 /** How often a result's ConfigMap is looked at while it is new, and later: it has no watch, it would fill memory. */
 const LOOK_MS = { raced: 200, fresh: 60_000, old: 600_000 } as const;
+/** From the task's end. A cluster keeps events as long, so the last word on an older task would be said a second time. */
 const FRESH_MS = 3_600_000;
-/** A Task that isn't in the log after this long is told why. */
+/** A Task that isn't in the log after this long is told why. An expired one is left to the primary for as long. */
 const PATIENCE_MS = 5_000;
 const PASSING: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 
@@ -63,14 +64,14 @@ export class TaskReconciler {
   async reconcile(uid: string): Promise<Requeue | void> {
     const { log, tasks } = this.#o;
     const object = tasks().byUid(uid);
+    const record = log.state().get('task', uid);
     if (!object || object.metadata.deletionTimestamp !== undefined) {
       this.#looked.delete(uid);
       this.#told.delete(uid);
-      const word = log.isPrimary() && lastWord(log.state().get('task', uid));
+      const word = record && !this.#isOld(record) && lastWord(record);
       if (word) this.#o.events.record(word);
       return undefined;
     }
-    const record = log.state().get('task', uid);
     if (!record) return this.#unadmitted(object);
     const status = taskStatus(withBudgetReturn(record, log.state(), this.#o.policy(record.policyVersion)), log.leaf(`task/${uid}`));
     // The result comes first: a reader who sees it in the status finds it.
@@ -82,6 +83,10 @@ export class TaskReconciler {
     }
     const waits = [resultMs, await this.#rounds.start(object, record), await this.#expire(object, record)].filter((ms) => ms !== undefined);
     return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) } : undefined;
+  }
+
+  #isOld(record: TaskRecord): boolean {
+    return isTerminal(record.state) && this.#o.clock.now() - (record.history.at(-1)?.time ?? 0) > FRESH_MS;
   }
 
   async #status(object: TaskObject, status: TaskStatus): Promise<void> {
@@ -128,7 +133,7 @@ export class TaskReconciler {
     const { cluster, log, clock } = this.#o;
     if (!record.sealedResult) return undefined;
     const now = clock.now();
-    const everyMs = now - (record.history.at(-1)?.time ?? 0) > FRESH_MS ? LOOK_MS.old : LOOK_MS.fresh;
+    const everyMs = this.#isOld(record) ? LOOK_MS.old : LOOK_MS.fresh;
     const digest = log.state().map.digestOf(`task/${record.uid}`);
     const looked = this.#looked.get(record.uid);
     if (looked?.record === digest && looked !== undefined && now < looked.at + everyMs) return looked.at + everyMs - now;
@@ -185,8 +190,8 @@ export class TaskReconciler {
   async #expire(object: TaskObject, record: TaskRecord): Promise<number | undefined> {
     const { log, cluster, clock } = this.#o;
     const ttl = record.spec.ttlSecondsAfterFinished;
-    if (ttl === undefined || !isTerminal(record.state) || !log.isPrimary()) return undefined;
-    const left = (record.history.at(-1)?.time ?? 0) + ttl * 1000 - clock.now();
+    if (ttl === undefined || !isTerminal(record.state)) return undefined;
+    const left = (record.history.at(-1)?.time ?? 0) + ttl * 1000 + (log.isPrimary() ? 0 : PATIENCE_MS) - clock.now();
     if (left > 0) return left;
     const { namespace, name } = record;
     await cluster.delete({ kind: scpKind('Task'), namespace, name }, { uid: object.metadata.uid ?? record.uid });
