@@ -36,26 +36,33 @@ export const publishScs = async (input: {
 }): Promise<{ contract: string; published?: string; initialized?: string }> => {
   const { aptos, publisher } = input;
   const contract = publisher.accountAddress.toStringLong();
-  const compiled = await buildPackage(folderOf('scs'), { namedAddresses: { scs: contract } });
-  const published = (await isPublished(aptos, contract, compiled)) ? undefined : await publish(aptos, publisher, compiled);
+  const first = await publishOnce(input, 'scs', { scs: contract });
   const initialized = await initializeScs(input);
-  await publishRegister({ aptos, publisher, contract });
+  const second = await publishRegister({ aptos, publisher, contract });
+  const published = first ?? second;
   return { contract, ...(published === undefined ? {} : { published }), ...(initialized === undefined ? {} : { initialized }) };
 };
 
 /**
  * Publishes the register of the masters' log (rule N2) under the publisher's address, for the contracts at `contract`, and begins the order
- * of a new group. Safe to repeat.
+ * of a new group. Safe to repeat. Gives the transaction that published it, if this call did.
  */
-export const publishRegister = async (input: { aptos: Aptos; publisher: Account; contract: string }): Promise<void> => {
+export const publishRegister = async (input: { aptos: Aptos; publisher: Account; contract: string }): Promise<string | undefined> => {
   const { aptos, publisher, contract } = input;
   const register = publisher.accountAddress.toStringLong();
-  const compiled = await buildPackage(folderOf('order'), { namedAddresses: { scs: contract, scs_order: register } });
-  if (!(await isPublished(aptos, register, compiled))) await publish(aptos, publisher, compiled);
+  const published = await publishOnce(input, 'order', { scs: contract, scs_order: register });
   await startOrder(aptos, publisher, { contract, register });
+  return published;
 };
 
-const publish = async (aptos: Aptos, publisher: Account, compiled: CompiledPackage): Promise<string> => {
+/** The transaction that published the package; undefined when it was there already. */
+export const publishOnce = async (
+  { aptos, publisher }: { aptos: Aptos; publisher: Account },
+  name: 'scs' | 'order',
+  namedAddresses: Readonly<Record<string, string>>,
+): Promise<string | undefined> => {
+  const compiled = await buildPackage(folderOf(name), { namedAddresses });
+  if (await isPublished(aptos, publisher.accountAddress.toStringLong(), compiled)) return undefined;
   const { hash } = await send(aptos, publisher, (options) =>
     aptos.publishPackageTransaction({
       account: publisher.accountAddress,

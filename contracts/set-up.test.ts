@@ -4,7 +4,7 @@ import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fundedAccount, startDevnet, type TestDevnet } from './devnet/testing/devnet.ts';
-import { publishScs } from './publish.ts';
+import { publishOnce, publishScs } from './publish.ts';
 import { contractGenesisOf, setUp } from './set-up.ts';
 
 let devnet: TestDevnet;
@@ -41,6 +41,12 @@ test('G7: a thousand allocations are one transaction, at a price at which their 
   const done = await devnet.aptos.getTransactionByHash({ transactionHash: initialized! });
   expect(done).toMatchObject({ success: true });
   expect(Number('gas_unit_price' in done && done.gas_unit_price)).toBeGreaterThan(100);
+});
+
+test('where only the register is missing, as in a group of the first release, its publication is told', async () => {
+  const what = { aptos: devnet.aptos, publisher: await fundedAccount(devnet.aptos, 100_000_000_000), genesis: contractGenesisOf(genesis) };
+  await publishOnce(what, 'scs', { scs: what.publisher.accountAddress.toStringLong() });
+  expect((await publishScs(what)).published).toMatch(/^0x/);
 });
 
 test('another key than the publisher named in the genesis is refused before anything is sent', async () => {
