@@ -9,7 +9,7 @@ import type { Occurrence } from '../../kube/events.ts';
 import type { ResultMap } from './result-files.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 
-const scene = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'resolving', isPrimary = true } = {}) => {
+const scene = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'dispatched', isPrimary = true } = {}) => {
   const world = World.ready();
   const { uid, name, namespace } = world.runTo(world.submit(aTask().with({ ttlSecondsAfterFinished: 60 })), until);
   const clock = fakeClock(world.time);
@@ -76,7 +76,7 @@ test('a ConfigMap that somebody makes under the name of a result, just after it 
 });
 
 test('T4: a master that is not the primary also says what a deleted Task cost, in one event with the others', async () => {
-  const { server, events, look, cancel } = scene({ until: 'resolving', isPrimary: false });
+  const { server, events, look, cancel } = scene({ until: 'dispatched', isPrimary: false });
   server.hasTask = false;
   cancel();
   await look();
@@ -85,11 +85,11 @@ test('T4: a master that is not the primary also says what a deleted Task cost, i
   expect(events).toHaveLength(1);
 });
 
-test('T7: an ended Task that the primary leaves is deleted by another master, a little later', async () => {
-  const { server, look, cancel } = scene({ until: 'resolving', isPrimary: false });
+test.each([true, false])('T7: an ended Task is deleted after its time by the primary alone: %s', async (isPrimary) => {
+  const { server, look, cancel } = scene({ until: 'dispatched', isPrimary });
   cancel();
-  await look(62_000);
+  await look(59_000);
   expect(server.hasTask).toBe(true);
-  await look((await look(0))?.requeueAfterMs);
-  expect(server.hasTask).toBe(false);
+  await look(2_000);
+  expect(server.hasTask).toBe(!isPrimary);
 });

@@ -38,7 +38,7 @@ export interface TaskReconcilerOptions {
 const LOOK_MS = { raced: 200, fresh: 60_000, old: 600_000 } as const;
 /** From the task's end. A cluster keeps events as long, so the last word on an older task would be said a second time. */
 const FRESH_MS = 3_600_000;
-/** A Task that isn't in the log after this long is told why. An expired one is left to the primary for as long. */
+/** A Task that isn't in the log after this long is told why. */
 const PATIENCE_MS = 5_000;
 const PASSING: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 
@@ -186,12 +186,12 @@ export class TaskReconciler {
     });
   }
 
-  /** T7: what has ended goes after its time; milliseconds until then. */
+  /** T7: what has ended goes after its time; milliseconds until then. A master whose clock is wrong makes no blocks, so it isn't the primary. */
   async #expire(object: TaskObject, record: TaskRecord): Promise<number | undefined> {
     const { log, cluster, clock } = this.#o;
     const ttl = record.spec.ttlSecondsAfterFinished;
-    if (ttl === undefined || !isTerminal(record.state)) return undefined;
-    const left = (record.history.at(-1)?.time ?? 0) + ttl * 1000 + (log.isPrimary() ? 0 : PATIENCE_MS) - clock.now();
+    if (ttl === undefined || !isTerminal(record.state) || !log.isPrimary()) return undefined;
+    const left = (record.history.at(-1)?.time ?? 0) + ttl * 1000 - clock.now();
     if (left > 0) return left;
     const { namespace, name } = record;
     await cluster.delete({ kind: scpKind('Task'), namespace, name }, { uid: object.metadata.uid ?? record.uid });
