@@ -1,6 +1,6 @@
 /** N1: turns go round; a master that lets its turn lapse is passed over, and counts again once it proposes. */
 import { expect, test } from 'vitest';
-import { afterBlock, effectsAt, orderAt, type Round } from './turns.ts';
+import { afterBlock, effectsAt, orderAt, roundAt, type Round } from './turns.ts';
 
 /** Blocks from that height on, each made by the first in turn of those who are there. */
 const run = (blocks: number, there: readonly number[], round: Round = [], from = 1) => {
@@ -42,6 +42,13 @@ test('no master has the first turn at three heights in a row, whatever came befo
 test('a master that leapt passes nobody over until it has three blocks in a row', () => {
   const leapt = afterBlock(madeBy(0, 2, 2), { height: 99n, proposer: 0 });
   expect([leapt.length, orderAt(leapt, 100n)]).toEqual([1, [1, 2, 0]]);
+});
+test('a master starts although a block below its last one is missing or damaged', () => {
+  const blockAt = (height: bigint): Round[number] | undefined => {
+    if (height === 8n) throw new Error('it does not read back');
+    return height === 9n ? { height, proposer: 2 } : undefined;
+  };
+  expect(roundAt(9n, blockAt)).toEqual([{ height: 9n, proposer: 2 }]);
 });
 test('effects change hands every 64 blocks, and pass over a master that lets its turns lapse', () => {
   expect([1n, 63n, 64n, 128n, 192n].map((height) => effectsAt([], height))).toEqual([0, 0, 1, 2, 0]);

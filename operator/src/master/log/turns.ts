@@ -31,6 +31,14 @@ export const afterBlock = (round: Round, { height, proposer }: Round[number]): R
   ...round.filter((before) => before.height > height - ROUND),
   { height, proposer },
 ];
-/** The round that ends at this height, as far as its blocks are here. */
-export const roundAt = (height: bigint, blockAt: (height: bigint) => Block | undefined): Round =>
-  [height - 2n, height - 1n, height].flatMap((at) => blockAt(at) ?? []).reduce(afterBlock, []);
+/** The round that ends at this height, as far as its blocks can be read. */
+export const roundAt = (height: bigint, blockAt: (height: bigint) => Round[number] | undefined): Round => {
+  const read = (at: bigint): Round[number] | [] => {
+    try {
+      return blockAt(at) ?? [];
+    } catch {
+      return []; // damage is for whoever needs that block to report: turns are no reason not to start
+    }
+  };
+  return [height - 2n, height - 1n, height].flatMap(read).reduce(afterBlock, []);
+};
