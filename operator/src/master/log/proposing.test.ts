@@ -1,0 +1,25 @@
+/** ADR 0053: when a proposer puts its block off. */
+import { expect, test } from 'vitest';
+import { Proposing, type ProposingOptions } from './proposing.ts';
+
+test.each([
+  { commands: 4, sinceMs: 0, dueMs: 0, lingers: false },
+  { commands: 6, sinceMs: 99, dueMs: 0, lingers: true },
+  { commands: 6, sinceMs: 100, dueMs: 0, lingers: false },
+  { commands: 500, sinceMs: 399, dueMs: 0, lingers: true },
+  { commands: 500, sinceMs: 400, dueMs: 0, lingers: false },
+  { commands: 500, sinceMs: -300, dueMs: 400, lingers: false },
+  { commands: 500, sinceMs: -60_000, dueMs: 0, lingers: false },
+])('$sinceMs ms after a block of $commands commands, with work due for $dueMs ms: $lingers', ({ commands, sinceMs, dueMs, lingers }) => {
+  const proposing = new Proposing({
+    replica: {
+      onDecided: (tell: (decided: object) => void) => tell({ block: { commands: Array.from({ length: commands }) } }),
+      time: () => 100_000,
+      state: () => undefined,
+    },
+    clock: { now: () => 100_000 + sinceMs },
+    rules: { awaitsMore: () => false },
+    commands: { all: () => [] },
+  } as unknown as ProposingOptions);
+  expect(proposing.lingers([], dueMs)).toBe(lingers);
+});
