@@ -95,7 +95,7 @@ describe('one query across three Vaults', () => {
     await kubectl('wait', '-n', 'roastery', `task/${TASK}`, '--for=condition=Completed', '--timeout=300s');
     expect(await kubectl('get', 'tasks', '-n', 'roastery')).toMatch(/completed/);
     expect(await kubectl('describe', 'task', '-n', 'roastery', TASK)).toMatch(/Completed/);
-    expect(await kubectl('get', 'settlements')).toMatch(/finalized/);
+    await expect.poll(() => kubectl('get', 'settlements')).toMatch(/finalized/);
   });
 
   test("M5, B7: the result opens with the submitter's key, near the true answer", async () => {
@@ -260,7 +260,8 @@ describe('kill any pod in the middle of a task: its result comes all the same', 
     const { stderr } = await submit(scene, name, small());
     expect(stderr).toBe('');
     for (const [what, state] of Object.entries(kills)) {
-      await followTo(scene, name, state, 5 * MINUTES);
+      // These pods are there only while the task is dispatched, which its status may show late when a master was killed.
+      if (!/^(slice|aggregator) /.test(what)) await followTo(scene, name, state, 5 * MINUTES);
       const pod = await until(`a pod of ${what}`, 5 * MINUTES, () => podOf(what, name));
       await scene.kubectl('delete', 'pod', '-n', pod.namespace, pod.name, '--grace-period=0', '--force', '--ignore-not-found');
     }

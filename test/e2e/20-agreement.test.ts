@@ -136,6 +136,7 @@ stage('N1, G4: one lies, signs everything and votes twice; the others go on, hol
   await masters.setImage(liar, images.liar.ref);
   const told = await masters.untilShown('the proof', (table) => (table.text.includes('MasterVotedTwice') ? table : undefined));
   expect(told.text).toMatch(/There is proof/);
+  await masters.untilSaid([liar], 'proposing a lie'); // after its restart it is passed over for a while
   await stream.answered();
   await masters.untilSaid([0, 2], `"what":"equivocation/0/${liar}","msg":"landed on the chain"`);
   await masters.setImage(liar, scene.images.master);

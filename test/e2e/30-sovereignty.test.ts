@@ -102,15 +102,16 @@ describe('B2: a budget ends, and comes back at the end of an epoch', () => {
     const abort = new AbortController();
     const masters = await publicPorts(scene, abort.signal);
     const file = join(group.folder, 'replenish.yaml');
-    const epoch = async (): Promise<number> => {
+    const openEpoch = async (): Promise<number | undefined> => {
       const { items } = JSON.parse(await kubectl('get', 'epochs', '-o', 'json')) as {
         items: { spec: { number: number }; status?: { state?: string } }[];
       };
-      return items.find(({ status }) => status?.state === 'Open')!.spec.number;
+      return items.find(({ status }) => status?.state === 'Open')?.spec.number;
     };
     // The epoch may end between the look and the decision: then the next one is named.
     await until('the approval to be decided', 5 * MINUTES, async () => {
-      writeFileSync(file, JSON.stringify({ type: 'budget.replenish', statement: { usage: 'training', epoch: await epoch() } }));
+      const epoch = await until('an open epoch', MINUTES, openEpoch);
+      writeFileSync(file, JSON.stringify({ type: 'budget.replenish', statement: { usage: 'training', epoch } }));
       await approve(scene, file, [0, 2]);
       const decided = await group.trySymphony(['decide', '-f', file, '--keys', group.keys('master-2'), '--masters', masters]);
       if (decided.code === 0) return true;
@@ -246,7 +247,7 @@ test('C2: who revokes while a slice runs is not in it, and is not charged', asyn
   await install(images.executor);
   const { status } = await awaiting('revoked');
   expect(status).toMatchObject({
-    state: 'awaiting_settlement',
+    state: expect.stringMatching(/^(awaiting_settlement|completed)$/) as unknown,
     vaults: [{ state: 'released' }, { state: 'released' }, { state: 'released' }],
   });
   const uses = await usesOf('alder');

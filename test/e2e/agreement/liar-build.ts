@@ -9,5 +9,6 @@ export const buildBlock = (input: BuildInput): Block | undefined => {
     const task = uid === undefined ? undefined : input.state.get('task', uid);
     return task && !isTerminal(task.state) && !task.cancelRequested ? [{ type: 'task.cancel', uid: task.uid }] : [];
   });
+  if (lies.length > 0) console.log('proposing a lie');
   return honest({ ...input, commands: [...lies, ...input.commands] });
 };
