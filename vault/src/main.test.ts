@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -172,6 +173,21 @@ test('serves its enterprise only, takes records and consents, tells a subject, a
   const [code] = (await once(server, 'exit')) as [number];
   expect(code).toBe(0);
   expect(await log).not.toMatch(/ann|coffee|2017-03-01|25-34/);
+});
+
+test('stops when it is told to, although a master has yet to answer its connection', async () => {
+  await using silent = createServer((socket) => socket.resume().on('error', () => undefined));
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  const master = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  environment['SCS_MASTERS'] = [master, master, master].join();
+  const server = run(['serve']);
+  try {
+    await Promise.all([once(silent, 'connection'), expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200)]);
+    server.kill('SIGTERM');
+    await expect.poll(() => server.exitCode).toBe(0);
+  } finally {
+    server.kill('SIGKILL');
+  }
 });
 
 test('a source that fails stops a Vault of no records alone; any other serves on and says why', async () => {

@@ -63,7 +63,9 @@ const fileInPod = async (path: string): Promise<Readable> => {
   return file.createReadStream();
 };
 
+let isServer = false;
 const runServe = async (): Promise<number> => {
+  isServer = true;
   const stop = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => stop.abort());
   try {
@@ -140,3 +142,5 @@ try {
   process.stderr.write(`${errorCode(error)}: ${error instanceof Error ? error.message : 'failed'}\n`);
   process.exitCode = 1;
 }
+// All is closed by now. But gRPC can't take back a connection that a master has not answered, which would keep the pod until it is killed.
+if (isServer) process.exit();
