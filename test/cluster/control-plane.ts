@@ -45,6 +45,8 @@ export type ControlPlane = {
   folder: string;
   /** Writes a kubeconfig for another user and returns its path. */
   user(name: string, groups?: readonly string[]): string;
+  /** The garbage collector looks for new kinds at its start, and then only every 30 s. */
+  restartControllers(): Promise<void>;
   /** Stops everything and removes the folder. */
   stop(): Promise<void>;
 };
@@ -100,6 +102,10 @@ const startOnce = async (tools: Tools, options: ControlPlaneOptions): Promise<Co
           groups,
         });
       },
+      restartControllers: async () => {
+        for (const record of recorded(folder)) if (record.name === 'kube-controller-manager') await stopProcess(folder, record, 0);
+        await startDaemon(folder, controllerManager(tools, layout, pki, options.rate ?? usualRate), true);
+      },
       stop,
     };
   } catch (error) {
@@ -150,7 +156,8 @@ export const runControlPlane = async (tools: Tools, layout: Layout, options: Run
   const api = apiOf({ server, authority: pki.authority.certificate, credential: { token: pki.token } });
   try {
     await ready(api, dead);
-    if (options.controllerManager === true) await startControllerManager(tools, layout, pki, start, options.rate ?? usualRate, api);
+    if (options.controllerManager === true)
+      await controllersReady(layout, await start(controllerManager(tools, layout, pki, options.rate ?? usualRate)), api);
     if (options.scheduler === true) {
       writeSchedulerFiles(folder, pki, layout.context, server, options.rate ?? usualRate);
       await start({ name: 'kube-scheduler', command: tools.path('kube-scheduler'), args: schedulerFlags(folder) });
@@ -173,21 +180,17 @@ const ready = async (api: Api, dead: () => string | undefined): Promise<void> =>
   await until('namespace default', () => api.get('/api/v1/namespaces/default'), wait);
 };
 
-const startControllerManager = async (
-  tools: Tools,
-  layout: Layout,
-  pki: Pki,
-  start: (program: Program) => Promise<ProcessRecord>,
-  rate: Rate,
-  api: Api,
-): Promise<void> => {
+const controllerManager = (tools: Tools, layout: Layout, pki: Pki, rate: Rate): Program => {
   const kubeconfig = join(layout.folder, 'controller-manager.kubeconfig');
   writeKubeconfig(pki, kubeconfig, layout.context, serverOf(layout), { user: 'system:kube-controller-manager' });
-  const record = await start({
+  return {
     name: 'kube-controller-manager',
     command: tools.path('kube-controller-manager'),
     args: controllerManagerFlags({ pki: pki.folder, kubeconfig, rate, controllers: ['*'] }),
-  });
+  };
+};
+
+const controllersReady = async (layout: Layout, record: ProcessRecord, api: Api): Promise<void> => {
   const failed = (): string | undefined => (isAlive(record) ? undefined : `it ended:\n${logTail(layout.folder, record.name)}`);
   await until(
     'kube-controller-manager made the default service account',

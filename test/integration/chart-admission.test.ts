@@ -181,6 +181,7 @@ describe('who may end a Task', () => {
   });
 
   test("Kubernetes' own controllers do: a Task goes with its owner, and with its namespace", async () => {
+    await installed.plane.restartControllers();
     const namespace = 'elsewhere';
     const here = (name: string) => ({ kind: scpKind('Task'), namespace, name });
     const owner = await cluster.create<KubeObject>({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'owner' } });

@@ -35,6 +35,7 @@ beforeAll(async () => {
       () => undefined,
     ),
   );
+  await controlPlane.restartControllers();
 });
 afterAll(() => controlPlane.stop());
 

@@ -182,7 +182,8 @@ test('stops when it is told to, although a master has yet to answer its connecti
   environment['SCS_MASTERS'] = [master, master, master].join();
   const server = run(['serve']);
   try {
-    await Promise.all([once(silent, 'connection'), expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200)]);
+    await once(silent, 'connection');
+    await expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200);
     server.kill('SIGTERM');
     await expect.poll(() => server.exitCode).toBe(0);
   } finally {
