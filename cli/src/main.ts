@@ -43,7 +43,8 @@ void run(process.argv.slice(2), {
   input: async () => decodeText(await buffer(process.stdin), 'standard input'),
   ...(isatty(0) ? { ask } : { piped: () => process.stdin }),
 }).then((exitCode) => {
-  // A call that was cut off may still hold its socket: an interrupted process doesn't wait for it.
+  // A call that was cut off or never answered may still hold its socket. The process waits for its output alone, unless it is interrupted.
   if (abort.signal.aborted) process.exit(130);
   process.exitCode = exitCode;
+  process.stdout.write('', () => process.stderr.write('', () => process.exit()));
 });

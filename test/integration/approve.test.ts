@@ -1,7 +1,12 @@
 /** G5, B2: `kubectl symphony approve` and `decide` with the keys that keygen made, over mutual TLS, to masters that apply the rules. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { promisify } from 'node:util';
 import { create } from '@bufbuild/protobuf';
 import { Server, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -65,6 +70,22 @@ const decide = (file: string, by: string) => run('decide', '-f', file, '--keys',
 
 test.each(['master-2', 'enterprise-birch'])('G5: approved by two, brought by %s, decided', async (by) => {
   expect(await decide(await approved(0, 'master-0', 'master-1'), by)).toMatchObject({ code: 0, out: 'decided at height 1' });
+});
+test('the plugin ends once it is decided, although the master that it asked first never answers', async () => {
+  let connections = 0;
+  const doors = addresses.split(',').map((address) =>
+    createServer((socket) => {
+      socket.on('error', () => undefined);
+      if (++connections === 1) socket.resume();
+      else pipeline(socket, connect(Number(address.split(':')[1]), '127.0.0.1'), socket, () => undefined);
+    }).listen(0, '127.0.0.1'),
+  );
+  await Promise.all(doors.map((door) => once(door, 'listening')));
+  const masters = doors.map((door) => `127.0.0.1:${(door.address() as AddressInfo).port}`).join();
+  const args = ['decide', '-f', await approved(0, 'master-0', 'master-1'), '--keys', keys('master-2'), '--masters', masters];
+  const main = join(import.meta.dirname, '../../cli/src/main.ts');
+  const ran = promisify(execFile)(process.execPath, [main, ...args, '--genesis', genesisFile], { timeout: 90_000, killSignal: 'SIGKILL' });
+  expect((await ran.finally(() => doors.forEach((door) => door.close()))).stdout).toBe('decided at height 1\n');
 });
 test('B1: a domain gets another place as docs/semantics.md says', async () => {
   const file = join(folder, 'raise.yaml');
