@@ -8,7 +8,7 @@ import { MASTERS, type Block } from '@scs/protocol';
 export type Round = readonly Pick<Block, 'height' | 'proposer'>[];
 
 const ROUND = BigInt(MASTERS);
-/** In one round of so many nobody is passed over, so that a master which is back finds in again. */
+/** In one round of so many nobody is passed over, so that a master which is back gets its turn again. */
 const ALL_EVERY = 16n;
 /** Effects change hands this seldom: a piece of work for the chain takes longer than a block. */
 const EFFECTS_EVERY = 64n;
