@@ -26,6 +26,10 @@ demo: node_modules ## The main job: a query over three Vaults on a real cluster,
 test: node_modules ## Everything CI runs: checks, unit, contracts, integration, e2e
 	@node scripts/test.ts
 
+.PHONY: test-long
+test-long: node_modules ## The same, with soak tests at full length, runbooks and third-party clients
+	@SCS_TEST_LONG=1 node scripts/test.ts
+
 .PHONY: verify
 verify: node_modules ## Regenerate what is generated, then format, types, lint, imports, rule map
 	@node scripts/test.ts checks
@@ -55,7 +59,8 @@ release: node_modules ## Plugin, charts, images, bill of materials and provenanc
 	@node release/main.ts all --out "$(DIST)" $(if $(URL),--url "$(URL)") $(if $(KEY),--key "$(KEY)")
 images: node_modules ## The images alone, or those in IMAGES, into dist/images
 	@node release/main.ts images --out "$(DIST)" $(IMAGES)
-release-test: release ## Build the last commit twice and compare, then install it on two fresh clusters, and upgrade to it
+release-test: release ## test-long; then build the last commit twice and compare, install it on two fresh clusters, and upgrade to it
+	@$(MAKE) --no-print-directory test-long
 	@node test/release/main.ts "$(DIST)"
 
 .PHONY: devnet

@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { LONG_RUN } from './protocol/src/testing/long-run.ts';
 import { isolateEnvironment } from './scripts/test-environment.ts';
 
 // The workers of every project inherit this process' environment.
@@ -12,7 +13,7 @@ const project = (name: string, include: string[], timeoutMs: number, more: objec
   test: {
     name,
     include,
-    exclude: ['**/node_modules/**'],
+    exclude: ['**/node_modules/**', ...(LONG_RUN ? [] : ['**/*.long.test.ts'])],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     expect: { poll: { timeout: 60_000 } },
