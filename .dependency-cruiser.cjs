@@ -30,6 +30,9 @@ const layers = [
   'log',
   'rules',
 ];
+/** The phases of the SQL planner, in their order. Each imports only those before it. */
+const phases = ['parse', 'bind', 'lower', 'split', 'assemble'];
+const planner = '^client/src/sql/planner/';
 const pure = { path: '^protocol/src/', pathNot: tests };
 /** Where the protocol may use node:crypto (docs/adr/0002): hashing, signatures, certificates, keyed noise. */
 const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts$';
@@ -75,6 +78,43 @@ module.exports = {
       severity: 'error',
       from: { path: '^([^/]+)/' },
       to: { path: `^(protocol|${libraries})/src/`, pathNot: '^$1/|/testing/|/index\\.ts$' },
+    },
+    ...phases.slice(0, -1).map((phase, i) => ({
+      name: `planner-${phase}-imports-earlier-phases`,
+      severity: 'error',
+      from: { path: `${planner}${phase}/`, pathNot: tests },
+      to: { path: `${planner}(${phases.slice(i + 1).join('|')})/` },
+    })),
+    {
+      name: 'planner-types-import-no-phase',
+      comment: 'All phases share algebra/, model.ts and refusal.ts.',
+      severity: 'error',
+      from: { path: `${planner}(algebra/|model\\.ts|refusal\\.ts)`, pathNot: tests },
+      to: { path: `${planner}(${phases.join('|')})/` },
+    },
+    {
+      name: 'planner-asks-no-cluster',
+      comment: 'A plan follows from the text and the catalogue alone.',
+      severity: 'error',
+      from: { path: planner, pathNot: tests },
+      to: {
+        path: '^client/',
+        pathNot: `${planner}|^client/src/(errors|sql/(find-table|names|postgres|syntax-tree))\\.ts$`,
+      },
+    },
+    {
+      name: 'the-client-by-its-entry-points',
+      comment: '@scs/client/internal/* is for tests.',
+      severity: 'error',
+      from: { path: '^cli/(src|page)/', pathNot: tests },
+      to: { path: '^client/', pathNot: '^client/src/(index\\.ts|entry-points/|sql/syntax-tree\\.ts)' },
+    },
+    {
+      name: 'only-the-engine-of-serve-reads-syntax-trees',
+      comment: 'It rewrites what clients of PostgreSQL send. Other commands hand the planner a text.',
+      severity: 'error',
+      from: { path: '^cli/', pathNot: '^cli/src/serve/engine/' },
+      to: { path: '^client/src/sql/syntax-tree\\.ts$' },
     },
     {
       name: 'runtime-stands-alone',

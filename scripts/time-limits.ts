@@ -17,7 +17,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['operator/src/master/projection/odometers.test.ts', 60],
   ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
   ['cli/{src/console/console,src/source/*,src/commands/tasks/sql,src/result/interval-coverage}.test.ts', 60],
-  ['client/src/{*,sql/*/*,verify/*}.test.ts', 60],
+  ['client/src/{*,sql/**/*,verify/*}.test.ts', 60],
   // These check statistics, or properties over many generated cases.
   [
     'protocol/src/{attestation/*,log/wide-task,privacy/*,plan/output-noise,plan/spending,sql/**/*,plan/programs/sandbox}.test.ts',

@@ -5,8 +5,7 @@ import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { decodeText } from '@scs/client/internal/files/text-file.ts';
+import { decodeText, UsageError } from '@scs/client/core';
 import { run } from './shell/run.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets back.

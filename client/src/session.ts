@@ -28,18 +28,18 @@ import {
 import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
 import { forecast } from './sql/asking/forecast.ts';
-import { reportOutlook } from './sql/asking/join-outlook.ts';
-import { costOf, domainObject, leftOutWarnings, obstacleTo, populationOf } from './sql/asking/outlook.ts';
-import type { Cost, Outlook } from './sql/asking/outlook.ts';
+import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
+import { costOf, domainObject, leftOutWarnings, obstacleTo, populationOf } from './sql/asking/quote-context.ts';
+import type { Cost, QuoteContext } from './sql/asking/quote-context.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
 import { Turns } from './sql/asking/turns.ts';
-import { termsOf, wishOf } from './sql/asking/wish.ts';
+import { termsOf, budgetRequestOf } from './sql/asking/budget-request.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
-import { distinctAggregates } from './sql/planner/aggregates.ts';
+import { distinctAggregates } from './sql/planner/assemble/sums-statements.ts';
 import type { Report } from './sql/planner/model.ts';
 import type { SqlSource } from './sql/planner/refusal.ts';
-import { planReport } from './sql/planner/report.ts';
-import { todayOf } from './sql/planner/today.ts';
+import { planReport } from './sql/planner/plan-report.ts';
+import { todayOf } from './sql/planner/parse/today.ts';
 import { loadPostgres } from './sql/postgres.ts';
 import { answerOfTask, catalogueOf, foundBoundsOnly, reportOf } from './sql/task-answer.ts';
 import { verifyProof, type VerifiedProof } from './verify/verify-proof.ts';
@@ -73,7 +73,7 @@ export type Question = SqlSource | Report;
 
 export interface Quote {
   readonly preparation: Preparation;
-  readonly outlook: Outlook;
+  readonly quoteContext: QuoteContext;
   readonly cost: Cost;
   /** The reason why asking would fail. */
   readonly obstacle: ScsError | undefined;
@@ -177,7 +177,7 @@ export class Session {
     const settings = this.#settingsIn(options);
     const [keys, kube] = [keysIfGiven(settings), this.#options.offline ? undefined : connect(settings)];
     const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
-    const outlook = await reportOutlook(report, rules.policy, termsOf(options, submitter, report), kube);
+    const quoteContext = await reportQuoteContext(report, rules.policy, termsOf(options, submitter, report), kube);
     const created: TaskRequest[] = [];
     const runner =
       kube && keys !== undefined
@@ -194,22 +194,22 @@ export class Session {
               onProgress: options.onProgress,
               onCreate: (request) => created.push(request),
             },
-            outlook,
+            quoteContext,
             options.name,
           )
         : undefined;
     const stored = runner ?? { stored: () => Promise.resolve([]) };
-    const preparation = await prepare(report, wishOf(options, outlook), outlook.setting, stored);
+    const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, stored);
     const requests = plannedRequests(preparation);
-    const planned = spendingOn(requests, outlook);
+    const planned = spendingOn(requests, quoteContext);
     const quote: Quote = {
       preparation,
-      outlook,
-      cost: costOf(requests, outlook),
-      obstacle: obstacleTo(requests, outlook) ?? this.#tally.obstacleTo(planned),
+      quoteContext,
+      cost: costOf(requests, quoteContext),
+      obstacle: obstacleTo(requests, quoteContext) ?? this.#tally.obstacleTo(planned),
       warnings: [
-        ...leftOutWarnings(outlook),
-        ...forecast(preparation, populationOf(outlook)).flatMap(({ warnings }) => warnings),
+        ...leftOutWarnings(quoteContext),
+        ...forecast(preparation, populationOf(quoteContext)).flatMap(({ warnings }) => warnings),
       ],
       isStored: requests.length === 0,
     };
@@ -233,8 +233,8 @@ export class Session {
     const keys = distinctAggregates(report.statements).map(({ key }) => key);
     const answer = await this.#turns.take(keys, this.#settingsIn(options).signal, async () => {
       const { quote, runner, planned, created } = await this.#quoted({ report, rules }, options);
-      const { preparation, outlook, isStored } = quote;
-      if (!outlook.availability || !runner)
+      const { preparation, quoteContext, isStored } = quote;
+      if (!quoteContext.availability || !runner)
         throw new ScsError('QuorumUnreachable', `No Vault serves ${report.table!.name}. See kubectl symphony tables.`);
       const latest = isStored ? rules : await this.rules(RULES_BEFORE_PAYING_MS);
       if (latest !== rules && versionOf(latest) !== versionOf(rules)) return undefined;
@@ -243,7 +243,7 @@ export class Session {
       if (obstacle) throw obstacle;
       options.onQuote?.(quote);
       const settle = this.#tally.reserve(planned);
-      return ask(preparation, runner, engine).finally(() => settle(spendingOn(created, outlook)));
+      return ask(preparation, runner, engine).finally(() => settle(spendingOn(created, quoteContext)));
     });
     return answer ?? this.ask(source, options);
   }

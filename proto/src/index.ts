@@ -142,7 +142,14 @@ export {
   type RawHardwareEvidence,
 } from './hardware/assemble.ts';
 export { parseGuestEvidence } from './hardware/guest-evidence.ts';
-export { addGroup, carryShapes, rowPooling, type CarriedColumn, type CarryShape, type PoolRows } from './join-rows.ts';
+export {
+  addGroup,
+  partialShapes,
+  rowPooling,
+  type CarriedColumn,
+  type PartialShape,
+  type PoolRows,
+} from './join-rows.ts';
 export {
   createMasters,
   MastersUnavailable,

@@ -5,7 +5,7 @@
 import { rowLayout, type ResolvedJoin, type RowField } from '@scs/protocol/sql';
 
 export type CarriedColumn = Extract<RowField, { kind: 'value' }>;
-export interface CarryShape {
+export interface PartialShape {
   /** The field with the number of groups. The slots follow it. */
   readonly first: number;
   readonly limit: number;
@@ -14,7 +14,7 @@ export interface CarryShape {
   readonly columns: readonly CarriedColumn[];
 }
 
-export const carryShapes = (plan: ResolvedJoin, side: number): readonly CarryShape[] => {
+export const partialShapes = (plan: ResolvedJoin, side: number): readonly PartialShape[] => {
   const fields = rowLayout(plan, side);
   return plan.sides[side]!.carries.map(({ limit }, carry) => {
     const columns = fields.flatMap((field) =>
@@ -33,7 +33,7 @@ const pooled = ({ fn, low, high, ifNull }: CarriedColumn, a: number, b: number):
 
 /** Adds the group at `from` to the row whose first field is at `row`. The greatest groups stay. */
 export const addGroup = (
-  { first, limit, keys, columns }: CarryShape,
+  { first, limit, keys, columns }: PartialShape,
   rows: Float64Array,
   row: number,
   group: Float64Array,
@@ -61,7 +61,7 @@ export const addGroup = (
 export type PoolRows = (into: Float64Array, row: number, other: Float64Array, from: number) => void;
 
 export const rowPooling =
-  (shapes: readonly CarryShape[]): PoolRows =>
+  (shapes: readonly PartialShape[]): PoolRows =>
   (into, row, other, from) => {
     for (const shape of shapes) {
       const { first, limit, columns } = shape;

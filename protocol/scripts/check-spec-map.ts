@@ -72,14 +72,14 @@ const entryProblems = (rule: string, entry: Entry, read: ReadFile): string[] =>
         ...entry.test.map((path) => testProblem(rule, path, read)),
       ].filter((problem) => problem !== undefined);
 
-export interface Report {
+export interface SpecMapReport {
   readonly problems: readonly string[];
   readonly built: number;
   readonly partly: number;
   readonly pending: number;
 }
 /** Throws on text that is no YAML map. */
-export const checkSpecMap = (yaml: string, read: ReadFile): Report => {
+export const checkSpecMap = (yaml: string, read: ReadFile): SpecMapReport => {
   const map = z.record(z.string(), z.unknown()).parse(parse(yaml));
   const problems: string[] = [];
   const entries: (readonly [string, Entry])[] = [];

@@ -5,10 +5,11 @@
 import { importRecords } from '@scs/vault/internal/import/import.ts';
 import { allContributions } from '@scs/vault/testing/contributions.ts';
 import { saveTaskShare } from '@scs/vault/internal/dividends/tables.ts';
-import { quoteLiteral, type Database } from '@scs/vault/internal/store/database/database.ts';
+import { type Database } from '@scs/vault/internal/store/database/database.ts';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { aFolder, DOMAIN, openStore, parquetOf } from '@scs/vault/testing/a-store.ts';
 import { ANN } from './people.ts';
+import { quoteLiteral } from '@scs/client/internal/sql/names.ts';
 
 const [OTHER, OWN] = ['11', '22'].map((digits) => `0x${digits.repeat(32)}`) as [string, string];
 type Counted = (database: Database) => Promise<readonly { readonly account: string; readonly charged: bigint }[]>;

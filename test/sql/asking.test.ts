@@ -5,12 +5,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { choicesOf } from '@scs/cli/internal/console/choices.ts';
 import { sqlOfQuestion } from '@scs/cli/internal/console/form-sql.ts';
 import { answerView, unitsIn } from '@scs/cli/internal/console/sql-view.ts';
-import { ask, prepare, rhoFor, type Wish } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare, rhoFor, type BudgetRequest } from '@scs/client/internal/sql/asking/ask.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerJson } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { nameQuoter } from '@scs/client/internal/sql/names.ts';
@@ -43,15 +43,15 @@ afterAll(async () => {
 });
 
 const newVaults = (seed = 1) => simulatedVaults(snapshot, setting, seed);
-const prepared = (vaults: SimulatedVaults, text: string, wish: Partial<Wish> = {}) =>
+const prepared = (vaults: SimulatedVaults, text: string, budgetRequest: Partial<BudgetRequest> = {}) =>
   prepare(
     planReport({ text, name: 'report' }, catalogue, postgres),
-    { rho: 0.25, maxRho: 0.5, fresh: false, ...wish },
+    { rho: 0.25, maxRho: 0.5, fresh: false, ...budgetRequest },
     setting,
     vaults,
   );
-const asked = async (vaults: SimulatedVaults, text: string, wish: Partial<Wish> = {}) =>
-  ask(await prepared(vaults, text, wish), vaults, postgres);
+const asked = async (vaults: SimulatedVaults, text: string, budgetRequest: Partial<BudgetRequest> = {}) =>
+  ask(await prepared(vaults, text, budgetRequest), vaults, postgres);
 const purposes = ({ requests }: SimulatedVaults) => requests.map(({ purpose }) => purpose);
 const spent = ({ requests }: SimulatedVaults): number =>
   requests.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0);
@@ -80,7 +80,7 @@ describe('Tasks and budget', () => {
     await asked(vaults, HOUSEHOLDS);
     const { statements } = await asked(vaults, BY_BRAND, { bounds: new Map([['cents', 5000]]) });
     expect(purposes(vaults)).toEqual(['answer', 'answer']);
-    expect(statements[0]!.answers[0]!.lengths[1]).toBe(5000);
+    expect(statements[0]!.answers[0]!.bounds[1]).toBe(5000);
     await expect(asked(vaults, BY_BRAND, { bounds: new Map([['euros', 1]]) })).rejects.toThrow(
       'These take a bound: sum(spend).',
     );
@@ -89,8 +89,8 @@ describe('Tasks and budget', () => {
   test('asking again is free, unless it is fresh or more accurate, and bounds are remembered', async () => {
     const vaults = newVaults();
     const first = await asked(vaults, BY_BRAND);
-    for (const wish of [{}, { rho: 0.1 }])
-      expect((await asked(vaults, BY_BRAND, wish)).statements[0]!.result).toEqual(first.statements[0]!.result);
+    for (const budgetRequest of [{}, { rho: 0.1 }])
+      expect((await asked(vaults, BY_BRAND, budgetRequest)).statements[0]!.result).toEqual(first.statements[0]!.result);
     const rewritten = await asked(vaults, 'select sum(spend) / 100 as dollars from retail.purchase group by brand');
     expect(answerLines(rewritten, NOW).at(-1)).toBe(
       'Stored result of task/sql-2, 3 hours old, from 3 of 3 Vaults. It cost nothing; --fresh asks anew.',

@@ -4,9 +4,9 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { statementResult, type StatementResult } from '@scs/client/internal/sql/answer/result.ts';
-import { sumsStatement } from '@scs/client/internal/sql/planner/aggregates.ts';
-import { assemble } from '@scs/client/internal/sql/planner/assemble.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
+import { sumsStatement } from '@scs/client/internal/sql/planner/assemble/sums-statements.ts';
+import { assemble } from '@scs/client/internal/sql/planner/assemble/assemble.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 

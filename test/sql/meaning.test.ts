@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';

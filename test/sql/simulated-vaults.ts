@@ -14,7 +14,7 @@ import {
   type ReportPlan,
 } from '@scs/protocol/sql';
 import type { Setting } from '@scs/client/internal/sql/asking/budget.ts';
-import type { Release, TaskRequest, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
+import type { ReleasedTask, TaskRequest, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 
 export interface SimulatedVaults extends TaskRunner {
@@ -50,7 +50,7 @@ export const simulatedVaults = (
   seed = 1,
 ): SimulatedVaults => {
   const requests: TaskRequest[] = [];
-  const releases: Release[] = [];
+  const releases: ReleasedTask[] = [];
   return {
     requests,
     stored: async () => releases.toReversed().map((release) => ({ ...release, open: async () => release })),

@@ -5,10 +5,8 @@
 import type { Genesis } from '@scs/protocol/governance';
 import { wasDispatched } from '@scs/protocol/task';
 import { checkResult, discloseTo, messageSecret, SealError, unpackSealed } from '@scs/proto';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
-import type { TaskProof } from '@scs/client/internal/result/proof.ts';
-import { tryDecodeTaskRecord } from '@scs/client/internal/verify/task-record.ts';
+import { readSeed, ScsError } from '@scs/client/core';
+import { tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 
 /** Returns one entry per master, or undefined if there is nothing to disclose. Throws ScsError. */
 export const disclosureOf = async (

@@ -4,9 +4,8 @@ import * as z from 'zod';
 import { ChallengeStatus, GROUP, VERSION, type Challenge } from '@scs/protocol/resources';
 import { hasClosed } from '@scs/protocol/rules';
 import { sleep } from '@scs/runtime';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { apiCaller } from '@scs/client/internal/kube/client.ts';
-import { kubeConfig } from '@scs/client/internal/kube/kubeconfig.ts';
+import { ScsError } from '@scs/client/core';
+import { apiCaller, kubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 
 const Shown = z.object({ status: ChallengeStatus });

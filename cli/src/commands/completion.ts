@@ -5,7 +5,7 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
+import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand } from '../shell/command.ts';
 import { completer, quoted } from '../shell/completer.ts';
 

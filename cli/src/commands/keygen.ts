@@ -5,9 +5,7 @@ import { join } from 'node:path';
 import { chipStatement } from '@scs/protocol/attestation';
 import { addressOf, publicKeyOf, sign } from '@scs/protocol/core';
 import { createAuthority, enterpriseIdentity, issueCertificate, masterIdentity } from '@scs/proto';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { PublicFile, readPublicFile, readSeed, writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
+import { PublicFile, readPublicFile, readSeed, readText, ScsError, UsageError, writeKeyFolder } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../shell/command.ts';
 
 const CERTIFICATE_YEARS = 10;

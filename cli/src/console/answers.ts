@@ -4,11 +4,9 @@
  */
 import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import type { ResultFacts } from '@scs/client/internal/result/facts.ts';
-import { Session } from '@scs/client/internal/session.ts';
-import { withTexts } from '@scs/client/internal/settings.ts';
-import { foundBoundsOnly } from '@scs/client/internal/sql/task-answer.ts';
+import { ScsError, withTexts } from '@scs/client/core';
+import type { ResultFacts } from '@scs/client/tasks';
+import { foundBoundsOnly, Session } from '@scs/client/sql';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan } from '@scs/protocol/sql';
 import { result } from '../commands/tasks/result.ts';

@@ -4,7 +4,7 @@ import { formatSym, parseSym } from '@scs/protocol/core';
 import { challengePolicy } from '@scs/protocol/governance';
 import { ChallengeSpec, ChallengeStatus } from '@scs/protocol/resources';
 import { hasClosed } from '@scs/protocol/rules';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import { challenge } from '../commands/tasks/challenge.ts';
 import type { ChallengesView, HealthStatus, TaskName } from './api.ts';
 import { Named, request } from './requests.ts';

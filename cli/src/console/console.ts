@@ -1,7 +1,7 @@
 /** Assembles the console from the routes of `ConsoleApi`, the page, and the task feed. */
 import { inspect } from 'node:util';
 import * as z from 'zod';
-import { nameQuoter } from '@scs/client/internal/sql/names.ts';
+import { nameQuoter } from '@scs/client/postgres';
 import { usages } from '@scs/protocol/governance';
 import type { Invocation } from '../shell/command.ts';
 import { readAccount } from '../money/account-view.ts';

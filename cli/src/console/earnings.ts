@@ -7,7 +7,7 @@ import { ActorSpec, SettlementSpec } from '@scs/protocol/resources';
 import { contributorsOf, describeTask, feeSplitOf, settlementLeafOf } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import { splitFee, type Contributors } from '@scs/protocol/economy';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import { masterEndpoints } from '../masters/endpoints.ts';
 import type { Earnings } from './api.ts';
 import { sumsBy, totalOf, type Bill } from './bills.ts';

@@ -1,8 +1,8 @@
 /** Writes the form's question in SQL, so that a user can go on from there in the editor. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { TaskSpec } from '@scs/protocol/resources';
-import { quoteLiteral } from '@scs/client/internal/sql/planner/ast.ts';
 import type { Preview } from './api.ts';
+import { quoteLiteral } from '@scs/client/postgres';
 
 type Conditions = NonNullable<TaskSpec['query']>['where'];
 type Quoter = (name: string) => string;

@@ -5,7 +5,7 @@
 import { AuthorizationV1Api, type V1ResourceAttributes } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, SettlementSpec, SettlementStatus, VaultStatus } from '@scs/protocol/resources';
-import { apiCaller } from '@scs/client/internal/kube/client.ts';
+import { apiCaller } from '@scs/client/cluster';
 import { findMasters } from '../commands/group/masters.ts';
 import { summarizeGroup } from '../masters/status-table.ts';
 import { type MasterMetricValues } from '../masters/metrics.ts';

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { API_VERSION, TaskTerms, type TaskSpec } from '@scs/protocol/resources';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { parseWithSchema, printYaml, ScsError } from '@scs/client/core';
 import {
   asksAllVaults,
   longestDeadline,
@@ -13,9 +13,8 @@ import {
   vaultsByGenesis,
   withChoiceParsed,
   withQuorum,
-} from '@scs/client/internal/task/sign-task.ts';
-import { nameQuoter } from '@scs/client/internal/sql/names.ts';
-import { parseWithSchema, printYaml } from '@scs/client/internal/files/yaml-file.ts';
+} from '@scs/client/tasks';
+import { nameQuoter } from '@scs/client/postgres';
 import { PLACEHOLDER_SUBMITTER } from '../task/cluster-state.ts';
 import { keysOf } from '../shell/options.ts';
 import type { TaskName, Preview, ConsoleQuestion } from './api.ts';

@@ -1,6 +1,6 @@
 /** Checks what the page sends. */
 import * as z from 'zod';
-import { parseWithSchema } from '@scs/client/internal/files/yaml-file.ts';
+import { parseWithSchema } from '@scs/client/core';
 
 export const kubeName = z.string().regex(/^[a-z0-9][-a-z0-9.]{0,252}$/, 'takes small letters, digits, dashes and dots');
 export const Named = z.object({ namespace: kubeName, name: kubeName });

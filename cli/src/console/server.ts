@@ -7,8 +7,8 @@ import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from 'no
 import { extname } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { close, listen } from '@scs/runtime';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { describeCause } from '@scs/client/internal/kube/api-errors.ts';
+import { ScsError } from '@scs/client/core';
+import { describeCause } from '@scs/client/cluster';
 import type { ApiReply } from './api.ts';
 
 export interface ConsoleServerOptions {

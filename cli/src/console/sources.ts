@@ -8,15 +8,10 @@ import { setTimeout } from 'node:timers/promises';
 import { CustomObjectsApi } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol/resources';
-import { withCurrentMasters } from '@scs/client/internal/masters/current-masters.ts';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { readPublicFile } from '@scs/client/internal/keys/key-folder.ts';
-import { apiCaller, connect } from '@scs/client/internal/kube/client.ts';
-import { kubeConfig, type Kubeconfig } from '@scs/client/internal/kube/kubeconfig.ts';
+import { apiCaller, connect, findGenesis, kubeConfig, withCurrentMasters, type Kubeconfig } from '@scs/client/cluster';
+import { keysOf, readPublicFile, ScsError, withTexts } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../shell/command.ts';
-import { keysOf, withTexts } from '@scs/client/internal/settings.ts';
-import { Session } from '@scs/client/internal/session.ts';
+import { Session } from '@scs/client/sql';
 import type { TaskName, ApiProblem, ApiReply } from './api.ts';
 
 const Page = z.object({

@@ -1,9 +1,9 @@
 /** Quotes and asks the editor's SQL. A question goes on when its page is left or reloaded. */
 import * as z from 'zod';
 import { usages } from '@scs/protocol/governance';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import type { QuoteOptions } from '@scs/client/internal/session.ts';
-import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
+import { ScsError, UsageError } from '@scs/client/core';
+import type { QuoteOptions } from '@scs/client/sql';
+import { SqlError } from '@scs/client/planner';
 import type { Asking, SqlApi, SqlQuestion } from './api-sql.ts';
 import { kubeName, request } from './requests.ts';
 import type { ConsoleSources } from './sources.ts';

@@ -1,17 +1,34 @@
 /** Presents tables, quotes and answers of SQL to the page. */
 import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
 import { isJoin, type Constant } from '@scs/protocol/sql';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import type { Quote } from '@scs/client/internal/session.ts';
-import type { ResultColumn, ResultValue } from '@scs/client/internal/sql/answer/result.ts';
-import type { AnsweredStatement, ReportAnswer } from '@scs/client/internal/sql/asking/ask.ts';
-import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
-import { leftOutWarnings, percentOfEpoch, populationOf } from '@scs/client/internal/sql/asking/outlook.ts';
-import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
-import { releasesOf, statementNotes, taskNotes, warningsOf } from '@scs/client/internal/sql/output/notes.ts';
-import { granularityText, KEY_USE, SQL_TYPES, type ShownTable } from '@scs/client/internal/sql/output/tables.ts';
-import { figuresOf, isMostlyNoise, plainText, typeName } from '@scs/client/internal/sql/output/values.ts';
-import { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter } from '@scs/client/internal/sql/starters.ts';
+import { ScsError } from '@scs/client/core';
+import {
+  answerCsv,
+  figuresOf,
+  forecast,
+  granularityText,
+  isMostlyNoise,
+  JOIN_QUESTIONS,
+  JOIN_STARTERS,
+  joinStarter,
+  KEY_USE,
+  leftOutWarnings,
+  percentOfEpoch,
+  plainText,
+  populationOf,
+  releasesOf,
+  SQL_TYPES,
+  statementNotes,
+  taskNotes,
+  typeName,
+  warningsOf,
+  type AnsweredStatement,
+  type Quote,
+  type ReportAnswer,
+  type ResultColumn,
+  type ResultValue,
+  type ShownTable,
+} from '@scs/client/sql';
 import type { AnswerRow, AnswerValue, AnswerView, JoinStarterView, SqlEstimate, TableView, Unit } from './api-sql.ts';
 import { lossView, priceText } from './question-estimate.ts';
 
@@ -86,22 +103,22 @@ export const withFieldNames = (message: string): string =>
     .replace('--usage', '"Purpose"');
 
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
-  const { preparation, outlook, cost, obstacle, isStored } = quote;
-  const tables = outlook.joinedTables ?? [preparation.report.table!];
+  const { preparation, quoteContext, cost, obstacle, isStored } = quote;
+  const tables = quoteContext.joinedTables ?? [preparation.report.table!];
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
     price: priceText(cost.price),
     stored: isStored,
     findsBounds: preparation.bounds !== undefined,
-    quorum: outlook.quorum,
-    budget: { takes: percentOfEpoch(cost.rho, outlook), left: percentOfEpoch(outlook.leftRho, outlook) },
-    privacyLoss: lossView(cost.privacyLoss, Math.max(1, outlook.vaults.length)),
-    suppressedBelow: outlook.setting.threshold,
+    quorum: quoteContext.quorum,
+    budget: { takes: percentOfEpoch(cost.rho, quoteContext), left: percentOfEpoch(quoteContext.leftRho, quoteContext) },
+    privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),
+    suppressedBelow: quoteContext.setting.threshold,
     obstacle: obstacle && { code: obstacle.code, message: withFieldNames(obstacle.message) },
-    statements: forecast(preparation, populationOf(outlook)).map(({ statement, cells, columns, warnings }, i) => ({
+    statements: forecast(preparation, populationOf(quoteContext)).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
-      warnings: [...(i === 0 ? leftOutWarnings(outlook) : []), ...warnings],
+      warnings: [...(i === 0 ? leftOutWarnings(quoteContext) : []), ...warnings],
       errors: columns.flatMap(({ name, isSum, sums }) =>
         sums.map(({ label, unit, halfWidth, timesBound }) => ({
           column: name,

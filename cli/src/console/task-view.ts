@@ -2,7 +2,7 @@
 import { vaultChoiceText, type Task, type TaskSpec } from '@scs/protocol/resources';
 import { describeTask } from '@scs/protocol/rules';
 import { coverageWarning } from '@scs/protocol/task';
-import { printYaml } from '@scs/client/internal/files/yaml-file.ts';
+import { printYaml } from '@scs/client/core';
 import { coverageNote, coverageOfStatus, taskSummary } from '../task/task-summary.ts';
 import type { StatusTone, TaskRow, TaskView } from './api.ts';
 

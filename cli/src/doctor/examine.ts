@@ -2,11 +2,8 @@
 import { CoreV1Api, CustomObjectsApi, type CoreV1Event } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol/resources';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { apiCaller, connect } from '@scs/client/internal/kube/client.ts';
-import { kubeConfig } from '@scs/client/internal/kube/kubeconfig.ts';
-import { withTexts } from '@scs/client/internal/settings.ts';
+import { ScsError, withTexts } from '@scs/client/core';
+import { apiCaller, connect, findGenesis, kubeConfig } from '@scs/client/cluster';
 import { findMasters } from '../commands/group/masters.ts';
 import type { HealthStatus } from '../console/api.ts';
 import { groupStanding, settlementAlarms, ShownVault, vaultStanding } from '../console/health.ts';

@@ -4,10 +4,15 @@
 import { dirname, resolve } from 'node:path';
 import { INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import { Genesis, withSources, type Policy } from '@scs/protocol/governance';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { kindWithArticle, readPublicFile, type PublicFile } from '@scs/client/internal/keys/key-folder.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
-import { parseWithSchema, parseYamlWithSchema } from '@scs/client/internal/files/yaml-file.ts';
+import {
+  kindWithArticle,
+  parseWithSchema,
+  parseYamlWithSchema,
+  readPublicFile,
+  readText,
+  ScsError,
+  type PublicFile,
+} from '@scs/client/core';
 import { readCatalogue } from './catalogue-file.ts';
 import { DEFAULT_ECONOMY } from '@scs/protocol/economy';
 import { readAmdRevocations } from '../hardware/amd-revocations.ts';

@@ -15,10 +15,8 @@ import {
   type CatalogueFault,
 } from '@scs/protocol/catalogue';
 import type { Genesis } from '@scs/protocol/governance';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { rulesInForce, type RulesInForce } from '@scs/client/internal/governance/in-force.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
-import { parseYaml, schemaFaults, type ParsedYaml } from '@scs/client/internal/files/yaml-file.ts';
+import { parseYaml, readText, schemaFaults, ScsError, type ParsedYaml } from '@scs/client/core';
+import { rulesInForce, type RulesInForce } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 import { catalogueWarnings } from './warnings.ts';
 

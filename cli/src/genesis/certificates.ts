@@ -3,8 +3,7 @@
  * only when enclaves or masters are rejected.
  */
 import { anyCertificate, issuedBy, pemsIn } from '@scs/protocol/attestation';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import type { PublicFile } from '@scs/client/internal/keys/key-folder.ts';
+import { ScsError, type PublicFile } from '@scs/client/core';
 
 export const isIntelRoot = (root: string): boolean =>
   anyCertificate(root)?.subject.includes('CN=Intel SGX Root CA') ?? false;

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { publicKeyOf, signStatement, verifyStatement } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { Command } from '@scs/protocol/log';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 
 /** Commands that carry approvals. */
 export const approvableTypes = [

@@ -2,10 +2,8 @@
 import * as z from 'zod';
 import { CatalogueChange, tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { MAX_CATALOGUE_CHANGES, Seat } from '@scs/protocol/governance';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { tryFindGenesis } from '@scs/client/internal/kube/optional-cluster.ts';
-import { parseYaml, type ParsedYaml } from '@scs/client/internal/files/yaml-file.ts';
-import { rulesInForce } from '@scs/client/internal/governance/in-force.ts';
+import { parseYaml, ScsError, UsageError, type ParsedYaml } from '@scs/client/core';
+import { rulesInForce, tryFindGenesis } from '@scs/client/cluster';
 import { readApproval } from './approval.ts';
 import { invalidFileError, isCatalogueChange, readChanges } from '../genesis/catalogue-file.ts';
 import type { Invocation, CommandOptions } from '../shell/command.ts';

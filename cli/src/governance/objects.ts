@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { GROUP, ProposalSpec, ProposalStatus, VERSION } from '@scs/protocol/resources';
 import type { Proposal } from '@scs/protocol/governance';
 import { sleep } from '@scs/runtime';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { requestClusterObject } from '@scs/client/internal/kube/cluster-object.ts';
+import { ScsError } from '@scs/client/core';
+import { requestClusterObject } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 
 const ProposalObject = z.looseObject({

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { GUEST_ANNOTATIONS } from '@scs/runtime';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import { GUEST_CONTAINERS, GUEST_USER, OPEN_VARIABLES, type ContainerName } from './guest-pod.ts';
 
 const refusal = (message: string): ScsError => new ScsError('InitdataInvalid', message);

@@ -2,8 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { anyCertificate, revocationList, type RevocationList } from '@scs/protocol/attestation';
 import { revocationListIn } from '@scs/proto';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { fileReadError } from '@scs/client/internal/files/text-file.ts';
+import { fileReadError, ScsError } from '@scs/client/core';
 
 /** Returns the list in `file` if one of AMD's roots among `roots` signed it. */
 export const amdListIn = (file: Uint8Array, roots: readonly string[]): RevocationList | undefined =>

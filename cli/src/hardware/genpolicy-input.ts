@@ -2,8 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
+import { readText, ScsError } from '@scs/client/core';
 import { checkKataVersion } from './agent-policy.ts';
 import { GUEST_CONTAINERS, guestContainer, guestPod, imagesByContainer, OPEN_PATTERNS } from './guest-pod.ts';
 

@@ -3,7 +3,7 @@
  * test/kata.test.ts compares it with those pods.
  */
 import { GUEST_ANNOTATIONS } from '@scs/runtime';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 
 export const GUEST_USER = 65_532;
 

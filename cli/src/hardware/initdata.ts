@@ -6,8 +6,7 @@
 import { hash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { pemsIn } from '@scs/protocol/attestation';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { readText, fileReadError } from '@scs/client/internal/files/text-file.ts';
+import { fileReadError, readText, ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { checkAnyPolicy, judgePolicy } from './agent-policy.ts';
 

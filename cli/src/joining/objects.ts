@@ -12,9 +12,8 @@ import {
   type RegistrationSpec,
 } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { requestClusterObject } from '@scs/client/internal/kube/cluster-object.ts';
-import { kubeConfig } from '@scs/client/internal/kube/kubeconfig.ts';
+import { ScsError } from '@scs/client/core';
+import { kubeConfig, requestClusterObject } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 
 const LOOK_MS = 250;

@@ -1,6 +1,5 @@
 /** Reads a master's identity from a key folder of `keygen master`. */
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { readPublicFile, readSeed } from '@scs/client/internal/keys/key-folder.ts';
+import { readPublicFile, readSeed, ScsError } from '@scs/client/core';
 
 export interface MasterFolder {
   /** The seed of the durable key, in hex. */

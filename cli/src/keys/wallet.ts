@@ -10,9 +10,8 @@
  */
 import { join } from 'node:path';
 import { addressOf, publicKeyOf } from '@scs/protocol/core';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { kindWithArticle, readPublicFile, readSeed, type PublicFile } from '@scs/client/internal/keys/key-folder.ts';
-import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
+import { kindWithArticle, readPublicFile, readSeed, ScsError, UsageError, type PublicFile } from '@scs/client/core';
+import type { KubeAccess } from '@scs/client/cluster';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 
 export const walletOptions = {

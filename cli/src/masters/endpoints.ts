@@ -2,8 +2,7 @@
 import { join } from 'node:path';
 import type { TlsFiles } from '@scs/proto';
 import { HOST_PORT } from '@scs/runtime';
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
+import { readText, UsageError } from '@scs/client/core';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 import { keysOf, keysOptions } from '../shell/options.ts';
 

@@ -2,7 +2,7 @@
  * Streams the lines of a log with a length limit, since a log is untrusted and may exceed memory.
  */
 import { MAX_BLOCK_BYTES } from '@scs/protocol/log';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 
 /** A line holds a block and its certificate. */
 export const MAX_LINE_BYTES = MAX_BLOCK_BYTES + 64 * 1024;

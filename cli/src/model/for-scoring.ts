@@ -1,6 +1,6 @@
 /** Converts a trained model into the form that a compute task scores with. */
 import { itemWeights, type Feature, type TrainedModel } from '@scs/protocol/plan';
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import { featuresOf, type TrainingOutcome } from './card.ts';
 
 const DAY_MS = 86_400_000;

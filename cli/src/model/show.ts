@@ -8,9 +8,8 @@ import {
   type TaskResult,
 } from '@scs/protocol/task';
 import { trainingOf } from '@scs/protocol/plan';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import type { TaskProof } from '@scs/client/internal/result/proof.ts';
-import { tryDecodeTaskRecord } from '@scs/client/internal/verify/task-record.ts';
+import { ScsError } from '@scs/client/core';
+import { tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 import { cardLines } from './card-lines.ts';
 import { modelCardOf, type TrainingOutcome } from './card.ts';

@@ -3,8 +3,7 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import { stakeRoles } from '@scs/protocol/economy';
-import { formatChainTime } from '@scs/client/internal/chain/account-events.ts';
-import { parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/internal/chain/ledger.ts';
+import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
 import { alignColumns } from './money.ts';
 
 /** The output of `-o json`. Amounts are decimal strings in SYM, and times are in RFC 3339. */

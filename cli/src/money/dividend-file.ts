@@ -13,14 +13,8 @@ import {
   type DividendClaim,
   type DividendProofs,
 } from '@scs/protocol/economy';
-import {
-  parseChainInteger,
-  type ContractCall,
-  type Ledger,
-  type LedgerPoint,
-} from '@scs/client/internal/chain/ledger.ts';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
+import { parseChainInteger, type ContractCall, type Ledger, type LedgerPoint } from '@scs/client/cluster';
+import { readText, ScsError } from '@scs/client/core';
 
 export const DIVIDENDS_HELP = `  --dividends FILE      proofs from the Vault: {"account", "claims": [{"number", "index", "amount", "path"}]}`;
 const MAX_FILE_CHARS = 32 * 1024 * 1024;

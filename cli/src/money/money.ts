@@ -1,13 +1,15 @@
 /** Helpers that all money commands share for the chain, the wallet and output formats (rule K8). */
 import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import { Ledger } from '@scs/client/internal/chain/ledger.ts';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis, type FoundGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { hasGenesisOption } from '@scs/client/internal/kube/optional-cluster.ts';
-import { connect, type KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { chainUrlOf } from '@scs/client/internal/settings.ts';
-import { printYaml } from '@scs/client/internal/files/yaml-file.ts';
+import {
+  connect,
+  findGenesis,
+  hasGenesisOption,
+  Ledger,
+  type FoundGenesis,
+  type KubeAccess,
+} from '@scs/client/cluster';
+import { chainUrlOf, printYaml, ScsError, UsageError } from '@scs/client/core';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../shell/options.ts';
 import { openWallet, WALLET_HELP, walletOptions, type Wallet } from '../keys/wallet.ts';

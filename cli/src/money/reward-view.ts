@@ -3,7 +3,7 @@
  * K6).
  */
 import { formatSym } from '@scs/protocol/core';
-import { parseChainInteger, type Ledger } from '@scs/client/internal/chain/ledger.ts';
+import { parseChainInteger, type Ledger } from '@scs/client/cluster';
 import type { ClaimOutput } from './dividend-file.ts';
 import { alignColumns } from './money.ts';
 

@@ -4,9 +4,8 @@ import { decodeCanonical, fromHex, leafFault } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { committeeOf } from '@scs/protocol/log';
 import { Proof, type Task } from '@scs/protocol/resources';
-import type { SettledBatch } from '@scs/client/internal/chain/ledger.ts';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { leafOf, type SettlementObject } from '@scs/client/internal/kube/objects.ts';
+import { leafOf, type SettledBatch, type SettlementObject } from '@scs/client/cluster';
+import { ScsError } from '@scs/client/core';
 import { alignColumns } from './money.ts';
 
 /** The output of `-o json`. */

@@ -1,8 +1,7 @@
 /** Reads the whole supply of SYM at one ledger version, and checks that it adds up (rule K9). */
 import { formatSym } from '@scs/protocol/core';
 import { allocationsOf, type Genesis } from '@scs/protocol/governance';
-import { parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/internal/chain/ledger.ts';
-import { formatChainTime } from '@scs/client/internal/chain/account-events.ts';
+import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
 import { alignColumns } from './money.ts';
 
 /** All amounts are in base units of SYM. */

@@ -3,8 +3,7 @@
  * account.
  */
 import { formatSym } from '@scs/protocol/core';
-import { describeAccountEvent, type AccountEvent } from '@scs/client/internal/chain/account-events.ts';
-import type { ContractCall, CallOutcome } from '@scs/client/internal/chain/ledger.ts';
+import { describeAccountEvent, type AccountEvent, type CallOutcome, type ContractCall } from '@scs/client/cluster';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 import { accountLines, readAccount, type AccountOutput } from './account-view.ts';
 import { MONEY_HELP, moneyOptions, openMoney, printerOf, alignColumns, type OpenedMoney } from './money.ts';

@@ -2,7 +2,7 @@
 import { ImportError, parseCsv } from '@scs/ingest';
 import { dayNumber } from '@scs/protocol/core';
 import { MISSING } from '@scs/protocol/plan';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 
 /** The records of each subject. */
 export type SampleRecords = ReadonlyMap<string, readonly (readonly number[])[]>;

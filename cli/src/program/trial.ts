@@ -9,7 +9,7 @@ import {
   type ProgramShape,
 } from '@scs/protocol/plan';
 import type { Compute, Program } from '@scs/protocol/resources';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import type { SampleRecords } from './sample.ts';
 
 interface Tried {

@@ -6,7 +6,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Plan } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
-import type { ResultFacts } from '@scs/client/internal/result/facts.ts';
+import type { ResultFacts } from '@scs/client/tasks';
 import { countHalfWidth, MOSTLY_NOISE } from './interval.ts';
 import { measureName, measureWords, displayMeasure } from './measures.ts';
 import { clippingNote, vectorSums } from './vector.ts';

@@ -1,8 +1,7 @@
 /** How `result` and `verify` are told which task to read. */
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { taskName, type KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { decodeSavedResult, readProof, type TaskProof } from '@scs/client/internal/result/proof.ts';
-import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
+import { UsageError } from '@scs/client/core';
+import { taskName, type KubeAccess } from '@scs/client/cluster';
+import { decodeSavedResult, readProof, readSavedResult, type TaskProof } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 
 export const savedOption = { file: { type: 'string', short: 'f' } } as const;

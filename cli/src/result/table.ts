@@ -4,7 +4,7 @@ import { formatEpsilon } from '@scs/protocol/core';
 import { epsilonShare, noiseSharesText } from '@scs/protocol/plan';
 import { personLossText } from '@scs/protocol/privacy';
 import { coverageWarning, type TaskResult } from '@scs/protocol/task';
-import type { ResultFacts } from '@scs/client/internal/result/facts.ts';
+import type { ResultFacts } from '@scs/client/tasks';
 import { countHalfWidth, MOSTLY_NOISE } from './interval.ts';
 import { measureLines, measureName, measureWords, displayMeasure } from './measures.ts';
 import { vectorJson, vectorLines, vectorSums } from './vector.ts';

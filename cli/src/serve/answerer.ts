@@ -4,13 +4,20 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import type { QuoteOptions, Session } from '@scs/client/internal/session.ts';
-import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
-import type { AnswerStatements, ReportAnswer } from '@scs/client/internal/sql/asking/ask.ts';
-import { explainLines, explanationOf } from '@scs/client/internal/sql/output/explain.ts';
-import { statementNotes, taskNotes, warningsOf } from '@scs/client/internal/sql/output/notes.ts';
-import type { Row } from '@scs/client/internal/sql/postgres.ts';
+import { ScsError } from '@scs/client/core';
+import {
+  explainLines,
+  explanationOf,
+  statementNotes,
+  taskNotes,
+  warningsOf,
+  type AnswerStatements,
+  type QuoteOptions,
+  type ReportAnswer,
+  type Session,
+  type StatementResult,
+} from '@scs/client/sql';
+import type { Row } from '@scs/client/postgres';
 import type { Invocation } from '../shell/command.ts';
 import { askOptions } from '../sql/options.ts';
 import { errorNotes, inSettings, priceNote, rowsOf, stateErrorOf } from './answers.ts';
@@ -117,7 +124,7 @@ export class Answerer {
     const explanation = explanationOf(quote);
     const warnings = [...notices.map(({ message }) => message), ...explanation.warnings];
     if (types[0] === JSON_TYPE) return [[JSON.stringify({ ...explanation, warnings }, null, 2)]];
-    const lines = explainLines(quote.preparation, quote.outlook);
+    const lines = explainLines(quote.preparation, quote.quoteContext);
     const unsaid = warnings.filter((one) => !lines.some((line) => line.includes(one)));
     return [...unsaid, ...lines].map((line) => [inSettings(line)]);
   }

@@ -1,11 +1,17 @@
 /** Puts quotes, results and refusals into the form in which a client of PostgreSQL gets them. */
 import { formatSym } from '@scs/protocol/core';
-import type { ScsError } from '@scs/client/internal/errors.ts';
-import type { Quote } from '@scs/client/internal/session.ts';
-import { isNumberColumn, type ResultValue, type StatementResult } from '@scs/client/internal/sql/answer/result.ts';
-import { percentOfEpoch } from '@scs/client/internal/sql/asking/outlook.ts';
-import { figuresOf, formatRoughly, isMostlyNoise } from '@scs/client/internal/sql/output/values.ts';
-import type { Row } from '@scs/client/internal/sql/postgres.ts';
+import type { ScsError } from '@scs/client/core';
+import {
+  figuresOf,
+  formatRoughly,
+  isMostlyNoise,
+  isNumberColumn,
+  percentOfEpoch,
+  type Quote,
+  type ResultValue,
+  type StatementResult,
+} from '@scs/client/sql';
+import type { Row } from '@scs/client/postgres';
 import type { IntervalEnd, Question } from './engine/calls.ts';
 import { QUESTION_OPTIONS } from './settings.ts';
 import { sqlError, type SQLSTATE, type SqlStateError } from './wire/errors.ts';
@@ -34,8 +40,8 @@ export const stateErrorOf = ({ code, message }: ScsError): SqlStateError =>
     code === 'CapReached' ? CAP_HINT : undefined,
   );
 
-export const priceNote = ({ cost, outlook }: Quote): string =>
-  `Asking ${outlook.vaults.length} Vaults for at most ${formatSym(cost.price)} SYM and ${percentOfEpoch(cost.rho, outlook)} of what an epoch allows.`;
+export const priceNote = ({ cost, quoteContext }: Quote): string =>
+  `Asking ${quoteContext.vaults.length} Vaults for at most ${formatSym(cost.price)} SYM and ${percentOfEpoch(cost.rho, quoteContext)} of what an epoch allows.`;
 
 /** One sentence for each noised column that shows its value. */
 export const errorNotes = ({ columns, rows }: StatementResult, ends: Question['ends']): string[] =>

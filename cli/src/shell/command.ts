@@ -1,6 +1,6 @@
 /** Defines a subcommand: its words, help, options (for node:util parseArgs) and action. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import { nearestWord } from './suggestion.ts';
 
 export type CommandOptions = NonNullable<ParseArgsConfig['options']>;

@@ -1,5 +1,5 @@
 /** Reads the manifest of `-f FILE`, where `-` is standard input. */
-import { readText } from '@scs/client/internal/files/text-file.ts';
+import { readText } from '@scs/client/core';
 import type { Invocation } from './command.ts';
 
 export interface ManifestText {

@@ -1,8 +1,8 @@
 /** Options that several commands share. */
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import type { Invocation, CommandOptions } from './command.ts';
 
-export { keysIfGiven, keysOf } from '@scs/client/internal/settings.ts';
+export { keysIfGiven, keysOf } from '@scs/client/core';
 
 /** Options of every command that talks to a cluster. */
 export const kubeOptions = {

@@ -1,5 +1,5 @@
 /** Dispatches the command line: finds the command, shows help, and turns errors into exit codes. */
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
+import { ScsError, UsageError } from '@scs/client/core';
 import { commands } from '../commands/index.ts';
 import { invoke, printable, type CliCommand, type ProcessIo } from './command.ts';
 import { nearestCommand } from './suggestion.ts';

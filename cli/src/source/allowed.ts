@@ -2,7 +2,7 @@
  * Parses the values of `--allow` and `--retire`. Host data has 32 bytes, and a measurement has 48.
  */
 import type { ChangeOf } from '@scs/protocol/governance';
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 
 export type AllowedBuilds = Pick<ChangeOf<'policy'>, 'allow' | 'allowHostData'>;
 export const ALLOW_HELP =

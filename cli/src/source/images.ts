@@ -6,8 +6,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { extract } from 'tar-stream';
 import * as z from 'zod';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { fileReadError } from '@scs/client/internal/files/text-file.ts';
+import { fileReadError, ScsError } from '@scs/client/core';
 import { COMMIT } from './allowed.ts';
 
 export const ENCLAVE_IMAGES = ['scs-enclave-sidecar', 'scs-executor', 'scs-reader'] as const;

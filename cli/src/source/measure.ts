@@ -2,7 +2,7 @@
  * Prints the values that a policy must allow for a release's images, and the release's commit (ADR
  * 0052).
  */
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
+import { ScsError, UsageError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { readInitdata, writeInitdata } from '../hardware/initdata.ts';
 import { formatOf } from '../shell/options.ts';

@@ -5,12 +5,8 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
 import type { Table } from '@scs/protocol/sql';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { rulesInForce } from '@scs/client/internal/governance/in-force.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { isOffline, tryCluster } from '@scs/client/internal/kube/optional-cluster.ts';
-import { domainObject } from '@scs/client/internal/sql/asking/outlook.ts';
-import { shownTable, type ShownTable } from '@scs/client/internal/sql/output/tables.ts';
+import { connect, findGenesis, isOffline, rulesInForce, tryCluster } from '@scs/client/cluster';
+import { domainObject, shownTable, type ShownTable } from '@scs/client/sql';
 import { catalogueOption } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 

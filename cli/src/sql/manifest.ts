@@ -5,29 +5,29 @@ import { explain, formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/
 import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { tryCluster, isOffline } from '@scs/client/internal/kube/optional-cluster.ts';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { connect, isOffline, tryCluster } from '@scs/client/cluster';
+import { ScsError, withTexts } from '@scs/client/core';
 import {
+  agreedChoice,
+  clusterRunner,
+  costOf,
   findBounds,
   guessedSums,
+  guessedWarning,
+  obstacleTo,
   plannedRequests,
   prepare,
+  reportQuoteContext,
   requestFor,
   rhoFor,
   type Preparation,
-} from '@scs/client/internal/sql/asking/ask.ts';
-import { clusterRunner } from '@scs/client/internal/sql/asking/cluster-runner.ts';
-import { reportOutlook } from '@scs/client/internal/sql/asking/join-outlook.ts';
-import { costOf, obstacleTo, type Outlook, type Terms } from '@scs/client/internal/sql/asking/outlook.ts';
-import type { TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
-import { agreedChoice } from '@scs/client/internal/sql/asking/wish.ts';
-import { guessedWarning } from '@scs/client/internal/sql/output/notes.ts';
-import { planMismatch } from '@scs/client/internal/sql/planner/follows.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+  type QuoteContext,
+  type TaskRunner,
+  type Terms,
+} from '@scs/client/sql';
+import { planMismatch, planReport } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
 import { rulesWithOverride } from '../genesis/catalogue-file.ts';
-import { withTexts } from '@scs/client/internal/settings.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysIfGiven, keysOf } from '../shell/options.ts';
 import { PLACEHOLDER_SUBMITTER } from '../task/cluster-state.ts';
@@ -45,7 +45,7 @@ export interface SqlManifest {
 export interface PlannedManifest {
   readonly spec: TaskSpec;
   /** Absent where the manifest has no SQL, or brings its own plan. */
-  readonly sql?: { readonly preparation: Preparation; readonly outlook: Outlook };
+  readonly sql?: { readonly preparation: Preparation; readonly quoteContext: QuoteContext };
 }
 
 /** Where bounds are missing: pay a Task to find them, refuse, or plan with stand-ins for them. */
@@ -68,11 +68,11 @@ const withBoundsFound = async (
   invocation: Invocation,
   spec: TaskSpec,
   preparation: Preparation,
-  outlook: Outlook,
+  quoteContext: QuoteContext,
   runner: TaskRunner | undefined,
   missingBounds: MissingBounds,
 ): Promise<TaskSpec> => {
-  const { price } = costOf([preparation.bounds!], outlook);
+  const { price } = costOf([preparation.bounds!], quoteContext);
   if (!runner || missingBounds === 'refuse') {
     const labels = preparation.budgets.flatMap(({ sums }) =>
       sums.filter(({ source }) => source === 'unknown').map(({ sum }) => sum.label),
@@ -85,7 +85,7 @@ const withBoundsFound = async (
       `The bounds of ${[...new Set(labels)].join(', ')} are not known. ${way}, or give each bound, as in --bound "${labels[0]}=1000".`,
     );
   }
-  const obstacle = obstacleTo(plannedRequests(preparation), outlook);
+  const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
   if (obstacle) throw obstacle;
   invocation.err(
     `A Task of ${formatSym(price)} SYM finds the bounds first. Its fee and its budget are taken from the manifest's.`,
@@ -148,20 +148,20 @@ export const planManifest = async (
   const [terms, keys] = [termsOf({ ...manifest, spec: chosen, asksAll }), signs ? keysOf(given) : keysIfGiven(given)];
   const seen = isOffline(given)
     ? undefined
-    : await tryCluster(invocation, (kube) => reportOutlook(report, policy, terms, kube));
-  const outlook = seen ?? (await reportOutlook(report, policy, terms, undefined));
-  const spec = report.join ? withJoined(chosen, outlook.terms.joined, file) : chosen;
+    : await tryCluster(invocation, (kube) => reportQuoteContext(report, policy, terms, kube));
+  const quoteContext = seen ?? (await reportQuoteContext(report, policy, terms, undefined));
+  const spec = report.join ? withJoined(chosen, quoteContext.terms.joined, file) : chosen;
   const { signal, now } = invocation;
   const runner =
-    outlook.availability && keys
+    quoteContext.availability && keys
       ? clusterRunner(
           { kube: connect(invocation), genesis, catalogue, keys, signal, now, onProgress: progressPrinter(invocation) },
-          outlook,
+          quoteContext,
           manifest.name,
         )
       : undefined;
   const rho = rhoFor(parseEpsilon(spec.privacy.epsilon));
-  if (rho > outlook.taskRho)
+  if (rho > quoteContext.taskRho)
     throw new ScsError(
       'EpsilonAboveMaximum',
       explain({
@@ -170,11 +170,16 @@ export const planManifest = async (
         maximum: policy.privacy.maxEpsilonPerTask,
       }),
     );
-  const wish = { rho, maxRho: rho, fresh: true, bounds: boundsOption(invocation) };
-  const preparation = await prepare(report, wish, outlook.setting, runner ?? { stored: () => Promise.resolve([]) });
+  const budgetRequest = { rho, maxRho: rho, fresh: true, bounds: boundsOption(invocation) };
+  const preparation = await prepare(
+    report,
+    budgetRequest,
+    quoteContext.setting,
+    runner ?? { stored: () => Promise.resolve([]) },
+  );
   const planned =
     signs && preparation.bounds
-      ? await withBoundsFound(invocation, spec, preparation, outlook, runner, missingBounds)
+      ? await withBoundsFound(invocation, spec, preparation, quoteContext, runner, missingBounds)
       : { ...spec, sqlPlan: encodeSqlPlan(requestFor(preparation)!.plan) };
-  return { spec: planned, sql: { preparation, outlook } };
+  return { spec: planned, sql: { preparation, quoteContext } };
 };

@@ -2,9 +2,9 @@
 import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import type { AskOptions, Progress } from '@scs/client';
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { vaultsOption } from '@scs/client/internal/sql/asking/wish.ts';
-import { todayOf } from '@scs/client/internal/sql/planner/today.ts';
+import { UsageError } from '@scs/client/core';
+import { vaultsOption } from '@scs/client/sql';
+import { todayOf } from '@scs/client/planner';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 
 export const boundOptions = {

@@ -1,9 +1,13 @@
 /** Prints an answer in the format that `-o` names. */
-import type { ReportAnswer } from '@scs/client/internal/sql/asking/ask.ts';
-import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
-import { answerJson } from '@scs/client/internal/sql/output/json.ts';
-import { statementNotes, taskNotes, warningsOf } from '@scs/client/internal/sql/output/notes.ts';
-import { answerLines } from '@scs/client/internal/sql/output/text.ts';
+import {
+  answerCsv,
+  answerJson,
+  answerLines,
+  statementNotes,
+  taskNotes,
+  warningsOf,
+  type ReportAnswer,
+} from '@scs/client/sql';
 import type { Invocation } from '../shell/command.ts';
 
 export const FORMATS = ['text', 'csv', 'json'] as const;

@@ -1,18 +1,23 @@
 /** Prints the result of a SQL Task that has run. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { TaskSpec } from '@scs/protocol/resources';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { Z95 } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { histogramsIn } from '@scs/client/internal/sql/asking/reuse.ts';
-import type { Release } from '@scs/client/internal/sql/asking/runner.ts';
-import { tableLines } from '@scs/client/internal/sql/output/text.ts';
-import { formatNumber, formatRoughly } from '@scs/client/internal/sql/output/values.ts';
-import type { Report } from '@scs/client/internal/sql/planner/model.ts';
-import { answerOfTask, foundBoundsOnly, reportOf } from '@scs/client/internal/sql/task-answer.ts';
+import { ScsError, UsageError } from '@scs/client/core';
+import {
+  answerOfTask,
+  formatNumber,
+  formatRoughly,
+  foundBoundsOnly,
+  histogramsIn,
+  reportOf,
+  tableLines,
+  Z95,
+  type ReleasedTask,
+} from '@scs/client/sql';
+import type { Report } from '@scs/client/planner';
 import type { Invocation } from '../shell/command.ts';
 import { FORMATS, printAnswer } from './print.ts';
 
-const printLengths = ({ out }: Invocation, format: string, release: Release, { statements }: Report): void => {
+const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, { statements }: Report): void => {
   const labels = new Map(
     statements.flatMap(({ aggregates }) =>
       aggregates.flatMap(({ sums, sumKeys }) => sums.map(({ label }, i) => [sumKeys[i]!, label] as const)),
@@ -45,7 +50,7 @@ export const printSqlResult = async (
   invocation: Invocation,
   given: string,
   spec: TaskSpec,
-  release: Release,
+  release: ReleasedTask,
   catalogue: Catalogue | undefined,
 ): Promise<void> => {
   const format = FORMATS.find((name) => name === given);
@@ -56,6 +61,6 @@ export const printSqlResult = async (
       "The answer to SQL is read with the group's catalogue. Give its genesis with --genesis FILE.",
     );
   const report = await reportOf(spec, catalogue);
-  if (foundBoundsOnly(release)) printLengths(invocation, format, release, report);
+  if (foundBoundsOnly(release)) printNorms(invocation, format, release, report);
   else printAnswer(invocation, format, await answerOfTask(report, release));
 };

@@ -6,23 +6,20 @@ import type { Genesis, Policy } from '@scs/protocol/governance';
 import { domainsRead, featuresToKeep, type Plan } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { vaultLimit } from '@scs/protocol/rules';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import {
+  availabilityOf,
+  domainOf,
   estimateBudget,
+  longestDeadline,
+  ownProgram,
   tightestOdometers,
   type BudgetEstimate,
   type PublicOdometer,
-} from '@scs/client/internal/task/budget-estimate.ts';
-import { certifiedPolicy } from '@scs/client/internal/governance/policy.ts';
-import { tryCluster } from '@scs/client/internal/kube/optional-cluster.ts';
-import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { domainOf, longestDeadline } from '@scs/client/internal/task/sign-task.ts';
-import {
-  availabilityOf,
-  ownProgram,
-  type VaultRequirements,
   type VaultAvailability,
-} from '@scs/client/internal/task/vault-availability.ts';
+  type VaultRequirements,
+} from '@scs/client/tasks';
+import { certifiedPolicy, tryCluster, type KubeAccess } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 import type { ResolvedTask } from './resolve-task.ts';
 

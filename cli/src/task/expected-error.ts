@@ -107,7 +107,7 @@ const drowningWarnings = (drowned: readonly NumberError[]): string[] =>
  */
 const THRESHOLD_MISSES = 5;
 const THRESHOLD_NEEDS = 15;
-const thresholdOutlook = (
+const thresholdForecast = (
   { compute, epsilon }: Plan,
   subjectsInVault: number,
 ): { errors: ExpectedError[]; warnings: string[] } => {
@@ -142,7 +142,7 @@ export const expectedError = (
   const drowned = errors.filter(({ subjects }) => subjects >= MIN_DROWNED_SUBJECTS && AMPLE_FACTOR * subjects > inCell);
   const vector = vectorOf(plan);
   const clipping = vector && featureBounds(plan) && clippingNote(vector.bound, plan);
-  const threshold = thresholdOutlook(plan, subjectsAtMost / sum.vaults);
+  const threshold = thresholdForecast(plan, subjectsAtMost / sum.vaults);
   return {
     errors: [
       ...new Map(

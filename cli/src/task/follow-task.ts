@@ -2,7 +2,7 @@
 import type { Task } from '@scs/protocol/resources';
 import { coverageWarning } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { coverageOfStatus } from './task-summary.ts';
 

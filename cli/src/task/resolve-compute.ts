@@ -18,7 +18,7 @@ import {
 } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { moduleBytes } from '@scs/protocol/rules';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import { KIND_NAMES } from '../model/card-lines.ts';
 
 /**

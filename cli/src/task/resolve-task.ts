@@ -40,7 +40,7 @@ import {
   vaultLimit,
 } from '@scs/protocol/rules';
 import { termsOf } from '@scs/protocol/task';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import {
   availabilityWarnings,
   expectedShares,
@@ -49,7 +49,7 @@ import {
   PROGRAM_WARNING,
   VERSION_WARNING,
   type VaultAvailability,
-} from '@scs/client/internal/task/vault-availability.ts';
+} from '@scs/client/tasks';
 import { expectedError, type ExpectedError } from './expected-error.ts';
 import { suppressionOf, type Suppression } from '../result/suppression.ts';
 import { forecastOf, forecastText, forecastWarnings, type Forecast } from '../model/forecast.ts';

@@ -1,7 +1,7 @@
 /** A task that failed at no cost holds nothing worth keeping, so a corrected one may replace it. */
 import type { Task } from '@scs/protocol/resources';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
+import { ScsError } from '@scs/client/core';
+import type { KubeAccess } from '@scs/client/cluster';
 
 const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 const hasResult = ({ status }: Task): boolean =>

@@ -1,8 +1,7 @@
 /** Generates commented starter manifests that use a catalogue's attributes. */
 import { groupNames, lineageOf, type Catalogue, type QueryAttribute } from '@scs/protocol/catalogue';
 import { API_VERSION } from '@scs/protocol/resources';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { printYaml } from '@scs/client/internal/files/yaml-file.ts';
+import { printYaml, ScsError } from '@scs/client/core';
 
 const DAY_MS = 86_400_000;
 const SHOWN_GROUPS = 8;

@@ -3,7 +3,7 @@
  */
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom, coverageWarning, type Coverage } from '@scs/protocol/task';
-import type { TaskEvent } from '@scs/client/internal/kube/objects.ts';
+import type { TaskEvent } from '@scs/client/cluster';
 import { suppressionOf, type Suppression } from '../result/suppression.ts';
 import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
 

@@ -2,9 +2,8 @@
 import { CoreV1Api, CustomObjectsApi, PatchStrategy, setHeaderOptions, type V1Pod } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VaultStatus, VERSION } from '@scs/protocol/resources';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { apiCaller } from '@scs/client/internal/kube/client.ts';
-import { kubeConfig } from '@scs/client/internal/kube/kubeconfig.ts';
+import { ScsError } from '@scs/client/core';
+import { apiCaller, kubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 import { currentVaultStatus } from './current-status.ts';
 

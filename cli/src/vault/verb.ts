@@ -1,6 +1,6 @@
 /** Makes a command of the plugin from a verb of the Vault's own program. */
 import { createInterface } from 'node:readline';
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../shell/command.ts';
 import { KUBE_HELP, kubeOptions } from '../shell/options.ts';
 import { execInVault, forwardedArguments, type VaultCall } from './exec.ts';

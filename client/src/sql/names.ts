@@ -3,3 +3,5 @@ export const nameQuoter = async (): Promise<(name: string) => string> => {
   const { QuoteUtils } = await import('pgsql-deparser');
   return (name) => QuoteUtils.quoteDottedName(name.split('.'));
 };
+
+export const quoteLiteral = (text: string): string => `'${text.replaceAll("'", "''")}'`;

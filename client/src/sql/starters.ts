@@ -2,7 +2,7 @@
 import { unapprovedJoin, type Catalogue } from '@scs/protocol/catalogue';
 import { MAX_JOINED_VAULTS, type Table, type TableColumn } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
-import { quoteLiteral } from './planner/ast.ts';
+import { quoteLiteral } from './names.ts';
 
 export const JOIN_QUESTIONS = {
   overlap: 'how many of our people others know, and who they are there',

@@ -8,11 +8,11 @@ import type { ProofCheck } from '../verify/check.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import { answerStatements, type ReportAnswer } from './asking/ask.ts';
 import { answersIn } from './asking/reuse.ts';
-import type { Release } from './asking/runner.ts';
-import { planMismatch } from './planner/follows.ts';
+import type { ReleasedTask } from './asking/runner.ts';
+import { planMismatch } from './planner/assemble/plan-mismatch.ts';
 import type { Report } from './planner/model.ts';
 import { SqlError } from './planner/refusal.ts';
-import { planReport } from './planner/report.ts';
+import { planReport } from './planner/plan-report.ts';
 import { loadPostgres } from './postgres.ts';
 
 /** A proof carries the catalogue that its Task was resolved by, unless that is the genesis'. */
@@ -25,11 +25,11 @@ export const catalogueOf = (bundle: ProofBundle, genesis: Genesis): Catalogue | 
 export const reportOf = async ({ sql = '' }: TaskSpec, catalogue: Catalogue): Promise<Report> =>
   planReport({ text: sql, name: 'spec.sql' }, catalogue, await loadPostgres());
 
-export const foundBoundsOnly = ({ plan }: Pick<Release, 'plan'>): boolean =>
+export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>
   plan.statements.every(({ kind }) => kind === 'lengths');
 
 /** Throws ScsError. */
-export const answerOfTask = async (report: Report, release: Release): Promise<ReportAnswer> => ({
+export const answerOfTask = async (report: Report, release: ReleasedTask): Promise<ReportAnswer> => ({
   statements: answerStatements(report, answersIn(release), await loadPostgres()),
   paid: [release],
 });

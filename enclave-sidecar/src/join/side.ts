@@ -2,7 +2,7 @@
 import { planOfVault, type Plan } from '@scs/protocol/plan';
 import { isJoin, rowLayout, type ResolvedJoin } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass } from '@scs/protocol/task';
-import { carryShapes, rowPooling, type PoolRows } from '@scs/proto';
+import { partialShapes, rowPooling, type PoolRows } from '@scs/proto';
 import { EnclaveFault } from '../fault.ts';
 
 export const joinPlanOf = ({ sql }: Plan): ResolvedJoin => {
@@ -16,7 +16,7 @@ const sideOf = (plan: Plan, vault: string): number =>
 export const fieldCount = (plan: Plan, vault: string): number =>
   rowLayout(joinPlanOf(plan), sideOf(plan, vault)).length;
 export const poolingOf = (plan: Plan, vault: string): PoolRows =>
-  rowPooling(carryShapes(joinPlanOf(plan), sideOf(plan, vault)));
+  rowPooling(partialShapes(joinPlanOf(plan), sideOf(plan, vault)));
 
 /** A subject's number, and their pair in the two arrays of the sort. */
 const INDEX_BYTES = 20;

@@ -3,7 +3,7 @@ import { hash, randomBytes } from 'node:crypto';
 import { outputSize, rowLayout, type JoinMember, type ResolvedJoin } from '@scs/protocol/sql';
 import { JOIN_KEY_BYTES, joinRowBytes, joinSizeClass } from '@scs/protocol/task';
 import { rowFields, type Group } from '@scs/protocol/testing/sql-join.ts';
-import { carryShapes, rowPooling } from '@scs/proto';
+import { partialShapes, rowPooling } from '@scs/proto';
 import { joinSides, type JoinSide } from '../join/join-sides.ts';
 import type { Instantiate } from '../join/oblivious/engine.ts';
 import { pseudonymousRanges } from '../join/pseudonyms.ts';
@@ -58,7 +58,7 @@ export const joinRows = (
     const fields = rowLayout(plan, side).length;
     const subjects = rows.reduce((sum, { length }) => sum + length / joinRowBytes(fields), 0);
     const [size, key] = [{ sizeClass: joinSizeClass(subjects), ranges, fields }, randomBytes(32)];
-    const pool = rowPooling(carryShapes(plan, side));
+    const pool = rowPooling(partialShapes(plan, side));
     const parts = [...sealedParts(pseudonymousRanges(rows, pseudonymKey, size, pool).map(alter), key, size)];
     const read = (part: number): Promise<Uint8Array> => {
       onRead?.(vault, part, parts[part]!.length);

@@ -4,7 +4,7 @@
  */
 import { outputSize, rowLayout, sidePlan, type ResolvedJoin } from '@scs/protocol/sql';
 import { JOIN_KEY_BYTES, joinRowBytes } from '@scs/protocol/task';
-import { addGroup, carryShapes, type CarriedColumn, type CarryShape } from '@scs/proto';
+import { addGroup, partialShapes, type CarriedColumn, type PartialShape } from '@scs/proto';
 import type { ExecutionContext, PlanResult } from '../execution-context.ts';
 import { SqlParameters } from '../statement.ts';
 import { countParquetRows, forEachRange } from '../subject-ranges.ts';
@@ -86,7 +86,7 @@ const fieldOf = (terms: Terms, value: Value, { low, high, ifNull, texts }: Carri
 };
 
 /** Groups that are not live take the same way, into the spare row. */
-const putGroups = ([subjects, live, ...fields]: readonly WordColumn[], shape: CarryShape, rows: Rows): void => {
+const putGroups = ([subjects, live, ...fields]: readonly WordColumn[], shape: PartialShape, rows: Rows): void => {
   const { doubles, width, places } = rows;
   const [numbers, isLive, group] = [subjects!.words, live!.words, new Float64Array(fields.length)];
   const spare = doubles.length - width + FIRST_FIELD;
@@ -99,7 +99,13 @@ const putGroups = ([subjects, live, ...fields]: readonly WordColumn[], shape: Ca
 };
 
 /** `input` is the index of the carried aggregate. */
-const addCarry = (execution: ExecutionContext, compiler: Compiler, input: number, shape: CarryShape, rows: Rows) => {
+const addPartialAggregate = (
+  execution: ExecutionContext,
+  compiler: Compiler,
+  input: number,
+  shape: PartialShape,
+  rows: Rows,
+) => {
   const { database, columns, files, memoryBytes } = execution;
   const { terms } = compiler;
   const frame = compiler.relation(input);
@@ -131,8 +137,14 @@ export const runJoinSide = async (execution: ExecutionContext, plan: ResolvedJoi
     places: placesOf(execution.files, subjects),
   };
   await addIdentifiers(execution, plan.identifier, rows);
-  for (const [carry, shape] of carryShapes(plan, side).entries())
-    await addCarry(execution, new Compiler(sidePlan(plan, side)), plan.sides[side]!.carries[carry]!.input, shape, rows);
+  for (const [carry, shape] of partialShapes(plan, side).entries())
+    await addPartialAggregate(
+      execution,
+      new Compiler(sidePlan(plan, side)),
+      plan.sides[side]!.carries[carry]!.input,
+      shape,
+      rows,
+    );
   return {
     cells: Array.from({ length: outputSize(plan) }, () => 0n),
     audience: new Uint8Array(),

@@ -7,7 +7,7 @@ import {
   DECIMAL_ONE,
   parseDecimal,
   unitsOf,
-  type LengthsStatement,
+  type NormsStatement,
   type Statement,
   type SumsStatement,
 } from '@scs/protocol/sql';
@@ -57,7 +57,7 @@ const scaledSums = ({ sums, scaledDown }: SumsStatement, { vectors, each }: Peop
   ];
 };
 
-const lengthHistograms = ({ histograms }: LengthsStatement, { vectors, each }: People): readonly bigint[] => {
+const normHistograms = ({ histograms }: NormsStatement, { vectors, each }: People): readonly bigint[] => {
   const edges = histograms.map((histogram, h) =>
     histogram.edges.map((edge) => Number(parseDecimal(edge)) / (Number(DECIMAL_ONE) / vectors[h]!.unit)),
   );
@@ -75,4 +75,4 @@ const lengthHistograms = ({ histograms }: LengthsStatement, { vectors, each }: P
 
 /** The statement's numbers of the output, without noise. */
 export const boundedOutput = (statement: Statement, people: People): readonly bigint[] =>
-  statement.kind === 'sums' ? scaledSums(statement, people) : lengthHistograms(statement, people);
+  statement.kind === 'sums' ? scaledSums(statement, people) : normHistograms(statement, people);

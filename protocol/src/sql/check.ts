@@ -45,7 +45,7 @@ import { commonType, isNumber } from './types.ts';
  * A slice groups its records once for each aggregate and each statement, so this bounds its work.
  */
 export const MAX_GROUPINGS = 192;
-const MIN_LENGTH = DECIMAL_ONE / 1_000_000n;
+const MIN_BOUND = DECIMAL_ONE / 1_000_000n;
 
 /** `readers` are the statements or carries that read the relations. `path` leads to their owner. */
 export const checkGraph = <Operator extends { readonly op: string }>(
@@ -158,7 +158,7 @@ const checkSums = ({ sums, scaledDown }: SumsStatement, path: PlanPath): void =>
   if (first.fn !== 'people' || first.filter)
     throw malformed('the first sum counts the people of each cell', [...path, 'sums', 0]);
   for (const [i, { length }] of sums.entries())
-    if ((parseDecimal(length) ?? 0n) < MIN_LENGTH)
+    if ((parseDecimal(length) ?? 0n) < MIN_BOUND)
       throw malformed('a length is a decimal from 0.000001 to 10^18', [...path, 'sums', i, 'length']);
   for (const [i, counter] of scaledDown.entries())
     if (counter.sums.some((sum) => sum >= sums.length))

@@ -26,9 +26,9 @@ export {
   MAX_CARRIED_GROUPS,
   MAX_JOINED_VAULTS,
   ResolvedJoin,
-  type Carry,
+  type PartialAggregate,
   type JoinMember,
-  type Side,
+  type SidePlan,
 } from './join/plan.ts';
 export { rowLayout, sidePlan, type RowField } from './join/row.ts';
 export { binCount, cellCount, isSigned, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
@@ -41,7 +41,7 @@ export {
   Dimension,
   Expression,
   inputsOf,
-  LengthsStatement,
+  NormsStatement,
   MAX_DIMENSIONS,
   MAX_EXPRESSION_DEPTH,
   MAX_EXPRESSION_NODES,

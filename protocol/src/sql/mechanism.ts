@@ -11,7 +11,7 @@ import { cellCount, outputVectors, type OutputVector } from './layout.ts';
 import type { SqlPlan } from './plan.ts';
 
 /** A vector's length is between 2^24 and 2^25 of its units. */
-const LENGTH_BITS = 24;
+const BOUND_BITS = 24;
 
 /**
  * The output counts in units of 2^-shift. A power of two keeps whole numbers exact, so a person who
@@ -25,7 +25,7 @@ export interface Units {
 
 export const unitsOf = (length: string): Units => {
   const fine = (parseDecimal(length)! << 64n) / DECIMAL_ONE;
-  const dropped = fine.toString(2).length - 1 - LENGTH_BITS;
+  const dropped = fine.toString(2).length - 1 - BOUND_BITS;
   return { shift: 64 - dropped, bound: fine >> BigInt(dropped) };
 };
 

@@ -265,7 +265,7 @@ export type SumsStatement = z.infer<typeof SumsStatement>;
  * `edges.length + 1` bins, and bin i counts the people whose length is above `edges[i - 1]` and at
  * most `edges[i]`. A length of zero is in no bin. No bin is suppressed.
  */
-export const LengthsStatement = z.strictObject({
+export const NormsStatement = z.strictObject({
   kind: z.literal('lengths'),
   ...cells,
   histograms: z
@@ -273,9 +273,9 @@ export const LengthsStatement = z.strictObject({
     .min(1)
     .max(MAX_SUMS),
 });
-export type LengthsStatement = z.infer<typeof LengthsStatement>;
+export type NormsStatement = z.infer<typeof NormsStatement>;
 
-export const Statement = z.discriminatedUnion('kind', [SumsStatement, LengthsStatement]);
+export const Statement = z.discriminatedUnion('kind', [SumsStatement, NormsStatement]);
 export type Statement = z.infer<typeof Statement>;
 
 export const SqlPlan = z.strictObject({

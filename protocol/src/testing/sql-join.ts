@@ -4,7 +4,7 @@ import { constantNumber } from '../sql/constants.ts';
 import { resolveJoin } from '../sql/join/check.ts';
 import type { Circuit } from '../sql/join/circuit.ts';
 import type { Gate } from '../sql/join/gates.ts';
-import type { JoinerRelation, JoinMember, JoinPlan, ResolvedJoin, Side } from '../sql/join/plan.ts';
+import type { JoinerRelation, JoinMember, JoinPlan, ResolvedJoin, SidePlan } from '../sql/join/plan.ts';
 import type { RowField } from '../sql/join/row.ts';
 import type { Aggregate, Constant, Dimension, Expression, Relation, Statement, Sum } from '../sql/plan.ts';
 import { tableOf } from '../sql/tables.ts';
@@ -78,7 +78,7 @@ export const sideOf = (
   keys: string[],
   aggregates: Aggregate[],
   limit: number,
-): Side => ({
+): SidePlan => ({
   domain,
   relations: [...relations, { op: 'aggregate', input: relations.length - 1, keys, aggregates }],
   carries: [{ input: relations.length, limit }],
@@ -99,7 +99,7 @@ const statement = (input: number, dimensions: Dimension[], sums: Sum[] = [], peo
 const ALWAYS: Expression = { op: 'constant', type: 'boolean', value: true };
 const gap = call('subtract', column('day'), column('contact_day'));
 const WITHIN_TWO_WEEKS = call('and', call('ge', gap, integer(0)), call('le', gap, integer(13)));
-const dailySpend = (limit: number): Side =>
+const dailySpend = (limit: number): SidePlan =>
   sideOf(DOMAIN, [scan('day', 'spend')], ['day'], [{ name: 'spent', fn: 'sum', value: column('spend') }], limit);
 
 /** The brand's members whom a retailer knows, by the retailer's attribute age. */

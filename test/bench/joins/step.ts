@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { outputSize, rowLayout } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass, pseudonymRanges, SubjectSet, type JoinSideSize } from '@scs/protocol/task';
 import { liftPlan, membersOf, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
-import { carryShapes, rowPooling, subjectsParquet } from '@scs/proto';
+import { partialShapes, rowPooling, subjectsParquet } from '@scs/proto';
 import { joinSides } from '@scs/enclave-sidecar/internal/join/join-sides.ts';
 import { pseudonymousRanges } from '@scs/enclave-sidecar/internal/join/pseudonyms.ts';
 import { openPart, sealedParts } from '@scs/enclave-sidecar/internal/join/sealed-parts.ts';
@@ -68,7 +68,7 @@ const sidecar = (): void => {
   rows.keep(SubjectSet.fromBytes(new Uint8Array(Math.ceil(people / 8)).fill(0xff)));
   rows.digest();
   let place = 0;
-  const padded = pseudonymousRanges(rows.ranges, KEY, size, rowPooling(carryShapes(plan, side)));
+  const padded = pseudonymousRanges(rows.ranges, KEY, size, rowPooling(partialShapes(plan, side)));
   for (const part of sealedParts(padded, KEY.with(0, side), size)) writeFileSync(fileOf('sealed', side, place++), part);
 };
 

@@ -4,7 +4,7 @@ import type { DuckDBConnection } from '@duckdb/node-api';
 import * as z from 'zod';
 import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
 import { ask, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { openSnapshot, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
@@ -115,7 +115,7 @@ const askScs = async (
     const spent = sum(vaults.requests.map(({ epsilon }) => rhoFor(epsilon)));
     if (spent > RHO + 1e-9) throw new Error(`SCS spent a rho of ${spent} on: ${text}`);
     answers.push(cellsOfResult(statement.result));
-    lengths.push(statement.answers[0]!.lengths.at(-1)!);
+    lengths.push(statement.answers[0]!.bounds.at(-1)!);
   }
   const tail = quantile(
     answers.map((answer) => errorOf([answer], truth)),

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { prepare, requestFor } from '@scs/client/internal/sql/asking/ask.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
 import { runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
@@ -44,9 +44,9 @@ const MAX_RATIO = 2;
 /** The plan of the Task that answers. Its bounds are the client's stand-ins. */
 const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> => {
   const report = planReport({ text, name: 'recipe' }, catalogue, await loadPostgres());
-  const wish = { rho: 0.125, maxRho: 0.125, fresh: true };
+  const budgetRequest = { rho: 0.125, maxRho: 0.125, fresh: true };
   const { plan, epsilon } = requestFor(
-    await prepare(report, wish, { draws: 3, threshold: 60 }, { stored: async () => [] }),
+    await prepare(report, budgetRequest, { draws: 3, threshold: 60 }, { stored: async () => [] }),
   )!;
   if (isJoin(plan)) throw new Error('A recipe is no join');
   return {

@@ -13,14 +13,14 @@ import { intervalAround } from '@scs/client/internal/sql/answer/simulation.ts';
 import { noisedValue } from '@scs/client/internal/sql/answer/statistics.ts';
 import { ask, plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
-import { reportOutlook } from '@scs/client/internal/sql/asking/join-outlook.ts';
-import { leftOutWarnings, obstacleTo } from '@scs/client/internal/sql/asking/outlook.ts';
-import { termsOf } from '@scs/client/internal/sql/asking/wish.ts';
+import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-context.ts';
+import { leftOutWarnings, obstacleTo } from '@scs/client/internal/sql/asking/quote-context.ts';
+import { termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
-import { planMismatch } from '@scs/client/internal/sql/planner/follows.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
+import { planMismatch } from '@scs/client/internal/sql/planner/assemble/plan-mismatch.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { joinStarter } from '@scs/client/internal/sql/starters.ts';
 import { simulatedVaults } from '../simulated-vaults.ts';
@@ -28,7 +28,7 @@ import { MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
 
 const catalogue = joinCatalogue(7);
 const setting = { draws: 3, threshold: 10 };
-const wish = { rho: 20, maxRho: 20, fresh: false };
+const budgetRequest = { rho: 20, maxRho: 20, fresh: false };
 const NOW = new Date('2030-01-01T03:00:00Z');
 const ending = new AsyncDisposableStack();
 let postgres: Postgres;
@@ -54,7 +54,7 @@ describe('an answer', () => {
   test('holds the truth, has the error that was foretold, and is free the second time', async () => {
     const vaults = simulatedVaults(outputOf, setting);
     const text = `${OVERLAP}; ${starter('lift')}`;
-    const preparation = await prepare(plan(text), wish, setting, vaults);
+    const preparation = await prepare(plan(text), budgetRequest, setting, vaults);
     const { statements } = answerOf(await ask(preparation, vaults, postgres), NOW);
     for (const { sql, rows, notes } of statements) {
       const [truth] = await truthOf(sql);
@@ -69,13 +69,15 @@ describe('an answer', () => {
     expect(Math.abs((high - low) / 2 - forecast(preparation)[0]!.columns[0]!.sums[0]!.halfWidth!)).toBeLessThan(1);
     for (const request of vaults.requests)
       expect(planMismatch(encodeSqlPlan(request.plan), plan(request.text), tablesOf(catalogue))).toBeUndefined();
-    expect(plannedRequests(await prepare(plan(starter('lift')), { ...wish, rho: 8 }, setting, vaults))).toEqual([]);
+    expect(
+      plannedRequests(await prepare(plan(starter('lift')), { ...budgetRequest, rho: 8 }, setting, vaults)),
+    ).toEqual([]);
   });
 
   test('says in every format how many people had more events than a row carries', async () => {
     const vaults = simulatedVaults(outputOf, setting);
     const text = starter('attribution').replace('FROM retail.purchase', '$&(events => 1)');
-    const answer = await ask(await prepare(plan(text), wish, setting, vaults), vaults, postgres);
+    const answer = await ask(await prepare(plan(text), budgetRequest, setting, vaults), vaults, postgres);
     const { value, low } = answerOf(answer, NOW).statements[0]!.clipped!;
     expect(low).toBeGreaterThan(50);
     expect(answerLines(answer, NOW).join('\n')).toMatch(
@@ -87,7 +89,7 @@ describe('an answer', () => {
   test('with a side that is empty is suppressed, and says what to check', async () => {
     const shoppers = someRows(20).filter(({ vault }) => vault !== 'club/main');
     const vaults = simulatedVaults(await vaultsOf(ending, shoppers), setting);
-    const answer = await ask(await prepare(plan(OVERLAP), wish, setting, vaults), vaults, postgres);
+    const answer = await ask(await prepare(plan(OVERLAP), budgetRequest, setting, vaults), vaults, postgres);
     const { rows, notes } = answerOf(answer, NOW).statements[0]!;
     expect(rows).toEqual([{ people: null }]);
     expect(notes.join()).toMatch(/is suppressed.*spell and hash email by the same rules/);
@@ -95,7 +97,7 @@ describe('an answer', () => {
 
   test('asks the Vaults of a table that only an answered statement reads', async () => {
     const report = plan(`${OVERLAP}; SELECT count(*) FROM contact WHERE email IS NOT NULL`);
-    const { bounds } = await prepare(report, wish, setting, simulatedVaults(outputOf, setting));
+    const { bounds } = await prepare(report, budgetRequest, setting, simulatedVaults(outputOf, setting));
     expect(bounds!.plan).toMatchObject({ sides: [{ domain: BRAND }, { domain: 'retail.purchase' }] });
   });
 });
@@ -133,16 +135,16 @@ describe('J2: the Vaults of a join', () => {
     ...(partners && { matching: { identifiers: [EMAIL], partners, hosts: ['alder'] } }),
   });
   const agreeing = [slot('alder/main', everybody), slot('birch/main', everybody)];
-  const outlookOf = (text: string, retailers: readonly object[], options: AskOptions = {}) => {
+  const quoteContextOf = (text: string, retailers: readonly object[], options: AskOptions = {}) => {
     const vaultSlots = async (domain: string) => (domain === BRAND ? [slot('club/main', everybody)] : retailers);
     const kube = { vaultSlots, odometers: async () => [] } as unknown as KubeAccess;
-    return reportOutlook(plan(text), aPolicy(), termsOf(options), kube);
+    return reportQuoteContext(plan(text), aPolicy(), termsOf(options), kube);
   };
 
   test('are those that have a partner, and each adds its whole noise', async () => {
-    const outlook = await outlookOf(OVERLAP, [...agreeing, slot('cedar/main'), slot('elm/main', everybody)]);
-    expect(outlook).toMatchObject({ terms: { joined: MEMBERS }, quorum: 3, setting: { draws: 3 } });
-    expect(leftOutWarnings(outlook).join()).toMatch(/will lack cedar\/main .*elm\/main/);
+    const quoteContext = await quoteContextOf(OVERLAP, [...agreeing, slot('cedar/main'), slot('elm/main', everybody)]);
+    expect(quoteContext).toMatchObject({ terms: { joined: MEMBERS }, quorum: 3, setting: { draws: 3 } });
+    expect(leftOutWarnings(quoteContext).join()).toMatch(/will lack cedar\/main .*elm\/main/);
   });
 
   const named = (names: string): string => OVERLAP.replace('purchase', `purchase(vaults => '${names}')`);
@@ -165,13 +167,13 @@ describe('J2: the Vaults of a join', () => {
     [OVERLAP, agreeing, { quorum: 2 }, /all 3 Vaults of this join must answer/],
     [OVERLAP, agreeing, { vaults: 'alder/main' }, /Each table of a join has its own Vaults/],
   ])('%s is refused before it is paid: %#', (text, retailers, options, problem) =>
-    expect(outlookOf(text, retailers, options)).rejects.toThrow(problem),
+    expect(quoteContextOf(text, retailers, options)).rejects.toThrow(problem),
   );
 
   test('must all be there', async () => {
-    const outlook = await outlookOf(OVERLAP, [agreeing[0]!, slot('birch/main', everybody, 'Away')]);
-    const requests = plannedRequests(await prepare(plan(OVERLAP), wish, setting, { stored: async () => [] }));
-    expect(obstacleTo(requests, outlook)?.message).toMatch(/All Vaults of a join must answer: birch\/main/);
+    const quoteContext = await quoteContextOf(OVERLAP, [agreeing[0]!, slot('birch/main', everybody, 'Away')]);
+    const requests = plannedRequests(await prepare(plan(OVERLAP), budgetRequest, setting, { stored: async () => [] }));
+    expect(obstacleTo(requests, quoteContext)?.message).toMatch(/All Vaults of a join must answer: birch\/main/);
   });
 });
 

@@ -6,7 +6,7 @@ import { DuckDBInstance } from '@duckdb/node-api';
 import { formatDay, isJoin, parseDay, tablesOf, type ReportPlan } from '@scs/protocol/sql';
 import { ARMS, BRAND, CAMPAIGNS, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql.ts';
-import { resolvedPlan } from '@scs/client/internal/sql/planner/check-aggregates.ts';
+import { resolvedPlan } from '@scs/client/internal/sql/planner/assemble/check-plan.ts';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { seededRandom } from '../purchases.ts';
 import { answerOfJoin, type JoinedSnapshot } from './in-process.ts';

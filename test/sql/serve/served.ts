@@ -15,9 +15,9 @@ import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import type { Quote, QuoteOptions, Question } from '@scs/client/internal/session.ts';
 import { ask, plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { spendingOn, Tally } from '@scs/client/internal/sql/asking/cap.ts';
-import { reportOutlook } from '@scs/client/internal/sql/asking/join-outlook.ts';
-import { costOf } from '@scs/client/internal/sql/asking/outlook.ts';
-import { termsOf, wishOf } from '@scs/client/internal/sql/asking/wish.ts';
+import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-context.ts';
+import { costOf } from '@scs/client/internal/sql/asking/quote-context.ts';
+import { termsOf, budgetRequestOf } from '@scs/client/internal/sql/asking/budget-request.ts';
 import { shownTable } from '@scs/client/internal/sql/output/tables.ts';
 import type { Report } from '@scs/client/internal/sql/planner/model.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
@@ -34,14 +34,14 @@ const sessionOf = (vaults: SimulatedVaults, caps: Caps): AskingSession => {
   const tally = new Tally(caps);
   const quote = async (question: Question, options: QuoteOptions = {}): Promise<Quote> => {
     const report = question as Report;
-    const outlook = await reportOutlook(report, rules.policy, termsOf(options, undefined, report), kube);
-    const preparation = await prepare(report, wishOf(options, outlook), outlook.setting, vaults);
+    const quoteContext = await reportQuoteContext(report, rules.policy, termsOf(options, undefined, report), kube);
+    const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, vaults);
     const requests = plannedRequests(preparation);
-    const obstacle = tally.obstacleTo(spendingOn(requests, outlook));
+    const obstacle = tally.obstacleTo(spendingOn(requests, quoteContext));
     return {
       preparation,
-      outlook,
-      cost: costOf(requests, outlook),
+      quoteContext,
+      cost: costOf(requests, quoteContext),
       obstacle,
       warnings: [],
       isStored: requests.length === 0,
@@ -51,7 +51,7 @@ const sessionOf = (vaults: SimulatedVaults, caps: Caps): AskingSession => {
     const quoted = await quote(question, options);
     if (quoted.obstacle) throw quoted.obstacle;
     options.onQuote?.(quoted);
-    tally.reserve(spendingOn(plannedRequests(quoted.preparation), quoted.outlook));
+    tally.reserve(spendingOn(plannedRequests(quoted.preparation), quoted.quoteContext));
     return ask(quoted.preparation, vaults, options.answer!);
   };
   return {

@@ -1,10 +1,8 @@
 /** `agent appoint` lets an enterprise set or replace its agent's key (ADR 0032). */
 import { addressOf, publicKeyOf, signStatement } from '@scs/protocol/core';
 import { genesisDigest } from '@scs/protocol/governance';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { readPublicFile, readSeed } from '@scs/client/internal/keys/key-folder.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
+import { readPublicFile, readSeed, ScsError, UsageError } from '@scs/client/core';
+import { connect, findGenesis } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 

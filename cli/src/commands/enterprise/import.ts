@@ -12,13 +12,16 @@ import {
   tryConsents,
   type ImportAttribute,
 } from '@scs/ingest';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { rulesInForce, withCatalogueHint, type RulesInForce } from '@scs/client/internal/governance/in-force.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { readText, fileReadError } from '@scs/client/internal/files/text-file.ts';
-import { unknownFields } from '@scs/client/internal/files/unknown-fields.ts';
-import { parseWithSchema, parseYaml } from '@scs/client/internal/files/yaml-file.ts';
+import {
+  fileReadError,
+  parseWithSchema,
+  parseYaml,
+  readText,
+  ScsError,
+  unknownFields,
+  UsageError,
+} from '@scs/client/core';
+import { connect, findGenesis, rulesInForce, withCatalogueHint, type RulesInForce } from '@scs/client/cluster';
 import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { fileRows, parquetSample } from '../../import/rows.ts';

@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RESTORE_BACKUP, RESTORE_REQUEST } from '@scs/protocol/resources';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
+import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { vaultObjects, type VaultObjects } from '../../vault/objects.ts';
 import { vaultCommand } from '../../vault/verb.ts';

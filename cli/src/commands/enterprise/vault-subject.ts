@@ -1,7 +1,7 @@
 /** The `vault` commands that an enterprise runs for one data subject (rule C4). */
 import { buffer } from 'node:stream/consumers';
 import { consentKinds } from '@scs/protocol/resources';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
+import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { fileInput, subjectInput } from '../../vault/input.ts';
 import { vaultCommand } from '../../vault/verb.ts';

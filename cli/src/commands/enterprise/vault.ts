@@ -1,5 +1,5 @@
 /** The `vault` commands that apply to a whole Vault. */
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf } from '../../shell/options.ts';
 import { importLines } from '../../vault/import-lines.ts';

@@ -1,11 +1,8 @@
 /** `approve` collects two masters' signatures on a statement, and `decide` submits it (rule G5). */
 import { genesisDigest } from '@scs/protocol/governance';
 import { createMasters, MastersUnavailable } from '@scs/proto';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { parseYaml } from '@scs/client/internal/files/yaml-file.ts';
+import { parseYaml, readSeed, ScsError } from '@scs/client/core';
+import { connect, findGenesis } from '@scs/client/cluster';
 import { commandToDecide, printApproval, readApproval, withApproval } from '../../governance/approval.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { MASTERS_HELP, mastersOptions, masterEndpoints } from '../../masters/endpoints.ts';

@@ -1,5 +1,5 @@
 /** The commands of `attest` help to add confidential machines to a group (rules A2, A5). */
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 
 export const REGISTRY_OPTIONS = { 'registry-ca': { type: 'string' }, 'registry-proxy': { type: 'string' } } as const;

@@ -1,5 +1,5 @@
 /** `doctor` says what is wrong with an installation of either chart. `helm test` runs it too. */
-import { ScsError } from '@scs/client/internal/errors.ts';
+import { ScsError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, kubeOptions } from '../../shell/options.ts';
 

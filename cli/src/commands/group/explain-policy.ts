@@ -1,9 +1,7 @@
 /** `explain policy` shows a policy version in plain words or as parameters (rule G1). */
 import { explainPolicy, parameters, printedValue } from '@scs/protocol/governance';
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { certifiedPolicy } from '@scs/client/internal/governance/policy.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
+import { UsageError } from '@scs/client/core';
+import { certifiedPolicy, connect, findGenesis } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 

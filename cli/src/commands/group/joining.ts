@@ -6,15 +6,24 @@ import { parseSym, signStatement } from '@scs/protocol/core';
 import { economyOf, stakeRoles } from '@scs/protocol/economy';
 import { genesisDigest, Registration, type Genesis } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
-import { formatChainTime } from '@scs/client/internal/chain/account-events.ts';
-import { parseChainInteger, type Ledger } from '@scs/client/internal/chain/ledger.ts';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { certifiedPolicy } from '@scs/client/internal/governance/policy.ts';
-import { kindWithArticle, readPublicFile, readSeed, type PublicFile } from '@scs/client/internal/keys/key-folder.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { chainUrlOf } from '@scs/client/internal/settings.ts';
-import { parseWithSchema } from '@scs/client/internal/files/yaml-file.ts';
+import {
+  certifiedPolicy,
+  connect,
+  findGenesis,
+  formatChainTime,
+  parseChainInteger,
+  type Ledger,
+} from '@scs/client/cluster';
+import {
+  chainUrlOf,
+  kindWithArticle,
+  parseWithSchema,
+  readPublicFile,
+  readSeed,
+  ScsError,
+  UsageError,
+  type PublicFile,
+} from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { getProposal, openProposal } from '../../governance/objects.ts';
 import { proposalLines } from '../../governance/view.ts';

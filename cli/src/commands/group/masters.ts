@@ -1,6 +1,6 @@
 /** `masters` shows the status of the three masters, from their own metrics. */
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { connect, type KubeAccess } from '@scs/client/internal/kube/client.ts';
+import { ScsError } from '@scs/client/core';
+import { connect, type KubeAccess } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { groupLines, summarizeGroup } from '../../masters/status-table.ts';
 import { type MasterMetricValues, parseMetrics } from '../../masters/metrics.ts';

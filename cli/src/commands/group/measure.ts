@@ -1,5 +1,5 @@
 /** `measure` derives a policy's allowed values from the images of a release (rule A2). */
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 import { REGISTRY_HELP, REGISTRY_OPTIONS } from './attest.ts';
 

@@ -3,11 +3,8 @@ import { stringify } from 'yaml';
 import { publicKeyOf, signStatement } from '@scs/protocol/core';
 import { genesisDigest, readProposal, type Proposal } from '@scs/protocol/governance';
 import { voterProblem } from '@scs/protocol/rules';
-import { withCurrentMasters } from '@scs/client/internal/masters/current-masters.ts';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
+import { connect, findGenesis, withCurrentMasters } from '@scs/client/cluster';
+import { readSeed, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { CHANGE_HELP, changeOf, changeOptions } from '../../governance/change.ts';
 import {

@@ -4,18 +4,15 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { encodeGenesisFile, readGenesisFile } from '@scs/protocol/log';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { chainUrlOf } from '@scs/client/internal/settings.ts';
-import { Ledger } from '@scs/client/internal/chain/ledger.ts';
+import { chainUrlOf, readSeed, readText, ScsError, UsageError } from '@scs/client/core';
 import {
+  appendCompletedRecovery,
   cancelCall,
   certificateOfLine,
   claimLines,
-  appendCompletedRecovery,
+  connect,
+  findGenesis,
+  Ledger,
   newClaim,
   openCall,
   readLink,
@@ -24,7 +21,7 @@ import {
   signLink,
   writeLink,
   type NewMaster,
-} from '@scs/client/internal/masters/recovery.ts';
+} from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { readMasterFolder } from '../../keys/master-folder.ts';
 import { CHAIN_HELP, chainOptions, openChain, openLedger, printerOf, alignColumns } from '../../money/money.ts';

@@ -16,10 +16,8 @@ import {
   type Replayed,
 } from '@scs/protocol/rules';
 import { errorCode } from '@scs/runtime';
-import { withMastersOf } from '@scs/client/internal/masters/current-masters.ts';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { findGenesis, type FoundGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
+import { connect, findGenesis, withMastersOf, type FoundGenesis } from '@scs/client/cluster';
+import { ScsError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { logLines } from '../../masters/log-lines.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';

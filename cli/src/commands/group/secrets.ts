@@ -3,10 +3,7 @@
  * sends a private key to a cluster.
  */
 import { join } from 'node:path';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { kindWithArticle, readPublicFile } from '@scs/client/internal/keys/key-folder.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
-import { printYaml } from '@scs/client/internal/files/yaml-file.ts';
+import { kindWithArticle, printYaml, readPublicFile, readText, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 
 interface SecretLayout {

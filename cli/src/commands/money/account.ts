@@ -1,7 +1,6 @@
 /** `account` shows all SYM balances of one key or address (rules K2, K8). */
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { tryCluster, hasClusterOption } from '@scs/client/internal/kube/optional-cluster.ts';
+import { connect, hasClusterOption, tryCluster } from '@scs/client/cluster';
+import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { accountLines, readAccount, type AccountOutput } from '../../money/account-view.ts';
 import { lockedBy, lockedText, type LockedFees } from '../../money/locked.ts';

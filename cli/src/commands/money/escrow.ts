@@ -2,8 +2,8 @@
  * `deposit` (alias `fund`) and `withdraw` move SYM into and out of the escrow that pays for tasks
  * (rule K2).
  */
-import type { ContractCall } from '@scs/client/internal/chain/ledger.ts';
-import { UsageError } from '@scs/client/internal/errors.ts';
+import type { ContractCall } from '@scs/client/cluster';
+import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { parseAmountArgument } from '../../money/money.ts';
 import { transact, TRANSACTION_HELP, transactionOptions } from '../../money/transact.ts';

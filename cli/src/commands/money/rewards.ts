@@ -1,6 +1,6 @@
 /** `rewards` shows what an account has earned; `claim` collects it (rules K3, K5, K6). */
-import type { ContractCall, Ledger } from '@scs/client/internal/chain/ledger.ts';
-import { ScsError } from '@scs/client/internal/errors.ts';
+import type { ContractCall, Ledger } from '@scs/client/cluster';
+import { ScsError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import {
   dividendCalls,

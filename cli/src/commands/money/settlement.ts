@@ -2,11 +2,8 @@
  * `settlement N` shows a batch's root, transaction and tasks, from the chain and from the masters
  * (rules P1-P4).
  */
-import { withCurrentMasters } from '@scs/client/internal/masters/current-masters.ts';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { connect, type KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { chainUrlOf } from '@scs/client/internal/settings.ts';
+import { connect, findGenesis, withCurrentMasters, type KubeAccess } from '@scs/client/cluster';
+import { chainUrlOf, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { CHAIN_HELP, chainOptions, openLedger, printerOf } from '../../money/money.ts';
 import {

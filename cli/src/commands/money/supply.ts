@@ -1,6 +1,6 @@
 /** `supply` shows where all SYM is, and checks that it adds up (rules K7, K9). */
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
+import { ScsError } from '@scs/client/core';
+import { connect } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
 import { CHAIN_HELP, chainOptions, openLedger, printerOf } from '../../money/money.ts';
 import { readSupply, toSupplyOutput, supplyLines } from '../../money/supply-view.ts';

@@ -7,12 +7,9 @@ import { API_VERSION, ChallengeSpec, challengeTargets, type Task } from '@scs/pr
 import { isTerminal } from '@scs/protocol/rules';
 import { challengeTerms } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
-import { withCurrentMasters } from '@scs/client/internal/masters/current-masters.ts';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { readPublicFile, readSeed } from '@scs/client/internal/keys/key-folder.ts';
-import { connect, taskName, type KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { readRound } from '@scs/client/internal/result/proof.ts';
+import { connect, findGenesis, taskName, withCurrentMasters, type KubeAccess } from '@scs/client/cluster';
+import { readPublicFile, readSeed, ScsError, UsageError } from '@scs/client/core';
+import { readRound } from '@scs/client/tasks';
 import { disclosureOf } from '../../challenge/disclose.ts';
 import { submitChallenge } from '../../challenge/objects.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';

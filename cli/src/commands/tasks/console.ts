@@ -1,5 +1,5 @@
 /** `console` serves the plugin as a web page on this machine. */
-import { UsageError } from '@scs/client/internal/errors.ts';
+import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 import { runConsole } from '../../console/console.ts';
 import { GENESIS_HELP, genesisOptions, kubeOptions } from '../../shell/options.ts';

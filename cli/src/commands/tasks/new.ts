@@ -1,9 +1,8 @@
 /** `new` prints a commented starter manifest, or the statements of a join. */
 import { tablesOf } from '@scs/protocol/sql';
-import { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '@scs/client/internal/sql/starters.ts';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { rulesInForce, withCatalogueHint } from '@scs/client/internal/governance/in-force.ts';
-import { tryFindGenesis } from '@scs/client/internal/kube/optional-cluster.ts';
+import { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '@scs/client/sql';
+import { ScsError, UsageError } from '@scs/client/core';
+import { rulesInForce, tryFindGenesis, withCatalogueHint } from '@scs/client/cluster';
 import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';

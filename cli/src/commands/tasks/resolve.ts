@@ -1,18 +1,18 @@
 /** `resolve` is a free dry run that shows a task's plan and price. */
-import { estimateJson, estimateLines } from '@scs/client/internal/task/budget-estimate.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { readPublicFile } from '@scs/client/internal/keys/key-folder.ts';
-import { isOffline } from '@scs/client/internal/kube/optional-cluster.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { explainJson, manifestLines } from '@scs/client/internal/sql/output/explain.ts';
 import {
   asksAllVaults,
+  checkQuorum,
   completeSpec,
+  estimateJson,
+  estimateLines,
   longestDeadline,
+  quorumOfAll,
   readManifest,
   withQuorum,
-} from '@scs/client/internal/task/sign-task.ts';
-import { checkQuorum, quorumOfAll } from '@scs/client/internal/task/vault-availability.ts';
+} from '@scs/client/tasks';
+import { connect, findGenesis, isOffline } from '@scs/client/cluster';
+import { readPublicFile } from '@scs/client/core';
+import { explainJson, manifestLines } from '@scs/client/sql';
 import { fetchAvailability, budgetOf, fetchLongestDeadline, PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
@@ -93,7 +93,7 @@ ${KUBE_HELP}`,
     if (format === 'json')
       invocation.out(
         resolvedJson(
-          { ...resolved, ...(sql && { sql: explainJson(sql.preparation, sql.outlook) }) },
+          { ...resolved, ...(sql && { sql: explainJson(sql.preparation, sql.quoteContext) }) },
           budget && estimateJson(budget),
         ),
       );
@@ -101,7 +101,7 @@ ${KUBE_HELP}`,
       for (const line of [
         ...resolvedLines(resolved),
         ...(budget ? estimateLines(budget) : []),
-        ...(sql ? manifestLines(sql.preparation, sql.outlook) : []),
+        ...(sql ? manifestLines(sql.preparation, sql.quoteContext) : []),
       ])
         invocation.out(line);
   },

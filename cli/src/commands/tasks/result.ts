@@ -1,15 +1,10 @@
 /** `result` decrypts a result with the submitter's key, and can save it to a file. */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { coverageOf, coverageWarning, type TaskResult } from '@scs/protocol/task';
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { tryFindGenesis, hasGenesisOption } from '@scs/client/internal/kube/optional-cluster.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { openProof } from '@scs/client/internal/result/open-proof.ts';
-import { type TaskProof } from '@scs/client/internal/result/proof.ts';
-import { factsOf } from '@scs/client/internal/result/facts.ts';
-import { saveResult } from '@scs/client/internal/result/saved-result.ts';
-import { releaseOf } from '@scs/client/internal/sql/asking/cluster-runner.ts';
-import { tryDecodeTaskRecord } from '@scs/client/internal/verify/task-record.ts';
+import { UsageError } from '@scs/client/core';
+import { connect, hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
+import { factsOf, openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
+import { releaseOf } from '@scs/client/sql';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { suppressionOf } from '../../result/suppression.ts';
 import { showModel } from '../../model/show.ts';

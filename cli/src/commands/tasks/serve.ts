@@ -1,7 +1,7 @@
 /** `serve` answers clients of PostgreSQL on this machine. */
 import { parseSym } from '@scs/protocol/core';
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { DEFAULT_BUDGET_PERCENT } from '@scs/client/internal/sql/asking/wish.ts';
+import { UsageError } from '@scs/client/core';
+import { DEFAULT_BUDGET_PERCENT } from '@scs/client/sql';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions, portOf } from '../../shell/options.ts';
 import { askOptions, option, percentOption } from '../../sql/options.ts';

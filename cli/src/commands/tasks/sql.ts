@@ -1,14 +1,9 @@
 /** `sql`: asks statements and prints their answers. */
-import { UsageError } from '@scs/client/internal/errors.ts';
-import { isOffline } from '@scs/client/internal/kube/optional-cluster.ts';
-import { Session, type Quote } from '@scs/client/internal/session.ts';
-import { withTexts } from '@scs/client/internal/settings.ts';
-import { readText } from '@scs/client/internal/files/text-file.ts';
-import { DEFAULT_BUDGET_PERCENT } from '@scs/client/internal/sql/asking/wish.ts';
-import { explainLines, explanationOf } from '@scs/client/internal/sql/output/explain.ts';
-import type { SqlSource } from '@scs/client/internal/sql/planner/refusal.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { readText, UsageError, withTexts } from '@scs/client/core';
+import { isOffline } from '@scs/client/cluster';
+import { DEFAULT_BUDGET_PERCENT, explainLines, explanationOf, Session, type Quote } from '@scs/client/sql';
+import { planReport, type SqlSource } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
 import { CATALOGUE_HELP, rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { printable, type CliCommand, type Invocation } from '../../shell/command.ts';
 import {
@@ -55,9 +50,11 @@ const explain = async (invocation: Invocation, source: SqlSource, format: string
       rulesWithOverride(withTexts(invocation, { namespace: settings.text('namespace') }), genesis),
   });
   const quote = await session.quote(source, { ...askOptions(invocation), onProgress: progressPrinter(invocation) });
-  const { preparation, outlook } = quote;
+  const { preparation, quoteContext } = quote;
   invocation.out(
-    format === 'json' ? JSON.stringify(explanationOf(quote), null, 2) : explainLines(preparation, outlook).join('\n'),
+    format === 'json'
+      ? JSON.stringify(explanationOf(quote), null, 2)
+      : explainLines(preparation, quoteContext).join('\n'),
   );
 };
 

@@ -1,10 +1,8 @@
 /** `status` lists the tasks of a namespace, or shows one task in full. */
 import type { Task } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { tryCluster } from '@scs/client/internal/kube/optional-cluster.ts';
-import { connect, MAX_TASKS, taskName, type KubeAccess } from '@scs/client/internal/kube/client.ts';
-import type { TaskEvent } from '@scs/client/internal/kube/objects.ts';
+import { ScsError, UsageError } from '@scs/client/core';
+import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess, type TaskEvent } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { KUBE_HELP, kubeOptions } from '../../shell/options.ts';

@@ -1,12 +1,17 @@
 /** `sign` signs a Task manifest, and `submit` also creates the Task. */
 import type { Genesis } from '@scs/protocol/governance';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { findGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { connect, type KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { asksAllVaults, readManifest, signTask, vaultsByGenesis } from '@scs/client/internal/task/sign-task.ts';
-import { checkQuorum, quorumOfAll, type VaultAvailability } from '@scs/client/internal/task/vault-availability.ts';
-import { printYaml } from '@scs/client/internal/files/yaml-file.ts';
+import { printYaml, ScsError, UsageError } from '@scs/client/core';
+import { connect, findGenesis, type KubeAccess } from '@scs/client/cluster';
+import {
+  asksAllVaults,
+  checkQuorum,
+  quorumOfAll,
+  readManifest,
+  signTask,
+  vaultsByGenesis,
+  type VaultAvailability,
+} from '@scs/client/tasks';
 import { fetchAvailability, fetchLongestDeadline } from '../../task/cluster-state.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
@@ -75,7 +80,7 @@ const signManifest = async (
   invocation: Invocation,
   kube: () => KubeAccess,
   missingBounds: MissingBounds,
-): Promise<{ readonly task: Task; readonly outlook: () => Promise<SubmitPreview> }> => {
+): Promise<{ readonly task: Task; readonly preview: () => Promise<SubmitPreview> }> => {
   const resolve = resolver(invocation);
   invocation.required('file');
   const keys = keysOf(invocation);
@@ -84,7 +89,7 @@ const signManifest = async (
     throw new UsageError('--valid-for takes 1 to 86400 seconds.');
   const { genesis } = await findGenesis(invocation, kube);
   let seen: Promise<SubmitPreview> | undefined;
-  const outlook = (spec: TaskSpec): Promise<SubmitPreview> =>
+  const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
     (seen ??= previewSubmission(invocation, spec, resolve(spec, genesis)));
   const manifest = await readManifestFile(invocation);
   const asksAll = asksAllVaults(readManifest(manifest.yaml, manifest.file).spec);
@@ -104,9 +109,9 @@ const signManifest = async (
       const written = { ...metadata, spec, file: manifest.file, asksAll };
       return (await planManifest(invocation, written, genesis, missingBounds)).spec;
     },
-    countVaults: async (spec) => countQuorumVaults(invocation, await outlook(spec), spec, genesis),
+    countVaults: async (spec) => countQuorumVaults(invocation, await preview(spec), spec, genesis),
   });
-  return { task, outlook: () => outlook(task.spec) };
+  return { task, preview: () => preview(task.spec) };
 };
 
 export const signCommand: CliCommand = {
@@ -143,8 +148,8 @@ ${SIGN_HELP}`,
   run: async (invocation) => {
     const dryRun = invocation.flag('dry-run');
     const kube = connect(invocation);
-    const { task, outlook } = await signManifest(invocation, () => kube, dryRun ? 'stand-in' : 'find');
-    const { resolved, refusal, vaults } = await outlook();
+    const { task, preview } = await signManifest(invocation, () => kube, dryRun ? 'stand-in' : 'find');
+    const { resolved, refusal, vaults } = await preview();
     // The masters may have a newer catalogue, so a real submission is left for them to judge. A bad
     // module is the exception: the masters don't inspect it, and it would waste privacy budget.
     if (refusal && (dryRun || refusal.code === 'ProgramRefused')) throw refusal;

@@ -1,8 +1,8 @@
 /** `tables` and `describe`: what can be asked in SQL. */
 import { tablesOf } from '@scs/protocol/sql';
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import { describeLines, tableJson, tablesLines } from '@scs/client/internal/sql/output/tables.ts';
-import { findTable } from '@scs/client/internal/sql/find-table.ts';
+import { ScsError, UsageError } from '@scs/client/core';
+import { describeLines, tableJson, tablesLines } from '@scs/client/sql';
+import { findTable } from '@scs/client/planner';
 import { CATALOGUE_HELP } from '../../genesis/catalogue-file.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';

@@ -1,11 +1,7 @@
 /** `verify` checks a task's chain of proof on this machine. */
-import { ScsError, UsageError } from '@scs/client/internal/errors.ts';
-import type { FoundGenesis } from '@scs/client/internal/genesis/find-genesis.ts';
-import { connect } from '@scs/client/internal/kube/client.ts';
-import { generationOf } from '@scs/client/internal/masters/current-masters.ts';
-import { failedChecks, passedChecks, type ProofCheck } from '@scs/client/internal/verify/check.ts';
-import { SOURCE } from '@scs/client/internal/verify/source.ts';
-import { verifyProof } from '@scs/client/internal/verify/verify-proof.ts';
+import { ScsError, UsageError } from '@scs/client/core';
+import { connect, generationOf, type FoundGenesis } from '@scs/client/cluster';
+import { failedChecks, passedChecks, SOURCE, verifyProof, type ProofCheck } from '@scs/client/tasks';
 import { proofLoader, SAVED_HELP, savedOption } from '../../result/proof-option.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';

@@ -1,6 +1,6 @@
 /** The values that pass between the server and its engines, by structured clone. */
 import type { CopyStmt } from 'libpg-query';
-import type { Report } from '@scs/client/internal/sql/planner/model.ts';
+import type { Report } from '@scs/client/planner';
 import type { Notice, SQLSTATE } from '../wire/errors.ts';
 import type { Field, Formats, Parameters } from '../wire/messages.ts';
 

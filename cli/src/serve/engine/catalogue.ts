@@ -7,11 +7,11 @@
  */
 import type { RangeVar } from 'libpg-query';
 import type { Table, TableColumn } from '@scs/protocol/sql';
-import { KEY_USE } from '@scs/client/internal/sql/output/tables.ts';
-import { quoteLiteral } from '@scs/client/internal/sql/planner/ast.ts';
+import { KEY_USE } from '@scs/client/sql';
 import { SQLSTATE, SqlStateError } from '../wire/errors.ts';
 import { DATABASE, ROLE, SIGNALS } from './calls.ts';
 import type { Database } from './database.ts';
+import { quoteLiteral } from '@scs/client/postgres';
 
 const OWNER = 'postgres';
 const MAX_NAMED_VALUES = 20;

@@ -1,7 +1,7 @@
 /** Splits a client's text into statements, and tells what each one is. */
 import type { A_Const, FetchStmt, Node, TransactionStmt, VariableSetStmt } from 'libpg-query';
-import { as, walk } from '@scs/client/internal/sql/planner/ast.ts';
-import { PostgresError, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { as, walk } from '@scs/client/syntax-tree';
+import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { SQLSTATE, SqlStateError } from '../wire/errors.ts';
 import type { Command, Statement } from './calls.ts';
 

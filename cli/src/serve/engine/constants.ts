@@ -6,10 +6,11 @@
  * in the connection's zone, on the way in and on the way out.
  */
 import type { Node, SelectStmt } from 'libpg-query';
-import { as, functionName, lastName, quoteLiteral, rewrite } from '@scs/client/internal/sql/planner/ast.ts';
+import { as, functionName, lastName, rewrite } from '@scs/client/syntax-tree';
 import type { Parameters } from '../wire/messages.ts';
 import type { Database } from './database.ts';
 import { parsedExpression } from './trees.ts';
+import { quoteLiteral } from '@scs/client/postgres';
 
 export const TIMESTAMPTZ = 1184;
 const OFFSET = /[+-]\d\d(:\d\d){0,2}$/;

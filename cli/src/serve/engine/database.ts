@@ -1,6 +1,5 @@
 /** PGlite as a connection sees it: under its settings, and as a role that can only read. */
-import { quoteLiteral } from '@scs/client/internal/sql/planner/ast.ts';
-import type { Postgres, Row } from '@scs/client/internal/sql/postgres.ts';
+import { quoteLiteral, type Postgres, type Row } from '@scs/client/postgres';
 import { SqlStateError, sqlError, type Notice } from '../wire/errors.ts';
 import {
   BodyReader,

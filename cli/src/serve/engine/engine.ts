@@ -4,13 +4,11 @@
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { withChoices, type TableChoices } from '@scs/client/internal/sql/planner/vault-choice.ts';
+import { withChoices, type PlannedStatement, type TableChoices } from '@scs/client/planner';
 import { tablesOf, type Table } from '@scs/protocol/sql';
-import type { AggregateAnswer } from '@scs/client/internal/sql/answer/cells.ts';
-import { statementResult, type StatementResult } from '@scs/client/internal/sql/answer/result.ts';
-import { as, findAll, functionName, quoteLiteral } from '@scs/client/internal/sql/planner/ast.ts';
-import type { PlannedStatement } from '@scs/client/internal/sql/planner/model.ts';
-import type { Postgres, Row } from '@scs/client/internal/sql/postgres.ts';
+import { statementResult, type AggregateAnswer, type StatementResult } from '@scs/client/sql';
+import { as, findAll, functionName } from '@scs/client/syntax-tree';
+import { quoteLiteral, type Postgres, type Row } from '@scs/client/postgres';
 import { Recent } from '../recent.ts';
 import { sqlError } from '../wire/errors.ts';
 import { NO_PARAMETERS, type Formats } from '../wire/messages.ts';
@@ -30,7 +28,7 @@ import { quoteName, replaceTables, scannedRelation, setUp, tableNamed } from './
 import { splitStatements } from './commands.ts';
 import { TIMESTAMPTZ, withConstants } from './constants.ts';
 import { Database } from './database.ts';
-import { isEmpty, lookOf, type Look } from './looking.ts';
+import { isEmpty, metadataAnswerOf, type MetadataAnswer } from './metadata-queries.ts';
 import { planQuestion, takeChoicesOf } from './questions.ts';
 import { parsedSelect } from './trees.ts';
 
@@ -139,8 +137,9 @@ export class Engine {
     const select = withConstants(given, query.parameters, database);
     const period = query.periods[table.name];
 
-    const look = isEmpty(select, database) ? {} : lookOf(select, table, period, postgres);
-    if (look) return { kind: 'answered', output: this.#lookAt(look, shape, query, explain !== undefined) };
+    const metadata = isEmpty(select, database) ? {} : metadataAnswerOf(select, table, period, postgres);
+    if (metadata)
+      return { kind: 'answered', output: this.#answerFromMetadata(metadata, shape, query, explain !== undefined) };
 
     const text = select === as('SelectStmt', node) && choices.size === 0 ? query.sql : undefined;
     const read = findAll('RangeVar', select).flatMap((range) => tableNamed(range, this.#tables, database) ?? []);
@@ -158,7 +157,12 @@ export class Engine {
     return { kind: explain ? 'explain' : 'ask', question, shape };
   }
 
-  #lookAt({ select, notice }: Look, shape: Shape, { formats, settings }: Query, explains: boolean): Output {
+  #answerFromMetadata(
+    { select, notice }: MetadataAnswer,
+    shape: Shape,
+    { formats, settings }: Query,
+    explains: boolean,
+  ): Output {
     if (explains) {
       const line = `Free. ${notice?.message ?? 'It gives no rows.'}`;
       return this.render([[shape.types[0] === JSON_TYPE ? JSON.stringify(line) : line]], shape, formats, settings);

@@ -3,7 +3,7 @@
  * and the server picks the end from the answer.
  */
 import type { Node, SelectStmt } from 'libpg-query';
-import { as, findAll, functionName, lastName, outputName, targetsOf } from '@scs/client/internal/sql/planner/ast.ts';
+import { as, findAll, functionName, lastName, outputName, targetsOf } from '@scs/client/syntax-tree';
 import { sqlError } from '../wire/errors.ts';
 import type { IntervalEnd } from './calls.ts';
 import { columnsNamedIn, layersOf } from './trees.ts';

@@ -3,8 +3,8 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { parentPort } from 'node:worker_threads';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { ScsError } from '@scs/client/internal/errors.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { ScsError } from '@scs/client/core';
+import { loadPostgres } from '@scs/client/postgres';
 import { SQLSTATE, SqlStateError, type Diagnostic } from '../wire/errors.ts';
 import { Engine } from './engine.ts';
 

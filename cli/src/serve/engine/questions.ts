@@ -2,12 +2,18 @@
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
-import { findTable } from '@scs/client/internal/sql/find-table.ts';
-import { findAll } from '@scs/client/internal/sql/planner/ast.ts';
-import { Refusal, SqlError, type RefusalCode } from '@scs/client/internal/sql/planner/refusal.ts';
-import { planReport } from '@scs/client/internal/sql/planner/report.ts';
-import { takeChoices, withChoices, type TableChoices } from '@scs/client/internal/sql/planner/vault-choice.ts';
-import { PostgresError, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import {
+  findTable,
+  planReport,
+  Refusal,
+  SqlError,
+  takeChoices,
+  withChoices,
+  type RefusalCode,
+  type TableChoices,
+} from '@scs/client/planner';
+import { findAll } from '@scs/client/syntax-tree';
+import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { SQLSTATE, SqlStateError } from '../wire/errors.ts';
 import type { Period, Question } from './calls.ts';
 import { placeOf } from './catalogue.ts';

@@ -5,16 +5,8 @@
  */
 import type { A_Const, Node, SelectStmt } from 'libpg-query';
 import { formatDay, parseDay, type Table, type TableColumn } from '@scs/protocol/sql';
-import {
-  as,
-  columnNode,
-  conjuncts,
-  findAll,
-  functionName,
-  rewrite,
-  walk,
-} from '@scs/client/internal/sql/planner/ast.ts';
-import type { Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { as, columnNode, conjuncts, findAll, functionName, rewrite, walk } from '@scs/client/syntax-tree';
+import type { Postgres } from '@scs/client/postgres';
 import { notice, warning, type Notice } from '../wire/errors.ts';
 import type { Period } from './calls.ts';
 import { placeOf, quoteName } from './catalogue.ts';

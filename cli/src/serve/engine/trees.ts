@@ -1,7 +1,7 @@
 /** Reads the shapes of SELECT that tools write around a table. */
 import type { Node, SelectStmt } from 'libpg-query';
-import { as, findAll, functionName, lastName, targetsOf } from '@scs/client/internal/sql/planner/ast.ts';
-import type { Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { as, findAll, functionName, lastName, targetsOf } from '@scs/client/syntax-tree';
+import type { Postgres } from '@scs/client/postgres';
 
 export const onlySource = ({ fromClause }: SelectStmt): Node | undefined =>
   fromClause?.length === 1 ? fromClause[0] : undefined;

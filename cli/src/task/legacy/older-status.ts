@@ -1,7 +1,7 @@
 /** Derives the fields of a task's status that masters of earlier releases do not write. */
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom, reasonOfPart, type Coverage, type TaskRecord } from '@scs/protocol/task';
-import { tryDecodeTaskRecord } from '@scs/client/internal/verify/task-record.ts';
+import { tryDecodeTaskRecord } from '@scs/client/tasks';
 
 /** These masters put the whole record in the status. Only `verify` checks it. */
 export const embeddedRecord = ({ proof }: TaskStatus): TaskRecord | undefined => proof && tryDecodeTaskRecord(proof);

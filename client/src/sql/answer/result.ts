@@ -93,10 +93,14 @@ const directValues = ({ measures }: OutputColumn, cells: CellsByBlock): ((text: 
   };
 };
 
-const runRest = ({ rest, blocks }: PlannedStatement, cells: CellsByBlock, postgres: Postgres): Rows => {
+const runPostProcessing = (
+  { postProcessing, blocks }: PlannedStatement,
+  cells: CellsByBlock,
+  postgres: Postgres,
+): Rows => {
   try {
     const parameters = blocks.map((block) => cellsJson(block, cells.get(block)!));
-    return postgres.query(rest.sql, parameters);
+    return postgres.query(postProcessing.sql, parameters);
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
     const advice =
@@ -128,7 +132,7 @@ export const statementResult = (
       aggregates.flatMap((one, i) => (one.block === block ? cellsOf(one, answers[i]!) : [])),
     ]),
   );
-  const { fields, rows } = runRest(statement, cells, postgres);
+  const { fields, rows } = runPostProcessing(statement, cells, postgres);
   const traced = tracedColumns(statement, fields);
   const isNoisedNumber = traced.map(({ measures }, i) => measures.length > 0 && isNumberColumn(fields[i]!));
   const needsSimulation = rows.length > 0 && traced.some(({ direct }, i) => isNoisedNumber[i] && !direct);

@@ -23,8 +23,8 @@ const BIASED_SHARE = 0.65;
  * The largest of several cells is often the one with the most noise, which no draw around it shows.
  * This factor widens an interval until it holds for all cells at once, by the union bound.
  */
-export const wideningFor = ({ rest }: PlannedStatement, cells: number): number =>
-  /\b(?:max|min)\s*\(/i.test(rest.sql) ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
+export const wideningFor = ({ postProcessing }: PlannedStatement, cells: number): number =>
+  /\b(?:max|min)\s*\(/i.test(postProcessing.sql) ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
 
 /**
  * Noise pushes a maximum, or a count of cells above a limit, to one side, and the draws have noise
@@ -49,7 +49,7 @@ export const intervalAround = (value: number, draws: readonly number[], widening
 
 /** Gives the draws for a value of the shown rows. NaN stands for a draw without a value. */
 export const simulate = (
-  { blocks, rest, unlimitedRest, aggregatesChosenRows }: PlannedStatement,
+  { blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows }: PlannedStatement,
   columns: readonly OutputColumn[],
   cells: CellsByBlock,
   postgres: Postgres,
@@ -60,7 +60,7 @@ export const simulate = (
   const isNamed =
     new Set(names.map((name) => name.replace(/^\d+/, ''))).size === names.length &&
     columns.some(({ measures }) => measures.length === 0);
-  const { sql, positiveSql } = isNamed ? unlimitedRest : rest;
+  const { sql, positiveSql } = isNamed ? unlimitedPostProcessing : postProcessing;
   const run = (text: string, parameters: readonly string[]): (Row | undefined)[] => {
     try {
       const { rows } = postgres.query(text, parameters);

@@ -9,9 +9,9 @@
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '../../errors.ts';
-import { chooseLength, type LengthHistogram } from '../answer/lengths.ts';
+import { chooseBound, type NormHistogram } from '../answer/bounds.ts';
 import { statementResult, type StatementResult } from '../answer/result.ts';
-import { distinctAggregates, hasKnownLength, isMeasured, overOf } from '../planner/aggregates.ts';
+import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
 import type { PlannedStatement, Report } from '../planner/model.ts';
 import type { Postgres } from '../postgres.ts';
 import {
@@ -19,19 +19,19 @@ import {
   budgetForAccuracy,
   evenBudget,
   isShownDirectly,
-  lengthsPlan,
+  normsPlan,
   rhoOf,
   sharesOf,
   sumsPlan,
   unitNoise,
   type AggregateBudget,
-  type KnownLengths,
+  type KnownBounds,
   type Setting,
 } from './budget.ts';
 import { answersIn, histogramsIn, storedAnswers, storedHistograms, type ReleasedAnswer } from './reuse.ts';
-import type { Release, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
+import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 
-export interface Wish {
+export interface BudgetRequest {
   /** The rho that the whole report may cost a person in each Vault. */
   readonly rho: number;
   /**
@@ -48,10 +48,10 @@ export interface Wish {
 
 export interface Preparation {
   readonly report: Report;
-  readonly wish: Wish;
+  readonly budgetRequest: BudgetRequest;
   readonly setting: Setting;
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
-  readonly known: KnownLengths;
+  readonly known: KnownBounds;
   /** One for each aggregate that must be asked. They are provisional while bounds are missing. */
   readonly budgets: readonly AggregateBudget[];
   /** The Task that must come first, if any bound is missing. */
@@ -68,7 +68,7 @@ export interface AnsweredStatement {
 export interface ReportAnswer {
   readonly statements: readonly AnsweredStatement[];
   /** The Tasks that were run for this answer. All others that it names are stored ones. */
-  readonly paid: readonly Release[];
+  readonly paid: readonly ReleasedTask[];
 }
 
 const MILLION = 1_000_000;
@@ -79,12 +79,12 @@ export const epsilonFor = (rho: number): bigint =>
   BigInt(Math.floor(Math.sqrt(2 * Math.floor(rho * MILLION + 1e-3) * MILLION)));
 export const rhoFor = (epsilon: bigint): number => Number(rhoOfEpsilon(epsilon)) / MILLION;
 
-const givenLengths = ({ statements }: Report, bounds: ReadonlyMap<string, number> = new Map()): Map<string, number> => {
+const givenBounds = ({ statements }: Report, bounds: ReadonlyMap<string, number> = new Map()): Map<string, number> => {
   const plain = (name: string): string => name.toLowerCase().replaceAll(/\s/g, '');
   const candidates = statements.flatMap(({ aggregates, columns }) =>
     aggregates.flatMap((aggregate) =>
       aggregate.sums.flatMap((sum, i) => {
-        if (hasKnownLength(sum) || !isMeasured(aggregate, i)) return [];
+        if (hasKnownBound(sum) || !isMeasured(aggregate, i)) return [];
         const showing = columns.filter(
           ({ direct, measures }) =>
             direct &&
@@ -101,9 +101,9 @@ const givenLengths = ({ statements }: Report, bounds: ReadonlyMap<string, number
     ),
   );
   return new Map(
-    [...bounds].flatMap(([name, length]) => {
+    [...bounds].flatMap(([name, bound]) => {
       const named = candidates.filter(({ names }) => names.includes(plain(name)));
-      if (named.length > 0) return named.map(({ key }) => [key, length] as const);
+      if (named.length > 0) return named.map(({ key }) => [key, bound] as const);
       const labels = [...new Set(candidates.map(({ label }) => label))];
       throw new UsageError(
         `No sum is named ${name}. ${labels.length > 0 ? `These take a bound: ${labels.join(', ')}.` : 'This report needs no bound.'}`,
@@ -156,7 +156,7 @@ const usableHistograms = (
   tasks: readonly StoredTask[],
   budgets: readonly AggregateBudget[],
   { draws }: Setting,
-): Promise<Map<string, LengthHistogram>> => {
+): Promise<Map<string, NormHistogram>> => {
   const noises = new Map(
     budgets.flatMap((budget) =>
       unknownSums(budget).map(
@@ -169,29 +169,29 @@ const usableHistograms = (
       ),
     ),
   );
-  const accepts = (key: string, histogram: LengthHistogram): boolean =>
-    histogram.deviation <= STALE_NOISE * noises.get(key)! && chooseLength(histogram, 0, 1) !== undefined;
+  const accepts = (key: string, histogram: NormHistogram): boolean =>
+    histogram.deviation <= STALE_NOISE * noises.get(key)! && chooseBound(histogram, 0, 1) !== undefined;
   return storedHistograms(tasks, new Set(noises.keys()), accepts);
 };
 
 /** Throws ScsError. */
 export const prepare = async (
   report: Report,
-  wish: Wish,
+  budgetRequest: BudgetRequest,
   setting: Setting,
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const aggregates = distinctAggregates(report.statements);
-  if (wish.within !== undefined && !aggregates.some((one) => one.sums.some((_, i) => isShownDirectly(one, i))))
+  if (budgetRequest.within !== undefined && !aggregates.some((one) => one.sums.some((_, i) => isShownDirectly(one, i))))
     throw new UsageError('--within is the accuracy of counts and sums, and this report has none. Use --budget.');
-  const byHand = { histograms: new Map(), given: givenLengths(report, wish.bounds) };
+  const byHand = { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) };
   const all = sharesOf(report.statements).map(({ aggregate, share }) =>
-    evenBudget(aggregate, share * wish.rho, byHand, setting),
+    evenBudget(aggregate, share * budgetRequest.rho, byHand, setting),
   );
   const tasks = all.length > 0 ? await runner.stored() : [];
-  const reused = wish.fresh
+  const reused = budgetRequest.fresh
     ? new Map<string, ReleasedAnswer>()
-    : await storedAnswers(tasks, all, setting.draws, wish.within);
+    : await storedAnswers(tasks, all, setting.draws, budgetRequest.within);
   keepWholeStatements(reused, report);
   const open = all.filter(({ aggregate }) => !reused.has(aggregate.key));
   const known = { ...byHand, histograms: await usableHistograms(tasks, open, setting) };
@@ -199,21 +199,21 @@ export const prepare = async (
     const isComplete = unknownSums(budget).every((key) => known.histograms.has(key));
     return evenBudget(budget.aggregate, rhoOf([budget]) * (isComplete ? 1 : 1 - BOUNDS_SHARE), known, setting);
   });
-  const plan = report.table && lengthsPlan(overOf(report), budgets);
+  const plan = report.table && normsPlan(overOf(report), budgets);
   const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(open) - rhoOf(budgets));
-  return { report, wish, setting, reused, known, budgets, bounds };
+  return { report, budgetRequest, setting, reused, known, budgets, bounds };
 };
 
 /**
  * The budgets under the lengths that are known. With `within`, sums of unknown length are not
  * priced yet.
  */
-export const finalBudgets = ({ wish, setting, budgets, known }: Preparation): AggregateBudget[] =>
+export const finalBudgets = ({ budgetRequest, setting, budgets, known }: Preparation): AggregateBudget[] =>
   budgets.map((provisional) => {
     const even = evenBudget(provisional.aggregate, rhoOf([provisional]), known, setting);
-    return wish.within === undefined || unknownSums(even).length > 0
+    return budgetRequest.within === undefined || unknownSums(even).length > 0
       ? even
-      : budgetForAccuracy(even, wish.within, known, setting);
+      : budgetForAccuracy(even, budgetRequest.within, known, setting);
   });
 
 /**
@@ -221,19 +221,19 @@ export const finalBudgets = ({ wish, setting, budgets, known }: Preparation): Ag
  * Throws ScsError.
  */
 export const requestFor = (preparation: Preparation): TaskRequest | undefined => {
-  const { report, wish, bounds } = preparation;
+  const { report, budgetRequest, bounds } = preparation;
   const budgets = finalBudgets(preparation);
   if (budgets.length === 0) return undefined;
-  const [rho, available] = [rhoOf(budgets), wish.maxRho - (bounds ? rhoFor(bounds.epsilon) : 0)];
-  if (wish.within !== undefined && rho > available) {
-    const reachable = Number((wish.within * Math.sqrt(rho / available) * 1.06).toPrecision(2));
+  const [rho, available] = [rhoOf(budgets), budgetRequest.maxRho - (bounds ? rhoFor(bounds.epsilon) : 0)];
+  if (budgetRequest.within !== undefined && rho > available) {
+    const reachable = Number((budgetRequest.within * Math.sqrt(rho / available) * 1.06).toPrecision(2));
     const advice =
       available > 0
         ? `About --within ${reachable} is in reach. Coarser cells or fewer sums need less.`
         : 'Wait until budget comes back.';
     throw new ScsError(
       'AccuracyUnreachable',
-      `An accuracy of ${wish.within} takes rho ${rho.toPrecision(3)} in each Vault, and ${Math.max(0, available).toPrecision(3)} can be spent. ${advice}`,
+      `An accuracy of ${budgetRequest.within} takes rho ${rho.toPrecision(3)} in each Vault, and ${Math.max(0, available).toPrecision(3)} can be spent. ${advice}`,
     );
   }
   // The sampler needs a millionth of rho for each sum, however coarse the accuracy that is wanted.
@@ -242,7 +242,8 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
     scaledDown || Infinity,
     clipped || Infinity,
   ]);
-  const factor = wish.within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
+  const factor =
+    budgetRequest.within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
   return requestOf(
     'answer',
     preparation,
@@ -256,12 +257,16 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
  * most.
  */
 export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
-  const { bounds, wish } = preparation;
-  const answer = requestFor(bounds ? { ...preparation, wish: { ...wish, within: undefined } } : preparation);
+  const { bounds, budgetRequest } = preparation;
+  const answer = requestFor(
+    bounds ? { ...preparation, budgetRequest: { ...budgetRequest, within: undefined } } : preparation,
+  );
   if (!answer || !bounds) return answer ? [answer] : [];
   return [
     bounds,
-    wish.within === undefined ? answer : { ...answer, epsilon: epsilonFor(wish.maxRho - rhoFor(bounds.epsilon)) },
+    budgetRequest.within === undefined
+      ? answer
+      : { ...answer, epsilon: epsilonFor(budgetRequest.maxRho - rhoFor(bounds.epsilon)) },
   ];
 };
 
@@ -269,7 +274,7 @@ export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
 export const findBounds = async (
   preparation: Preparation,
   runner: Pick<TaskRunner, 'run'>,
-): Promise<{ bounded: Preparation; paid: Release[] }> => {
+): Promise<{ bounded: Preparation; paid: ReleasedTask[] }> => {
   const { bounds, known } = preparation;
   if (!bounds) return { bounded: preparation, paid: [] };
   const release = await runner.run(bounds);

@@ -1,9 +1,9 @@
 /** Splits one privacy budget among the sums of a report, and builds the plans of its Tasks. */
 import { binCount, cellCount, MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../answer/gaussian.ts';
-import { chooseLength, lengthEdges, lengthText, type LengthHistogram } from '../answer/lengths.ts';
-import { distinctAggregates, hasKnownLength, isMeasured, sumsStatement } from '../planner/aggregates.ts';
-import { assemble, type JoinedDomains } from '../planner/assemble.ts';
+import { chooseBound, normEdges, boundText, type NormHistogram } from '../answer/bounds.ts';
+import { distinctAggregates, hasKnownBound, isMeasured, sumsStatement } from '../planner/assemble/sums-statements.ts';
+import { assemble, type JoinedDomains } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../planner/model.ts';
 
 /** The part of a budget that finds bounds, where some are missing. */
@@ -16,11 +16,11 @@ const CLIPPED_SHARE = 0.03;
 const SQUARES_SHARE = 0.3;
 /** An empty cell should lie this many deviations below the threshold of suppression. */
 const SUPPRESSION_MARGIN = 2.5;
-const MAX_LENGTH = 1e18;
+const MAX_BOUND = 1e18;
 
 /** Both maps go by the key of a sum. */
-export interface KnownLengths {
-  readonly histograms: ReadonlyMap<string, LengthHistogram>;
+export interface KnownBounds {
+  readonly histograms: ReadonlyMap<string, NormHistogram>;
   /** The bounds that the user gave. */
   readonly given: ReadonlyMap<string, number>;
 }
@@ -36,7 +36,7 @@ export interface SumBudget {
   readonly sum: PrivateSum;
   /** The rho that it costs a person in each Vault. */
   readonly rho: number;
-  readonly length: number;
+  readonly bound: number;
   /**
    * `unknown` is not found yet, and `guessed` could not be found. The length is a stand-in for
    * both.
@@ -63,10 +63,10 @@ export const rhoOf = (budgets: readonly AggregateBudget[]): number =>
 /** The deviation of a sum's noise for each unit of its length. */
 export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws / (2 * rho));
 
-const needsLength = (aggregate: PrivateAggregate, index: number): boolean =>
-  isMeasured(aggregate, index) && !hasKnownLength(aggregate.sums[index]!);
+const needsBound = (aggregate: PrivateAggregate, index: number): boolean =>
+  isMeasured(aggregate, index) && !hasKnownBound(aggregate.sums[index]!);
 export const scaledSums = (aggregate: PrivateAggregate): number[] =>
-  [...aggregate.sums.keys()].filter((index) => needsLength(aggregate, index));
+  [...aggregate.sums.keys()].filter((index) => needsBound(aggregate, index));
 
 /** Stands in where noise hid every person, so that the answer at least shows that. */
 const GUESSES: Readonly<Record<PrivateSum['scale'], number>> = {
@@ -76,56 +76,56 @@ const GUESSES: Readonly<Record<PrivateSum['scale'], number>> = {
   square: 1e8,
 };
 
-const standIn = ({ maxLength, scale }: PrivateSum): number => Math.min(maxLength, GUESSES[scale]);
+const standIn = ({ maxNorm, scale }: PrivateSum): number => Math.min(maxNorm, GUESSES[scale]);
 /**
  * A guess is a number that is no edge of a histogram, and that nobody would give by hand. So
  * the signed plan itself tells every later reader of the answer that the bound was guessed.
  */
-const guessedLength = (sum: PrivateSum): number => standIn(sum) * 1.0013;
+const guessedBound = (sum: PrivateSum): number => standIn(sum) * 1.0013;
 
 /** The labels of the sums whose bound was guessed, among those answered under these `lengths`. */
-export const guessedAmong = (aggregate: PrivateAggregate, lengths: readonly number[]): string[] =>
+export const guessedAmong = (aggregate: PrivateAggregate, bounds: readonly number[]): string[] =>
   scaledSums(aggregate).flatMap((index) => {
     const sum = aggregate.sums[index]!;
-    return lengths[index] === Number(lengthText(guessedLength(sum))) ? [sum.label] : [];
+    return bounds[index] === Number(boundText(guessedBound(sum))) ? [sum.label] : [];
   });
 
 const sumBudget = (
   aggregate: PrivateAggregate,
   index: number,
   rho: number,
-  known: KnownLengths,
+  known: KnownBounds,
   { draws, threshold }: Setting,
 ): SumBudget => {
   const sum = aggregate.sums[index]!;
   const noise = unitNoise(rho, draws) * sum.sensitivity;
-  if (hasKnownLength(sum)) return { sum, rho, length: sum.maxLength, source: 'statement' };
+  if (hasKnownBound(sum)) return { sum, rho, bound: sum.maxNorm, source: 'statement' };
   // A count that only suppresses may be too low, but its noise should not lift empty cells.
   if (!isMeasured(aggregate, index))
     return {
       sum,
       rho,
-      length: Math.min(sum.maxLength, Math.max(1, threshold / (SUPPRESSION_MARGIN * noise))),
+      bound: Math.min(sum.maxNorm, Math.max(1, threshold / (SUPPRESSION_MARGIN * noise))),
       source: 'statement',
     };
   const key = aggregate.sumKeys[index]!;
   const [given, histogram] = [known.given.get(key), known.histograms.get(key)];
-  if (given !== undefined) return { sum, rho, length: given, source: 'given' };
+  if (given !== undefined) return { sum, rho, bound: given, source: 'given' };
   if (sum.squaresOf !== undefined) {
-    const { length } = sumBudget(aggregate, sum.squaresOf, rho / SQUARES_SHARE, known, { draws, threshold });
-    return { sum, rho, length: Math.min(length ** 2, MAX_LENGTH), source: 'squared' };
+    const { bound } = sumBudget(aggregate, sum.squaresOf, rho / SQUARES_SHARE, known, { draws, threshold });
+    return { sum, rho, bound: Math.min(bound ** 2, MAX_BOUND), source: 'squared' };
   }
-  const found = histogram && chooseLength(histogram, noise, cellsIn(aggregate) * binCount(sum.of));
+  const found = histogram && chooseBound(histogram, noise, cellsIn(aggregate) * binCount(sum.of));
   if (found) return { sum, rho, ...found, source: 'found' };
-  if (histogram) return { sum, rho, length: guessedLength(sum), source: 'guessed' };
-  return { sum, rho, length: standIn(sum), source: 'unknown' };
+  if (histogram) return { sum, rho, bound: guessedBound(sum), source: 'guessed' };
+  return { sum, rho, bound: standIn(sum), source: 'unknown' };
 };
 
 /** `rhoOfSum` has the rho of each sum that the statement shows. The counts come on top. */
 const aggregateBudget = (
   aggregate: PrivateAggregate,
   rhoOfSum: (index: number) => number,
-  known: KnownLengths,
+  known: KnownBounds,
   setting: Setting,
 ): AggregateBudget => {
   const measured = (index: number): number => {
@@ -158,7 +158,7 @@ export const sharesOf = (statements: readonly PlannedStatement[]): { aggregate: 
 export const evenBudget = (
   aggregate: PrivateAggregate,
   rho: number,
-  known: KnownLengths,
+  known: KnownBounds,
   setting: Setting,
 ): AggregateBudget => {
   const atOne = rhoOf([aggregateBudget(aggregate, () => 1, known, setting)]);
@@ -177,13 +177,13 @@ export const isShownDirectly = ({ block }: PrivateAggregate, index: number): boo
 export const budgetForAccuracy = (
   { aggregate, sums }: AggregateBudget,
   within: number,
-  known: KnownLengths,
+  known: KnownBounds,
   setting: Setting,
 ): AggregateBudget => {
   const needed = (index: number): number => {
-    const { rho, length, sum } = sums[index]!;
+    const { rho, bound, sum } = sums[index]!;
     return isShownDirectly(aggregate, index)
-      ? (setting.draws * ((Z95 * length * sum.sensitivity) / within) ** 2) / 2
+      ? (setting.draws * ((Z95 * bound * sum.sensitivity) / within) ** 2) / 2
       : rho;
   };
   const budget = aggregateBudget(aggregate, needed, known, setting);
@@ -204,7 +204,7 @@ export const sumsPlan = (over: string | JoinedDomains, budgets: readonly Aggrega
   const drafts = budgets.map(({ aggregate, sums, scaledDown, clipped }) =>
     sumsStatement(
       aggregate,
-      sums.map(({ length, rho }) => ({ length: lengthText(length), weight: weight(rho) })),
+      sums.map(({ bound, rho }) => ({ length: boundText(bound), weight: weight(rho) })),
       scaledDown > 0 ? [{ sums: scaledSums(aggregate), weight: weight(scaledDown) }] : [],
       weight(clipped),
     ),
@@ -213,7 +213,7 @@ export const sumsPlan = (over: string | JoinedDomains, budgets: readonly Aggrega
 };
 
 /** The plan that asks for the lengths of these sums. Undefined if none is missing. */
-export const lengthsPlan = (
+export const normsPlan = (
   over: string | JoinedDomains,
   budgets: readonly AggregateBudget[],
 ): ReportPlan | undefined => {
@@ -222,7 +222,7 @@ export const lengthsPlan = (
     const missing = sums.filter(
       ({ source }, i) => source === 'unknown' && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
     );
-    const histograms = missing.map(({ sum }) => ({ of: sum.of, edges: lengthEdges(sum), weight: 1 }));
+    const histograms = missing.map(({ sum }) => ({ of: sum.of, edges: normEdges(sum), weight: 1 }));
     return histograms.length > 0
       ? [{ relation, statement: { kind: 'lengths' as const, dimensions: [...dimensions], histograms } }]
       : [];

@@ -16,9 +16,9 @@ import { toCliError } from '../../kube/api-errors.ts';
 import { MAX_TASKS, type KubeAccess } from '../../kube/client.ts';
 import { submitterFolder } from '../../testing/settled-task.ts';
 import { clusterRunner, OpenedResults } from './cluster-runner.ts';
-import { outlookOf } from './outlook.ts';
-import type { Release, TaskRequest } from './runner.ts';
-import { termsOf } from './wish.ts';
+import { quoteContextOf } from './quote-context.ts';
+import type { ReleasedTask, TaskRequest } from './runner.ts';
+import { termsOf } from './budget-request.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-runner-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -54,11 +54,11 @@ const aRunner = async (quorum?: number) => {
     configMap: async () => undefined,
     createTask: () => Promise.reject(new ScsError('Paid', 'This would have paid.')),
   } as unknown as KubeAccess;
-  const outlook = await outlookOf(tablesOf(catalogue)[0]!, policy, termsOf({ quorum }), kube);
+  const quoteContext = await quoteContextOf(tablesOf(catalogue)[0]!, policy, termsOf({ quorum }), kube);
   const [opened, { signal }] = [new OpenedResults(), new AbortController()];
   const onCreate = vi.fn<(request: TaskRequest) => void>();
   const connection = { kube, genesis: aGenesis(), catalogue, keys, opened, signal, onCreate, now: () => new Date() };
-  return { runner: clusterRunner(connection, outlook), task, opened, keys, kube, onCreate };
+  return { runner: clusterRunner(connection, quoteContext), task, opened, keys, kube, onCreate };
 };
 
 test.each([
@@ -71,7 +71,7 @@ test.each([
   [[...SERVING.slice(1), 'departed/shoppers'], 2, false],
 ])('an answer of %j under a quorum of %s is reused: %s', async (vaults, quorum, isReused) => {
   const { runner, task, opened } = await aRunner(quorum);
-  const release = { task: 'earlier', vaults: vaults.length } as Release;
+  const release = { task: 'earlier', vaults: vaults.length } as ReleasedTask;
   await opened.of(task, async () => ({ release, vaults, semanticVersion: semanticVersion(catalogue) }));
   const [stored] = await runner.stored();
   expect(await stored!.open()).toBe(isReused ? release : undefined);

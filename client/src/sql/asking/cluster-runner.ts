@@ -20,8 +20,8 @@ import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { ScsError } from '../../errors.ts';
 import { longestDeadline, signTask } from '../../task/sign-task.ts';
-import { costOf, type Outlook } from './outlook.ts';
-import type { Release, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
+import { costOf, type QuoteContext } from './quote-context.ts';
+import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 
 interface Waiting extends Pick<WaitOptions, 'onProgress'> {
   readonly kube: KubeAccess;
@@ -42,7 +42,7 @@ export interface Connection extends Waiting {
 }
 
 interface Opened {
-  readonly release: Release;
+  readonly release: ReleasedTask;
   readonly vaults: readonly string[];
   readonly semanticVersion: string | undefined;
 }
@@ -71,7 +71,7 @@ const MAX_NAME_LENGTH = 200;
 
 const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 
-export const releaseOf = (task: Task, record: TaskRecord | undefined, result: TaskResult): Release => {
+export const releaseOf = (task: Task, record: TaskRecord | undefined, result: TaskResult): ReleasedTask => {
   const { metadata, spec, status } = task;
   const { plan, chosen, coverage, privacyLoss, unconfirmed } = factsOf(record, result);
   if (!plan || !result.numbers || spec.sqlPlan === undefined)
@@ -138,7 +138,7 @@ const joinText = (members: readonly JoinMember[] = []): string =>
 
 const storedTasks = async (
   connection: Connection,
-  { terms, vaults, quorum, policy }: Outlook,
+  { terms, vaults, quorum, policy }: QuoteContext,
 ): Promise<StoredTask[]> => {
   const { kube, catalogue, keys } = connection;
   // An answer that a shortened list left out would be paid for again.
@@ -162,7 +162,7 @@ const storedTasks = async (
     // A Task has no version until the masters have admitted it, but it is already on its way.
     return isOwn && (status?.semanticVersion ?? version) === version && !hasFailed(task) && !status?.result?.invalid;
   };
-  const open = async (task: Task): Promise<Release | undefined> => {
+  const open = async (task: Task): Promise<ReleasedTask | undefined> => {
     try {
       const { release, vaults: answered, semanticVersion: used } = await opened(task, connection);
       const isEnough = answered.length >= quorum && answered.every((vault) => wanted.includes(vault));
@@ -182,7 +182,7 @@ const storedTasks = async (
     .flatMap((task) => {
       try {
         const { sqlPlan, privacy } = task.spec;
-        let release: Promise<Release | undefined> | undefined;
+        let release: Promise<ReleasedTask | undefined> | undefined;
         return sqlPlan === undefined
           ? []
           : [
@@ -200,9 +200,9 @@ const storedTasks = async (
 };
 
 /** The answering Task gets `name`. Without one, and for bounds, names end in random letters. */
-export const clusterRunner = (connection: Connection, outlook: Outlook, name?: string): TaskRunner => {
+export const clusterRunner = (connection: Connection, quoteContext: QuoteContext, name?: string): TaskRunner => {
   const { kube, creator = kube, genesis, keys, now, signal, onCreate } = connection;
-  const { terms, quorum, policy } = outlook;
+  const { terms, quorum, policy } = quoteContext;
   const suffix = randomBytes(4).toString('hex');
   const nameOf = ({ purpose }: TaskRequest): string =>
     purpose === 'answer' ? (name ?? `sql-${suffix}`) : `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${suffix}-bounds`;
@@ -218,11 +218,11 @@ export const clusterRunner = (connection: Connection, outlook: Outlook, name?: s
       ...(terms.joined && { join: { vaults: terms.joined } }),
       privacy: { epsilon: formatEpsilon(request.epsilon), minimumResultCardinality: terms.minimum },
       coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
-      maxFee: formatSym(costOf([request], outlook).price),
+      maxFee: formatSym(costOf([request], quoteContext).price),
     },
   });
   return {
-    stored: () => storedTasks(connection, outlook),
+    stored: () => storedTasks(connection, quoteContext),
     run: async (request) => {
       const signing = { keys, genesis, namespace: kube.namespace, now: now(), validSeconds: SIGNATURE_SECONDS };
       const task = await signTask({

@@ -1,7 +1,7 @@
 /** The error that each column of a statement will have, before anything is paid. */
 import type { ExpectedError } from '../../api.ts';
 import { Z95 } from '../answer/gaussian.ts';
-import { isMeasured } from '../planner/aggregates.ts';
+import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import type { MeasureReference, OutputColumn, PlannedStatement } from '../planner/model.ts';
 import { finalBudgets, type Preparation } from './ask.ts';
 import { cellsIn, isShownDirectly, unitNoise, type AggregateBudget, type SumBudget } from './budget.ts';
@@ -35,7 +35,7 @@ const relativeError = (
   draws: number,
 ): number => {
   const cells = cellsIn(aggregate);
-  const [entered, excess] = sum.maxLength <= 1 ? [1, 1] : [Math.sqrt(cells), BOUND_TO_TYPICAL];
+  const [entered, excess] = sum.maxNorm <= 1 ? [1, 1] : [Math.sqrt(cells), BOUND_TO_TYPICAL];
   return (Z95 * unitNoise(rho, draws) * sum.sensitivity * excess * cells) / (people * Math.sqrt(entered));
 };
 
@@ -59,7 +59,7 @@ const warningsOf = (budget: AggregateBudget, { setting }: Preparation, populatio
 
 /** `population` is the most people that the Vaults' size bands allow, if they are known. */
 export const forecast = (preparation: Preparation, population?: number): StatementForecast[] => {
-  const { report, reused, setting, wish } = preparation;
+  const { report, reused, setting, budgetRequest } = preparation;
   const budgets = new Map(finalBudgets(preparation).map((budget) => [budget.aggregate.key, budget]));
   const sumsOf = (statement: PlannedStatement, { block, measure }: MeasureReference): ExpectedError[] => {
     // The first grouping set has the finest cells.
@@ -68,16 +68,16 @@ export const forecast = (preparation: Preparation, population?: number): Stateme
       const { label, unit, sensitivity, squaresOf = index } = aggregate.sums[index]!;
       const stored = reused.get(aggregate.key);
       if (stored) {
-        const [bound, halfWidth] = [stored.lengths[index]!, Z95 * stored.sums[index]!.deviation];
+        const [bound, halfWidth] = [stored.bounds[index]!, Z95 * stored.sums[index]!.deviation];
         return { label, unit, timesBound: halfWidth / bound, bound, halfWidth };
       }
       const { sums } = budgets.get(aggregate.key)!;
-      const { rho, length, source } = sums[index]!;
+      const { rho, bound, source } = sums[index]!;
       const timesBound = Z95 * unitNoise(rho, setting.draws) * sensitivity;
-      const promised = isShownDirectly(aggregate, index) ? wish.within : undefined;
+      const promised = isShownDirectly(aggregate, index) ? budgetRequest.within : undefined;
       return (source === 'squared' ? sums[squaresOf]!.source : source) === 'unknown'
         ? { label, unit, timesBound, bound: undefined, halfWidth: promised }
-        : { label, unit, timesBound, bound: length, halfWidth: promised ?? timesBound * length };
+        : { label, unit, timesBound, bound, halfWidth: promised ?? timesBound * bound };
     });
   };
   const columnOf = (statement: PlannedStatement, { name, direct, measures }: OutputColumn): ColumnForecast => ({

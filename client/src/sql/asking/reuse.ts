@@ -3,30 +3,30 @@ import { noiseDraws } from '@scs/protocol/plan';
 import { readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
 import type { AggregateAnswer } from '../answer/cells.ts';
 import { Z95 } from '../answer/gaussian.ts';
-import { lengthText, type LengthHistogram } from '../answer/lengths.ts';
-import { isMeasured } from '../planner/aggregates.ts';
-import { statementKey, sumKey } from '../planner/assemble.ts';
+import { boundText, type NormHistogram } from '../answer/bounds.ts';
+import { isMeasured } from '../planner/assemble/sums-statements.ts';
+import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
 import { BOUNDS_SHARE, isShownDirectly, scaledSums, unitNoise, type AggregateBudget } from './budget.ts';
-import type { Release, StoredTask } from './runner.ts';
+import type { ReleasedTask, StoredTask } from './runner.ts';
 
 export interface ReleasedAnswer extends AggregateAnswer {
-  readonly release: Release;
+  readonly release: ReleasedTask;
   /** The bound of each sum. */
-  readonly lengths: readonly number[];
+  readonly bounds: readonly number[];
 }
 
-const answersOf = (release: Release) => readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
+const answersOf = (release: ReleasedTask) => readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
 
 /** The answers of a result, by the keys of their aggregates. */
-export const answersIn = (release: Release): Map<string, ReleasedAnswer> => {
+export const answersIn = (release: ReleasedTask): Map<string, ReleasedAnswer> => {
   const { plan } = release;
   const answers = answersOf(release);
   return new Map(
     plan.statements.flatMap((statement, i) => {
       if (statement.kind !== 'sums') return [];
       const { sums, scaledDown, clipped } = answers[i]!;
-      const lengths = statement.sums.map(({ length }) => Number(length));
-      return [[statementKey(plan, statement), { release, sums, scaledDown: scaledDown[0], clipped, lengths }] as const];
+      const bounds = statement.sums.map(({ length }) => Number(length));
+      return [[statementKey(plan, statement), { release, sums, scaledDown: scaledDown[0], clipped, bounds }] as const];
     }),
   );
 };
@@ -37,7 +37,7 @@ const histogramKeys = (plan: ReportPlan): string[][] =>
   );
 
 /** The histograms of a result, by the keys of their sums. */
-export const histogramsIn = (release: Release): Map<string, LengthHistogram> => {
+export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> => {
   const [keys, answers] = [histogramKeys(release.plan), answersOf(release)];
   return new Map(
     release.plan.statements.flatMap((statement, i) =>
@@ -65,12 +65,12 @@ const isAccurateEnough = (
   const needsNoSum = aggregate.block.measures.length === 0;
   return (
     reportsScaling &&
-    sums.every(({ sum, rho, length, source }, i) => {
+    sums.every(({ sum, rho, bound, source }, i) => {
       if (!isMeasured(aggregate, i) && !needsNoSum) return true;
       if (
         (source === 'given' || source === 'statement') &&
         isMeasured(aggregate, i) &&
-        stored.sums[i]!.length !== lengthText(length)
+        stored.sums[i]!.length !== boundText(bound)
       )
         return false;
       if (within !== undefined && isShownDirectly(aggregate, i)) return Z95 * deviations[i]! <= within * 1.001;
@@ -111,9 +111,9 @@ export const storedAnswers = async (
 export const storedHistograms = async (
   tasks: readonly StoredTask[],
   keys: ReadonlySet<string>,
-  accepts: (key: string, histogram: LengthHistogram) => boolean,
-): Promise<Map<string, LengthHistogram>> => {
-  const found = new Map<string, LengthHistogram>();
+  accepts: (key: string, histogram: NormHistogram) => boolean,
+): Promise<Map<string, NormHistogram>> => {
+  const found = new Map<string, NormHistogram>();
   const isMissing = (key: string): boolean => keys.has(key) && !found.has(key);
   for (const { plan, open } of tasks) {
     if (found.size === keys.size) break;

@@ -16,7 +16,7 @@ export interface TaskRequest {
 }
 
 /** The opened result of a Task. */
-export interface Release extends Pick<TaskRequest, 'plan' | 'epsilon'> {
+export interface ReleasedTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
   readonly task: string;
   readonly createdAt: Date;
   readonly vaults: number;
@@ -42,12 +42,12 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
    * Waits if the Task is still running. Undefined if its result is invalid, of other Vaults, or of
    * fewer than the quorum. Throws ScsError if it is out of reach.
    */
-  readonly open: () => Promise<Release | undefined>;
+  readonly open: () => Promise<ReleasedTask | undefined>;
 }
 
 export interface TaskRunner {
   /** The submitter's earlier Tasks under the same catalogue and minimum, newest first. */
   stored(): Promise<readonly StoredTask[]>;
   /** Submits the Task, waits for it and opens its result. Throws ScsError. */
-  run(request: TaskRequest): Promise<Release>;
+  run(request: TaskRequest): Promise<ReleasedTask>;
 }

@@ -6,7 +6,14 @@ import type { ExpectedError, Explanation } from '../../api.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { plannedRequests, type Preparation } from '../asking/ask.ts';
 import { forecast, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
-import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, populationOf, type Outlook } from '../asking/outlook.ts';
+import {
+  costOf,
+  leftOutWarnings,
+  obstacleTo,
+  percentOfEpoch,
+  populationOf,
+  type QuoteContext,
+} from '../asking/quote-context.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
 import { formatRoughly } from './values.ts';
@@ -39,23 +46,23 @@ const statementLines = ({ statement, cells, storedIn, columns, warnings }: State
 
 const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
 
-const forecastLines = (preparation: Preparation, outlook: Outlook): string[] =>
-  forecast(preparation, populationOf(outlook)).flatMap(statementLines);
+const forecastLines = (preparation: Preparation, quoteContext: QuoteContext): string[] =>
+  forecast(preparation, populationOf(quoteContext)).flatMap(statementLines);
 
 const tasksText = ({ bounds, budgets }: Preparation): string => {
   if (budgets.length === 0) return 'none: every answer is stored';
   return bounds ? '2: a small one finds the bounds, and one answers' : '1';
 };
 
-export const explainLines = (preparation: Preparation, outlook: Outlook): string[] => {
+export const explainLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
   const requests = plannedRequests(preparation);
-  const { price, rho, privacyLoss } = costOf(requests, outlook);
-  const { availability, vaults, quorum, noiseShares, setting, leftRho } = outlook;
-  const isOpen = preparation.wish.within !== undefined && preparation.bounds !== undefined;
+  const { price, rho, privacyLoss } = costOf(requests, quoteContext);
+  const { availability, vaults, quorum, noiseShares, setting, leftRho } = quoteContext;
+  const isOpen = preparation.budgetRequest.within !== undefined && preparation.bounds !== undefined;
   const names = availability
     ? listed(vaults.map(({ vault }) => vault))
     : `no cluster shows them, so ${vaults.length} of the largest size are assumed`;
-  const obstacle = obstacleTo(requests, outlook);
+  const obstacle = obstacleTo(requests, quoteContext);
   const { join } = preparation.report;
   return [
     ...(preparation.report.today ? [line('current_date', preparation.report.today)] : []),
@@ -65,40 +72,40 @@ export const explainLines = (preparation: Preparation, outlook: Outlook): string
     line('price', `${availability && !isOpen ? '' : 'at most '}${formatSym(price)} SYM`),
     line(
       'budget',
-      `${isOpen ? 'at most ' : ''}${percentOfEpoch(rho, outlook)} of what an epoch allows (rho ${rho} in each Vault)${availability ? `; ${percentOfEpoch(leftRho, outlook)} is left` : ''}`,
+      `${isOpen ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of what an epoch allows (rho ${rho} in each Vault)${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
     ),
     ...(noiseShares ? [line('shared noise', noiseSharesText(noiseShares, vaults.length))] : []),
     line('privacy loss', personLossText(privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
-    ...leftOutWarnings(outlook).map((warning) => line('warning', warning)),
+    ...leftOutWarnings(quoteContext).map((warning) => line('warning', warning)),
     ...(obstacle ? [line('warning', obstacle.message)] : []),
-    ...forecastLines(preparation, outlook),
+    ...forecastLines(preparation, quoteContext),
   ];
 };
 
 /** For `resolve`, whose own lines are about one Task. */
-export const manifestLines = (preparation: Preparation, outlook: Outlook): string[] => {
-  const { price } = costOf(plannedRequests(preparation), outlook);
+export const manifestLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
+  const { price } = costOf(plannedRequests(preparation), quoteContext);
   const both = preparation.bounds
-    ? `; both cost ${outlook.availability ? '' : 'at most '}${formatSym(price)} SYM and share the epsilon`
+    ? `; both cost ${quoteContext.availability ? '' : 'at most '}${formatSym(price)} SYM and share the epsilon`
     : '';
-  return [line('Tasks', `${tasksText(preparation)}${both}`), ...forecastLines(preparation, outlook)];
+  return [line('Tasks', `${tasksText(preparation)}${both}`), ...forecastLines(preparation, quoteContext)];
 };
 
-export const explainJson = (preparation: Preparation, outlook: Outlook): Explanation => {
+export const explainJson = (preparation: Preparation, quoteContext: QuoteContext): Explanation => {
   const requests = plannedRequests(preparation);
-  const { price, rho, privacyLoss } = costOf(requests, outlook);
-  const obstacle = obstacleTo(requests, outlook);
+  const { price, rho, privacyLoss } = costOf(requests, quoteContext);
+  const obstacle = obstacleTo(requests, quoteContext);
   return {
     tasks: requests.map(({ purpose, epsilon }) => ({ purpose, epsilon: formatEpsilon(epsilon) })),
-    vaults: outlook.availability?.able.map(({ vault }) => vault) ?? null,
-    quorum: outlook.quorum,
+    vaults: quoteContext.availability?.able.map(({ vault }) => vault) ?? null,
+    quorum: quoteContext.quorum,
     price: formatSym(price),
-    budget: { rho, epochRho: outlook.epochRho, leftRho: outlook.leftRho },
+    budget: { rho, epochRho: quoteContext.epochRho, leftRho: quoteContext.leftRho },
     privacyLoss,
-    threshold: outlook.setting.threshold,
+    threshold: quoteContext.setting.threshold,
     warnings: obstacle ? [obstacle.message] : [],
-    statements: forecast(preparation, populationOf(outlook)).map(({ statement, ...rest }) => ({
+    statements: forecast(preparation, populationOf(quoteContext)).map(({ statement, ...rest }) => ({
       title: statement.title,
       sql: statement.text,
       ...rest,
@@ -109,9 +116,9 @@ export const explainJson = (preparation: Preparation, outlook: Outlook): Explana
 /** A quote's obstacle may also be the session's cap. */
 export const explanationOf = (quote: {
   preparation: Preparation;
-  outlook: Outlook;
+  quoteContext: QuoteContext;
   obstacle: Error | undefined;
 }): Explanation => ({
-  ...explainJson(quote.preparation, quote.outlook),
+  ...explainJson(quote.preparation, quote.quoteContext),
   warnings: quote.obstacle ? [quote.obstacle.message] : [],
 });

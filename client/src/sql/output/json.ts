@@ -35,7 +35,7 @@ const statementJson = (answered: AnsweredStatement): Statement => {
     scaledDown: scaledDown ? { value: scaledDown.value, ...scaledDown.interval } : null,
     ...(clipped && { clipped: { value: clipped.value, ...clipped.interval } }),
     bounds: statement.aggregates.flatMap(({ sums }, i) =>
-      sums.map(({ label }, j) => ({ sum: label, bound: answers[i]!.lengths[j]! })),
+      sums.map(({ label }, j) => ({ sum: label, bound: answers[i]!.bounds[j]! })),
     ),
     tasks: releasesOf([answered]).map(({ task }) => task),
     notes: statementNotes(answered),

@@ -6,13 +6,13 @@ import { personLossText } from '@scs/protocol/privacy';
 import type { People } from '../answer/result.ts';
 import type { AnsweredStatement, ReportAnswer } from '../asking/ask.ts';
 import { guessedAmong } from '../asking/budget.ts';
-import type { Release } from '../asking/runner.ts';
+import type { ReleasedTask } from '../asking/runner.ts';
 import type { PlannedStatement } from '../planner/model.ts';
 import { formatNumber } from './values.ts';
 
 const MAX_NAMED_CELLS = 6;
 
-export const releasesOf = (statements: readonly AnsweredStatement[]): Release[] => [
+export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTask[] => [
   ...new Map(
     statements.flatMap(({ answers }) => answers.map(({ release }) => [release.task, release] as const)),
   ).values(),
@@ -42,16 +42,16 @@ const scalingNote = ({ result: { scaledDown } }: AnsweredStatement): string[] =>
 
 /** Such as "the latest 16 events of retail.purchase". Undefined if rows have room for all. */
 export const carriedText = ({ aggregates }: PlannedStatement): string | undefined => {
-  const carries = aggregates.flatMap(({ clipped }) => clipped?.carries ?? []);
+  const partials = aggregates.flatMap(({ clipped }) => clipped?.partials ?? []);
   const parts = new Set(
-    carries.map(({ domain, limit }) => `${limit} ${limit === 1 ? 'event' : 'events'} of ${domain}`),
+    partials.map(({ domain, limit }) => `${limit} ${limit === 1 ? 'event' : 'events'} of ${domain}`),
   );
   return parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
 };
 
 const clippingNote = ({ statement, result: { clipped } }: AnsweredStatement): string[] => {
   if (!clipped) return [];
-  const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.carries ?? [])[0]!;
+  const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
   const more =
     limit < MAX_CARRIED_GROUPS ? `, or write ${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})` : '';
   const advice = clipped.interval.low > 0 ? ` Narrow WHERE${more}.` : '';
@@ -61,7 +61,7 @@ const clippingNote = ({ statement, result: { clipped } }: AnsweredStatement): st
 };
 
 /** The name in SQL of the identifier by which the result's people were matched, if they were. */
-export const matchedBy = ({ plan }: Pick<Release, 'plan'>): string | undefined =>
+export const matchedBy = ({ plan }: Pick<ReleasedTask, 'plan'>): string | undefined =>
   isJoin(plan) ? identifierName(plan.identifier) : undefined;
 
 const matchingNote = ({ answers: [first], result: { suppressed, cells } }: AnsweredStatement): string[] => {
@@ -90,7 +90,7 @@ export const guessedWarning = (guessed: readonly string[]): string[] =>
     : [];
 
 const guessedIn = ({ statement, answers }: AnsweredStatement): string[] =>
-  statement.aggregates.flatMap((aggregate, i) => guessedAmong(aggregate, answers[i]!.lengths));
+  statement.aggregates.flatMap((aggregate, i) => guessedAmong(aggregate, answers[i]!.bounds));
 
 /** A reader must see these before any number. */
 export const warningsOf = ({ statements }: ReportAnswer): string[] => [
@@ -107,7 +107,7 @@ const AGES = [
   ['second', 1],
 ] as const;
 
-export const ageSeconds = ({ createdAt }: Release, now: Date): number =>
+export const ageSeconds = ({ createdAt }: ReleasedTask, now: Date): number =>
   Math.max(0, Math.round((now.getTime() - createdAt.getTime()) / 1000));
 
 const ageText = (seconds: number): string => {
@@ -115,7 +115,7 @@ const ageText = (seconds: number): string => {
   return `${Math.floor(seconds / size)} ${unit}${seconds === 1 ? '' : 's'}`;
 };
 
-export const isStored = ({ paid }: ReportAnswer, { task }: Release): boolean =>
+export const isStored = ({ paid }: ReportAnswer, { task }: ReleasedTask): boolean =>
   !paid.some((release) => release.task === task);
 
 /** One line for each Task behind the answer. */

@@ -4,9 +4,9 @@ import { bandSubjects } from '@scs/protocol/rules';
 import type { Table, TableColumn } from '@scs/protocol/sql';
 import type { Table as PlainTable } from '../../api.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
-import { quoteLiteral } from '../planner/ast.ts';
 import { tableLines } from './text.ts';
 import { formatNumber } from './values.ts';
+import { quoteLiteral } from '../names.ts';
 
 export interface ShownTable {
   readonly table: Table;

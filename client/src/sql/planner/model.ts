@@ -3,8 +3,8 @@ import type { Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
 import type { SqlSource } from './refusal.ts';
-import type { RelationTree } from './relation.ts';
-import type { SqlType } from './values/value.ts';
+import type { RelationTree } from './algebra/relation.ts';
+import type { SqlType } from './algebra/value.ts';
 
 /** One vector over the cells that gets noise of its own. */
 export interface PrivateSum {
@@ -17,7 +17,7 @@ export interface PrivateSum {
    */
   readonly scale: 'count' | 'integer' | 'decimal' | 'square';
   /** No person's vector can be longer. Infinite if the statement gives no limit. */
-  readonly maxLength: number;
+  readonly maxNorm: number;
   /** One person can move the sum by this many lengths. It is above 1 only in a join. */
   readonly sensitivity: number;
   /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
@@ -66,7 +66,7 @@ export interface Grouping {
     | {
         /** It has a row for each such person. */
         readonly relation: RelationTree;
-        readonly carries: readonly { readonly domain: string; readonly limit: number }[];
+        readonly partials: readonly { readonly domain: string; readonly limit: number }[];
       }
     | undefined;
 }
@@ -110,7 +110,7 @@ export interface OutputColumn {
   readonly key?: { readonly block: Block; readonly index: number } | undefined;
 }
 
-export interface Rest {
+export interface PostProcessing {
   readonly sql: string;
   /** The same with NULL for each noised divisor that is not positive, if it has such divisors. */
   readonly positiveSql: string | undefined;
@@ -123,9 +123,9 @@ export interface PlannedStatement {
   readonly aggregates: readonly PrivateAggregate[];
   readonly columns: readonly OutputColumn[];
   /** The public rest as SQL. Parameter n holds the cells of block n as JSON. */
-  readonly rest: Rest;
+  readonly postProcessing: PostProcessing;
   /** The same without its last LIMIT and OFFSET, to find a row again under other noise. */
-  readonly unlimitedRest: Rest;
+  readonly unlimitedPostProcessing: PostProcessing;
   /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses anew. */
   readonly aggregatesChosenRows: boolean;
 }

@@ -1,6 +1,6 @@
 /** Why a statement can't be asked, and where in the text the cause lies. */
 import { ScsError } from '../../errors.ts';
-import { locationOf } from './ast.ts';
+import { locationOf } from '../syntax-tree.ts';
 
 export type RefusalCode =
   | 'SqlInvalid'

@@ -12,7 +12,7 @@ import {
   unitsOf,
   type Circuit,
   type Gate,
-  type LengthsStatement,
+  type NormsStatement,
   type ResolvedJoin,
   type SumsStatement,
 } from '@scs/protocol/sql';
@@ -126,7 +126,7 @@ const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offset
   }
 };
 
-const tallyLengths = ({ histograms }: LengthsStatement, { steps, vectors, offsets, person }: Tallied): void => {
+const tallyNorms = ({ histograms }: NormsStatement, { steps, vectors, offsets, person }: Tallied): void => {
   for (const [h, { edges }] of histograms.entries()) {
     const length = steps.value('root', steps.squaredLength(vectors[h]!));
     const bounds = [0, ...edges.map((edge) => Number(parseDecimal(edge)) / Number(DECIMAL_ONE))];
@@ -176,7 +176,7 @@ export const programOf = (plan: ResolvedJoin, circuit: Circuit): Program => {
     const offsets = outputVectors(plan).flatMap((vector) => (vector.statement === index ? [vector.offset] : []));
     const tallied = { steps, vectors: vectors.map((gates) => gates.map((gate) => values[gate]!)), offsets, person };
     if (statement.kind === 'sums') tallySums(statement, tallied);
-    else tallyLengths(statement, tallied);
+    else tallyNorms(statement, tallied);
     if (clipped !== undefined) steps.tally(offsets.at(-1)!, values[clipped]!, person);
   }
   return { outputs, ...allocated(steps) };

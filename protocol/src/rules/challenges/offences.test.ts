@@ -12,7 +12,7 @@ import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { offenceReportFor } from './offences.ts';
 
-type Release = Extract<Command, { type: 'slice.release' }>;
+type ReleaseCommand = Extract<Command, { type: 'slice.release' }>;
 type Aggregate = Extract<Command, { type: 'aggregate.evidence' }>;
 const VAULT = 'alder/shoppers';
 
@@ -29,9 +29,9 @@ const scene = () => {
 const released = (
   world: World,
   uid: string,
-  change: Partial<Release['receipt']> = {},
+  change: Partial<ReleaseCommand['receipt']> = {},
   seed = vaultKey(VAULT).seed,
-): Release => {
+): ReleaseCommand => {
   const honest = releaseCommand(world, world.task(uid), VAULT, 99n);
   const receipt = { ...honest.receipt, ...change };
   return { ...honest, receipt, signature: signStatement(seed, 'slice.release', world.genesisDigest, receipt) };

@@ -24,7 +24,7 @@ import { addPoints } from '../../task/masked-sums/curve.ts';
 import { approvePenalty, beginChallenge, moveChallenge } from './lifecycle.ts';
 import { has } from '../common/versions.ts';
 
-type Report = Extract<Command, { type: 'offence.report' }>;
+type OffenceReportCommand = Extract<Command, { type: 'offence.report' }>;
 /** The challenger's address when there is none, so that nobody gets a share of the penalty. */
 const NOBODY = `0x${'0'.repeat(64)}`;
 
@@ -146,7 +146,7 @@ const challengeByMasters = (
  * Applies `offence.report`. Each case gets one `invalid_evidence` penalty, however often it is
  * reported.
  */
-export const reportOffence = (draft: Draft, { proof }: Report, ctx: RuleContext): Fault | undefined => {
+export const reportOffence = (draft: Draft, { proof }: OffenceReportCommand, ctx: RuleContext): Fault | undefined => {
   const found = proven(draft, proof, ctx);
   if ('code' in found) return found;
   const { offender, name } = found;
@@ -164,7 +164,7 @@ export const reportOffence = (draft: Draft, { proof }: Report, ctx: RuleContext)
 };
 
 /** Returns the offence report that a refused command may justify. `reportOffence` checks it. */
-export const offenceReportFor = (command: Command): Report | undefined => {
+export const offenceReportFor = (command: Command): OffenceReportCommand | undefined => {
   if (command.type === 'slice.release')
     return {
       type: 'offence.report',

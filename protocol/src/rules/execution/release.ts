@@ -26,7 +26,7 @@ import { withNewSet } from './mask-set.ts';
 import { settleOdometers, useOf } from '../budget/odometer.ts';
 import { withTimeToAggregate } from './slice-window.ts';
 
-type Release = Extract<Command, { type: 'slice.release' }>;
+type ReleaseCommand = Extract<Command, { type: 'slice.release' }>;
 
 /** Rebuilds the statement that `part.release.signature` covers, if the part was released. */
 export const releaseStatementOf = (task: TaskRecord, part: VaultPart): ReleaseStatement | undefined => {
@@ -60,13 +60,13 @@ const releaseStatementFault = (
     : fault('ReservationMismatch', `${part.vault} commits more than it reserved`);
 };
 
-const releasedPart = (part: ReservedPart, { receipt, signature }: Release, height: bigint): ReleasedPart => {
+const releasedPart = (part: ReservedPart, { receipt, signature }: ReleaseCommand, height: bigint): ReleasedPart => {
   const { evidence, outputCommitment, committedMicroRho: microRho, journal } = receipt;
   return { ...part, state: 'released', release: { evidence, outputCommitment, microRho, journal, signature, height } };
 };
 
 /** The evidence of a wide task would not fit into one command, so each release brings its own. */
-const evidenceFault = (task: TaskRecord, part: ReleasedPart, { evidence }: Release, ctx: RuleContext) =>
+const evidenceFault = (task: TaskRecord, part: ReleasedPart, { evidence }: ReleaseCommand, ctx: RuleContext) =>
   task.wide
     ? sliceFault(task, part, evidence, ctx)
     : evidence && fault('EvidenceInvalid', `the evidence of ${part.vault} belongs into the aggregate`);
@@ -85,7 +85,7 @@ export const fixSurvivors = (draft: Draft, task: DispatchedTask, ctx: RuleContex
   return withNewSet(fixed, ctx);
 };
 
-export const releaseSlice = (draft: Draft, command: Release, ctx: RuleContext): Fault | undefined => {
+export const releaseSlice = (draft: Draft, command: ReleaseCommand, ctx: RuleContext): Fault | undefined => {
   const { receipt, signature } = command;
   const task = draft.get('task', receipt.task);
   if (!task) return fault('TaskUnknown', `there is no task ${receipt.task}`);

@@ -16,7 +16,7 @@ import { canSpare, maskingMs, otherSetFault, withNewSet } from './mask-set.ts';
 import { listedFor } from '../resolution/width.ts';
 import { fixSurvivors } from './release.ts';
 
-type Report = Extract<Command, { type: 'set.report' }>;
+type SetReportCommand = Extract<Command, { type: 'set.report' }>;
 type Finding = SetReport['finding'];
 type Drop = Extract<Finding, { kind: 'drop' }>;
 
@@ -59,7 +59,11 @@ const drop = (draft: Draft, task: DispatchedTask, { code, vaults }: Drop, ctx: R
   return endTask(draft, { ...task, parts }, 'rejected', { code: 'EvidenceInvalid', problem }, ctx);
 };
 
-export const reportOnSet = (draft: Draft, { statement, signature }: Report, ctx: RuleContext): Fault | undefined => {
+export const reportOnSet = (
+  draft: Draft,
+  { statement, signature }: SetReportCommand,
+  ctx: RuleContext,
+): Fault | undefined => {
   const task = draft.get('task', statement.task);
   if (!task) return fault('TaskUnknown', `there is no task ${statement.task}`);
   const { maskSet: set, aggregatorEnclave: enclave } = task;

@@ -30,7 +30,7 @@ import { PlanError, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
 import type { Table } from '../tables.ts';
 import { nodesIn } from './parts.ts';
-import { joinerInputsOf, type JoinerRelation, type JoinPlan, type ResolvedJoin, type Side } from './plan.ts';
+import { joinerInputsOf, type JoinerRelation, type JoinPlan, type ResolvedJoin, type SidePlan } from './plan.ts';
 import { MAX_ROW_FIELDS } from './row.ts';
 
 type Columns = Pick<Table, 'name' | 'columns'>;
@@ -42,7 +42,11 @@ const hasFractions = (path: PlanPath): PlanError =>
     path,
   );
 
-const checkCarries = ({ relations, carries }: Side, checked: readonly CheckedRelation[], path: PlanPath): void => {
+const checkPartialAggregates = (
+  { relations, carries }: SidePlan,
+  checked: readonly CheckedRelation[],
+  path: PlanPath,
+): void => {
   let fields = 0;
   for (const [i, { input, limit }] of carries.entries()) {
     const [relation, at] = [relations[input]!, [...path, 'relations', input]];
@@ -167,7 +171,7 @@ export const resolveJoin = (
   const size = { nodes: 0, steps: 0 };
   const ofSides = plan.sides.map((side, index) => {
     const checked = checkRelations(side.relations, tables[index]!, size, ['sides', index]);
-    checkCarries(side, checked, ['sides', index]);
+    checkPartialAggregates(side, checked, ['sides', index]);
     return checked;
   });
   const relations = checkJoinerRelations(plan, ofSides, size);

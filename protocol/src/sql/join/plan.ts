@@ -16,7 +16,7 @@ import { Expression, MAX_COLUMNS, MAX_RELATIONS, MAX_STATEMENTS, Relation, State
 import { ColumnSource } from '../sources.ts';
 
 export const MAX_JOINED_VAULTS = 8;
-export const MAX_CARRIES = 16;
+export const MAX_PARTIAL_AGGREGATES = 16;
 export const MAX_CARRIED_GROUPS = 128;
 
 const name = z.string().min(1).max(256);
@@ -35,16 +35,16 @@ const [, filter, project, aggregate] = Relation.options;
  * No column is a key or a decimal, and `countDistinct` counts a key, which no two subjects share.
  * Counts saturate at 10^9, and other integers at plus or minus 10^12.
  */
-export const Carry = z.strictObject({ input: index, limit: z.int().min(1).max(MAX_CARRIED_GROUPS) });
-export type Carry = z.infer<typeof Carry>;
+export const PartialAggregate = z.strictObject({ input: index, limit: z.int().min(1).max(MAX_CARRIED_GROUPS) });
+export type PartialAggregate = z.infer<typeof PartialAggregate>;
 
 /** One table. Each Vault of the task belongs to one side, and a side may have several Vaults. */
-export const Side = z.strictObject({
+export const SidePlan = z.strictObject({
   domain: z.string().min(1).max(100),
   relations: z.array(Relation).min(1).max(MAX_RELATIONS),
-  carries: z.array(Carry).min(1).max(MAX_CARRIES),
+  carries: z.array(PartialAggregate).min(1).max(MAX_PARTIAL_AGGREGATES),
 });
-export type Side = z.infer<typeof Side>;
+export type SidePlan = z.infer<typeof SidePlan>;
 
 export const JoinerRelation = z.discriminatedUnion('op', [
   /**
@@ -90,7 +90,7 @@ export const JoinPlan = z.strictObject({
   /** The canonical attribute by which people are matched, such as person.email. */
   identifier: z.string().min(1).max(100),
   /** Their domains differ. */
-  sides: z.array(Side).min(1).max(MAX_JOINED_VAULTS),
+  sides: z.array(SidePlan).min(1).max(MAX_JOINED_VAULTS),
   relations: z.array(JoinerRelation).min(1).max(MAX_RELATIONS),
   statements: z.array(Statement).min(1).max(MAX_STATEMENTS),
 });
@@ -100,13 +100,15 @@ export type JoinPlan = z.infer<typeof JoinPlan>;
 export const ResolvedJoin = JoinPlan.extend({
   sides: z
     .array(
-      Side.extend({
+      SidePlan.extend({
         sources: z.array(ColumnSource).max(2000),
         /** Each has its aggregate's columns: the keys, and then the aggregates. */
         carries: z
-          .array(Carry.extend({ columns: z.array(z.strictObject({ name, type: z.enum(valueTypes) })).max(72) }))
+          .array(
+            PartialAggregate.extend({ columns: z.array(z.strictObject({ name, type: z.enum(valueTypes) })).max(72) }),
+          )
           .min(1)
-          .max(MAX_CARRIES),
+          .max(MAX_PARTIAL_AGGREGATES),
       }),
     )
     .min(1)

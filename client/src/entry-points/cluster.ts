@@ -1,0 +1,34 @@
+/** Reads the group: its cluster, genesis, masters, rules in force and chain. */
+export { describeAccountEvent, formatChainTime, type AccountEvent } from '../chain/account-events.ts';
+export {
+  Ledger,
+  parseChainInteger,
+  type CallOutcome,
+  type ContractCall,
+  type LedgerPoint,
+  type SettledBatch,
+} from '../chain/ledger.ts';
+export { findGenesis, loadGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
+export { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
+export { certifiedPolicy } from '../governance/policy.ts';
+export { describeCause } from '../kube/api-errors.ts';
+export { apiCaller, connect, MAX_TASKS, taskName, type KubeAccess } from '../kube/client.ts';
+export { requestClusterObject } from '../kube/cluster-object.ts';
+export { kubeConfig, type Kubeconfig } from '../kube/kubeconfig.ts';
+export { leafOf, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
+export { hasClusterOption, hasGenesisOption, isOffline, tryCluster, tryFindGenesis } from '../kube/optional-cluster.ts';
+export { generationOf, withCurrentMasters, withMastersOf } from '../masters/current-masters.ts';
+export {
+  appendCompletedRecovery,
+  cancelCall,
+  certificateOfLine,
+  claimLines,
+  newClaim,
+  openCall,
+  readLink,
+  recoveryStatus,
+  requireSameStatus,
+  signLink,
+  writeLink,
+  type NewMaster,
+} from '../masters/recovery.ts';

@@ -1,0 +1,8 @@
+/** Plans SQL against a catalogue. It needs no cluster. */
+export { findTable } from '../sql/find-table.ts';
+export { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';
+export type { PlannedStatement, Report } from '../sql/planner/model.ts';
+export { todayOf } from '../sql/planner/parse/today.ts';
+export { takeChoices, withChoices, type TableChoices } from '../sql/planner/parse/vault-choice.ts';
+export { planReport } from '../sql/planner/plan-report.ts';
+export { Refusal, SqlError, type RefusalCode, type SqlSource } from '../sql/planner/refusal.ts';

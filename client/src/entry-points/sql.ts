@@ -1,0 +1,57 @@
+/** Quotes and asks a planned report, and prints its answer. */
+export { Session, type Quote, type QuoteOptions } from '../session.ts';
+export type { AggregateAnswer } from '../sql/answer/cells.ts';
+export { Z95 } from '../sql/answer/gaussian.ts';
+export {
+  isNumberColumn,
+  statementResult,
+  type ResultColumn,
+  type ResultValue,
+  type StatementResult,
+} from '../sql/answer/result.ts';
+export {
+  findBounds,
+  guessedSums,
+  plannedRequests,
+  prepare,
+  requestFor,
+  rhoFor,
+  type AnsweredStatement,
+  type AnswerStatements,
+  type Preparation,
+  type ReportAnswer,
+} from '../sql/asking/ask.ts';
+export { agreedChoice, DEFAULT_BUDGET_PERCENT, vaultsOption } from '../sql/asking/budget-request.ts';
+export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
+export { forecast } from '../sql/asking/forecast.ts';
+export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
+export {
+  costOf,
+  domainObject,
+  leftOutWarnings,
+  obstacleTo,
+  percentOfEpoch,
+  populationOf,
+  type QuoteContext,
+  type Terms,
+} from '../sql/asking/quote-context.ts';
+export { histogramsIn } from '../sql/asking/reuse.ts';
+export type { ReleasedTask, TaskRunner } from '../sql/asking/runner.ts';
+export { answerCsv } from '../sql/output/csv.ts';
+export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
+export { answerJson } from '../sql/output/json.ts';
+export { guessedWarning, releasesOf, statementNotes, taskNotes, warningsOf } from '../sql/output/notes.ts';
+export {
+  describeLines,
+  granularityText,
+  KEY_USE,
+  shownTable,
+  SQL_TYPES,
+  tableJson,
+  tablesLines,
+  type ShownTable,
+} from '../sql/output/tables.ts';
+export { answerLines, tableLines } from '../sql/output/text.ts';
+export { figuresOf, formatNumber, formatRoughly, isMostlyNoise, plainText, typeName } from '../sql/output/values.ts';
+export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
+export { answerOfTask, foundBoundsOnly, reportOf } from '../sql/task-answer.ts';

@@ -1,0 +1,41 @@
+/** Signs a Task, and opens, saves and verifies its result. */
+export { factsOf, type ResultFacts } from '../result/facts.ts';
+export { openProof } from '../result/open-proof.ts';
+export { decodeSavedResult, readProof, readRound, type TaskProof } from '../result/proof.ts';
+export { readSavedResult, saveResult } from '../result/saved-result.ts';
+export {
+  estimateBudget,
+  estimateJson,
+  estimateLines,
+  tightestOdometers,
+  type BudgetEstimate,
+  type PublicOdometer,
+} from '../task/budget-estimate.ts';
+export {
+  asksAllVaults,
+  completeSpec,
+  domainOf,
+  longestDeadline,
+  readManifest,
+  signTask,
+  vaultsByGenesis,
+  withChoiceParsed,
+  withQuorum,
+} from '../task/sign-task.ts';
+export {
+  availabilityOf,
+  availabilityWarnings,
+  checkQuorum,
+  expectedShares,
+  mostVaults,
+  ownProgram,
+  PROGRAM_WARNING,
+  quorumOfAll,
+  VERSION_WARNING,
+  type VaultAvailability,
+  type VaultRequirements,
+} from '../task/vault-availability.ts';
+export { failedChecks, passedChecks, type ProofCheck } from '../verify/check.ts';
+export { missingCommitProblem, SOURCE, type AttestedBuild } from '../verify/source.ts';
+export { tryDecodeTaskRecord } from '../verify/task-record.ts';
+export { verifyProof } from '../verify/verify-proof.ts';

@@ -1,0 +1,172 @@
+/** Chooses the Vaults of a join from their public offers, and says why a join can't run. */
+import type { Policy } from '@scs/protocol/governance';
+import { largestVaults, matchingRefusal, matchingVaults, type VaultChoice } from '@scs/protocol/resources';
+import { MAX_JOINED_VAULTS, type JoinMember, type Table } from '@scs/protocol/sql';
+import { missingText } from '@scs/protocol/task';
+import { ScsError, UsageError } from '../../errors.ts';
+import type { KubeAccess } from '../../kube/client.ts';
+import type { PublishedSlot } from '../../kube/objects.ts';
+import { availabilityOf } from '../../task/vault-availability.ts';
+import type { Report, ReportJoin } from '../planner/model.ts';
+import { onlyNames } from '../planner/parse/vault-choice.ts';
+import { domainObject, quoteContextOf, type QuoteContext, type Terms } from './quote-context.ts';
+
+interface ChosenTable {
+  readonly table: Table;
+  readonly choice: VaultChoice | undefined;
+}
+
+interface Offering extends ChosenTable {
+  readonly slots: readonly PublishedSlot[];
+}
+
+const chooseAdvice = ({ name }: Table): string =>
+  `Choose them in FROM, as in ${name}(vaults => 'alder/main, birch/main').`;
+
+const sidesOf = ({ sides }: ReportJoin, { vaults, joined }: Terms): ChosenTable[] => {
+  if (vaults && sides.length > 1)
+    throw new UsageError(
+      `Each table of a join has its own Vaults, so leave out --vaults. ${chooseAdvice(sides[0]!.table)}`,
+    );
+  return sides.map(({ table, vaults: inText }) => {
+    const names = joined?.filter(({ domain }) => domain === table.name).map(({ vault }) => vault);
+    if (names?.length === 0)
+      throw new UsageError(`spec.join names no Vault for ${table.name}. Add one, or leave it out.`);
+    return { table, choice: names ? { names } : (inText ?? vaults) };
+  });
+};
+
+const refusalOf = ({ vault, matching }: PublishedSlot, identifier: string, others: readonly PublishedSlot[]) =>
+  matchingRefusal(matching, { vault, identifier, vaults: others.map((other) => other.vault) });
+
+/** The Vaults that fit the choice and take such a task. One that is named must. */
+const takingSlots = ({ table, choice, slots }: Offering, { usage, submitter }: Terms): PublishedSlot[] => {
+  const { largest: _, ...fitting } = choice ?? {};
+  const asking = { class: 'query' as const, usage, submitter, choice: fitting, vault: undefined, program: undefined };
+  const { able, unable } = availabilityOf(asking, [slots])!;
+  if (able.length === 0 || (onlyNames(choice) && unable.length > 0))
+    throw new ScsError(
+      'QuorumUnreachable',
+      `A join needs the Vaults of ${table.name}, and these don't take it: ${missingText(unable)}. Check --usage, and see kubectl symphony describe ${table.name}.`,
+    );
+  return slots.filter(({ vault }) => able.some((one) => one.vault === vault));
+};
+
+/**
+ * A table whose Vaults are not named gets those that have a partner in each other table. Throws
+ * ScsError if any two of them then don't agree.
+ */
+const agreeingVaults = (identifier: string, sides: readonly Offering[], terms: Terms): PublishedSlot[][] => {
+  const taking = sides.map((side) => takingSlots(side, terms));
+  const agree = (a: PublishedSlot, b: PublishedSlot): boolean =>
+    a.vault !== b.vault && !refusalOf(a, identifier, [b]) && !refusalOf(b, identifier, [a]);
+  const chosen = sides.map(({ choice }, side) => {
+    const own = taking[side]!;
+    const others = sides.length === 1 ? [own] : taking.toSpliced(side, 1);
+    const partnered = own.filter((slot) => others.every((slots) => slots.some((other) => agree(slot, other))));
+    // Where none has a partner, the refusal of one of them tells what is missing.
+    const offering = own.filter((slot) => !refusalOf(slot, identifier, []));
+    return onlyNames(choice)
+      ? own
+      : largestVaults(
+          choice,
+          [partnered, offering, own].find(({ length }) => length > 0)!,
+        );
+  });
+  const all = chosen.flat();
+  for (const slot of all) {
+    const refusal = refusalOf(slot, identifier, all);
+    if (refusal)
+      throw new ScsError(refusal.code, `${refusal.message}. Or ask other Vaults. ${chooseAdvice(sides.at(-1)!.table)}`);
+  }
+  return chosen;
+};
+
+const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: ReportJoin, { quorum }: Terms): void => {
+  const names = members.map(({ vault }) => vault);
+  const refuse = (problem: string): never => {
+    throw new ScsError('ChoiceFitsNoVault', `${problem} ${chooseAdvice(sides.at(-1)!.table)}`);
+  };
+  const twice = names.find((name, i) => names.indexOf(name) < i);
+  if (twice) refuse(`${twice} serves two tables of this join, and a Vault stands on one side only.`);
+  if (names.length < 2 || names.length > MAX_JOINED_VAULTS)
+    refuse(
+      `A join takes 2 to ${MAX_JOINED_VAULTS} Vaults, and this one has ${names.length}: ${names.slice(0, 12).join(', ')}. Within one Vault, count by subject.`,
+    );
+  const stranger = namedVaults.find((name) => !names.includes(name));
+  if (stranger !== undefined)
+    refuse(`The statement names ${stranger}, and the Vaults of this join are ${names.join(', ')}.`);
+  if (quorum !== undefined && quorum !== names.length)
+    throw new UsageError(
+      `A missing Vault would change the question, so all ${names.length} Vaults of this join must answer. Leave out --quorum, or write "all".`,
+    );
+};
+
+const byVault = (a: { vault: string }, b: { vault: string }): number => (a.vault < b.vault ? -1 : 1);
+
+const joinQuoteContext = async (
+  join: ReportJoin,
+  policy: Policy,
+  terms: Terms,
+  kube: KubeAccess | undefined,
+): Promise<QuoteContext> => {
+  const sides = await Promise.all(
+    sidesOf(join, terms).map(async (side) => ({
+      ...side,
+      slots: (await kube?.vaultSlots(domainObject(side.table))) ?? [],
+    })),
+  );
+  const unserved = sides.filter(({ slots }) => slots.every(({ sizeBand }) => sizeBand === undefined));
+  if (unserved.length > 0 && unserved.length < sides.length)
+    throw new ScsError('QuorumUnreachable', `No Vault serves ${unserved[0]!.table.name}. See kubectl symphony tables.`);
+  const names =
+    unserved.length > 0
+      ? sides.map(({ choice }) => onlyNames(choice))
+      : agreeingVaults(join.identifier.column, sides, terms).map((slots) => slots.map(({ vault }) => vault));
+  const joined = names.every((list) => list !== undefined)
+    ? sides.flatMap(({ table }, i) => names[i]!.map((vault) => ({ vault, domain: table.name }))).toSorted(byVault)
+    : undefined;
+  if (joined) checkMembers(joined, join, terms);
+  const overlapBound = Math.max(...sides.map(({ table }) => table.overlapBound));
+  const quoteContexts = await Promise.all(
+    sides.map(({ table, choice }, i) => {
+      const vaults = names[i] ? { names: [...names[i]] } : choice;
+      return quoteContextOf({ ...table, overlapBound }, policy, { ...terms, vaults, quorum: undefined }, kube);
+    }),
+  );
+  const first = quoteContexts[0]!;
+  const vaults = quoteContexts
+    .flatMap((one) => one.vaults)
+    .toSorted(byVault)
+    .slice(0, MAX_JOINED_VAULTS);
+  const hindered = quoteContexts.flatMap(({ availability }) => availability?.hindered ?? []);
+  const unable = sides.flatMap(({ choice, slots }) =>
+    matchingVaults(choice, slots)
+      .filter(
+        ({ vault, sizeBand }) =>
+          sizeBand !== undefined && !choice?.largest && !joined?.some((one) => one.vault === vault),
+      )
+      .map(({ vault }) => ({ vault, reason: 'does not take part in this join' })),
+  );
+  return {
+    ...first,
+    terms: { ...first.terms, vaults: undefined, joined },
+    availability: first.availability && { ...first.availability, able: vaults, asked: vaults, unable, hindered },
+    joinedTables: sides.map(({ table }) => table),
+    vaults,
+    quorum: vaults.length,
+    // Each Vault of a join adds its whole noise (rule J5).
+    noiseShares: undefined,
+    setting: { ...first.setting, draws: vaults.length },
+    leftRho: Math.min(...quoteContexts.map(({ leftRho }) => leftRho)),
+  };
+};
+
+/** The report must read a table. Throws ScsError. */
+export const reportQuoteContext = (
+  { table, join }: Pick<Report, 'table' | 'join'>,
+  policy: Policy,
+  terms: Terms,
+  kube: KubeAccess | undefined,
+): Promise<QuoteContext> =>
+  join ? joinQuoteContext(join, policy, terms, kube) : quoteContextOf(table!, policy, terms, kube);

@@ -1,0 +1,205 @@
+/** Reads a table's Vaults, the budget that is left, and prices from the policy and the cluster. */
+import { formatSym, rhoOfEpsilon } from '@scs/protocol/core';
+import { overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
+import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
+import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
+import type { VaultChoice } from '@scs/protocol/resources';
+import { bandSubjects, priceOf, vaultLimit } from '@scs/protocol/rules';
+import { circuitOf, isJoin, PlanError, type JoinMember, type Table } from '@scs/protocol/sql';
+import { missingText } from '@scs/protocol/task';
+import type { KubeAccess } from '../../kube/client.ts';
+import { ScsError } from '../../errors.ts';
+import { estimateBudget, tightestOdometers } from '../../task/budget-estimate.ts';
+import {
+  availabilityOf,
+  expectedShares,
+  mostVaults,
+  type AskedVault,
+  type VaultAvailability,
+} from '../../task/vault-availability.ts';
+import { resolvedPlan, sentencesOf } from '../planner/assemble/check-plan.ts';
+import { rhoFor } from './ask.ts';
+import type { Setting } from './budget.ts';
+import type { TaskRequest } from './runner.ts';
+
+/** The terms of a report's Tasks, beside their plans. */
+export interface Terms {
+  readonly usage: Usage;
+  /** The policy's minimum applies where it is larger. */
+  readonly minimum: number;
+  /** Undefined stands for all Vaults of the table. */
+  readonly vaults: VaultChoice | undefined;
+  /** The Vaults of a join, sorted by name, once they are chosen. */
+  readonly joined?: readonly JoinMember[] | undefined;
+  /** Undefined stands for all chosen Vaults that take the Task. */
+  readonly quorum: number | undefined;
+  /** For all Tasks of the report together, in base units of SYM. */
+  readonly maxFee: bigint | undefined;
+  readonly submitter: string | undefined;
+}
+
+export interface QuoteContext {
+  readonly policy: Policy;
+  readonly terms: Terms;
+  /** Undefined where no cluster shows the Vaults. */
+  readonly availability: VaultAvailability | undefined;
+  /** Without a cluster, these are as many and as large as they can be. */
+  readonly vaults: readonly AskedVault[];
+  /** Set for a join. */
+  readonly joinedTables?: readonly Table[];
+  readonly quorum: number;
+  /** Set if the Vaults will share their noise. */
+  readonly noiseShares?: NoiseShares | undefined;
+  readonly setting: Setting;
+  /** The rho that one submitter may spend in a Vault in an epoch. */
+  readonly epochRho: number;
+  /** The rho that a quorum of the Vaults still has for this submitter. */
+  readonly leftRho: number;
+  /** The most rho that one Task may cost. */
+  readonly taskRho: number;
+}
+
+const MILLION = 1_000_000;
+
+/** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
+export const domainObject = ({ name }: Table): string => name.replaceAll('_', '-');
+
+export const quoteContextOf = async (
+  table: Table,
+  policy: Policy,
+  terms: Terms,
+  kube: KubeAccess | undefined,
+): Promise<QuoteContext> => {
+  const { usage, submitter, vaults: choice } = terms;
+  const [places, odometers] = kube
+    ? await Promise.all([kube.vaultSlots(domainObject(table)), kube.odometers(domainObject(table))])
+    : [[]];
+  const availability = availabilityOf(
+    { class: 'query', usage, submitter, choice, vault: undefined, program: undefined },
+    [places],
+  );
+  const largest = { vault: '', sizeBand: policy.fees.query.perSizeBand.length - 1 };
+  const vaults = availability?.able ?? Array.from({ length: mostVaults(choice, table.overlapBound) }, () => largest);
+  const quorum = terms.quorum ?? Math.max(1, vaults.length);
+  const limit = vaultLimit(policy, usage, table.overlapBound);
+  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
+  const rooms = estimateBudget(
+    tightestOdometers([odometers ?? []], usage, { limit, share }, submitter),
+    { usage, microRho: 1n },
+    quorum,
+    submitter,
+  ).vaults;
+  const left = vaults
+    .map(({ vault }) => Number(rooms.find((room) => room.vault === vault)?.left ?? share))
+    .toSorted((a, b) => b - a);
+  const minimum = Math.max(terms.minimum, policy.privacy.minimumResultCardinality);
+  const overlapBound = overlapOf(policy, table.overlapBound);
+  const noiseShares = expectedShares({ overlapBound }, vaults, { quorum, submitter }, policy);
+  return {
+    policy,
+    terms: { ...terms, minimum },
+    availability,
+    vaults,
+    quorum,
+    noiseShares,
+    setting: {
+      draws: noiseDraws({ vaults: Math.max(1, vaults.length), noiseShares }),
+      threshold: minimum * overlapBound,
+    },
+    epochRho: Number(share) / MILLION,
+    leftRho: (left[quorum - 1] ?? 0) / MILLION,
+    taskRho: rhoFor(policy.privacy.maxEpsilonPerTask),
+  };
+};
+
+export interface Cost {
+  /** In base units of SYM. */
+  readonly price: bigint;
+  /** The charge to a person's budget in each Vault. */
+  readonly rho: number;
+  readonly privacyLoss: PrivacyLoss;
+}
+
+export const costOf = (requests: readonly Pick<TaskRequest, 'epsilon'>[], { policy, vaults }: QuoteContext): Cost => {
+  const { leastMicroRhoPerTask: least = 0n, deltaExponent, vaultsPerPerson: overlapBound } = policy.privacy;
+  const microRho = requests
+    .map(({ epsilon }) => rhoOfEpsilon(epsilon))
+    .reduce((sum, rho) => sum + (rho > least ? rho : least), 0n);
+  return {
+    price: requests.reduce((sum, request) => sum + priceOf(policy, vaults, request), 0n),
+    rho: Number(microRho) / MILLION,
+    privacyLoss: privacyLoss({ microRho, vaults: Math.max(1, vaults.length), overlapBound }, deltaExponent),
+  };
+};
+
+/** The most people that the Vaults' size bands allow. */
+export const populationOf = ({ policy, availability }: QuoteContext): number | undefined =>
+  availability?.able.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
+
+export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string =>
+  `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;
+
+/** A join's result is complete without them, so only its quote can name the Vaults it lacks. */
+export const leftOutWarnings = ({ terms, availability }: QuoteContext): string[] =>
+  terms.joined && availability?.unable.length ? [`The answer will lack ${missingText(availability.unable)}.`] : [];
+
+/** The joiner's work grows with the Vaults, which the planner did not know. */
+const joinerObstacle = ({ plan }: TaskRequest, { joinedTables = [], terms }: QuoteContext): ScsError | undefined => {
+  if (!terms.joined) return undefined;
+  try {
+    const resolved = resolvedPlan(plan, joinedTables);
+    if (isJoin(resolved)) circuitOf(resolved, terms.joined);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof PlanError)) throw error;
+    return new ScsError(
+      'SqlTooLarge',
+      `${sentencesOf(error, joinedTables)} This join has ${terms.joined.length} Vaults.`,
+    );
+  }
+};
+
+/**
+ * Why these Tasks would fail. It is asked before the first, so that no bound is paid for in vain.
+ */
+export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: QuoteContext): ScsError | undefined => {
+  const { availability, quorum, vaults, leftRho, terms } = quoteContext;
+  if (requests.length === 0) return undefined;
+  const away = availability?.hindered ?? [];
+  if (terms.joined && away.length > 0)
+    return new ScsError(
+      'QuorumUnreachable',
+      `All Vaults of a join must answer: ${missingText(away)}. Wait, or choose the others with vaults => in FROM.`,
+    );
+  const tooLarge = joinerObstacle(requests.at(-1)!, quoteContext);
+  if (tooLarge) return tooLarge;
+  if (availability && vaults.length - away.length < quorum) {
+    const missing = [...availability.unable, ...away];
+    const answering = vaults.length - away.length;
+    const instead =
+      answering > 0
+        ? `Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`
+        : 'Check --usage, and see kubectl symphony tables.';
+    return new ScsError(
+      'QuorumUnreachable',
+      `${answering} Vaults can answer, and ${quorum} must${missing.length > 0 ? `: ${missingText(missing)}` : ''}. ${instead}`,
+    );
+  }
+  const { rho, price } = costOf(requests, quoteContext);
+  if (rho > leftRho) {
+    const left = Math.floor((1000 * leftRho) / quoteContext.epochRho) / 10;
+    const instead = left > 0 ? `Ask with --budget ${left}% or less, or wait` : 'Wait';
+    return new ScsError(
+      'BudgetExhausted',
+      `This takes ${percentOfEpoch(rho, quoteContext)} of what an epoch allows, and ${left}% is left. ${instead} until budget comes back.`,
+    );
+  }
+  if (terms.maxFee !== undefined && price > terms.maxFee && availability) {
+    const tasks = requests.length > 1 ? ', with the Task that finds the bounds' : '';
+    return new ScsError(
+      'FeeAboveMaximum',
+      `This costs ${formatSym(price)} SYM${tasks}, and the most fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
+    );
+  }
+  return undefined;
+};

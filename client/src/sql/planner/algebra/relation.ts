@@ -1,0 +1,279 @@
+/** The relations of the person's part as a tree, each with what is known about its rows. */
+import type { Aggregate, Expression, JoinerRelation, Relation, Table } from '@scs/protocol/sql';
+import { assuming, valuesOf, type Facts } from './facts.ts';
+import { anyOf, listOf, pointsOf, within, type ValueSet } from './value-set.ts';
+import { and, column, columnsIn, isTrue, keyOf, TRUE, withOrigin, type Value } from './value.ts';
+
+type Operator<R> = R extends unknown ? Omit<R, 'input' | 'left' | 'right' | 'side' | 'carry'> : never;
+
+/** In a join, the column with the name of each row's Vault. */
+export const VAULT = '_vault';
+
+export interface Ordering {
+  readonly value: Expression;
+  readonly descending: boolean;
+  readonly nullsFirst: boolean;
+}
+
+/** The joiner's `pair`, before a join is cut. */
+interface Pairing {
+  readonly op: 'pairing';
+  readonly kind: 'inner' | 'left' | 'first';
+  readonly on: Expression;
+  readonly order: readonly Ordering[];
+  readonly matched: string;
+}
+
+/** The groups that a slice sends to the joiner. */
+export interface PartialAggregate {
+  readonly domain: string;
+  readonly relation: RelationTree;
+  readonly limit: number;
+}
+
+/** Relations as a plan will list them. */
+export interface RelationTree {
+  readonly operator: Operator<Relation | JoinerRelation> | Pairing;
+  readonly inputs: readonly RelationTree[];
+  /** Set for the operator `carried`. */
+  readonly partial?: PartialAggregate;
+}
+
+/** A table as one item of FROM reads it in a join. */
+export interface TableUse {
+  readonly domain: string;
+  /** The Vaults whose rows it has, if it names them. */
+  readonly vaults: readonly string[] | undefined;
+  /** The most groups that a person's row carries, if it says so. */
+  readonly events: number | undefined;
+}
+
+export interface PersonRelation extends RelationTree {
+  readonly inputs: readonly PersonRelation[];
+  readonly columns: readonly string[];
+  readonly facts: Facts;
+  /** If present, a subject has at most one row for each value of these columns. */
+  readonly uniqueBy?: readonly string[] | undefined;
+  /** In a join, the columns that are known to have one value for each person. */
+  readonly fixed?: ReadonlySet<string> | undefined;
+  /** Set for the scan of a join. */
+  readonly use?: TableUse | undefined;
+  /** The number of operators on the longest way to a scan. New columns are named after it. */
+  readonly depth: number;
+}
+
+export interface NamedExpression {
+  readonly name: string;
+  readonly value: Expression;
+}
+
+const factsOf = (columns: readonly (readonly [name: string, set: ValueSet])[]): Facts =>
+  new Map(columns.map(([name, set]) => [keyOf(column(name)), set]));
+
+export const hasOneRowPerSubject = ({ uniqueBy }: PersonRelation): boolean => uniqueBy?.length === 0;
+
+/** Whether a person has one row at most for each value of the keys. */
+export const isPerPerson = ({ uniqueBy, fixed }: PersonRelation, keys: readonly Expression[] = []): boolean =>
+  uniqueBy?.every((name) => fixed?.has(name) || keys.some((key) => key.op === 'column' && key.name === name)) ?? false;
+
+/** In a join, one row for each identifier that any Vault has. */
+export const ANYBODY: PersonRelation = {
+  operator: { op: 'anybody' },
+  inputs: [],
+  columns: [],
+  facts: new Map(),
+  uniqueBy: [],
+  fixed: new Set(),
+  depth: 0,
+};
+
+export const scan = ({ columns }: Table, use?: TableUse): PersonRelation => {
+  const names = [...columns.map(({ name }) => name), ...(use ? [VAULT] : [])];
+  const sets = columns.map(
+    ({ name, type, values, nullable }) =>
+      [name, values ? listOf(type, values, nullable) : anyOf(type, nullable)] as const,
+  );
+  const vaults = use ? [[VAULT, use.vaults ? listOf('text', use.vaults, false) : anyOf('text', false)] as const] : [];
+  const facts = factsOf([...sets, ...vaults]);
+  return {
+    operator: { op: 'scan', columns: names },
+    inputs: [],
+    columns: names,
+    facts,
+    depth: 0,
+    use,
+    fixed: use && new Set(),
+  };
+};
+
+export const filter = (input: PersonRelation, where: Expression): PersonRelation =>
+  isTrue(where)
+    ? input
+    : {
+        ...input,
+        operator: { op: 'filter', where },
+        inputs: [input],
+        facts: assuming(input.facts, where),
+        depth: input.depth + 1,
+      };
+
+export const project = (input: PersonRelation, columns: readonly NamedExpression[]): PersonRelation => {
+  const renamed = input.uniqueBy?.map(
+    (key) => columns.find(({ value }) => value.op === 'column' && value.name === key)?.name,
+  );
+  return {
+    operator: { op: 'project', columns: [...columns] },
+    inputs: [input],
+    columns: columns.map(({ name }) => name),
+    facts: factsOf(columns.map(({ name, value }) => [name, valuesOf(value, input.facts)])),
+    uniqueBy: renamed?.every((name) => name !== undefined) ? renamed : undefined,
+    fixed:
+      input.fixed &&
+      new Set(
+        columns.filter(({ value }) => columnsIn(value).every((name) => input.fixed!.has(name))).map(({ name }) => name),
+      ),
+    depth: input.depth + 1,
+  };
+};
+
+/** Keys of aggregates and joins are names, so other expressions become columns first. */
+export const withColumns = (
+  input: PersonRelation,
+  values: readonly Expression[],
+): { relation: PersonRelation; names: string[] } => {
+  const named = values.map((value, i) => ({
+    name: value.op === 'column' ? value.name : `_key${input.depth}_${i}`,
+    value,
+  }));
+  const names = named.map(({ name }) => name);
+  const added = named.filter(({ value }) => value.op !== 'column');
+  if (added.length === 0) return { relation: input, names };
+  const relation = project(input, [...input.columns.map((name) => ({ name, value: column(name) })), ...added]);
+  return { relation: { ...relation, facts: new Map([...input.facts, ...relation.facts]) }, names };
+};
+
+const aggregateValues = ({ fn, value, filter: where }: Aggregate, facts: Facts): ValueSet => {
+  const set = valuesOf(value ?? TRUE, where ? assuming(facts, where) : facts);
+  const mayBeEmpty = set.nullable || where !== undefined;
+  if (fn === 'min' || fn === 'max') return { ...set, nullable: mayBeEmpty };
+  if (fn === 'sum')
+    return within(anyOf(set.type, mayBeEmpty), set.low >= 0 ? set.low : -Infinity, set.high <= 0 ? set.high : Infinity);
+  return within(
+    anyOf('integer', false),
+    mayBeEmpty ? 0 : 1,
+    (fn === 'countDistinct' ? pointsOf(set)?.length : undefined) ?? Infinity,
+  );
+};
+
+/** GROUP BY subject and the keys. `keys` of the result names them in the same order. */
+export const aggregate = (
+  input: PersonRelation,
+  keyValues: readonly Expression[],
+  aggregates: readonly Aggregate[],
+  location: number | undefined,
+): { relation: PersonRelation; keys: string[] } => {
+  const { relation: keyed, names } = withColumns(input, keyValues);
+  const keys = [...new Set(names)];
+  const columns = [...keys, ...aggregates.map(({ name }) => name)];
+  const fixedKeys = keys.filter((name) => keyed.fixed?.has(name));
+  const relation: PersonRelation = {
+    operator: withOrigin({ op: 'aggregate', keys, aggregates: [...aggregates] }, location),
+    inputs: [keyed],
+    columns,
+    facts: factsOf([
+      ...keys.map((name) => [name, valuesOf(column(name), keyed.facts)] as const),
+      ...aggregates.map((one) => [one.name, aggregateValues(one, keyed.facts)] as const),
+    ]),
+    uniqueBy: keys,
+    fixed: keyed.fixed && new Set(fixedKeys.length === keys.length ? columns : fixedKeys),
+    depth: keyed.depth + 1,
+  };
+  return { relation, keys: names };
+};
+
+export interface Joined {
+  readonly relation: PersonRelation;
+  readonly matched: Expression;
+  /** The columns that hold `carried`, in the same order. */
+  readonly carried: readonly Expression[];
+}
+
+/**
+ * Joins on the subject and on `keys`, which has an expression of the left side for each column of
+ * `right.uniqueBy`. The expressions `carried` of the right side become columns of the result.
+ */
+export const join = (
+  kind: 'inner' | 'left',
+  left: PersonRelation,
+  right: PersonRelation,
+  keys: readonly Expression[],
+  carried: readonly Expression[],
+): Joined => {
+  const { relation: keyed, names } = withColumns(left, keys);
+  const depth = Math.max(keyed.depth, right.depth + 1) + 1;
+  const columns = [...right.uniqueBy!.map(column), ...carried].map((value, i) => ({
+    name: `_join${depth}_${i}`,
+    value,
+  }));
+  const renamed = project(right, columns);
+  const matched = `_matched${depth}`;
+  const rightFacts = [...renamed.facts].map(
+    ([key, set]) => [key, { ...set, nullable: set.nullable || kind === 'left' }] as const,
+  );
+  const relation: PersonRelation = {
+    operator: { op: 'join', on: names.map((name, i) => ({ left: name, right: columns[i]!.name })), matched },
+    inputs: [keyed, renamed],
+    columns: [...keyed.columns, ...renamed.columns, matched],
+    facts: new Map([...keyed.facts, ...rightFacts, ...factsOf([[matched, anyOf('boolean', false)]])]),
+    uniqueBy: keyed.uniqueBy,
+    fixed: keyed.fixed && new Set([...keyed.fixed, ...(keys.length === 0 ? [...renamed.columns, matched] : [])]),
+    depth,
+  };
+  return {
+    relation: kind === 'inner' ? filter(relation, column(matched)) : relation,
+    matched: kind === 'inner' ? TRUE : column(matched),
+    carried: renamed.columns.slice(keys.length).map(column),
+  };
+};
+
+/** A value of a join's right side, once it is the column `expression` of the result. */
+export const carriedValue = (value: Value, expression: Expression, matched: Expression): Value => {
+  if (value.type !== 'subject') return { ...value, expression };
+  return { ...value, expression: and(matched, value.expression === TRUE ? TRUE : expression) };
+};
+
+/**
+ * In a join, pairs each row of `left` with each of the same person in `right`. The expressions
+ * `values` of the right side become the columns `carried`. `all` has every pair, so that a
+ * condition can be translated over it, and `where` gives the join by that condition.
+ */
+export const pairedWith = (left: PersonRelation, right: PersonRelation, values: readonly Expression[]) => {
+  const depth = Math.max(left.depth, right.depth + 1) + 1;
+  const renamed = project(
+    right,
+    values.map((value, i) => ({ name: `_join${depth}_${i}`, value })),
+  );
+  const matched = `_matched${depth}`;
+  const all: PersonRelation = {
+    operator: { op: 'pairing', kind: 'inner', on: TRUE, order: [], matched },
+    inputs: [left, renamed],
+    columns: [...left.columns, ...renamed.columns, matched],
+    facts: new Map([...left.facts, ...renamed.facts, ...factsOf([[matched, anyOf('boolean', false)]])]),
+    fixed: left.fixed,
+    depth,
+  };
+  const where = (kind: Pairing['kind'], on: Expression, order: readonly Ordering[], required = kind === 'inner') => {
+    const matching = assuming(all.facts, on);
+    const optional = [...renamed.facts.keys()].map((key) => [key, { ...matching.get(key)!, nullable: true }] as const);
+    const relation: PersonRelation = {
+      ...all,
+      operator: { op: 'pairing', kind, on, order, matched },
+      facts: required ? matching : new Map([...all.facts, ...optional]),
+      uniqueBy: kind === 'first' ? left.uniqueBy : undefined,
+    };
+    return required
+      ? { relation: filter(relation, column(matched)), matched: TRUE }
+      : { relation, matched: column(matched) };
+  };
+  return { all, where, carried: renamed.columns.map(column) };
+};

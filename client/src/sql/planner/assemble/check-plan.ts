@@ -1,0 +1,137 @@
+/** Applies the masters' own checks, so that a plan which passes here is not refused there. */
+import { checkResultSize } from '@scs/protocol/rules';
+import {
+  checkPlan,
+  circuitOf,
+  decodeReportPlan,
+  encodeSqlPlan,
+  isJoin,
+  JoinPlan,
+  MAX_STATEMENTS,
+  MAX_SUMS,
+  MAX_WEIGHT,
+  PlanError,
+  resolveJoin,
+  SqlPlan,
+  withSources,
+  type PlanPath,
+  type PlanProblemCode,
+  type ReportPlan,
+  type ResolvedJoin,
+  type ResolvedSql,
+  type Table,
+} from '@scs/protocol/sql';
+import { sumsStatement } from './sums-statements.ts';
+import { assemble, type JoinedDomains } from './assemble.ts';
+import type { PrivateAggregate } from '../model.ts';
+import { Refusal, type RefusalCode } from '../refusal.ts';
+import { VAULT } from '../algebra/relation.ts';
+import { origins } from '../algebra/value.ts';
+
+const REFUSAL_CODES: Readonly<Record<PlanProblemCode, RefusalCode>> = {
+  Malformed: 'SqlInvalid',
+  TooLarge: 'SqlTooLarge',
+  UnknownColumn: 'SqlUnknownName',
+  UnknownValue: 'SqlUnknownName',
+  TooFine: 'SqlTooFine',
+  NotGroupable: 'SqlTooFine',
+  KeyMisused: 'SqlNamesPerson',
+  WorkDependsOnData: 'SqlUnsupported',
+  NotInJoins: 'SqlUnsupported',
+  BudgetTooSmall: 'SqlTooLarge',
+};
+
+/** The place in the text of the innermost part along the path that has one. */
+const originAt = (plan: ReportPlan, path: PlanPath): number | undefined => {
+  let part: unknown = plan;
+  let origin: number | undefined;
+  for (const step of path) {
+    part = Reflect.get(part as object, step);
+    if (typeof part !== 'object' || part === null) break;
+    origin = origins.get(part) ?? origin;
+  }
+  return origin;
+};
+
+/** Bounds and weights are chosen later, so sizes are checked with the longest. */
+const LONGEST_PARAMETERS = { length: '1000000000000000000', weight: MAX_WEIGHT };
+/** Room for the terms of a Task beside its text and its plan. */
+const MAX_OTHER_TERMS_BYTES = 2048;
+
+const noKey = (): string => '0'.repeat(64);
+
+/** The plan as the masters would resolve it, but for keys of hashes. Throws PlanError. */
+export const resolvedPlan = (plan: ReportPlan, tables: readonly Table[]): ResolvedSql | ResolvedJoin => {
+  const tableOf = ({ domain }: { readonly domain: string }): Table => {
+    const table = tables.find(({ name }) => name === domain);
+    if (!table) throw new PlanError('Malformed', `it reads the table ${domain}`);
+    return table;
+  };
+  if (isJoin(plan)) return resolveJoin(plan, plan.sides.map(tableOf), noKey);
+  checkPlan(plan, tableOf(plan));
+  return withSources(plan, tableOf(plan), noKey);
+};
+
+/** A PlanError's clauses as sentences. */
+export const sentencesOf = ({ message }: PlanError, tables: readonly Table[]): string => {
+  if (message.endsWith(` has no column ${VAULT}`))
+    return 'A slice groups by a key before its Vault has a name. Group by vault in the outer query, or choose Vaults with vaults => in FROM.';
+  const [problem, ...advice] = message.split('; ');
+  const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+  const beginsWithName = tables.some(({ columns }) => columns.some(({ name }) => problem!.startsWith(`${name} `)));
+  return `${[beginsWithName ? problem! : capitalized(problem!), ...advice.map(capitalized)].join('. ')}.`;
+};
+
+/** Throws Refusal. */
+export const checkAggregates = (
+  aggregates: readonly PrivateAggregate[],
+  over: string | JoinedDomains,
+  tables: readonly Table[],
+  text: string,
+): void => {
+  const crowded = aggregates.find(({ sums }) => sums.length > MAX_SUMS);
+  if (crowded)
+    throw new Refusal(
+      'SqlTooLarge',
+      `This needs more than ${MAX_SUMS} sums. Use GROUP BY in place of many filters.`,
+      crowded.location,
+    );
+  if (aggregates.length > MAX_STATEMENTS)
+    throw new Refusal(
+      'SqlTooLarge',
+      `A Task takes ${MAX_STATEMENTS} aggregations. Split the report here.`,
+      aggregates[MAX_STATEMENTS]!.location,
+    );
+  const drafts = aggregates.map((aggregate) =>
+    sumsStatement(
+      aggregate,
+      aggregate.sums.map(() => LONGEST_PARAMETERS),
+      [{ sums: [...aggregate.sums.keys()], weight: MAX_WEIGHT }],
+      MAX_WEIGHT,
+    ),
+  );
+  const plan = assemble(over, drafts);
+  try {
+    const resolved = resolvedPlan(plan, tables);
+    const [issue] = (isJoin(plan) ? JoinPlan : SqlPlan).safeParse(plan).error?.issues ?? [];
+    if (issue)
+      throw new PlanError('TooLarge', 'this has more parts than a plan takes; simplify it', issue.path.map(String));
+    const sqlPlan = encodeSqlPlan(plan);
+    decodeReportPlan(sqlPlan);
+    const terms = { sql: text, sqlPlan, others: ' '.repeat(MAX_OTHER_TERMS_BYTES) };
+    checkResultSize(terms, resolved);
+    // The Vaults are chosen later, and each table has one at least.
+    if (isJoin(resolved))
+      circuitOf(
+        resolved,
+        resolved.sides.map(({ domain }) => ({ vault: '', domain })),
+      );
+  } catch (error) {
+    if (!(error instanceof PlanError)) throw error;
+    const hint =
+      isJoin(plan) && error.message.includes('single days apart')
+        ? " Such a day can be compared with another table's only if that has a granularity too."
+        : '';
+    throw new Refusal(REFUSAL_CODES[error.code], sentencesOf(error, tables) + hint, originAt(plan, error.path));
+  }
+};

@@ -1,0 +1,117 @@
+/** Turns trees of relations into the lists of a plan, without duplicates or unused columns. */
+import type { Expression, JoinerRelation, Relation, Statement } from '@scs/protocol/sql';
+import type { RelationTree } from '../algebra/relation.ts';
+import { columnsIn, origins, withOrigin } from '../algebra/value.ts';
+
+type Listed = Relation | JoinerRelation;
+
+const inputsOf = (relation: Listed): readonly number[] =>
+  'left' in relation ? [relation.left, relation.right] : 'input' in relation ? [relation.input] : [];
+
+const withInputs = <R extends Listed>(operator: object, [first, second]: readonly number[]): R => {
+  const inputs = first === undefined ? {} : second === undefined ? { input: first } : { left: first, right: second };
+  return withOrigin({ ...operator, ...inputs }, origins.get(operator)) as R;
+};
+
+/** Lists the relations of trees, each after its inputs. Equal relations are listed once. */
+export class RelationList<R extends Listed> {
+  readonly relations: R[] = [];
+  readonly #byContent = new Map<string, number>();
+  readonly #visited = new Map<RelationTree, number>();
+  readonly #operatorOf: (tree: RelationTree) => object;
+
+  constructor(operatorOf = ({ operator }: RelationTree): object => operator) {
+    this.#operatorOf = operatorOf;
+  }
+
+  indexOf(tree: RelationTree): number {
+    if (!this.#visited.has(tree)) {
+      const relation = withInputs<R>(
+        this.#operatorOf(tree),
+        tree.inputs.map((input) => this.indexOf(input)),
+      );
+      const content = JSON.stringify(relation);
+      if (!this.#byContent.has(content)) this.#byContent.set(content, this.relations.push(relation) - 1);
+      this.#visited.set(tree, this.#byContent.get(content)!);
+    }
+    return this.#visited.get(tree)!;
+  }
+}
+
+const expressionsOf = (part: { readonly filter?: Expression; readonly value?: Expression }): Expression[] =>
+  [part.filter ?? [], part.value ?? []].flat();
+
+/** The relation with only the columns that are `wanted`, and the columns that it then reads. */
+const narrowed = (relation: Listed, wanted: ReadonlySet<string>): { relation: Listed; reads: string[] } => {
+  switch (relation.op) {
+    case 'scan':
+      return {
+        relation: { ...relation, columns: relation.columns.filter((name) => wanted.has(name)).toSorted() },
+        reads: [],
+      };
+    case 'carried':
+    case 'anybody':
+      return { relation, reads: [] };
+    case 'filter':
+      return { relation, reads: [...wanted, ...columnsIn(relation.where)] };
+    case 'project': {
+      const columns = relation.columns.filter(({ name }) => wanted.has(name));
+      return { relation: { ...relation, columns }, reads: columns.flatMap(({ value }) => columnsIn(value)) };
+    }
+    case 'aggregate': {
+      const aggregates = relation.aggregates.filter(({ name }) => wanted.has(name));
+      return {
+        relation: { ...relation, aggregates },
+        reads: [...relation.keys, ...aggregates.flatMap(expressionsOf).flatMap(columnsIn)],
+      };
+    }
+    case 'join':
+      return { relation, reads: [...wanted, ...relation.on.flatMap(({ left, right }) => [left, right])] };
+    case 'pair':
+      return { relation, reads: [...wanted, ...columnsIn(relation.on), ...relation.order.map(({ column }) => column)] };
+  }
+};
+
+/** Something that reads these columns of a relation. */
+export interface Reader {
+  readonly input: number;
+  readonly reads: Iterable<string>;
+}
+
+export const readerOf = (statement: Statement): Reader => {
+  const contributions = (statement.kind === 'sums' ? statement.sums : statement.histograms).map(({ of }) => of);
+  return {
+    input: statement.input,
+    reads: [...statement.dimensions, ...contributions].flatMap(expressionsOf).flatMap(columnsIn),
+  };
+};
+
+export interface Narrowed<R> {
+  readonly relations: R[];
+  /** For each of these relations, the names that are asked of it. */
+  readonly wanted: readonly ReadonlySet<string>[];
+  readonly indexOf: (former: number) => number;
+}
+
+/** The smallest list for these readers. Its form follows from them alone. */
+export const narrowedTo = <R extends Listed>(relations: readonly R[], readers: readonly Reader[]): Narrowed<R> => {
+  const order: number[] = [];
+  const visit = (index: number): void => {
+    if (order.includes(index)) return;
+    for (const input of inputsOf(relations[index]!)) visit(input);
+    order.push(index);
+  };
+  const wanted = relations.map(() => new Set<string>());
+  for (const { input, reads } of readers) {
+    visit(input);
+    for (const name of reads) wanted[input]!.add(name);
+  }
+  const indexOf = (former: number): number => order.indexOf(former);
+  const kept = order.toReversed().map((index) => {
+    const original = relations[index]!;
+    const { relation, reads } = narrowed(original, wanted[index]!);
+    for (const input of inputsOf(original)) for (const name of reads) wanted[input]!.add(name);
+    return withInputs<R>(withOrigin(relation, origins.get(original)), inputsOf(original).map(indexOf));
+  });
+  return { relations: kept.toReversed(), wanted: order.map((index) => wanted[index]!), indexOf };
+};

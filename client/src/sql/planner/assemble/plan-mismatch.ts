@@ -1,0 +1,43 @@
+/**
+ * Whether a signed plan follows from the SQL text beside it. Bounds and shares of the budget are
+ * the submitter's choice.
+ */
+import { decodeReportPlan, PlanError, type ReportPlan, type Table } from '@scs/protocol/sql';
+import { statementKey, sumKey } from './assemble.ts';
+import { resolvedPlan } from './check-plan.ts';
+import type { Report } from '../model.ts';
+
+/**
+ * A plan that finds bounds asks only for those that are missing. Any other must answer all of the
+ * text.
+ */
+const mismatchOf = (plan: ReportPlan, { statements }: Report): string | undefined => {
+  const aggregates = statements.flatMap((statement) => statement.aggregates);
+  const [keys, sumKeys] = [
+    new Set(aggregates.map(({ key }) => key)),
+    new Set(aggregates.flatMap((aggregate) => aggregate.sumKeys)),
+  ];
+  const answered = plan.statements
+    .filter(({ kind }) => kind === 'sums')
+    .map((statement) => statementKey(plan, statement));
+  const bounded = plan.statements.flatMap((statement) =>
+    statement.kind === 'lengths' ? statement.histograms.map(({ of }) => sumKey(plan, statement, of)) : [],
+  );
+  if (!answered.every((key) => keys.has(key)) || !bounded.every((key) => sumKeys.has(key)))
+    return 'the plan asks for something that the SQL text does not';
+  return answered.length > 0 && new Set(answered).size < keys.size
+    ? 'the plan leaves out a part of the SQL text'
+    : undefined;
+};
+
+/** Undefined if it follows. `encoded` is a Task's `spec.sqlPlan`. */
+export const planMismatch = (encoded: string, report: Report, tables: readonly Table[]): string | undefined => {
+  try {
+    const plan = decodeReportPlan(encoded);
+    if (report.table) resolvedPlan(plan, tables);
+    return report.table ? mismatchOf(plan, report) : 'the SQL text reads no table';
+  } catch (error) {
+    if (error instanceof PlanError) return `the plan is not valid: ${error.message}`;
+    throw error;
+  }
+};

@@ -1,0 +1,78 @@
+/** The private aggregates of a report, as they go into a plan once bounds and budget are chosen. */
+import type { Sum } from '@scs/protocol/sql';
+import { assemble, statementKey, sumKey, type DraftStatement, type JoinedDomains } from './assemble.ts';
+import type { Block, Grouping, PrivateAggregate, PrivateSum, Report } from '../model.ts';
+import { withOrigin } from '../algebra/value.ts';
+
+/** Finding a bound below this would cost more than it saves. */
+const MAX_KNOWN_BOUND = 1.5;
+
+export const hasKnownBound = ({ maxNorm }: PrivateSum): boolean => maxNorm <= MAX_KNOWN_BOUND;
+
+/**
+ * For each sum, the number of the sums that it is scaled with. A sum with a known length is never
+ * scaled.
+ */
+const sharedFactors = ({ sums }: Grouping, { related }: Block): (number | undefined)[] => {
+  let groups = sums.map((_, index) => index);
+  for (const members of related) {
+    const merged = members.filter((index) => !hasKnownBound(sums[index]!)).map((index) => groups[index]!);
+    groups = groups.map((group) => (merged.includes(group) ? Math.min(...merged) : group));
+  }
+  return groups.map((group) => (groups.indexOf(group) === groups.lastIndexOf(group) ? undefined : group));
+};
+
+export const sumsStatement = (
+  { relation, dimensions, sums, location, factors, clipped }: Grouping & Pick<PrivateAggregate, 'factors'>,
+  parameters: readonly Pick<Sum, 'length' | 'weight'>[] = sums.map(() => ({ length: '1', weight: 1 })),
+  scaledDown: readonly { sums: number[]; weight: number }[] = [{ sums: [0], weight: 1 }],
+  clippedWeight = 1,
+): DraftStatement => {
+  const planned = sums.map(({ of }, i) => ({
+    of,
+    ...parameters[i]!,
+    ...(factors[i] !== undefined && { sharedFactor: factors[i] }),
+  }));
+  return {
+    relation,
+    clipped: clipped && { relation: clipped.relation, weight: clippedWeight },
+    statement: withOrigin(
+      { kind: 'sums', dimensions: [...dimensions], sums: planned, scaledDown: [...scaledDown] },
+      location,
+    ),
+  };
+};
+
+/** The domain of a report, or the identifier and the domains of its join. */
+export const overOf = ({ table, join }: Pick<Report, 'table' | 'join'>): string | JoinedDomains =>
+  join ? { identifier: join.identifier.column, domains: join.sides.map((side) => side.table.name) } : table!.name;
+
+export const aggregatesOf = (over: string | JoinedDomains, block: Block): PrivateAggregate[] =>
+  block.groupings.map((grouping) => {
+    const factors = sharedFactors(grouping, block);
+    const plan = assemble(over, [sumsStatement({ ...grouping, factors })]);
+    const statement = plan.statements[0]!;
+    return {
+      ...grouping,
+      block,
+      isJoined: typeof over !== 'string',
+      factors,
+      key: statementKey(plan, statement),
+      sumKeys: grouping.sums.map(({ of }) => sumKey(plan, statement, of)),
+    };
+  });
+
+/** Each different aggregate once, in the order of the text. */
+export const distinctAggregates = (
+  statements: readonly { readonly aggregates: readonly PrivateAggregate[] }[],
+): PrivateAggregate[] =>
+  [
+    ...Map.groupBy(
+      statements.flatMap(({ aggregates }) => aggregates),
+      ({ key }) => key,
+    ).values(),
+  ].map((equal) => equal.find((aggregate) => isMeasured(aggregate, 0)) ?? equal[0]!);
+
+/** Whether the statement shows the sum. The count of people may be there for suppression alone. */
+export const isMeasured = ({ block }: PrivateAggregate, index: number): boolean =>
+  block.measures.some(({ sums }) => sums.includes(index));

@@ -1,0 +1,203 @@
+/** The items of FROM: tables, subqueries, and the queries that WITH names. */
+import type { Alias, Node, RangeVar, SelectStmt } from 'libpg-query';
+import { vaultChoiceText } from '@scs/protocol/resources';
+import type { Table } from '@scs/protocol/sql';
+import { PostgresError, type Postgres, type Rows } from '../../postgres.ts';
+import { as, findAll, namesOf, tableName } from '../../syntax-tree.ts';
+import { findTable } from '../../find-table.ts';
+import { Refusal } from '../refusal.ts';
+import { scan, VAULT } from '../algebra/relation.ts';
+import type { Binding, Context, Matching, NamedQuery, PrivateQuery, PublicQuery, Query } from './scope.ts';
+import { column, TRUE, type Value } from '../algebra/value.ts';
+import { choiceOf, onlyNames, type TableChoice } from '../parse/vault-choice.ts';
+
+export const renamed = <T extends { readonly name: string }>(
+  columns: readonly T[],
+  names: readonly Node[] | undefined,
+): T[] => columns.map((one, i) => ({ ...one, name: namesOf(names)[i] ?? one.name }));
+
+const withNames = (query: Query, names: readonly Node[] | undefined): Query =>
+  query.kind === 'private'
+    ? { ...query, columns: renamed(query.columns, names) }
+    : { ...query, columns: renamed(query.columns, names) };
+
+/** The context inside a SELECT, which knows the queries of its WITH. */
+export const enterWith = ({ withClause }: SelectStmt, outer: Context): Context =>
+  (withClause?.ctes ?? []).reduce((context, node) => {
+    const definition = as('CommonTableExpr', node)!;
+    const body = as('SelectStmt', definition.ctequery)!;
+    const naming = (query: NamedQuery): Context => ({
+      ...context,
+      named: new Map(context.named).set(definition.ctename!, query),
+    });
+    const planRecursive = (): Query => {
+      // The query's own name stands for public rows that may hold any noise of the statement.
+      const measures = () => context.blocks.flatMap((block) => block.measures.map((measure) => ({ block, measure })));
+      const query = context.planQuery(
+        body,
+        naming({ definition, plan: () => ({ kind: 'public', select: body, columns: [] }) }),
+      );
+      if (query.kind === 'private')
+        throw new Refusal('SqlUnsupported', 'Private rows allow no recursion. Leave out RECURSIVE.', definition);
+      return {
+        ...query,
+        columns: query.columns.map((one) =>
+          one.measures.length > 0 ? { ...one, direct: false, measures: measures() } : one,
+        ),
+      };
+    };
+    const isRecursive =
+      withClause!.recursive &&
+      findAll('RangeVar', body).some((one) => !one.schemaname && one.relname === definition.ctename);
+    const query: NamedQuery = {
+      definition,
+      plan: () =>
+        (query.planned ??= withNames(
+          isRecursive ? planRecursive() : context.planQuery(body, context),
+          definition.aliascolnames,
+        )),
+    };
+    return naming(query);
+  }, outer);
+
+const definitionsOf = (queries: Iterable<NamedQuery>): Node[] =>
+  [...queries].flatMap(({ definition, planned }) =>
+    planned?.kind === 'public'
+      ? [{ CommonTableExpr: { ...definition, ctequery: { SelectStmt: planned.select } } }]
+      : [],
+  );
+
+/** Keeps the public queries of WITH that were used. The private ones have gone into the plan. */
+export const leaveWith = (query: PublicQuery, { withClause }: SelectStmt, context: Context): PublicQuery => {
+  const { withClause: _, ...select } = query.select;
+  const ctes = definitionsOf(
+    (withClause?.ctes ?? []).map((node) => context.named.get(as('CommonTableExpr', node)!.ctename!)!),
+  );
+  return { ...query, select: ctes.length > 0 ? { ...select, withClause: { ...withClause, ctes } } : select };
+};
+
+/** The rows of a query that reads no table, such as a list of VALUES. */
+export const constantRows = ({ select }: PublicQuery, context: Context, at: object): Rows => {
+  const needed = new Set<NamedQuery>();
+  const visit = (tree: SelectStmt): void => {
+    for (const { relname } of findAll('RangeVar', tree)) {
+      const query = context.named.get(relname!);
+      if (query?.planned?.kind !== 'public' || needed.has(query)) continue;
+      needed.add(query);
+      visit(query.planned.select);
+    }
+  };
+  visit(select);
+  const ctes = definitionsOf([...context.named.values()].filter((query) => needed.has(query)));
+  if (findAll('ParamRef', [select, ctes]).length > 0) {
+    const message =
+      "This is a result across people, and one person's rows can't depend on others. Ask for it first, and write its value here.";
+    throw new Refusal('SqlMixesPeople', message, at);
+  }
+  const { postgres } = context;
+  const prefix = ctes.length > 0 ? `WITH RECURSIVE ${ctes.map((node) => postgres.deparse(node)).join(', ')} ` : '';
+  return queryAt(postgres, `${prefix}SELECT * FROM (${postgres.deparse({ SelectStmt: select })}) constants`, at);
+};
+
+const PERSON: Value = { expression: TRUE, type: 'subject' };
+
+const columnsOf = ({ columns }: Table): Binding[] =>
+  columns.map((source) => {
+    const type = source.type === 'integer' ? 'bigint' : source.type === 'decimal' ? 'numeric' : source.type;
+    return { name: source.name, value: { expression: column(source.name), type, unit: source.unit, source } };
+  });
+
+const identifiersText = ({ name, identifiers = [] }: Table): string =>
+  identifiers.length > 0
+    ? `${name} has ${identifiers.map((one) => one.name).join(' and ')}`
+    : `${name} has no identifier`;
+
+const secondTable = (first: Table, second: Table, at: RangeVar): Refusal => {
+  const shared = first.identifiers?.find(({ column: own }) => second.identifiers?.some((one) => one.column === own));
+  const instead = shared
+    ? `To match their people, join them on ${shared.name}, as in USING (${shared.name}), since subject means nothing outside of its Vault. Or ask`
+    : `They have no identifier in common, by which people could be matched: ${identifiersText(first)}, and ${identifiersText(second)}. Ask`;
+  const message = `A Task reads one table unless it is a join, and this one reads ${first.name} already. ${instead} about ${second.name} in a report of its own.`;
+  return new Refusal('SqlUnsupported', message, at);
+};
+
+const joinedTable = (
+  table: Table,
+  range: RangeVar,
+  { identifier, reads }: Matching,
+  given: TableChoice = {},
+): PrivateQuery => {
+  if (!table.identifiers?.some((one) => one.column === identifier.column)) {
+    const message = `People are matched by ${identifier.column} here, and ${identifiersText(table)}${table.identifiers ? ` (${table.identifiers.map((one) => one.column).join(', ')})` : ''}. Governance can give both tables one identifier.`;
+    throw new Refusal('SqlUnsupported', message, range);
+  }
+  const { events, ...vaults } = given;
+  const choice = vaultChoiceText(vaults) === '' ? undefined : vaults;
+  reads.push({ table, choice, location: range.location });
+  const own = columnsOf(table);
+  const vault: Binding = { name: 'vault', value: { expression: column(VAULT), type: 'text', isVault: true } };
+  return {
+    kind: 'private',
+    relation: scan(table, { domain: table.name, vaults: onlyNames(choice), events }),
+    columns: [
+      { name: identifier.name, value: PERSON },
+      ...own,
+      ...(own.some(({ name }) => name === 'vault') ? [] : [vault]),
+    ],
+  };
+};
+
+const tableQuery = (range: RangeVar, { tables, report, choices }: Context): PrivateQuery => {
+  const table = findTable(tableName(range), tables);
+  if (typeof table === 'string') throw new Refusal('SqlUnknownName', table, range);
+  report.table ??= table;
+  const choice = choiceOf(range, choices);
+  if (report.matching) return joinedTable(table, range, report.matching, choice);
+  if (report.table !== table) throw secondTable(report.table, table, range);
+  if (choice?.events !== undefined)
+    throw new Refusal('SqlInvalid', 'Only a join limits the events of a person. Leave out events.', range);
+  return { kind: 'private', relation: scan(table), columns: [{ name: 'subject', value: PERSON }, ...columnsOf(table)] };
+};
+
+export interface Source {
+  /** The name that qualifies its columns. */
+  readonly table: string | undefined;
+  readonly query: Query;
+}
+
+const plannedSources = new WeakMap<Node, Source>();
+
+const aliased = (query: Query, alias: Alias | undefined, name?: string): Source => ({
+  table: alias?.aliasname ?? name,
+  query: withNames(query, alias?.colnames),
+});
+
+/** Undefined for a function in FROM. Each item is planned once, however often it is looked at. */
+export const planSource = (node: Node, context: Context): Source | undefined => {
+  const [range, subquery] = [as('RangeVar', node), as('RangeSubselect', node)];
+  if (!plannedSources.has(node) && range) {
+    const named = range.schemaname ? undefined : context.named.get(range.relname!);
+    plannedSources.set(node, aliased(named?.plan() ?? tableQuery(range, context), range.alias, range.relname));
+  }
+  if (!plannedSources.has(node) && subquery)
+    plannedSources.set(node, aliased(context.planQuery(as('SelectStmt', subquery.subquery)!, context), subquery.alias));
+  return plannedSources.get(node);
+};
+
+/** The items of FROM, with joins taken apart. */
+export const fromItems = (nodes: readonly Node[] = []): Node[] =>
+  nodes.flatMap((node) => ('JoinExpr' in node ? fromItems([node.JoinExpr.larg!, node.JoinExpr.rarg!]) : [node]));
+
+export const isLateral = (node: Node): boolean => as('RangeSubselect', node)?.lateral === true;
+
+export const readsPrivateRows = (select: SelectStmt, context: Context): boolean =>
+  fromItems(select.fromClause).some((node) => !isLateral(node) && planSource(node, context)?.query.kind === 'private');
+
+export const queryAt = (postgres: Postgres, sql: string, at: object, parameters: readonly string[] = []): Rows => {
+  try {
+    return postgres.query(sql, parameters);
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error;
+    throw new Refusal('SqlInvalid', `PostgreSQL refuses this: ${error.message}.`, at);
+  }
+};

@@ -1,0 +1,167 @@
+/** The functions and casts that a plan computes itself. `evaluate` takes all others. */
+import type { FuncCall, Node, TypeCast } from 'libpg-query';
+import { dateParts, periods, type Expression } from '@scs/protocol/sql';
+import { inWholeNumbers } from './integer-division.ts';
+import { as, functionName, lastName } from '../../syntax-tree.ts';
+import { evaluate } from './evaluate.ts';
+import { arithmetic } from './operators.ts';
+import { translate, type Scope } from '../bind/scope.ts';
+import {
+  call,
+  constantIn,
+  integer,
+  isDay,
+  isNotNull,
+  isNumber,
+  isWhole,
+  onlyIf,
+  type SqlType,
+  type Value,
+} from '../algebra/value.ts';
+
+/** Undefined if the plan can't compute it for these arguments. */
+type Translation = (args: readonly Value[], scope: Scope, at: object) => Value | undefined;
+
+const fieldName = (value: Value | undefined): string =>
+  String(value && constantIn(value.expression))
+    .toLowerCase()
+    .replace(/s$/, '');
+
+const dateTrunc: Translation = ([field, day, zone]) => {
+  if (!day || zone || !isDay(day.type)) return undefined;
+  const type = day.type === 'date' ? 'timestamptz' : day.type;
+  if (fieldName(field) === 'day') return { ...day, type };
+  const period = periods.find((name) => name === fieldName(field));
+  return period && { expression: { op: 'dateTrunc', period, value: day.expression }, type };
+};
+
+const datePart =
+  (type: SqlType): Translation =>
+  ([field, day]) => {
+    const part = dateParts.find((name) => name === fieldName(field));
+    if (part === 'day' && day?.type === 'interval') return { expression: day.expression, type, unit: 'days' };
+    return part && day && isDay(day.type)
+      ? { expression: { op: 'datePart', part, value: day.expression }, type }
+      : undefined;
+  };
+
+const toDigits = (op: 'round' | 'trunc', value: Expression, digits: number): Expression => {
+  if (digits === 0) return call(op, value);
+  const scale = integer(10 ** Math.abs(digits));
+  const [there, back] = digits > 0 ? (['multiply', 'divide'] as const) : (['divide', 'multiply'] as const);
+  return call(back, call('toDecimal', call(op, call(there, call('toDecimal', value), scale))), scale);
+};
+
+const rounding =
+  (op: 'round' | 'trunc' | 'floor' | 'ceil'): Translation =>
+  ([value, digits]) => {
+    if (!value || !isNumber(value.type)) return undefined;
+    const { expression, type, unit } = value;
+    if (!digits) return { expression: call(op, expression), type: isWhole(type) ? 'float8' : type, unit };
+    const count = Number(constantIn(digits.expression) ?? Number.NaN);
+    if (op === 'floor' || op === 'ceil' || !Number.isInteger(count) || Math.abs(count) > 9) return undefined;
+    return { expression: toDigits(op, expression, count), type: 'numeric', unit };
+  };
+
+const widthBucket: Translation = (args) => {
+  const [low = Number.NaN, high = Number.NaN, count = 0] = args
+    .slice(1)
+    .map(({ expression }) => Number(constantIn(expression)));
+  if (!args.every(({ type }) => isNumber(type)) || !(low < high && count > 0)) return undefined;
+  const [value, from, to, buckets] = args.map(({ expression }) => expression) as [
+    Expression,
+    Expression,
+    Expression,
+    Expression,
+  ];
+  const scaled = call(
+    'divide',
+    call('toDecimal', call('multiply', call('subtract', value, from), buckets)),
+    call('subtract', to, from),
+  );
+  const bucket = call(
+    'least',
+    call('greatest', call('add', call('floor', scaled), integer(1)), integer(0)),
+    integer(count + 1),
+  );
+  return onlyIf(isNotNull(value), { expression: bucket, type: 'integer' });
+};
+
+const ofNumber =
+  (translation: (value: Value, other: Value | undefined) => Value | undefined): Translation =>
+  ([value, other]) =>
+    value && isNumber(value.type) ? translation(value, other) : undefined;
+
+const power = ofNumber(({ expression, type }, exponent) =>
+  exponent && constantIn(exponent.expression) === '2'
+    ? { expression: call('multiply', expression, expression), type: isWhole(type) ? 'float8' : type }
+    : undefined,
+);
+
+const sign = ofNumber(({ expression, type }) => {
+  const signs = call(
+    'case',
+    call('gt', expression, integer(0)),
+    integer(1),
+    call('lt', expression, integer(0)),
+    integer(-1),
+    integer(0),
+  );
+  return onlyIf(isNotNull(expression), { expression: signs, type: isWhole(type) ? 'float8' : type });
+});
+
+const FUNCTIONS = new Map<string, Translation>([
+  ['date_trunc', dateTrunc],
+  ['extract', datePart('numeric')],
+  ['date_part', datePart('float8')],
+  ['date', ([day]) => (day && isDay(day.type) ? { ...day, type: 'date' } : undefined)],
+  ['round', rounding('round')],
+  ['trunc', rounding('trunc')],
+  ['floor', rounding('floor')],
+  ['ceil', rounding('ceil')],
+  ['ceiling', rounding('ceil')],
+  ['abs', ofNumber(({ expression, type, unit }) => ({ expression: call('abs', expression), type, unit }))],
+  ['mod', ([a, b], scope, at) => a && b && arithmetic('modulo', a, b, scope, at)],
+  ['sign', sign],
+  ['power', power],
+  ['pow', power],
+  ['width_bucket', widthBucket],
+]);
+
+export const translateFunction = (node: Node, functionCall: FuncCall, scope: Scope): Value => {
+  const translation = FUNCTIONS.get(functionName(functionCall));
+  const args = translation ? (functionCall.args ?? []).map((argument) => translate(argument, scope)) : [];
+  const value = translation?.(args, scope, node) ?? evaluate(node, scope);
+  const makesBands = scope.context.report.matching && /^(floor|width_bucket)$/.test(functionName(functionCall));
+  return makesBands ? { ...value, expression: inWholeNumbers(value.expression, scope.relation.facts) } : value;
+};
+
+const CAST_TYPES = new Map<string, SqlType>([
+  ['int2', 'integer'],
+  ['int4', 'integer'],
+  ['int8', 'bigint'],
+  ['numeric', 'numeric'],
+  ['float4', 'float8'],
+  ['float8', 'float8'],
+  ['date', 'date'],
+  ['timestamp', 'timestamp'],
+  ['timestamptz', 'timestamptz'],
+  ['text', 'text'],
+  ['bool', 'boolean'],
+]);
+
+export const translateCast = (node: Node, { arg, typeName }: TypeCast, scope: Scope): Value => {
+  const type = typeName?.arrayBounds ? undefined : CAST_TYPES.get(lastName(typeName?.names));
+  const value = translate(arg!, scope);
+  const { expression, unit } = value;
+  if (type && isNumber(type) && isNumber(value.type)) {
+    if (isWhole(type) && !isWhole(value.type)) return { expression: call('round', expression), type, unit };
+    if (type !== 'numeric' || !typeName?.typmods) return { ...value, type };
+    const digits = as('A_Const', typeName.typmods[1])?.ival?.ival ?? 0;
+    return Math.abs(digits) > 9
+      ? { ...value, type }
+      : { expression: toDigits('round', expression, digits), type, unit };
+  }
+  if (type === value.type || (type && isDay(type) && isDay(value.type))) return { ...value, type };
+  return evaluate(node, scope);
+};

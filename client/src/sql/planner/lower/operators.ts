@@ -1,0 +1,313 @@
+/** Comparisons and arithmetic of the person's part, with PostgreSQL's rules for types. */
+import type { A_Expr, Node } from 'libpg-query';
+import { nearestName } from '@scs/protocol/core';
+import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
+import { as, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
+import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
+import { valuesOf } from '../algebra/facts.ts';
+import { Refusal } from '../refusal.ts';
+import { translate, type Scope } from '../bind/scope.ts';
+import {
+  and,
+  booleanValue,
+  call,
+  constant,
+  constantIn,
+  identifies,
+  integer,
+  isDay,
+  isNumber,
+  isWhole,
+  literal,
+  misusedIdentity,
+  not,
+  or,
+  planType,
+  widerType,
+  type SqlType,
+  type Value,
+} from '../algebra/value.ts';
+import { quoteLiteral } from '../../names.ts';
+
+const COMPARISONS: Readonly<Record<string, FunctionName>> = {
+  '=': 'eq',
+  '<>': 'ne',
+  '<': 'lt',
+  '<=': 'le',
+  '>': 'gt',
+  '>=': 'ge',
+};
+const ARITHMETIC: Readonly<Record<string, FunctionName>> = {
+  '+': 'add',
+  '-': 'subtract',
+  '*': 'multiply',
+  '/': 'divide',
+  '%': 'modulo',
+};
+
+/** Gives a literal the type that its place asks for. */
+export const coerce = (value: Value, type: SqlType, scope: Scope, at: object): Value => {
+  if (value.type !== 'unknown') return { ...value, type };
+  const text = constantIn(value.expression);
+  if (typeof text !== 'string') return literal(null, type, at);
+  if (type === 'text' || (isDay(type) && parseDay(text) !== undefined)) return literal(text, type, at);
+  if (isDay(type) && /now|today|tomorrow|yesterday/i.test(text))
+    throw new Refusal('SqlUnsupported', "Write current_date, or a day such as '2017-01-31'.", at);
+  return evaluateSql(`${quoteLiteral(text)}::${type}`, scope.context.postgres, at)[0]!;
+};
+
+/** Converts the values to their common type. */
+export const unify = (values: readonly Value[], scope: Scope, at: object): Value[] => {
+  const identity = values.find(identifies);
+  if (identity) throw misusedIdentity(identity, at);
+  const common = values.reduce<SqlType>((type, value) => {
+    const wider = widerType(type, value.type);
+    if (wider && !value.months) return wider;
+    if (wider)
+      throw new Refusal(
+        'SqlUnsupported',
+        'Months differ in length. Add the interval to a date, and compare the dates.',
+        at,
+      );
+    const hint =
+      isDay(type) && isNumber(value.type)
+        ? "Write a day in single quotes, such as '2017-01-31'."
+        : type === 'text' || value.type === 'text'
+          ? "Write a text in single quotes, such as '1'."
+          : 'Cast one of them.';
+    throw new Refusal('SqlInvalid', `The types ${type} and ${value.type} don't go together. ${hint}`, at);
+  }, 'unknown');
+  return values.map((value) => coerce(value, common === 'unknown' ? 'text' : common, scope, at));
+};
+
+export const condition = (node: Node, scope: Scope): Expression => {
+  const value = translate(node, scope);
+  if (value.type === 'boolean' || value.type === 'unknown') return coerce(value, 'boolean', scope, node).expression;
+  throw new Refusal(
+    'SqlInvalid',
+    `A condition is needed here, and this has the type ${value.type}. Compare it with a value.`,
+    node,
+  );
+};
+
+const SHOWN_VALUES = 12;
+
+const checkListed = ({ source }: Value, candidate: Value, at: object): void => {
+  const text = constantIn(candidate.expression);
+  if (!source?.values || typeof text !== 'string' || source.values.includes(text)) return;
+  const { name, values } = source;
+  const folded = values.map((value) => value.toLowerCase());
+  const nearest =
+    nearestName(text.toLowerCase(), folded) ??
+    folded.find((value) => text !== '' && value.includes(text.toLowerCase()));
+  const all =
+    values.length <= SHOWN_VALUES
+      ? `It has ${values.map(quoteLiteral).join(', ')}.`
+      : 'kubectl symphony describe lists its values.';
+  const hint = nearest === undefined ? all : `Did you mean ${quoteLiteral(values[folded.indexOf(nearest)]!)}?`;
+  throw new Refusal('SqlUnknownName', `${name} has no value ${quoteLiteral(text)}. ${hint}`, at);
+};
+
+/** `value IN (items)`. `places` has the node of each item. */
+export const membership = (
+  value: Value,
+  items: readonly Value[],
+  scope: Scope,
+  places: readonly object[],
+): Expression => {
+  const [tested, ...candidates] = unify([value, ...items], scope, places[0]!).map(({ expression }) => expression);
+  for (const [i, item] of items.entries()) checkListed(value, item, places[i] ?? places[0]!);
+  if (value.isVault)
+    for (const name of candidates.map(constantIn))
+      if (typeof name === 'string') scope.context.report.matching?.namedVaults.add(name);
+  const { type } = valuesOf(tested!, scope.relation.facts);
+  const isListed = (item: Expression): boolean => item.op === 'constant' && item.value !== null && item.type === type;
+  const list = [...new Set(candidates.filter(isListed).map((item) => constantIn(item)!))].toSorted((a, b) =>
+    a < b ? -1 : 1,
+  );
+  const others = candidates.filter((item) => !isListed(item)).map((item) => call('eq', tested!, item));
+  return or(
+    ...(list.length > 0 || others.length === 0 ? [{ op: 'in', value: tested!, list } as const] : []),
+    ...others,
+  );
+};
+
+export const compare = (operator: string, left: Value, right: Value, scope: Scope, at: object): Expression => {
+  if (operator === '=' && left.type === 'subject' && right.type === 'subject')
+    return and(left.expression, right.expression);
+  const [variable, fixed] = left.expression.op === 'constant' ? [right, left] : [left, right];
+  if ((operator === '=' || operator === '<>') && variable.type === 'text' && fixed.expression.op === 'constant') {
+    const equal = membership(variable, [fixed], scope, [at]);
+    return operator === '=' ? equal : not(equal);
+  }
+  return call(COMPARISONS[operator]!, ...unify([left, right], scope, at).map(({ expression }) => expression));
+};
+
+const dayArithmetic = (op: FunctionName, day: Value, other: Value): Value | undefined => {
+  if (op !== 'add' && op !== 'subtract') return undefined;
+  const expression = call(op, day.expression, other.expression);
+  if (isWhole(other.type) && day.type === 'date') return { expression, type: 'date' };
+  if (isDay(other.type) && op === 'subtract')
+    return { expression, type: day.type === 'date' && other.type === 'date' ? 'integer' : 'interval', unit: 'days' };
+  if (other.type !== 'interval') return undefined;
+  const moved = other.months
+    ? call('addMonths', day.expression, integer(op === 'add' ? other.months : -other.months))
+    : day.expression;
+  return {
+    expression: constantIn(other.expression) === '0' ? moved : call(op, moved, other.expression),
+    type: day.type === 'date' ? 'timestamp' : day.type,
+  };
+};
+
+/** Undefined if the plan has no such operator for these types. */
+export const arithmetic = (
+  op: FunctionName,
+  left: Value,
+  right: Value,
+  scope: Scope,
+  at: object,
+): Value | undefined => {
+  if (
+    op === 'subtract' &&
+    (isDay(left.type) || isDay(right.type)) &&
+    (left.type === 'unknown' || right.type === 'unknown')
+  ) {
+    const [later, earlier] = unify([left, right], scope, at);
+    return dayArithmetic(op, later!, earlier!);
+  }
+  if (isDay(left.type)) return dayArithmetic(op, left, right);
+  if (isDay(right.type)) return op === 'add' ? dayArithmetic(op, right, left) : undefined;
+  if (![left, right].every(({ type }) => isNumber(type) || type === 'unknown')) return undefined;
+  const [a, b] = unify([left, right], scope, at) as [Value, Value];
+  const dividend = op === 'divide' && !isWhole(a.type) ? call('toDecimal', a.expression) : a.expression;
+  const keepsUnit = (op === 'add' || op === 'subtract') && (a.unit === b.unit || b.expression.op === 'constant');
+  return { expression: call(op, dividend, b.expression), type: a.type, unit: keepsUnit ? a.unit : undefined };
+};
+
+/**
+ * The right side of `left OPERATOR node`. Dashboards end a range of days with a time of day, which
+ * is moved to the midnight that keeps the same days.
+ */
+const limitOf = (left: Value, operator: string, node: Node, scope: Scope): Value => {
+  const { postgres } = scope.context;
+  try {
+    return translate(node, scope);
+  } catch (error) {
+    const isLimit = isDay(left.type) && /^[<>]=?$/.test(operator) && isConstantNode(node, postgres);
+    if (!(error instanceof Refusal) || !isLimit) throw error;
+    const day = `(${postgres.deparse(node)})::date`;
+    return evaluateSql(operator === '<=' || operator === '>' ? day : `${day} + 1`, postgres, node)[0]!;
+  }
+};
+
+const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
+  const operator = lastName(name);
+  if (operator === '^' && lexpr)
+    return translate(
+      { FuncCall: { funcname: nameNodes('power'), args: [lexpr, rexpr!], location: locationOf(node) ?? -1 } },
+      scope,
+    );
+  if (!Object.hasOwn(COMPARISONS, operator) && !Object.hasOwn(ARITHMETIC, operator)) return undefined;
+  if (!lexpr) {
+    const right = translate(rexpr!, scope);
+    if (!isNumber(right.type)) return undefined;
+    return operator === '-'
+      ? { expression: call('negate', right.expression), type: right.type, unit: right.unit }
+      : right;
+  }
+  const left = translate(lexpr, scope);
+  const right = limitOf(left, operator, rexpr!, scope);
+  if (ARITHMETIC[operator]) return arithmetic(ARITHMETIC[operator], left, right, scope, node);
+  const ordersText =
+    operator !== '=' &&
+    operator !== '<>' &&
+    [left, right].some(({ type }) => type === 'unknown') &&
+    [left, right].some(({ type }) => type === 'text');
+  return ordersText
+    ? undefined
+    : booleanValue(compare(operator, left, right, scope, left.type === 'text' ? rexpr! : node));
+};
+
+const between = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
+  const value = translate(lexpr!, scope);
+  if (value.type === 'text') return undefined;
+  const [low, high] = as('List', rexpr)!.items!.map((item, i) =>
+    kind!.endsWith('_SYM') ? translate(item, scope) : limitOf(value, i === 0 ? '>=' : '<=', item, scope),
+  ) as [Value, Value];
+  const range = (from: Value, to: Value): Expression =>
+    and(compare('>=', value, from, scope, node), compare('<=', value, to, scope, node));
+  const inside = kind!.endsWith('_SYM') ? or(range(low, high), range(high, low)) : range(low, high);
+  return booleanValue(kind!.includes('NOT') ? not(inside) : inside);
+};
+
+/** IN, = ANY (array) and <> ALL (array). */
+const inList = ({ kind, name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
+  const isNegated = lastName(name) === '<>';
+  if (kind !== 'AEXPR_IN' && lastName(name) !== (kind === 'AEXPR_OP_ANY' ? '=' : '<>')) return undefined;
+  const nodes = as('List', rexpr)?.items ?? as('A_ArrayExpr', rexpr)?.elements;
+  const { postgres } = scope.context;
+  if (!nodes && !isConstantNode(rexpr!, postgres)) return undefined;
+  const value = translate(lexpr!, scope);
+  if (identifies(value)) throw misusedIdentity(value, lexpr!);
+  const items =
+    nodes?.map((item) => translate(item, scope)) ??
+    evaluateSql(`unnest((${postgres.deparse(rexpr!)})::${value.type}[])`, postgres, rexpr!);
+  const found = membership(value, items, scope, nodes ?? [rexpr!]);
+  return booleanValue(isNegated ? not(found) : found);
+};
+
+const like = (node: Node, { name, rexpr }: A_Expr, scope: Scope): Value => {
+  const value = evaluate(node, scope);
+  const { expression } = value;
+  if (
+    expression.op !== 'in' ||
+    expression.list.length > 0 ||
+    lastName(name).startsWith('!') ||
+    expression.value.op !== 'column'
+  )
+    return value;
+  throw new Refusal(
+    'SqlUnknownName',
+    'No value matches this pattern. ILIKE ignores case, and kubectl symphony describe lists the values.',
+    rexpr,
+  );
+};
+
+const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | undefined => {
+  const operands = (): Value[] => [translate(expression.lexpr!, scope), translate(expression.rexpr!, scope)];
+  switch (expression.kind) {
+    case 'AEXPR_OP':
+      return operation(node, expression, scope);
+    case 'AEXPR_IN':
+    case 'AEXPR_OP_ANY':
+    case 'AEXPR_OP_ALL':
+      return inList(expression, scope);
+    case 'AEXPR_LIKE':
+    case 'AEXPR_ILIKE':
+      return like(node, expression, scope);
+    case 'AEXPR_DISTINCT':
+    case 'AEXPR_NOT_DISTINCT': {
+      const [left, right] = operands() as [Value, Value];
+      checkListed(left, right, expression.rexpr!);
+      const same = call('same', ...unify([left, right], scope, node).map((value) => value.expression));
+      return booleanValue(expression.kind === 'AEXPR_DISTINCT' ? not(same) : same);
+    }
+    case 'AEXPR_NULLIF': {
+      const [left, right] = unify(operands(), scope, node) as [Value, Value];
+      return {
+        ...left,
+        expression: call(
+          'case',
+          compare('=', left, right, scope, node),
+          constant(planType(left.type), null),
+          left.expression,
+        ),
+      };
+    }
+    default:
+      return expression.kind?.includes('BETWEEN') ? between(node, expression, scope) : undefined;
+  }
+};
+
+export const translateOperator = (node: Node, expression: A_Expr, scope: Scope): Value =>
+  nativeOperator(node, expression, scope) ?? evaluate(node, scope);

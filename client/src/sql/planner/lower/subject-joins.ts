@@ -1,0 +1,339 @@
+/** FROM over private rows. Every join stays within one person, and no slice multiplies rows. */
+import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
+import type { Expression } from '@scs/protocol/sql';
+import { joinLateral, pairRows } from './federated-joins.ts';
+import { binaryOperation, conjuncts, findOwn, locationOf, nameNodes, namesOf } from '../../syntax-tree.ts';
+import { columnValues } from './evaluate.ts';
+import { compare, condition, unify } from './operators.ts';
+import { Refusal } from '../refusal.ts';
+import {
+  aggregate,
+  ANYBODY,
+  carriedValue,
+  filter,
+  hasOneRowPerSubject,
+  join,
+  scan,
+  type Joined,
+  type PersonRelation,
+} from '../algebra/relation.ts';
+import { findBinding, resolveColumn, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { constantRows, isLateral, planSource } from '../bind/sources.ts';
+import { isAlwaysTrue } from '../algebra/facts.ts';
+import { and, identifies, misusedIdentity, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
+
+/** A side without a relation is one public row, whose values are constants. */
+interface JoinOperand {
+  readonly relation: PersonRelation | undefined;
+  readonly bindings: readonly Binding[];
+}
+
+/** Two values that a join holds equal. */
+export interface Pair {
+  readonly left: Value;
+  readonly right: Value;
+}
+
+/** Throws unless the pairs are comparable, and one of them ties both sides to the same person. */
+export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object): void => {
+  for (const { left, right } of pairs) {
+    if (!identifies(left) && !identifies(right)) unify([left, right], scope, at);
+    else if (left.type !== right.type || left.source !== right.source)
+      throw misusedIdentity(identifies(left) ? left : right, at);
+  }
+  if (pairs.some(({ left }) => identifies(left))) return;
+  const message =
+    'This would combine the rows of different people. Match both sides on subject, as in USING (subject) or b.subject = a.subject.';
+  throw new Refusal('SqlMixesPeople', message, at);
+};
+
+/**
+ * For each column that makes `relation` unique, the pair that fixes it. Undefined if rows could
+ * multiply.
+ */
+const keyPairs = ({ uniqueBy }: PersonRelation, pairs: readonly Pair[]): Pair[] | undefined => {
+  const found = uniqueBy?.map((key) =>
+    pairs.find(({ right }) => right.expression.op === 'column' && right.expression.name === key),
+  );
+  return found?.every((pair) => pair !== undefined) ? found : undefined;
+};
+
+/**
+ * Joins `right` to the scope's relation, and gives its `values` as they are there. `holds` is the
+ * part of the pairs' equality that the join itself doesn't check.
+ */
+export const joinOnPairs = (
+  kind: 'inner' | 'left',
+  scope: Scope,
+  right: PersonRelation,
+  pairs: readonly Pair[],
+  values: readonly Value[],
+  at: object,
+): { values: Value[]; holds: Expression } => {
+  const keys = keyPairs(right, pairs);
+  if (!keys) {
+    const message =
+      "One side of a join must have a single row for each match, or rows would multiply. GROUP BY exactly the join's columns on the joined side, and keep others with max(...), or write IN or EXISTS.";
+    throw new Refusal('SqlUnsupported', message, at);
+  }
+  const others = pairs.filter((pair) => !keys.includes(pair));
+  const wanted = [...values, ...others.map((pair) => pair.right)];
+  const expressions = (list: readonly Value[]): Expression[] => list.map(({ expression }) => expression);
+  const joined = join(kind, scope.relation, right, expressions(keys.map((pair) => pair.left)), expressions(wanted));
+  withOrigin((kind === 'inner' ? joined.relation.inputs[0]! : joined.relation).operator, locationOf(at));
+  scope.relation = joined.relation;
+  const results = wanted.map((value, i) => carriedValue(value, joined.carried[i]!, joined.matched));
+  const equalities = others.map(({ left }, i) => {
+    const other = results[values.length + i]!;
+    return left.type === 'subject' && others[i]!.right.expression === TRUE
+      ? left.expression
+      : compare('=', left, other, scope, at);
+  });
+  return { values: results.slice(0, values.length), holds: and(...equalities) };
+};
+
+/** One row for each person who has a row in either relation. Each has at most one row a person. */
+export const joinEither = (
+  context: Context,
+  sides: readonly { relation: PersonRelation; values: readonly Value[] }[],
+) => {
+  const { table, matching } = context.report;
+  let relation = matching ? ANYBODY : aggregate(scan(table!), [], [], undefined).relation;
+  const joins = sides.map((side): Joined => {
+    const carried = side.values.map(({ expression }) => expression);
+    const joined = join('left', relation, side.relation, [], carried);
+    relation = joined.relation;
+    return joined;
+  });
+  return {
+    relation: filter(relation, or(...joins.map(({ matched }) => matched))),
+    values: sides.map(({ values }, side) =>
+      values.map((value, i) => carriedValue(value, joins[side]!.carried[i]!, joins[side]!.matched)),
+    ),
+  };
+};
+
+const withValues = (bindings: readonly Binding[], values: readonly Value[]): Binding[] =>
+  bindings.map((one, i) => ({ ...one, value: values[i]! }));
+const valuesIn = ({ bindings }: JoinOperand): Value[] => bindings.map(({ value }) => value);
+
+const isOver = (node: Node, bindings: readonly Binding[]): boolean => {
+  const references = findOwn('ColumnRef', node);
+  return references.length > 0 && references.every((reference) => findBinding(reference, bindings));
+};
+
+/** Takes the equalities between both sides out of the conditions. */
+const splitConditions = (conditions: readonly Node[], left: Scope, right: Scope): { pairs: Pair[]; others: Node[] } => {
+  const pairs: Pair[] = [];
+  const others = conditions.filter((node) => {
+    const operation = binaryOperation(node);
+    if (operation?.operator !== '=') return true;
+    const orders = [[operation.left, operation.right] as const, [operation.right, operation.left] as const];
+    const sides = orders.find(
+      ([a, b]) =>
+        isOver(a, left.bindings) &&
+        !isOver(a, right.bindings) &&
+        isOver(b, right.bindings) &&
+        !isOver(b, left.bindings),
+    );
+    if (sides) pairs.push({ left: translate(sides[0], left), right: translate(sides[1], right) });
+    return !sides;
+  });
+  return { pairs, others };
+};
+
+interface JoinRequest {
+  readonly kind: 'inner' | 'left' | 'full';
+  readonly using: readonly string[];
+  readonly conditions: readonly Node[];
+  readonly at: Node;
+}
+
+interface JoinResult {
+  readonly relation: PersonRelation;
+  readonly left: readonly Binding[];
+  readonly right: readonly Binding[];
+  /** Conditions of an inner join that are still to be applied. */
+  readonly others: readonly Node[];
+}
+
+/** A row whose identifier is NULL matches nothing, so its person would need a second row. */
+const checkNeverNull = (pair: Pair, left: Scope, right: Scope, at: Node): void => {
+  const isThere = ({ expression }: Value, { relation }: Scope): boolean => isAlwaysTrue(expression, relation.facts);
+  if (isThere(pair.left, left) && isThere(pair.right, right)) return;
+  const message =
+    'After an outer join this subject can be NULL, and FULL JOIN would count such a person twice. Write USING (subject) in each of the joins.';
+  throw new Refusal('SqlUnsupported', message, at);
+};
+
+const joinPrivate = (left: Scope, right: Scope, { kind, using, conditions, at }: JoinRequest): JoinResult => {
+  const named = (scope: Scope, name: string): Value =>
+    resolveColumn({ fields: nameNodes(name), location: locationOf(at) ?? -1 }, scope.bindings).value;
+  const { pairs: equalities, others } = splitConditions(conditions, left, right);
+  const pairs = [...using.map((name) => ({ left: named(left, name), right: named(right, name) })), ...equalities];
+  checkSamePerson(pairs, left, at);
+  if (kind === 'full') {
+    if (pairs.length + others.length > 1 || ![left, right].every(({ relation }) => hasOneRowPerSubject(relation)))
+      throw new Refusal(
+        'SqlUnsupported',
+        'FULL JOIN takes two queries with GROUP BY subject, joined on subject alone. Use FILTER in one query.',
+        at,
+      );
+    checkNeverNull(pairs[0]!, left, right, at);
+    const sides = [left, right].map((side) => ({ relation: side.relation, values: valuesIn(side) }));
+    const { relation, values } = joinEither(left.context, sides);
+    return {
+      relation,
+      left: withValues(left.bindings, values[0]!),
+      right: withValues(right.bindings, values[1]!),
+      others: [],
+    };
+  }
+  const mirrored = pairs.map((pair) => ({ left: pair.right, right: pair.left }));
+  const multiplies = !keyPairs(right.relation, pairs) && (kind === 'left' || !keyPairs(left.relation, mirrored));
+  if (multiplies && left.context.report.matching) {
+    // The conditions of an inner join come afterwards, where they may also hold subqueries.
+    const { relation, bindings } = pairRows(kind, left, right, pairs, kind === 'left' ? others : [], at);
+    return { relation, left: left.bindings, right: bindings, others: kind === 'left' ? [] : others };
+  }
+  if (kind === 'inner') {
+    const swaps = !keyPairs(right.relation, pairs);
+    const [rows, unique] = swaps ? [right, left] : [left, right];
+    const oriented = swaps ? mirrored : pairs;
+    const { values, holds } = joinOnPairs(kind, rows, unique.relation, oriented, valuesIn(unique), at);
+    const sides = [rows.bindings, withValues(unique.bindings, values)];
+    return {
+      relation: filter(rows.relation, holds),
+      left: sides[Number(swaps)]!,
+      right: sides[Number(!swaps)]!,
+      others,
+    };
+  }
+  const own = others.filter((node) => isOver(node, right.bindings));
+  const ownCondition = and(...own.map((node) => condition(node, right)));
+  const { values, holds } = joinOnPairs(kind, left, filter(right.relation, ownCondition), pairs, valuesIn(right), at);
+  const both: Scope = { ...left, bindings: [...left.bindings, ...withValues(right.bindings, values)] };
+  const matches = and(holds, ...others.filter((node) => !own.includes(node)).map((node) => condition(node, both)));
+  const matching = values.map((value) => onlyIf(matches, value));
+  return { relation: both.relation, left: left.bindings, right: withValues(right.bindings, matching), others: [] };
+};
+
+const NO_PUBLIC_JOIN =
+  'Private rows can be joined with one public row of constants only. Write CASE to map values, or aggregate first and join the result.';
+
+const joinSides = (
+  left: JoinOperand,
+  right: JoinOperand,
+  request: JoinRequest,
+  context: Context,
+): Omit<JoinResult, 'relation'> & Pick<JoinOperand, 'relation'> => {
+  if (left.relation && right.relation)
+    return joinPrivate(
+      { ...left, context, relation: left.relation },
+      { ...right, context, relation: right.relation },
+      request,
+    );
+  if (request.kind !== 'inner' || request.using.length > 0)
+    throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, request.at);
+  return {
+    relation: left.relation ?? right.relation,
+    left: left.bindings,
+    right: right.bindings,
+    others: request.conditions,
+  };
+};
+
+const JOIN_KINDS: Readonly<Record<string, JoinRequest['kind']>> = {
+  JOIN_INNER: 'inner',
+  JOIN_LEFT: 'left',
+  JOIN_RIGHT: 'left',
+  JOIN_FULL: 'full',
+};
+
+const joinExpression = (join: JoinExpr, context: Context): JoinOperand => {
+  const { jointype, larg, rarg, usingClause, quals, isNatural, alias } = join;
+  const first = fromItem(larg!, context);
+  if (context.report.matching && isLateral(rarg!)) return joinLateral({ ...first, context }, join, fromScope);
+  const second = fromItem(rarg!, context);
+  const unqualified = ({ bindings }: JoinOperand): string[] =>
+    bindings.filter(({ qualifiedOnly, value }) => !qualifiedOnly && !value.isVault).map(({ name }) => name);
+  const using = isNatural
+    ? unqualified(first).filter((name) => unqualified(second).includes(name))
+    : namesOf(usingClause);
+  const isRight = jointype === 'JOIN_RIGHT';
+  const request = { kind: JOIN_KINDS[jointype!]!, using, conditions: conjuncts(quals), at: quals ?? rarg! };
+  const { relation, left, right, others } = joinSides(
+    isRight ? second : first,
+    isRight ? first : second,
+    request,
+    context,
+  );
+  const merged = using.map((name) => {
+    const [value, other] = [left, right].map(
+      (side) => side.find((one) => one.name === name && !one.qualifiedOnly)!.value,
+    ) as [Value, Value];
+    if (request.kind !== 'full') return { name, value };
+    // Across Vaults neither side's identifier is NULL, so every row has one.
+    const expression = context.report.matching ? TRUE : or(value.expression, other.expression);
+    return { name, value: { ...value, expression } };
+  });
+  const sides = (isRight ? [...right, ...left] : [...left, ...right]).map((one) =>
+    using.includes(one.name) ? { ...one, qualifiedOnly: true } : one,
+  );
+  const all: Binding[] = [...merged, ...sides];
+  const bindings = alias
+    ? all.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table: alias.aliasname }))
+    : all;
+  if (!relation && others.length > 0) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, others[0]);
+  return { relation: relation && applyConditions({ context, relation, bindings: all }, others).relation, bindings };
+};
+
+const fromItem = (node: Node, context: Context): JoinOperand => {
+  if ('JoinExpr' in node) return joinExpression(node.JoinExpr, context);
+  if (isLateral(node))
+    throw new Refusal(
+      'SqlUnsupported',
+      'Private rows allow no LATERAL. Write a subquery with GROUP BY subject, and JOIN it.',
+      node,
+    );
+  const source = planSource(node, context);
+  if (!source) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, node);
+  const { table, query } = source;
+  if (query.kind === 'private')
+    return { relation: query.relation, bindings: query.columns.map(({ name, value }) => ({ name, value, table })) };
+  const rows = constantRows(query, context, node);
+  if (rows.rows.length !== 1) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, node);
+  const bindings = rows.fields.map(({ name }, i) => ({
+    name: query.columns[i]?.name ?? name,
+    table,
+    value: columnValues(rows, i, context.postgres, node)[0]!,
+  }));
+  return { relation: undefined, bindings };
+};
+
+export const applyConditions = (scope: Scope, conditions: readonly Node[]): Scope => {
+  const where = withOrigin(and(...conditions.map((node) => condition(node, scope))), locationOf(conditions));
+  return { ...scope, relation: filter(scope.relation, where) };
+};
+
+/** The rows of FROM, and the conditions of WHERE that its joins have not used. */
+export const fromScope = (select: SelectStmt, context: Context): { scope: Scope; conditions: readonly Node[] } => {
+  let conditions: readonly Node[] = conjuncts(select.whereClause);
+  const [first, ...rest] = select.fromClause!;
+  const { relation, bindings } = rest.reduce(
+    (left, node) => {
+      if (context.report.matching && isLateral(node))
+        return joinLateral({ ...left, context }, { jointype: 'JOIN_INNER', rarg: node }, fromScope);
+      const joined = joinSides(
+        left,
+        fromItem(node, context),
+        { kind: 'inner', using: [], conditions, at: node },
+        context,
+      );
+      conditions = joined.others;
+      return { relation: joined.relation, bindings: [...joined.left, ...joined.right] };
+    },
+    fromItem(first!, context),
+  );
+  return { scope: { context, relation: relation!, bindings }, conditions };
+};

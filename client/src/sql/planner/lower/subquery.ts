@@ -1,0 +1,329 @@
+/** IN, EXISTS and scalar subqueries in the person's part. Each becomes a join on the subject. */
+import type { Node, SelectStmt, SubLink } from 'libpg-query';
+import type { Aggregate, Expression } from '@scs/protocol/sql';
+import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
+import { as, binaryOperation, conjuncts, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
+import { columnValues } from './evaluate.ts';
+import { applyConditions, checkSamePerson, fromScope, joinOnPairs, type Pair } from './subject-joins.ts';
+import { compare, condition, membership } from './operators.ts';
+import { aggregateCalls, joinAggregates } from './per-person-aggregates.ts';
+import { Refusal } from '../refusal.ts';
+import { aggregate, filter, join, type PersonRelation } from '../algebra/relation.ts';
+import {
+  findBinding,
+  translate,
+  type Context,
+  type PrivateQuery,
+  type PublicQuery,
+  type Scope,
+} from '../bind/scope.ts';
+import { constantRows, enterWith, readsPrivateRows } from '../bind/sources.ts';
+import {
+  and,
+  booleanValue,
+  call,
+  column,
+  constant,
+  FALSE,
+  identifies,
+  isNotNull,
+  literal,
+  misusedIdentity,
+  not,
+  onlyIf,
+  or,
+  TRUE,
+  type Value,
+} from '../algebra/value.ts';
+
+/** A condition of the subquery that compares one of its expressions with one of the outer query. */
+interface Correlation {
+  readonly operator: string;
+  readonly inner: Node;
+  readonly outer: Node;
+}
+
+interface Decorrelated {
+  /** The subquery's rows, with its own conditions applied. */
+  readonly rows: () => Scope;
+  /** The subquery without the conditions that name the outer query. */
+  readonly select: SelectStmt;
+  readonly correlations: readonly Correlation[];
+  /** The conditions that name the outer query alone. */
+  readonly outerConditions: readonly Node[];
+}
+
+const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
+const TOO_CORRELATED =
+  'A subquery can refer to the outer row by equalities, and EXISTS by one further comparison. Compute the value for each subject in WITH, JOIN it, and put this condition into the outer query.';
+const tooCorrelated = (at: object): Refusal => new Refusal('SqlUnsupported', TOO_CORRELATED, at);
+
+const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorrelated => {
+  const { scope, conditions } = fromScope(select, context);
+  const sidesOf = (node: Node): boolean[] =>
+    findOwn('ColumnRef', node).map(
+      (reference) => !findBinding(reference, scope.bindings) && findBinding(reference, outer.bindings) !== undefined,
+    );
+  const isInner = (node: Node): boolean => !sidesOf(node).includes(true);
+  const isOuter = (node: Node): boolean => !isInner(node) && !sidesOf(node).includes(false);
+  const correlations = conditions
+    .filter((node) => !isInner(node) && !isOuter(node))
+    .map((node): Correlation => {
+      const { operator = '', left = node, right = node } = binaryOperation(node) ?? {};
+      if (MIRRORED[operator] && isInner(left) && isOuter(right)) return { operator, inner: left, outer: right };
+      if (MIRRORED[operator] && isOuter(left) && isInner(right))
+        return { operator: MIRRORED[operator], inner: right, outer: left };
+      throw tooCorrelated(node);
+    });
+  const whereClause: Node = { BoolExpr: { boolop: 'AND_EXPR', args: conjuncts(select.whereClause).filter(isInner) } };
+  return {
+    rows: () => applyConditions(scope, conditions.filter(isInner)),
+    select: { ...select, whereClause },
+    correlations,
+    outerConditions: conditions.filter(isOuter),
+  };
+};
+
+const testedNodes = ({ testexpr }: SubLink): Node[] => as('RowExpr', testexpr)?.args ?? (testexpr ? [testexpr] : []);
+
+const checkWidth = (link: SubLink, width: number): void => {
+  const expected = link.testexpr ? testedNodes(link).length : 1;
+  if (link.subLinkType !== 'EXISTS_SUBLINK' && width !== expected)
+    throw new Refusal(
+      'SqlInvalid',
+      `The subquery must select ${expected === 1 ? 'one column' : `${expected} columns`}.`,
+      link.subselect,
+    );
+};
+
+const ofPublicQuery = (link: SubLink, query: PublicQuery, scope: Scope): Value => {
+  const rows = constantRows(query, scope.context, link.subselect!);
+  if (link.subLinkType === 'EXISTS_SUBLINK') return booleanValue(rows.rows.length > 0 ? TRUE : FALSE);
+  checkWidth(link, rows.fields.length);
+  const values = columnValues(rows, 0, scope.context.postgres, link);
+  if (link.testexpr)
+    return booleanValue(
+      values.length === 0 ? FALSE : membership(translate(link.testexpr, scope), values, scope, [link]),
+    );
+  if (values.length > 1)
+    throw new Refusal('SqlInvalid', 'The subquery gives several rows where one value is needed. Use IN.', link);
+  return values[0] ?? literal(null, 'unknown', link);
+};
+
+const keyPairs = (pairs: readonly Pair[]): Pair[] => pairs.filter(({ right }) => right.type !== 'subject');
+/** The condition that the subjects on one side of the pairs are not NULL. */
+const subjectsPresent = (pairs: readonly Pair[], side: keyof Pair): Expression =>
+  and(...pairs.filter(({ right }) => right.type === 'subject').map((pair) => pair[side].expression));
+
+/** Whether `rows` has a row that matches the pairs, and aggregates of the matching rows. */
+const lookUp = (
+  scope: Scope,
+  rows: PersonRelation,
+  pairs: readonly Pair[],
+  parts: readonly Omit<Aggregate, 'name'>[],
+  at: SubLink,
+) => {
+  const keys = keyPairs(pairs);
+  const aggregates = parts.map((part, i) => ({ name: `_found${rows.depth}_${i}`, ...part }));
+  const keyValues = keys.map(({ right }) => right.expression);
+  const grouped = aggregate(filter(rows, subjectsPresent(pairs, 'right')), keyValues, aggregates, at.location);
+  if (new Set(grouped.keys).size < keys.length) throw tooCorrelated(at);
+  const outerKeys = keys.map(({ left }) => left.expression);
+  const carried = aggregates.map(({ name }) => column(name));
+  const joined = join('left', scope.relation, grouped.relation, outerKeys, carried);
+  scope.relation = joined.relation;
+  return { found: and(joined.matched, subjectsPresent(pairs, 'left')), results: joined.carried };
+};
+
+/**
+ * Some row has `inner > outer` exactly if the largest one has, and likewise for the other
+ * operators.
+ */
+const existsComparing = (
+  scope: Scope,
+  rows: PersonRelation,
+  pairs: readonly Pair[],
+  operator: string,
+  { left, right }: Pair,
+  at: SubLink,
+): Expression => {
+  if (identifies(right)) throw misusedIdentity(right, at);
+  const extremes =
+    operator === '<>' ? (['min', 'max'] as const) : ([operator.startsWith('<') ? 'min' : 'max'] as const);
+  const parts = extremes.map((fn) => ({ fn, value: right.expression }));
+  const { found, results } = lookUp(scope, rows, pairs, parts, at);
+  const holds = or(...results.map((expression) => compare(operator, { ...right, expression }, left, scope, at)));
+  return and(found, call('same', holds, TRUE));
+};
+
+/** IN is NULL, not false, where a NULL on either side could have been the match. */
+const isIn = (
+  scope: Scope,
+  rows: PersonRelation,
+  tested: readonly Pair[],
+  correlated: readonly Pair[],
+  at: SubLink,
+): Expression => {
+  const { found } = lookUp(scope, rows, [...tested, ...correlated], [], at);
+  const values = tested.filter(({ left }) => !identifies(left));
+  if (values.length === 0) {
+    const known = tested.map(({ left }) => (left.type === 'subject' ? left.expression : isNotNull(left.expression)));
+    return onlyIf(and(...known), booleanValue(found)).expression;
+  }
+  if (values.length > 1) throw tooCorrelated(at);
+  const { left, right } = values[0]!;
+  const samePerson = [...tested.filter((pair) => pair !== values[0]), ...correlated];
+  const { found: hasRows, results } = lookUp(
+    scope,
+    rows,
+    samePerson,
+    [{ fn: 'max', value: call('isNull', right.expression) }],
+    at,
+  );
+  return call(
+    'case',
+    found,
+    TRUE,
+    and(hasRows, or(call('isNull', left.expression), results[0]!)),
+    constant('boolean', null),
+    FALSE,
+  );
+};
+
+const ofPrivateQuery = (
+  link: SubLink,
+  { relation, columns }: PrivateQuery,
+  correlations: readonly Correlation[],
+  scope: Scope,
+): Value => {
+  const selected = columns.slice(0, columns.length - correlations.length).map(({ value }) => value);
+  checkWidth(link, selected.length);
+  const compared = correlations.map(({ operator, outer }, i) => ({
+    operator,
+    left: translate(outer, scope),
+    right: columns[selected.length + i]!.value,
+  }));
+  const equal = compared.filter(({ operator }) => operator === '=');
+  const [unequal, ...surplus] = compared.filter(({ operator }) => operator !== '=');
+  const tested = testedNodes(link).map((node, i) => ({ left: translate(node, scope), right: selected[i]! }));
+  checkSamePerson([...tested, ...equal], scope, link);
+  if (surplus.length > 0 || (unequal && link.subLinkType !== 'EXISTS_SUBLINK')) throw tooCorrelated(link);
+  if (unequal) return booleanValue(existsComparing(scope, relation, equal, unequal.operator, unequal, link));
+  if (link.subLinkType === 'EXISTS_SUBLINK') return booleanValue(lookUp(scope, relation, equal, [], link).found);
+  if (link.testexpr) return booleanValue(isIn(scope, relation, tested, equal, link));
+  const { values, holds } = joinOnPairs('left', scope, relation, equal, selected, link);
+  return onlyIf(holds, values[0]!);
+};
+
+/**
+ * A correlated subquery with aggregates and no GROUP BY has one row, even where nothing matches.
+ */
+const ofSingleGroup = (
+  link: SubLink,
+  { rows, select, correlations, outerConditions }: Decorrelated,
+  scope: Scope,
+): Value => {
+  const inner = rows();
+  const pairs = correlations.map((one) => ({ left: translate(one.outer, scope), right: translate(one.inner, inner) }));
+  checkSamePerson(
+    pairs.filter((_, i) => correlations[i]!.operator === '='),
+    scope,
+    link,
+  );
+  const isPlain = correlations.every(({ operator }) => operator === '=') && subjectsPresent(pairs, 'left') === TRUE;
+  const keys = keyPairs(pairs).map(({ left, right }) => ({ outer: left.expression, inner: right.expression }));
+  if (
+    !isPlain ||
+    outerConditions.length > 0 ||
+    link.testexpr ||
+    new Set(keys.map((key) => JSON.stringify(key.inner))).size < keys.length
+  )
+    throw tooCorrelated(link);
+  checkWidth(link, targetsOf(select).length);
+  const calls = aggregateCalls([select.targetList, select.havingClause], scope.context.postgres);
+  const results = joinAggregates(
+    scope,
+    { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) },
+    keys,
+    calls,
+  );
+  const after: Scope = {
+    ...scope,
+    computed: (node) => results[calls.indexOf(as('FuncCall', node)!)] ?? scope.computed?.(node),
+  };
+  const having = select.havingClause ? call('same', condition(select.havingClause, after), TRUE) : TRUE;
+  const value =
+    link.subLinkType === 'EXISTS_SUBLINK'
+      ? booleanValue(having)
+      : onlyIf(having, translate(targetsOf(select)[0]!.val!, after));
+  scope.relation = after.relation;
+  return value;
+};
+
+/** EXISTS needs no LIMIT, and neither EXISTS nor IN tells UNION ALL from UNION. */
+const simplified = ({ subLinkType, subselect }: SubLink): SelectStmt => {
+  const select = as('SelectStmt', subselect)!;
+  const { limitCount, ...unlimited } = select;
+  if (subLinkType === 'EXPR_SUBLINK' || select.limitOffset) return select;
+  if (subLinkType === 'EXISTS_SUBLINK' && (as('A_Const', limitCount)?.ival?.ival ?? 0) > 0) return unlimited;
+  const distinct = (part: SelectStmt): SelectStmt =>
+    part.op === 'SETOP_UNION' && !part.limitCount && !part.limitOffset
+      ? { ...part, all: false, larg: distinct(part.larg!) }
+      : part;
+  return distinct(select);
+};
+
+const byEqualities = (link: SubLink, scope: Scope): Value => {
+  const operator = lastName(link.operName) || '=';
+  if (link.subLinkType === 'ALL_SUBLINK' && operator === '<>')
+    return booleanValue(not(byEqualities({ ...link, subLinkType: 'ANY_SUBLINK', operName: [] }, scope).expression));
+  if (!['EXISTS_SUBLINK', 'ANY_SUBLINK', 'EXPR_SUBLINK'].includes(link.subLinkType!) || operator !== '=')
+    throw new Refusal('SqlUnsupported', 'Write this subquery with IN or EXISTS, or compare with its min or max.', link);
+  const whole = simplified(link);
+  const context = enterWith(whole, scope.context);
+  const parts = readsPrivateRows(whole, context) ? decorrelate(whole, scope, context) : undefined;
+  if (!parts?.correlations.length) {
+    const query = context.planQuery(whole, scope.context);
+    return query.kind === 'public' ? ofPublicQuery(link, query, scope) : ofPrivateQuery(link, query, [], scope);
+  }
+  const { withClause: _, ...select } = parts.select;
+  if (!select.groupClause && aggregateCalls([select.targetList, select.havingClause], context.postgres).length > 0)
+    return ofSingleGroup(link, parts, scope);
+  const inner = parts.correlations.map((one) => one.inner);
+  if (select.groupClause && parts.correlations.some((one) => one.operator !== '=')) throw tooCorrelated(link);
+  const extended: SelectStmt = {
+    ...select,
+    targetList: [...(select.targetList ?? []), ...inner.map((val) => ({ ResTarget: { val } }))],
+    ...(select.groupClause && { groupClause: [...select.groupClause, ...inner] }),
+  };
+  const query = context.planQuery(extended, context);
+  if (query.kind === 'public') return ofPublicQuery(link, query, scope);
+  const value = ofPrivateQuery(link, query, parts.correlations, scope);
+  const applies = and(...parts.outerConditions.map((node) => call('same', condition(node, scope), TRUE)));
+  return link.subLinkType === 'EXPR_SUBLINK' ? onlyIf(applies, value) : booleanValue(and(applies, value.expression));
+};
+
+/** The joiner can also find a first row under any condition, though that needs single events. */
+export const translateSubquery = (link: SubLink, scope: Scope): Value => {
+  const { context, relation } = scope;
+  const select = simplified(link);
+  if (!context.report.matching || link.testexpr || !readsPrivateRows(select, enterWith(select, context)))
+    return byEqualities(link, scope);
+  if (link.subLinkType === 'EXPR_SUBLINK' && takesOneRow(select) && isPlainSelect(select, context)) {
+    const { columns } = joinFirstRow(select, scope, fromScope);
+    checkWidth(link, columns.length);
+    return columns[0]!.value;
+  }
+  try {
+    return byEqualities(link, scope);
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.message !== TOO_CORRELATED) throw error;
+    if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, context)) {
+      const message =
+        'With this condition, a subquery is EXISTS or has ORDER BY ... LIMIT 1. For an aggregate, write LEFT JOIN ... ON with the condition, and GROUP BY subject.';
+      throw new Refusal('SqlUnsupported', message, error.location);
+    }
+    scope.relation = relation;
+    return booleanValue(joinFirstRow({ ...select, targetList: [], sortClause: [] }, scope, fromScope).matched);
+  }
+};

@@ -1,0 +1,150 @@
+/**
+ * Plans a report (ADR 0065). Each statement is cut into the person's part, the private aggregates
+ * and the public rest. Planning asks no cluster, and follows from the text and the catalogue alone.
+ */
+import type { SelectStmt } from 'libpg-query';
+import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
+import { tablesOf, type Table } from '@scs/protocol/sql';
+import { PostgresError, type Postgres } from '../postgres.ts';
+import { identifierIn, reportJoin } from './bind/join-identifier.ts';
+import { aggregatesOf, distinctAggregates, overOf } from './assemble/sums-statements.ts';
+import { checkAggregates } from './assemble/check-plan.ts';
+import { translateExpression } from './lower/expression.ts';
+import type { PlannedStatement, Report, PostProcessing } from './model.ts';
+import { parseStatements, type ParsedStatement } from './parse/parse.ts';
+import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
+import { planOutermost, planQuery } from './split/query.ts';
+import { located, Refusal, type SqlSource } from './refusal.ts';
+import type { Context } from './bind/scope.ts';
+import { withToday, type DatedText } from './parse/today.ts';
+import { commonChoice } from './parse/vault-choice.ts';
+
+/** Runs the rest over no cells, so that its mistakes show before anything is paid. */
+const checkPostProcessing = (
+  { postProcessing: { sql: postProcessing }, blocks }: PlannedStatement,
+  { tokens }: ParsedStatement,
+  postgres: Postgres,
+): void => {
+  try {
+    const noCells = blocks.map(() => '[]');
+    postgres.query(`SELECT FROM (${postProcessing}) checked LIMIT 0`, noCells);
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error;
+    // PostgreSQL saw the rewritten statement, so the word that it points at is sought in the text.
+    const position = (error.position ?? 0) - 'SELECT FROM ('.length;
+    const word = /^(\w+|'[^']*'|[^\w\s]+)/.exec(postProcessing.slice(Math.max(0, position)))?.[0]?.toLowerCase();
+    const at = tokens.find(({ text }) => text.toLowerCase() === word)?.start;
+    const hint = /round\(double/.test(error.message) ? ' Cast the number with ::numeric.' : '';
+    throw new Refusal('SqlInvalid', `PostgreSQL refuses this: ${error.message}.${hint}`, at);
+  }
+};
+
+const postProcessingOf = (select: SelectStmt, postgres: Postgres): PostProcessing => {
+  const positive = withPositiveDivisors(select);
+  return {
+    sql: postgres.deparse({ SelectStmt: select }),
+    positiveSql: positive && postgres.deparse({ SelectStmt: positive }),
+  };
+};
+
+type Base = Pick<Context, 'postgres' | 'tables'>;
+
+const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']): PlannedStatement => {
+  const context: Context = {
+    ...base,
+    report,
+    choices: parsed.choices,
+    blocks: [],
+    selection: { measures: [], isAggregated: false },
+    named: new Map(),
+    outer: [],
+    planQuery,
+    translate: translateExpression,
+  };
+  const { select, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
+  const { limitCount: _count, limitOffset: _offset, limitOption: _option, ...unlimited } = select;
+  const { postgres, blocks } = context;
+  const over = report.matching ? { identifier: report.matching.identifier.column, domains: [] } : report.table?.name;
+  const statement = {
+    text: parsed.text,
+    title: parsed.title,
+    blocks,
+    aggregates: blocks.flatMap((block) => aggregatesOf(over!, block)),
+    columns,
+    postProcessing: postProcessingOf(select, postgres),
+    unlimitedPostProcessing: postProcessingOf(unlimited, postgres),
+    aggregatesChosenRows: context.selection.isAggregated,
+  };
+  if (blocks.length > 0) checkAggregates(statement.aggregates, over!, base.tables, parsed.text);
+  checkPostProcessing(statement, parsed, postgres);
+  return statement;
+};
+
+const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) => {
+  const report: Context['report'] = { matching: { identifier, reads: [], namedVaults: new Set() } };
+  try {
+    // Sources are planned once for each node, so a second attempt needs a tree of its own.
+    return { ...report, statement: planIn({ ...parsed, select: structuredClone(parsed.select) }, base, report) };
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const name = identifier.name;
+    const instead = `This statement matches people by ${name}, so write ${name} in place of subject.`;
+    // The identifier takes the subject's place in a join, and so it does in all advice.
+    const message = error.message.startsWith('There is no column subject.')
+      ? instead
+      : error.message.replaceAll(/\bsubject\b/g, name);
+    throw new Refusal(error.code, message, error.location);
+  }
+};
+
+/**
+ * A statement is a join only if it can't be planned without an identifier, whose name could also be
+ * an alias. `table` is the one that earlier statements read.
+ */
+const planStatement = (
+  parsed: ParsedStatement,
+  base: Base,
+  table: Table | undefined,
+): Context['report'] & { readonly statement: PlannedStatement } => {
+  const report: Context['report'] = table ? { table } : {};
+  try {
+    const statement = planIn(parsed, base, report);
+    return { ...report, statement };
+  } catch (error) {
+    const identifier = error instanceof Refusal ? identifierIn(parsed.select, base.tables) : undefined;
+    if (!identifier) throw error;
+    return planJoin(parsed, base, identifier);
+  }
+};
+
+/**
+ * `today` is the date for current_date. Without it, as for a text that was signed, current_date is
+ * refused. Throws SqlError.
+ */
+export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, today?: string): Report => {
+  const base = { postgres, tables: tablesOf(catalogue) };
+  let start = 0;
+  let dated: DatedText | undefined;
+  let single: Table | undefined;
+  try {
+    dated = today === undefined ? undefined : withToday(given.text, today, postgres);
+    const source = dated ? { ...given, text: dated.text } : given;
+    const planned = parseStatements(source.text, postgres).map((parsed) => {
+      start = parsed.tokens[0]!.start;
+      const { statement, table, matching } = planStatement(parsed, base, single);
+      if (!matching) single = table;
+      return { statement, matching, choices: parsed.choices, start };
+    });
+    const statements = planned.map(({ statement }) => statement);
+    const asking = planned.filter(({ statement }) => statement.blocks.length > 0);
+    const join = reportJoin(asking, catalogue);
+    const table = join ? join.sides[0]!.table : single;
+    const aggregates = distinctAggregates(statements);
+    if (aggregates.length > 0) checkAggregates(aggregates, overOf({ table, join }), base.tables, source.text);
+    return { source, today: dated && today, table, join, vaults: join ? undefined : commonChoice(asking), statements };
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const offset = error.location ?? start;
+    throw located(error, given, dated?.originOf(offset) ?? offset);
+  }
+};

@@ -1,0 +1,244 @@
+/**
+ * Cuts a SELECT that aggregates across people. Its groups become public cells, its aggregates
+ * become sums, and the SELECT goes on over a table of the noised cells. That table has these
+ * columns:
+ *
+ *   key0, key1, ...           the expressions of GROUP BY
+ *   grouped0, grouped1, ...   1 where a grouping set leaves that key out, else 0
+ *   value0, value1, ...       the measures
+ *   shown0, shown1, ...       the same, but they stay as they are while intervals are simulated
+ */
+import type { FuncCall, Node, SelectStmt } from 'libpg-query';
+import { cellCount, MAX_DIMENSIONS, MAX_LIST_LENGTH, MAX_SQL_OUTPUT_VALUES, type Dimension } from '@scs/protocol/sql';
+import { splitFederatedJoin } from './federated/split-join.ts';
+import { as, columnNode, lastName, locationOf, rewrite } from '../../syntax-tree.ts';
+import { missingRange } from '../lower/evaluate.ts';
+import { valuesOf } from '../algebra/facts.ts';
+import { Measures } from './statistics-to-sums.ts';
+import type { Block, Grouping, OutputColumn } from '../model.ts';
+import { aggregateCalls } from '../lower/per-person-aggregates.ts';
+import { finishPublic } from './post-processing.ts';
+import { Refusal } from '../refusal.ts';
+import {
+  fingerprint,
+  namedTarget,
+  resolveColumn,
+  ungroupedColumn,
+  type PublicQuery,
+  type Scope,
+  type Target,
+} from '../bind/scope.ts';
+import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
+import {
+  constantIn,
+  identifies,
+  keyOf,
+  misusedIdentity,
+  quotedConstant,
+  withOrigin,
+  type Value,
+} from '../algebra/value.ts';
+
+export interface GroupKey {
+  readonly node: Node;
+  readonly value: Value;
+}
+
+export interface Aggregation {
+  readonly targets: readonly Target[];
+  readonly keys: readonly GroupKey[];
+  /** Each grouping set lists its keys by index. */
+  readonly sets: readonly (readonly number[])[];
+  readonly calls: readonly FuncCall[];
+}
+
+const CELLS = 'cells';
+
+const openEnd = ({ type, low, high }: ValueSet): string => {
+  if (type === 'decimal') return 'has fractions. Make it whole and bound it, as in least(greatest(floor(x), 0), 10).';
+  if (Number.isFinite(low)) return 'has no greatest value. Give it one, as in least(x, 10).';
+  if (Number.isFinite(high))
+    return 'has no least value, since amounts may be negative. Give it one, as in greatest(x, 0).';
+  return 'has no known bounds. Give it some, as in least(greatest(x, 0), 10), or with BETWEEN in WHERE.';
+};
+
+const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
+  if (identifies(value)) throw misusedIdentity(value, node);
+  if (value.type === 'interval')
+    throw new Refusal('SqlUnsupported', 'Cast both days to date, so that their difference is a number.', node);
+  const set = valuesOf(value.expression, scope.relation.facts);
+  const points = pointsOf(set, MAX_LIST_LENGTH);
+  if (!points && Number.isFinite(set.high - set.low) && set.type !== 'decimal')
+    throw new Refusal(
+      'SqlTooManyCells',
+      `This has more than ${MAX_LIST_LENGTH} possible values. Narrow WHERE, or group more coarsely.`,
+      node,
+    );
+  if (!points && set.type === 'text') {
+    const message = `Cells are fixed before any Vault is asked. Name the Vaults, as in FROM ${scope.context.report.table!.name}(vaults => 'alder/main, birch/main'), or with WHERE vault IN (...).`;
+    throw new Refusal('SqlCellsUnknown', message, node);
+  }
+  if (!points) {
+    if (set.type === 'date' || keyOf(value.expression).includes('"op":"datePart"')) throw missingRange(scope, node);
+    const message = `Cells can't come from the data, and this number ${openEnd(set)} Or make bands with CASE or width_bucket.`;
+    throw new Refusal('SqlCellsUnknown', message, node);
+  }
+  const cells = [...points.map((point) => toConstant(set.type, point)), ...(set.nullable ? [null] : [])];
+  if (cells.length === 0)
+    throw new Refusal(
+      'SqlInvalid',
+      'No value of this meets the conditions. Check that they agree with each other.',
+      node,
+    );
+  return withOrigin({ value: value.expression, cells }, locationOf(node));
+};
+
+const cellTable = (number: number, keys: readonly GroupKey[], { measures }: Block, scope: Scope): Node[] => {
+  const columns = [
+    ...keys.map(({ value }, i) => `key${i} ${value.type === 'unknown' ? 'text' : value.type}, grouped${i} integer`),
+    ...measures.map(({ type }, i) => `value${i} ${type}, shown${i} ${type}`),
+  ];
+  const [parsed] = scope.context.postgres.parse(
+    `SELECT FROM json_to_recordset($${number}) AS ${CELLS}(${columns.join(', ')})`,
+  );
+  return as('SelectStmt', parsed!.stmt)!.fromClause!;
+};
+
+const cellColumns = (block: Block, keys: readonly GroupKey[]): OutputColumn[] => [
+  ...keys.map(({ value }, index) => ({
+    name: `key${index}`,
+    measures: [],
+    direct: true,
+    unit: value.unit,
+    key: { block, index },
+  })),
+  ...block.measures.flatMap((measure, i) =>
+    [`value${i}`, `shown${i}`].map((name) => ({
+      name,
+      measures: [{ block, measure }],
+      direct: true,
+      unit: measure.unit,
+    })),
+  ),
+];
+
+/** Replaces keys and aggregates by the columns of the table of cells. */
+const overCells = (
+  scope: Scope,
+  keys: readonly GroupKey[],
+  measureOf: ReadonlyMap<FuncCall, number>,
+  prefix: 'value' | 'shown',
+) => {
+  const { postgres } = scope.context;
+  const prints = keys.map(({ node }) => fingerprint(node, scope.bindings));
+  const parsed = (sql: string): Node =>
+    as('ResTarget', as('SelectStmt', postgres.parse(`SELECT ${sql}`)[0]!.stmt)!.targetList![0])!.val!;
+  const keyIndex = (node: Node): number => prints.indexOf(fingerprint(node, scope.bindings));
+  return (node: Node): Node | undefined => {
+    if ('SelectStmt' in node || 'A_Const' in node) return node;
+    const measure = measureOf.get(as('FuncCall', node)!);
+    if (measure !== undefined) return columnNode(CELLS, `${prefix}${measure}`);
+    if (keyIndex(node) >= 0) return columnNode(CELLS, `key${keyIndex(node)}`);
+    if ('GroupingFunc' in node) {
+      const indices = node.GroupingFunc.args!.map(keyIndex);
+      if (indices.includes(-1)) throw new Refusal('SqlInvalid', 'GROUPING takes expressions of GROUP BY.', node);
+      return parsed(
+        indices.map((index, i) => `${CELLS}.grouped${index} * ${2 ** (indices.length - 1 - i)}`).join(' + '),
+      );
+    }
+    if (!('ColumnRef' in node)) return undefined;
+    const { name, value } = resolveColumn(node.ColumnRef, scope.bindings);
+    if (identifies(value)) throw misusedIdentity(value, node);
+    if (constantIn(value.expression) === undefined || value.type === 'interval') throw ungroupedColumn(name, node);
+    return parsed(quotedConstant(value));
+  };
+};
+
+const groupingOf = (
+  keys: readonly number[],
+  all: readonly Dimension[],
+  { sums }: Measures,
+  scope: Scope,
+  at: object,
+): Grouping => {
+  const dimensions = keys.map((index) => all[index]!);
+  const cells = cellCount({ dimensions });
+  if (dimensions.length > MAX_DIMENSIONS)
+    throw new Refusal(
+      'SqlTooManyCells',
+      `GROUP BY takes at most ${MAX_DIMENSIONS} expressions. Leave one out, or ask several statements.`,
+      at,
+    );
+  if (cells > MAX_SQL_OUTPUT_VALUES) {
+    const product = dimensions.map((dimension) => dimension.cells.length).join(' x ');
+    const message = `GROUP BY gives ${product} = ${cells} cells, and a Task returns ${MAX_SQL_OUTPUT_VALUES} numbers. List the values that you need in WHERE, or group more coarsely.`;
+    throw new Refusal('SqlTooManyCells', message, at);
+  }
+  const bounded = sums.map((sum) =>
+    sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, Math.sqrt(cells)) } : sum,
+  );
+  const grouping = { relation: scope.relation, dimensions, keys, sums: bounded, location: locationOf(at) };
+  return scope.context.report.matching ? splitFederatedJoin(grouping, scope.relation) : grouping;
+};
+
+export const planBlock = (
+  select: SelectStmt,
+  scope: Scope,
+  { targets, keys, sets, calls }: Aggregation,
+): PublicQuery => {
+  const { context } = scope;
+  const dimensions = keys.map((key) => dimensionOf(key, scope));
+  const measures = new Measures(
+    scope,
+    Math.max(...sets.map((set) => cellCount({ dimensions: set.map((index) => dimensions[index]!) }))),
+    keys.filter((_, index) => sets.every((set) => set.includes(index))).map(({ value }) => value.expression),
+  );
+  const measureOf = new Map(calls.map((functionCall) => [functionCall, measures.add(functionCall)]));
+  const block: Block = {
+    groupings: sets.map((set) =>
+      groupingOf(set, dimensions, measures, scope, select.groupClause ?? select.targetList!),
+    ),
+    keyCount: keys.length,
+    measures: measures.measures,
+    // In a sample each person keeps their weight, and only a value above the bound is cut to it.
+    related: measures.measures.filter(({ statistic }) => statistic.kind !== 'sampleMean').map(({ sums }) => sums),
+  };
+  const [withValues, withShown] = [
+    overCells(scope, keys, measureOf, 'value'),
+    overCells(scope, keys, measureOf, 'shown'),
+  ];
+  // HAVING and ORDER BY read the shown values, so that a simulation keeps the same rows.
+  const ordering = (node: Node): Node => {
+    const target = namedTarget(node, targets);
+    if (select.distinctClause) return target ? node : rewrite(node, withValues);
+    return target && aggregateCalls(target.node, context.postgres).length === 0
+      ? node
+      : rewrite(target?.node ?? node, withShown);
+  };
+  const {
+    whereClause: _where,
+    groupClause: _group,
+    groupDistinct: _distinct,
+    havingClause,
+    sortClause,
+    windowClause,
+    distinctClause,
+    ...kept
+  } = select;
+  const overTable: SelectStmt = {
+    ...kept,
+    targetList: targets.map(({ name, node }) => ({ ResTarget: { name, val: rewrite(node, withValues) } })),
+    fromClause: cellTable(context.blocks.push(block), keys, block, scope),
+    ...(havingClause && { whereClause: rewrite(havingClause, withShown) }),
+    ...(windowClause && { windowClause: rewrite(windowClause, withValues) }),
+    ...(distinctClause && {
+      distinctClause: distinctClause.map((node) => (Object.keys(node).length > 0 ? ordering(node) : node)),
+    }),
+    ...(sortClause && {
+      sortClause: sortClause.map((item) => ({
+        SortBy: { ...as('SortBy', item), node: ordering(as('SortBy', item)!.node!) },
+      })),
+    }),
+  };
+  return finishPublic(overTable, [{ table: CELLS, columns: cellColumns(block, keys) }], context);
+};

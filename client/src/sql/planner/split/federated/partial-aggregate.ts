@@ -1,0 +1,123 @@
+/** The part of a join that a slice computes, and the groups that it sends to the joiner. */
+import type { Aggregate, Expression } from '@scs/protocol/sql';
+import {
+  aggregate,
+  filter,
+  VAULT,
+  type PartialAggregate,
+  type PersonRelation,
+  type TableUse,
+} from '../../algebra/relation.ts';
+import { valuesOf } from '../../algebra/facts.ts';
+import { pointsOf } from '../../algebra/value-set.ts';
+import { and, column, filterField, keyOf, origins } from '../../algebra/value.ts';
+import {
+  AskedTerms,
+  distinctKeyRefusal,
+  filtered,
+  guarded,
+  leavesIn,
+  ofOneRow,
+  partition,
+  projected,
+  readsOnly,
+  repeated,
+  replacing,
+  ROWS,
+  splitTerm,
+  type Splitter,
+  type Pushdown,
+  type Parts,
+} from './pushdown.ts';
+
+/** A row has room for every possible group if there are no more than this. */
+export const MAX_LISTED_GROUPS = 64;
+/** Otherwise it has room for the latest of them. */
+export const DEFAULT_EVENTS = 16;
+
+const CLIPPED = '_clipped';
+
+/** The table of a relation that never brings two subjects together, so that a slice can run it. */
+export const localUse = ({ operator, inputs, use }: PersonRelation): TableUse | undefined => {
+  const [first, second] = inputs.map(localUse);
+  const isKey = (name: string): boolean => valuesOf(column(name), inputs[0]!.facts).type === 'key';
+  if (operator.op === 'filter' || operator.op === 'project') return first;
+  if (operator.op === 'aggregate') return operator.keys.some(isKey) ? first : undefined;
+  if (operator.op !== 'join') return use;
+  const isSameUse = JSON.stringify(first) === JSON.stringify(second);
+  return isSameUse && operator.on.some(({ left }) => isKey(left)) ? first : undefined;
+};
+
+const inSlices = (name: string): boolean => name !== VAULT;
+
+const partialAggregateOf = (
+  rows: PersonRelation,
+  use: TableUse,
+  keys: readonly Expression[],
+  aggregates: readonly Aggregate[],
+) => {
+  const { relation, keys: names } = aggregate(rows, keys, aggregates, keys[0] && origins.get(keys[0]));
+  const possible = keys
+    .map((key) => valuesOf(key, rows.facts))
+    .reduce((product, set) => product * Math.max(1, (pointsOf(set)?.length ?? Infinity) + Number(set.nullable)), 1);
+  const limit = Math.min(possible, use.events ?? (possible <= MAX_LISTED_GROUPS ? possible : DEFAULT_EVENTS));
+  return { partial: { domain: use.domain, relation, limit }, names, mayClip: limit < possible };
+};
+
+export const carriedTree = (
+  partial: PartialAggregate,
+  columns: { readonly vault?: string; readonly clipped?: string },
+) => ({ operator: { op: 'carried', ...columns }, inputs: [], partial }) as const;
+
+/** One row for each person who has a group in the carry. Its column says if any was left out. */
+export const clippingOf = (splitter: Splitter, partial: PartialAggregate) => {
+  const name = splitter.name();
+  const aggregates: Aggregate[] = [{ name, fn: 'max', value: column(CLIPPED) }];
+  const inputs = [carriedTree(partial, { clipped: CLIPPED })];
+  return { tree: { operator: { op: 'aggregate' as const, keys: [], aggregates }, inputs }, isClipped: column(name) };
+};
+
+export const pushIntoSlice = (
+  splitter: Splitter,
+  relation: PersonRelation,
+  use: TableUse,
+  pushdown: Pushdown,
+): Parts => {
+  const [own, afterwards] = partition(pushdown.conditions, (condition) => readsOnly(condition, inSlices));
+  if (use.vaults) afterwards.push({ op: 'in', value: column(VAULT), list: use.vaults });
+  const asked = new AskedTerms(splitter);
+  const terms = pushdown.terms.map((term) => {
+    if (term.value && !readsOnly(term.value, inSlices)) return repeated(term, ofOneRow(term), () => asked.ask(ROWS));
+    const { own: part, residual } = splitTerm(term, inSlices);
+    return guarded(term, residual, asked.ask(part));
+  });
+  const leaves = leavesIn([...afterwards, ...pushdown.keys, ...terms]);
+  const isDay = (key: Expression): boolean => valuesOf(key, relation.facts).type === 'date';
+  // The greatest groups are kept, so days come first.
+  const keys = partition(
+    leaves.filter((leaf) => readsOnly(leaf, (name) => inSlices(name) && relation.columns.includes(name))),
+    isDay,
+  ).flat();
+  // A key's values could lie in several groups that are added up later, and count in each.
+  const scattered = asked.terms.find(
+    ({ fn, within }) => fn === 'countDistinct' && !keys.every((key) => within.some((one) => keyOf(one) === keyOf(key))),
+  );
+  if (scattered) throw distinctKeyRefusal(scattered);
+  const aggregates = asked.terms.map(({ fn, value, filter: where }, i) => ({
+    name: `_part${i}`,
+    fn,
+    ...(value && { value }),
+    ...filterField(where),
+  }));
+  const { partial, names, mayClip } = partialAggregateOf(filter(relation, and(...own)), use, keys, aggregates);
+  if (mayClip) splitter.clipping.push(partial);
+  const carried = [...names, ...aggregates.map(({ name }) => name), VAULT].map(column);
+  const { tree, columns } = projected(splitter, carriedTree(partial, { vault: VAULT }), carried);
+  const over = replacing([...keys, ...asked.placeholders, column(VAULT)], columns);
+  return {
+    tree: filtered(tree, afterwards.map(over)),
+    keys: pushdown.keys.map(over),
+    terms: terms.map(over),
+    required: [partial],
+  };
+};

@@ -1,0 +1,187 @@
+/**
+ * The planner reads a join as if all rows lay in one place. The cut then asks each relation, from
+ * the top down, for as little as will do: rows that agree in some keys may be merged, as long as
+ * their partial aggregates are kept. This is the eager aggregation of Yan and Larson (1995).
+ */
+import { MAX_EXPRESSION_NODES, type Aggregate, type Expression, type ValueType } from '@scs/protocol/sql';
+import { Refusal } from '../../refusal.ts';
+import type { PartialAggregate, NamedExpression, PersonRelation, RelationTree } from '../../algebra/relation.ts';
+import {
+  and,
+  call,
+  column,
+  columnsIn,
+  constant,
+  constantIn,
+  integer,
+  isNotNull,
+  isTrue,
+  keyOf,
+  nodeCount,
+  operandsOf,
+  origins,
+  TRUE,
+  withOrigin,
+} from '../../algebra/value.ts';
+
+/** An aggregate that can be computed in parts. A distinct count is one of a key column. */
+export interface Term {
+  readonly fn: Aggregate['fn'];
+  readonly value?: Expression | undefined;
+  readonly filter: Expression;
+  /** The type of its result. */
+  readonly type: ValueType;
+  /** The keys of the groups in which its parts will be merged. */
+  readonly within: readonly Expression[];
+}
+
+/** All are expressions over the relation that is asked. */
+export interface Pushdown {
+  /** Only rows for which all are true count. */
+  readonly conditions: readonly Expression[];
+  readonly keys: readonly Expression[];
+  readonly terms: readonly Term[];
+}
+
+/** A relation of the joiner. Each of its rows stands for one or more rows that were asked for. */
+export interface Parts {
+  readonly tree: RelationTree;
+  /** The demand's keys, as expressions over `tree`. */
+  readonly keys: readonly Expression[];
+  /** Each term's aggregate over the rows that a row stands for. */
+  readonly terms: readonly Expression[];
+  /** A person has a row only if each of these carries has a group. */
+  readonly required: readonly PartialAggregate[];
+}
+
+export interface Splitter {
+  readonly split: (relation: PersonRelation, pushdown: Pushdown) => Parts;
+  /** Gives a name that no other column has. */
+  readonly name: () => string;
+  /** Collects the carries that may leave groups out. */
+  readonly clipping: PartialAggregate[];
+}
+
+export const ROWS: Term = { fn: 'count', filter: TRUE, type: 'integer', within: [] };
+
+export const conjunctsOf = (condition: Expression): Expression[] =>
+  condition.op === 'and'
+    ? condition.args.flatMap((one) => conjunctsOf(withOrigin(one, origins.get(condition))))
+    : isTrue(condition)
+      ? []
+      : [condition];
+
+export const readsOnly = (expression: Expression, owns: (column: string) => boolean): boolean =>
+  columnsIn(expression).every(owns);
+
+export const partition = <T>(items: readonly T[], holds: (item: T) => boolean): [T[], T[]] => [
+  items.filter(holds),
+  items.filter((item) => !holds(item)),
+];
+
+/** Columns, and their calendar periods, are all that a slice can group by. */
+const isLeaf = (expression: Expression): boolean =>
+  expression.op === 'column' ||
+  ((expression.op === 'dateTrunc' || expression.op === 'datePart') && expression.value.op === 'column');
+
+/** The leaves from which the expressions can be computed. A day makes its periods needless. */
+export const leavesIn = (expressions: readonly Expression[]): Expression[] => {
+  const within = (one: Expression): Expression[] => (isLeaf(one) ? [one] : operandsOf(one).flatMap(within));
+  const leaves = new Map(expressions.flatMap(within).map((leaf) => [keyOf(leaf), leaf]));
+  return [...leaves.values()].filter((leaf) => !operandsOf(leaf).some((day) => leaves.has(keyOf(day))));
+};
+
+/** Gives a function that puts `to[i]` in the place of each leaf `from[i]`. Throws Refusal. */
+export const replacing = (from: readonly Expression[], to: readonly Expression[]) => {
+  const replacements = new Map(from.map((leaf, i) => [keyOf(leaf), to[i]!]));
+  const replaced = (one: Expression): Expression => {
+    const found = isLeaf(one) ? replacements.get(keyOf(one)) : undefined;
+    if (found || one.op === 'column' || one.op === 'constant') return found ?? one;
+    const copy = 'args' in one ? { ...one, args: one.args.map(replaced) } : { ...one, value: replaced(one.value) };
+    return withOrigin(copy, origins.get(one));
+  };
+  return (expression: Expression): Expression => {
+    const result = replaced(expression);
+    if (nodeCount(result) <= MAX_EXPRESSION_NODES) return result;
+    throw new Refusal('SqlTooLarge', 'This expression is too large. Simplify it.', origins.get(expression));
+  };
+};
+
+export const mapTerm = (term: Term, change: (expression: Expression) => Expression): Term => ({
+  ...term,
+  value: term.value && change(term.value),
+  filter: change(term.filter),
+  within: term.within.map(change),
+});
+
+export const distinctKeyRefusal = ({ value }: Term): Refusal =>
+  new Refusal(
+    'SqlUnsupported',
+    'A key stays in its Vault, so its distinct count must not depend on single rows of the join. Count it in a subquery with GROUP BY subject and the day, and add those counts up after the join.',
+    value && origins.get(value),
+  );
+
+/** A part of the term where the condition holds, and else the term over no rows. */
+export const guarded = ({ fn, type }: Term, condition: Expression, part: Expression): Expression =>
+  isTrue(condition) ? part : call('case', condition, part, fn.startsWith('count') ? integer(0) : constant(type, null));
+
+/** The term over a single row. */
+export const ofOneRow = (term: Term): Expression => {
+  const { fn, value, filter } = term;
+  if (fn === 'countDistinct') throw distinctKeyRefusal(term);
+  return fn === 'count'
+    ? guarded(term, and(filter, value ? isNotNull(value) : TRUE), integer(1))
+    : guarded(term, filter, value!);
+};
+
+export const isOne = (expression: Expression): boolean => constantIn(expression) === '1';
+
+/** The part of the term over so many copies of its rows. `copies` is asked only if they matter. */
+export const repeated = ({ fn }: Term, part: Expression, copies: () => Expression): Expression => {
+  if (fn !== 'count' && fn !== 'sum') return part;
+  return isOne(part) ? copies() : call('multiply', part, copies());
+};
+
+/** Drops factors of one, which show only once the placeholders are replaced. */
+export const withoutOnes = (expression: Expression): Expression => {
+  if (expression.op !== 'multiply') return expression;
+  const [a, b] = expression.args.map(withoutOnes) as [Expression, Expression];
+  return isOne(a) ? b : isOne(b) ? a : withOrigin(call('multiply', a, b), origins.get(expression));
+};
+
+/** The terms that are asked of one input. A placeholder stands for each until the input is cut. */
+export class AskedTerms {
+  readonly terms: Term[] = [];
+  readonly placeholders: Expression[] = [];
+  readonly #splitter: Splitter;
+
+  constructor(splitter: Splitter) {
+    this.#splitter = splitter;
+  }
+
+  ask(term: Term): Expression {
+    const contentOf = ({ fn, value, filter }: Term): string => JSON.stringify([fn, value, filter]);
+    const known = this.terms.findIndex((other) => contentOf(other) === contentOf(term));
+    if (known >= 0) return this.placeholders[known]!;
+    this.terms.push(term);
+    this.placeholders.push(column(this.#splitter.name()));
+    return this.placeholders.at(-1)!;
+  }
+}
+
+/** The term as an input with these columns can compute it, and the condition that is left. */
+export const splitTerm = (term: Term, owns: (column: string) => boolean): { own: Term; residual: Expression } => {
+  const [own, residual] = partition(conjunctsOf(term.filter), (one) => readsOnly(one, owns));
+  const within = term.within.filter((key) => readsOnly(key, owns));
+  return { own: { ...term, filter: and(...own), within }, residual: and(...residual) };
+};
+
+export const filtered = (tree: RelationTree, conditions: readonly Expression[]): RelationTree =>
+  isTrue(and(...conditions)) ? tree : { operator: { op: 'filter', where: and(...conditions) }, inputs: [tree] };
+
+/** A relation with exactly these values, in columns with new names. */
+export const projected = ({ name }: Splitter, input: RelationTree, values: readonly Expression[]) => {
+  const columns = values.map((value): NamedExpression => ({ name: name(), value }));
+  const tree: RelationTree = { operator: { op: 'project', columns }, inputs: [input] };
+  return { tree, names: columns.map((one) => one.name), columns: columns.map((one) => column(one.name)) };
+};

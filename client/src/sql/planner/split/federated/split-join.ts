@@ -1,0 +1,237 @@
+/** Cuts a grouping of a join into what the slices compute and what the joiner does (ADR 0077). */
+import {
+  binCount,
+  cellCount,
+  isSigned,
+  replacementFactor,
+  type Aggregate,
+  type Contribution,
+  type Expression,
+  type ValueType,
+} from '@scs/protocol/sql';
+import type { Grouping } from '../../model.ts';
+import { Refusal } from '../../refusal.ts';
+import type { PartialAggregate, PersonRelation, RelationTree } from '../../algebra/relation.ts';
+import { assuming, valuesOf } from '../../algebra/facts.ts';
+import {
+  and,
+  call,
+  column,
+  columnsIn,
+  filterField,
+  integer,
+  or,
+  origins,
+  TRUE,
+  withOrigin,
+} from '../../algebra/value.ts';
+import { clippingOf, pushIntoSlice, localUse } from './partial-aggregate.ts';
+import { splitPair } from './split-pair.ts';
+import {
+  conjunctsOf,
+  filtered,
+  isOne,
+  mapTerm,
+  ofOneRow,
+  partition,
+  projected,
+  readsOnly,
+  replacing,
+  ROWS,
+  type Splitter,
+  type Pushdown,
+  type Parts,
+  type Term,
+} from './pushdown.ts';
+
+type Unnamed = Omit<Aggregate, 'name'>;
+const ANYBODY: RelationTree = { operator: { op: 'anybody' }, inputs: [] };
+
+/** Collects what aggregates need of their input, and then gives those that merge their parts. */
+class Merging {
+  readonly #input: PersonRelation;
+  readonly #groupKeys: readonly Expression[];
+  readonly #keys: Expression[];
+  readonly #terms: Term[] = [];
+
+  constructor(input: PersonRelation, groupKeys: readonly Expression[]) {
+    [this.#input, this.#groupKeys, this.#keys] = [input, groupKeys, [...groupKeys]];
+  }
+
+  key(expression: Expression): (parts: Parts) => Expression {
+    const index = this.#keys.push(expression) - 1;
+    return ({ keys }) => keys[index]!;
+  }
+
+  term(term: Omit<Term, 'within'>): (parts: Parts) => Expression {
+    const index = this.#terms.push({ ...term, within: this.#groupKeys }) - 1;
+    return ({ terms }) => terms[index]!;
+  }
+
+  add({ fn, value, filter = TRUE }: Unnamed): (parts: Parts) => Unnamed & { readonly value: Expression } {
+    const type = value && valuesOf(value, this.#input.facts).type;
+    if (fn === 'countDistinct' && type !== 'key') {
+      // The rows that pass the filter may be merged with others, so the filter is a term.
+      const [counted, passes] = [this.key(value!), this.anyRow(filter)];
+      return (parts) => ({ fn, value: counted(parts), ...filterField(passes(parts)) });
+    }
+    const part = this.term({ fn, value, filter, type: fn.startsWith('count') ? 'integer' : (type as ValueType) });
+    return (parts) => ({ fn: fn === 'min' || fn === 'max' ? fn : 'sum', value: part(parts) });
+  }
+
+  /** Whether the condition holds for any of the rows that a part stands for. */
+  anyRow(condition: Expression): (parts: Parts) => Expression {
+    return condition === TRUE ? () => TRUE : this.term({ fn: 'max', value: TRUE, filter: condition, type: 'boolean' });
+  }
+
+  split(splitter: Splitter, conditions: readonly Expression[]): Parts {
+    return splitter.split(this.#input, { conditions, keys: this.#keys, terms: this.#terms });
+  }
+}
+
+const splitAggregate = (
+  splitter: Splitter,
+  { inputs: [input], operator }: PersonRelation,
+  { keys, aggregates }: { readonly keys: readonly string[]; readonly aggregates: readonly Aggregate[] },
+  pushdown: Pushdown,
+): Parts => {
+  const [before, afterwards] = partition(pushdown.conditions, (one) => readsOnly(one, (name) => keys.includes(name)));
+  const terms = pushdown.terms.map(ofOneRow);
+  const wanted = new Set([...afterwards, ...pushdown.keys, ...terms].flatMap(columnsIn));
+  const used = aggregates.filter(({ name }) => wanted.has(name));
+  const merging = new Merging(input!, keys.map(column));
+  const merges = used.map((one) => merging.add(one));
+  const parts = merging.split(splitter, before);
+  const merged = merges.map((merge) => merge(parts));
+  const values = merged.flatMap(({ value, filter = TRUE }) => [value, filter]);
+  const rows = projected(splitter, parts.tree, [...parts.keys.slice(0, keys.length), ...values]);
+  const results = merged.map(({ fn, filter }, i): Aggregate => {
+    const [value, passes] = rows.columns.slice(keys.length + 2 * i) as [Expression, Expression];
+    return { name: splitter.name(), fn, value, ...(filter && { filter: passes }) };
+  });
+  const grouping = { op: 'aggregate' as const, keys: rows.names.slice(0, keys.length), aggregates: results };
+  const over = replacing(
+    [...keys, ...used.map(({ name }) => name)].map(column),
+    [...grouping.keys, ...results.map(({ name }) => name)].map(column),
+  );
+  const tree = { operator: withOrigin(grouping, origins.get(operator)), inputs: [rows.tree] };
+  return {
+    tree: filtered(tree, afterwards.map(over)),
+    keys: pushdown.keys.map(over),
+    terms: terms.map(over),
+    required: parts.required,
+  };
+};
+
+const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: Pushdown): Parts => {
+  const { operator, inputs } = relation;
+  const { conditions, keys, terms } = pushdown;
+  if (operator.op === 'filter')
+    return splitter.split(inputs[0]!, { ...pushdown, conditions: [...conjunctsOf(operator.where), ...conditions] });
+  if (operator.op === 'project') {
+    const below = replacing(
+      operator.columns.map(({ name }) => column(name)),
+      operator.columns.map(({ value }) => value),
+    );
+    return splitter.split(inputs[0]!, {
+      conditions: conditions.map(below).flatMap(conjunctsOf),
+      keys: keys.map(below),
+      terms: terms.map((term) => mapTerm(term, below)),
+    });
+  }
+  const use = localUse(relation);
+  if (use) return pushIntoSlice(splitter, relation, use, pushdown);
+  if (operator.op === 'aggregate') return splitAggregate(splitter, relation, operator, pushdown);
+  if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
+  if (operator.op !== 'join')
+    return { tree: filtered(ANYBODY, conditions), keys, terms: terms.map(ofOneRow), required: [] };
+  const on = and(...operator.on.map(({ left, right }) => call('eq', column(left), column(right))));
+  return splitPair(splitter, relation, { kind: 'unique', on, order: [], matched: operator.matched }, pushdown);
+};
+
+const contributionOf = (
+  of: Contribution,
+  merging: Merging,
+  { facts }: PersonRelation,
+): ((parts: Parts) => Contribution) => {
+  const { filter = TRUE } = of;
+  if (of.fn === 'people') {
+    const passes = merging.anyRow(filter);
+    return (parts) => ({ fn: 'people', ...filterField(passes(parts)) });
+  }
+  if (of.fn === 'histogram') {
+    const [value, passes, rows] = [merging.key(of.value), merging.key(filter), merging.term(ROWS)];
+    return (parts) => {
+      if (isOne(rows(parts))) return { ...of, value: value(parts), ...filterField(passes(parts)) };
+      const message =
+        'In a join, a percentile takes the rows of a subquery with GROUP BY subject, such as the sum of each person. Group them first.';
+      throw new Refusal('SqlUnsupported', message, origins.get(of));
+    };
+  }
+  const merge = merging.add(of);
+  const isPositive = of.fn !== 'sum' || valuesOf(of.value, assuming(facts, filter)).low >= 0;
+  return (parts) => {
+    const { fn, value, filter: passes = TRUE } = merge(parts);
+    if (fn === 'countDistinct') return { fn, value, ...filterField(passes) };
+    // This form tells the masters that no entry is negative, which halves the noise's variance.
+    return { fn: 'sum', value: isPositive ? call('greatest', value, integer(0)) : value };
+  };
+};
+
+/** The people whose answer may lack groups. Those who can't be in it anyway are not counted. */
+const clippedPeople = (splitter: Splitter, required: readonly PartialAggregate[]): RelationTree => {
+  let tree = ANYBODY;
+  const flags = [...new Set([...splitter.clipping, ...required])].map((partial) => {
+    const [own, matched] = [clippingOf(splitter, partial), splitter.name()];
+    tree = { operator: { op: 'pair', kind: 'first', on: TRUE, order: [], matched }, inputs: [tree, own.tree] };
+    return { partial, isClipped: own.isClipped, isThere: column(matched) };
+  });
+  return filtered(tree, [
+    or(...flags.filter(({ partial }) => splitter.clipping.includes(partial)).map(({ isClipped }) => isClipped)),
+    ...flags.filter(({ partial }) => required.includes(partial)).map(({ isThere }) => isThere),
+  ]);
+};
+
+/** Subqueries that read each other twice could make the work grow without end. */
+const MAX_SPLITS = 2000;
+
+/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
+export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation): Grouping => {
+  let [names, splits] = [0, 0];
+  const splitter: Splitter = {
+    name: () => `_${names++}`,
+    clipping: [],
+    split: (input, pushdown) => {
+      if (splits++ > MAX_SPLITS)
+        throw new Refusal('SqlTooLarge', 'This join has too many steps. Simplify it.', grouping.location);
+      return splitRelation(splitter, input, pushdown);
+    },
+  };
+  const merging = new Merging(
+    relation,
+    grouping.dimensions.map(({ value }) => value),
+  );
+  const contributions = grouping.sums.map(({ of }) => contributionOf(of, merging, relation));
+  const parts = merging.split(splitter, []);
+  const cells = cellCount({ dimensions: [...grouping.dimensions] });
+  return {
+    ...grouping,
+    relation: parts.tree,
+    dimensions: grouping.dimensions.map((one, i) => withOrigin({ ...one, value: parts.keys[i]! }, origins.get(one))),
+    sums: grouping.sums.map((sum, i) => {
+      const of = withOrigin(contributions[i]!(parts), origins.get(sum.of));
+      return {
+        ...sum,
+        of,
+        sensitivity: Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) })),
+      };
+    }),
+    clipped:
+      splitter.clipping.length === 0
+        ? undefined
+        : {
+            relation: clippedPeople(splitter, parts.required),
+            partials: splitter.clipping.map(({ domain, limit }) => ({ domain, limit })),
+          },
+  };
+};

@@ -1,0 +1,197 @@
+/**
+ * Decides for each SELECT whether it stays within one person, aggregates across people, or is
+ * public.
+ */
+import type { Node, SelectStmt } from 'libpg-query';
+import { MAX_STATEMENTS } from '@scs/protocol/sql';
+import { as, conjuncts, findOwn } from '../../syntax-tree.ts';
+import { planBlock, type Aggregation, type GroupKey } from './block.ts';
+import { applyConditions, fromScope, joinEither } from '../lower/subject-joins.ts';
+import { aggregateCalls, groupPerPerson, separatesPeople } from '../lower/per-person-aggregates.ts';
+import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
+import { Refusal } from '../refusal.ts';
+import { aggregate, filter, join } from '../algebra/relation.ts';
+import {
+  findBinding,
+  fingerprint,
+  namedTarget,
+  selectList,
+  translate,
+  type Context,
+  type PrivateQuery,
+  type Query,
+  type Scope,
+  type Target,
+} from '../bind/scope.ts';
+import { withSemiJoins } from '../lower/semi-joins.ts';
+import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
+import { isTrue, not } from '../algebra/value.ts';
+
+/** GROUP BY prefers a column of FROM to a name of the select list. */
+const groupedNode = (node: Node, targets: readonly Target[], scope: Scope): Node => {
+  const reference = as('ColumnRef', node);
+  return reference && findBinding(reference, scope.bindings) ? node : (namedTarget(node, targets)?.node ?? node);
+};
+
+/** Other dialects let HAVING use the names of the select list. */
+const checkNoAlias = (having: Node | undefined, targets: readonly Target[], scope: Scope): void => {
+  for (const reference of findOwn('ColumnRef', having)) {
+    const target = !findBinding(reference, scope.bindings) && namedTarget({ ColumnRef: reference }, targets);
+    if (!target) continue;
+    const message = `HAVING can't use the names of the select list. Repeat the expression of ${target.name} here.`;
+    throw new Refusal('SqlUnknownName', message, reference);
+  }
+};
+
+const tooManySets = (at: object): Refusal =>
+  new Refusal(
+    'SqlTooManyCells',
+    `This makes more than ${MAX_STATEMENTS} grouping sets. List those you need in GROUPING SETS.`,
+    at,
+  );
+
+/** The grouping sets that a list of GROUP BY stands for. */
+const groupingSets = (items: readonly Node[]): Node[][] =>
+  items.reduce<Node[][]>(
+    (sets, item) => {
+      const own = setsOfItem(item);
+      if (sets.length * own.length > MAX_STATEMENTS) throw tooManySets(item);
+      return sets.flatMap((set) => own.map((more) => [...set, ...more]));
+    },
+    [[]],
+  );
+
+const setsOfItem = (item: Node): Node[][] => {
+  if ('RowExpr' in item) return [item.RowExpr.args ?? []];
+  if (!('GroupingSet' in item)) return [[item]];
+  const { kind, content = [] } = item.GroupingSet;
+  if (kind === 'GROUPING_SET_SETS') return content.flatMap(setsOfItem);
+  const parts = content.map((part) => setsOfItem(part).flat());
+  if (kind !== 'GROUPING_SET_CUBE')
+    return Array.from({ length: parts.length + 1 }, (_, i) => parts.slice(0, parts.length - i).flat());
+  if (2 ** parts.length > MAX_STATEMENTS) throw tooManySets(item);
+  return parts.reduce<Node[][]>((sets, part) => sets.flatMap((set) => [[...set, ...part], set]), [[]]);
+};
+
+const aggregationOf = (
+  items: readonly Node[],
+  targets: readonly Target[],
+  scope: Scope,
+): Pick<Aggregation, 'keys' | 'sets'> => {
+  const keys = new Map<string, GroupKey>();
+  const indexOf = (item: Node): number => {
+    const node = groupedNode(item, targets, scope);
+    const print = fingerprint(node, scope.bindings);
+    if (!keys.has(print)) keys.set(print, { node, value: translate(node, scope) });
+    return [...keys.keys()].indexOf(print);
+  };
+  const sets = groupingSets(items).map((set) => [...new Set(set.map(indexOf))]);
+  return { keys: [...keys.values()], sets };
+};
+
+const checkNoLimit = ({ limitCount, limitOffset }: SelectStmt): void => {
+  if (!limitCount && !limitOffset) return;
+  const message =
+    "LIMIT would choose among people's rows. Aggregate across people first and limit the result, or choose people by a condition, such as HAVING sum(x) > 1000.";
+  throw new Refusal('SqlMixesPeople', message, limitCount ?? limitOffset);
+};
+
+/** The select list over private rows. An order of such rows has no effect on an aggregate. */
+const selectRows = (select: SelectStmt, scope: Scope, targets: readonly Target[]): Query => {
+  const { distinctClause, ...plain } = select;
+  if (distinctClause?.some((node) => Object.keys(node).length > 0))
+    throw new Refusal(
+      'SqlUnsupported',
+      'Private rows have no order for DISTINCT ON. Write GROUP BY subject with min or max.',
+      distinctClause,
+    );
+  const keys = targets.map(({ node }) => ({ node, value: translate(node, scope) }));
+  const columns = (within: Scope): PrivateQuery['columns'] =>
+    targets.map(({ name, node }) => ({ name, value: translate(node, within) }));
+  if (!distinctClause)
+    return {
+      kind: 'private',
+      relation: scope.relation,
+      columns: keys.map(({ value }, i) => ({ name: targets[i]!.name, value })),
+    };
+  if (!keys.some(({ value }) => separatesPeople(value, scope))) {
+    if (scope.computed)
+      throw new Refusal(
+        'SqlUnsupported',
+        'Put this query into a subquery, and write DISTINCT outside of it.',
+        select.targetList,
+      );
+    return planBlock(plain, scope, { targets, keys, sets: [[...keys.keys()]], calls: [] });
+  }
+  const grouped = groupPerPerson(scope, keys, []);
+  const selected = columns(grouped);
+  return { kind: 'private', relation: grouped.relation, columns: selected };
+};
+
+const planOverRows = (select: SelectStmt, context: Context): Query => {
+  const from = fromScope(withSemiJoins(select, context), context);
+  const scope = applyConditions(from.scope, from.conditions);
+  const targets = selectList(select, scope.bindings);
+  const { havingClause, sortClause, windowClause, distinctClause, groupClause } = select;
+  const calls = aggregateCalls(
+    [targets.map(({ node }) => node), havingClause, sortClause, windowClause, distinctClause],
+    context.postgres,
+  );
+  if (!groupClause && !havingClause && calls.length === 0) return selectRows(select, scope, targets);
+  checkNoAlias(havingClause, targets, scope);
+  const { keys, sets } = aggregationOf(groupClause ?? [], targets, scope);
+  if (sets.length > 1 || !keys.some(({ value }) => separatesPeople(value, scope)))
+    return planBlock(select, scope, { targets, keys, sets, calls });
+  const grouping = findOwn('GroupingFunc', select.targetList)[0];
+  if (grouping)
+    throw new Refusal('SqlUnsupported', 'GROUPING goes with grouping sets across people. Leave it out.', grouping);
+  return selectRows(select, applyConditions(groupPerPerson(scope, keys, calls), conjuncts(havingClause)), targets);
+};
+
+/** UNION, INTERSECT and EXCEPT of two sets of people. */
+const combinePeople = (
+  { op, all, rarg }: SelectStmt,
+  sides: readonly PrivateQuery[],
+  context: Context,
+): PrivateQuery => {
+  const isSetOfPeople = ({ columns }: PrivateQuery): boolean =>
+    columns.length === 1 && columns[0]!.value.type === 'subject' && isTrue(columns[0]!.value.expression);
+  if (all || !sides.every(isSetOfPeople)) {
+    const message =
+      'Before they are aggregated, only queries that select subject alone can be combined, and without ALL. For a key, write WHERE key IN (SELECT key ...) or NOT EXISTS. For rows, write one query with OR, CASE or FILTER, or aggregate each side first.';
+    throw new Refusal('SqlUnsupported', message, rarg);
+  }
+  const people = sides.map(({ relation }) => ({
+    relation: aggregate(relation, [], [], undefined).relation,
+    values: [],
+  }));
+  const { columns } = sides[0]!;
+  if (op === 'SETOP_UNION') return { kind: 'private', relation: joinEither(context, people).relation, columns };
+  const { relation, matched } = join('left', people[0]!.relation, people[1]!.relation, [], []);
+  return { kind: 'private', relation: filter(relation, op === 'SETOP_EXCEPT' ? not(matched) : matched), columns };
+};
+
+const planSetOperation = (select: SelectStmt, context: Context): Query => {
+  const sides = [select.larg!, select.rarg!];
+  const queries = sides.map((side) => planQuery(side, context));
+  if (queries.every((query) => query.kind === 'private')) return combinePeople(select, queries, context);
+  const [left, right] = queries.map((query, i) => requirePublic(query, sides[i]));
+  const columns = left!.columns.map((one, i) => mergedColumn(one.name, [one, right!.columns[i] ?? one]));
+  return { ...finishPublic({ ...select, larg: left!.select, rarg: right!.select }, [], context), columns };
+};
+
+/**
+ * Plans the statement itself, whose rows are shown. A LIMIT there is not the reason for a refusal.
+ */
+export const planOutermost = (select: SelectStmt, outer: Context): Query => {
+  const context = enterWith(select, outer);
+  const plan = select.larg ? planSetOperation : readsPrivateRows(select, context) ? planOverRows : planPublic;
+  const query = plan(select, context);
+  return query.kind === 'public' ? leaveWith(query, select, context) : query;
+};
+
+export const planQuery = (select: SelectStmt, context: Context): Query => {
+  const query = planOutermost(select, context);
+  if (query.kind === 'private') checkNoLimit(select);
+  return query;
+};

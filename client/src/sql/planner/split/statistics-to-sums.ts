@@ -1,0 +1,320 @@
+/**
+ * Turns each aggregate across people into the sums that get noise, and a statistic of those sums.
+ */
+import type { FuncCall, Node } from 'libpg-query';
+import type { Contribution, Expression } from '@scs/protocol/sql';
+import { as, functionName, rewrite } from '../../syntax-tree.ts';
+import { assuming, valuesOf } from '../algebra/facts.ts';
+import type { Measure, PrivateSum, Statistic } from '../model.ts';
+import { aggregateInput, meanType, numberInput, sumType, type AggregateInput } from '../lower/per-person-aggregates.ts';
+import { Refusal } from '../refusal.ts';
+import { isPerPerson } from '../algebra/relation.ts';
+import { translate, type Scope } from '../bind/scope.ts';
+import { pointsOf, type ValueSet } from '../algebra/value-set.ts';
+import {
+  and,
+  call,
+  constantIn,
+  decimalText,
+  filterField,
+  isNotNull,
+  isNumber,
+  isTrue,
+  TRUE,
+  withOrigin,
+  type Value,
+} from '../algebra/value.ts';
+
+/** Percentiles use finer bins as long as all their numbers stay below this. */
+const MAX_HISTOGRAM_VALUES = 2500;
+const LARGEST_OCTAVE = 32;
+
+/** The boundaries of a percentile's bins, with both outer ends. */
+const percentileGrid = (set: ValueSet, grid: readonly number[] | undefined, cells: number): number[] => {
+  const isWhole = set.type === 'integer';
+  const end = isWhole ? set.high + 1 : set.high;
+  const within = (edges: readonly number[]): number[] => {
+    const inner = [...new Set(edges)].filter((edge) => edge > set.low && edge <= set.high);
+    return [set.low, ...(inner.length > 0 ? inner : [Number.isFinite(end) ? end : 0]), end];
+  };
+  const exact = isWhole ? pointsOf(set, Math.min(128, MAX_HISTOGRAM_VALUES / cells)) : undefined;
+  if (grid ?? exact) return within(grid ?? exact!.map(Number));
+  const logarithmic = (perOctave: number): number[] => {
+    const first = isWhole ? 0 : -7;
+    const steps = Array.from(
+      { length: Math.ceil((LARGEST_OCTAVE - first) * perOctave) + 1 },
+      (_, i) => 2 ** (first + i / perOctave),
+    );
+    return steps.map((step) => (isWhole ? Math.round(step) : Number(step.toPrecision(3))));
+  };
+  // Most amounts are positive, and every bin adds noise, so the negative side is coarser.
+  const grids = [4, 2, 1, 0.5, 0.25].map((perOctave) =>
+    within([
+      ...logarithmic(perOctave / 4)
+        .map((edge) => -edge)
+        .toReversed(),
+      0,
+      ...logarithmic(perOctave),
+    ]),
+  );
+  return grids.find(({ length }) => length * cells <= MAX_HISTOGRAM_VALUES) ?? grids.at(-1)!;
+};
+
+const SPREADS: Readonly<Record<string, Statistic>> = {
+  stddev: { kind: 'deviation', sample: true },
+  stddev_samp: { kind: 'deviation', sample: true },
+  stddev_pop: { kind: 'deviation', sample: false },
+  variance: { kind: 'variance', sample: true },
+  var_samp: { kind: 'variance', sample: true },
+  var_pop: { kind: 'variance', sample: false },
+};
+const OF_TWO: Readonly<Record<string, Statistic>> = {
+  covar_samp: { kind: 'covariance', sample: true },
+  covar_pop: { kind: 'covariance', sample: false },
+  corr: { kind: 'correlation' },
+  regr_slope: { kind: 'slope' },
+  regr_intercept: { kind: 'intercept' },
+};
+const INSTEAD: readonly (readonly [RegExp, string])[] = [
+  [
+    /^(min|max)$/,
+    "is one person's value. Write percentile_cont(0.99) WITHIN GROUP (ORDER BY x), or 0.01 for the low end; for days, count by month",
+  ],
+  [/^(bool_or|bool_and|every)$/, 'can depend on one person. Write count(*) FILTER (WHERE condition)'],
+  [/^mode$/, 'has no noised form. GROUP BY the column, and add ORDER BY count(*) DESC LIMIT 1'],
+  [/_agg$|^any_value$/, 'would show rows. GROUP BY the column in a subquery, and aggregate its result'],
+];
+
+/** Collects the measures of one SELECT, which share equal sums. */
+export class Measures {
+  readonly sums: PrivateSum[] = [];
+  readonly measures: Measure[] = [];
+  readonly #scope: Scope;
+  readonly #cells: number;
+  readonly #keys: readonly Expression[];
+
+  /** `keys` are those that every grouping set has. */
+  constructor(scope: Scope, cells: number, keys: readonly Expression[]) {
+    this.#scope = scope;
+    this.#cells = cells;
+    this.#keys = keys;
+    this.#people(TRUE, `count(DISTINCT ${scope.context.report.matching?.identifier.name ?? 'subject'})`);
+  }
+
+  /** Gives the index of the measure. */
+  add(functionCall: FuncCall): number {
+    const measure = this.#measure(functionCall);
+    for (const index of measure.sums) withOrigin(this.sums[index]!.of, functionCall.location);
+    const known = this.measures.findIndex((other) => JSON.stringify(other) === JSON.stringify(measure));
+    return known >= 0 ? known : this.measures.push(measure) - 1;
+  }
+
+  get #isPerPerson(): boolean {
+    return isPerPerson(this.#scope.relation);
+  }
+
+  #text(node: Node | undefined): string {
+    const named = rewrite(node, (part) =>
+      'SubLink' in part ? { ColumnRef: { fields: [{ String: { sval: 'subquery' } }] } } : undefined,
+    );
+    return named ? this.#scope.context.postgres.deparse(named) : '*';
+  }
+
+  #label(name: string, argument: string, { agg_filter: where }: FuncCall): string {
+    return `${name}(${argument})${where ? ` FILTER (WHERE ${this.#text(where)})` : ''}`;
+  }
+
+  #sum(of: Contribution, rest: Omit<PrivateSum, 'of' | 'sensitivity'>): number {
+    const known = this.sums.findIndex((sum) => JSON.stringify(sum.of) === JSON.stringify(of));
+    return known >= 0 ? known : this.sums.push({ of, sensitivity: 1, ...rest }) - 1;
+  }
+
+  #values({ expression }: Value, filter: Expression): ValueSet {
+    const { facts } = this.#scope.relation;
+    return valuesOf(expression, isTrue(filter) ? facts : assuming(facts, filter));
+  }
+
+  #people(filter: Expression, label: string): number {
+    return this.#sum(
+      { fn: 'people', ...filterField(filter) },
+      { label, unit: 'people', scale: 'count', maxNorm: this.#isPerPerson ? 1 : Infinity },
+    );
+  }
+
+  #count(value: Value | undefined, filter: Expression, label: string): number {
+    const counted = value && this.#values(value, filter).nullable ? value.expression : undefined;
+    if (this.#isPerPerson) return this.#people(and(filter, counted ? isNotNull(counted) : TRUE), label);
+    const of = { fn: 'count', ...(counted && { value: counted }), ...filterField(filter) } as const;
+    return this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: Infinity });
+  }
+
+  #total(value: Value, filter: Expression, label: string, isProduct = false): number {
+    const { type, low, high } = this.#values(value, filter);
+    return this.#sum(
+      { fn: 'sum', value: value.expression, ...filterField(filter) },
+      {
+        label,
+        unit: value.unit,
+        scale: isProduct ? 'square' : type === 'integer' ? 'integer' : 'decimal',
+        maxNorm: this.#isPerPerson ? Math.max(-low, high, 0) || 1 : Infinity,
+      },
+    );
+  }
+
+  #product(a: Value, b: Value, filter: Expression, label: string): number {
+    return this.#total(
+      { expression: call('multiply', a.expression, b.expression), type: 'numeric' },
+      filter,
+      label,
+      true,
+    );
+  }
+
+  #countMeasure(functionCall: FuncCall, { value, isSubject, isPerSubject, filter }: AggregateInput): Measure {
+    const label = this.#label(
+      'count',
+      `${functionCall.agg_distinct ? 'DISTINCT ' : ''}${this.#text(functionCall.args?.[0])}`,
+      functionCall,
+    );
+    const measure = (sum: number): Measure => ({
+      statistic: { kind: 'count' },
+      sums: [sum],
+      type: 'bigint',
+      unit: this.sums[sum]!.unit,
+      whole: true,
+    });
+    if (!functionCall.agg_distinct) return measure(this.#count(value, filter, label));
+    if (isSubject) return measure(this.#people(filter, label));
+    if (value && isPerSubject) {
+      const of = { fn: 'countDistinct', value: value.expression, ...filterField(filter) } as const;
+      return measure(this.#sum(of, { label, unit: undefined, scale: 'count', maxNorm: Infinity }));
+    }
+    const message =
+      'Across people, only subject and key columns have a distinct count. Write count(DISTINCT (subject, x)) to count each value once for each person, or GROUP BY the column and count the groups.';
+    throw new Refusal('SqlMixesPeople', message, functionCall);
+  }
+
+  #percentile(functionCall: FuncCall): Measure {
+    const order = as('SortBy', functionCall.agg_order?.[0]);
+    const [argument] = functionCall.args ?? [];
+    const given = argument && translate(argument, this.#scope);
+    const fraction = given && isNumber(given.type) ? Number(constantIn(given.expression) ?? Number.NaN) : Number.NaN;
+    if (!order || !functionCall.agg_within_group || !(fraction > 0 && fraction < 1))
+      throw new Refusal(
+        'SqlUnsupported',
+        'Give a fraction above 0 and below 1, or ARRAY[0.25, 0.75], as in percentile_cont(0.5) WITHIN GROUP (ORDER BY x).',
+        functionCall,
+      );
+    const input = aggregateInput(functionCall, order.node, this.#scope);
+    const value = numberInput(input, functionCall);
+    const set = this.#values(value, input.filter);
+    const edges = percentileGrid(set, value.source?.grid, this.#cells);
+    const of: Contribution = {
+      fn: 'histogram',
+      value: value.expression,
+      edges: edges.slice(1, -1).map(decimalText),
+      ...filterField(input.filter),
+    };
+    const label = this.#label('histogram', this.#text(order.node), functionCall);
+    const isDiscrete = functionName(functionCall) === 'percentile_disc';
+    return {
+      statistic: {
+        kind: 'quantile',
+        fraction: order.sortby_dir === 'SORTBY_DESC' ? 1 - fraction : fraction,
+        edges,
+        whole: set.type === 'integer',
+      },
+      sums: [this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: this.#isPerPerson ? 1 : Infinity })],
+      type: isDiscrete ? value.type : 'float8',
+      unit: value.unit,
+      whole: isDiscrete && set.type === 'integer',
+    };
+  }
+
+  /**
+   * The sums are those of 1, y, x, xy, and then of xx and yy as far as the statistic needs them.
+   */
+  #ofTwo(functionCall: FuncCall, statistic: Statistic): Measure {
+    const inputs = functionCall.args!.map((argument) => aggregateInput(functionCall, argument, this.#scope));
+    const [y, x] = inputs.map((input) => numberInput(input, functionCall)) as [Value, Value];
+    const [yText, xText] = functionCall.args!.map((argument) => this.#text(argument));
+    const filter = and(...inputs.map((input) => input.filter), isNotNull(y.expression), isNotNull(x.expression));
+    const label = (text: string): string => this.#label('sum', text, functionCall);
+    const sums = [
+      this.#count(undefined, filter, this.#label('count', `${yText}, ${xText}`, functionCall)),
+      this.#total(y, filter, label(yText!)),
+      this.#total(x, filter, label(xText!)),
+      this.#product(y, x, filter, label(`${yText} * ${xText}`)),
+      ...(statistic.kind === 'covariance' ? [] : [this.#product(x, x, filter, label(`${xText}^2`))]),
+      ...(statistic.kind === 'correlation' ? [this.#product(y, y, filter, label(`${yText}^2`))] : []),
+    ];
+    return { statistic, sums, type: 'float8', unit: undefined, whole: false };
+  }
+
+  /** The sums are those of 1, x and xx. Zero and one are their own squares, and need no third. */
+  #sampleMean(functionCall: FuncCall, value: Value, filter: Expression, text: string): Measure {
+    if (!isPerPerson(this.#scope.relation, this.#keys)) {
+      const message =
+        "People are the units of a sample, so sample_avg() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY subject.";
+      throw new Refusal('SqlUnsupported', message, functionCall);
+    }
+    const { type, low, high, nullable } = this.#values(value, filter);
+    const isShare = type === 'integer' && low >= 0 && high <= 1;
+    const sums = [
+      this.#people(
+        and(filter, nullable ? isNotNull(value.expression) : TRUE),
+        this.#label('count', text, functionCall),
+      ),
+      this.#total(value, filter, this.#label('sum', text, functionCall)),
+    ];
+    if (!isShare) {
+      const squares = this.#product(value, value, filter, this.#label('sum', `${text}^2`, functionCall));
+      this.sums[squares] = { ...this.sums[squares]!, squaresOf: sums[1]! };
+      sums.push(squares);
+    }
+    return { statistic: { kind: 'sampleMean' }, sums, type: 'numeric', unit: value.unit, whole: false };
+  }
+
+  #measure(functionCall: FuncCall): Measure {
+    const name = functionName(functionCall);
+    if (name.startsWith('percentile_')) return this.#percentile(functionCall);
+    if (!['count', 'sum', 'avg', 'sample_avg'].includes(name) && !SPREADS[name] && !OF_TWO[name]) {
+      const why =
+        INSTEAD.find(([names]) => names.test(name))?.[1] ??
+        'has no noised form. Use count, sum, avg, stddev, corr or percentile_cont';
+      throw new Refusal('SqlMixesPeople', `Across people, ${name}() ${why}.`, functionCall);
+    }
+    if ((functionCall.args?.length ?? Number(functionCall.agg_star && name === 'count')) !== (OF_TWO[name] ? 2 : 1))
+      throw new Refusal(
+        'SqlInvalid',
+        `${name}() takes ${OF_TWO[name] ? 'two arguments' : 'one argument'}.`,
+        functionCall,
+      );
+    if (OF_TWO[name]) return this.#ofTwo(functionCall, OF_TWO[name]);
+    const input = aggregateInput(functionCall, functionCall.args?.[0], this.#scope);
+    if (name === 'count') return this.#countMeasure(functionCall, input);
+    const [value, { filter }, text] = [numberInput(input, functionCall), input, this.#text(functionCall.args![0])];
+    if (name === 'sample_avg') return this.#sampleMean(functionCall, value, filter, text);
+    const { type, unit } = value;
+    const total = this.#total(value, filter, this.#label('sum', text, functionCall));
+    if (name === 'sum')
+      return {
+        statistic: { kind: 'sum' },
+        sums: [total],
+        type: sumType(type),
+        unit,
+        whole: this.sums[total]!.scale === 'integer',
+      };
+    const sums = [this.#count(value, filter, this.#label('count', text, functionCall)), total];
+    const statistic = SPREADS[name] ?? { kind: 'mean' };
+    if (statistic.kind !== 'mean')
+      sums.push(this.#product(value, value, filter, this.#label('sum', `${text}^2`, functionCall)));
+    return {
+      statistic,
+      sums,
+      type: meanType(type),
+      unit: statistic.kind === 'variance' ? undefined : unit,
+      whole: false,
+    };
+  }
+}
