@@ -170,7 +170,7 @@ export interface ExpectedError {
   readonly unit: string | undefined;
   /** The half width of the 95 % interval in each cell, as a multiple of the bound. */
   readonly timesBound: number;
-  /** The most that one person adds, as a Euclidean length over the cells, once it is found. */
+  /** The most that one person adds, as an L2 norm over the cells, once it is found. */
   readonly bound: number | undefined;
   /** The half width in the sum's unit, if it is known. */
   readonly halfWidth: number | undefined;

@@ -64,7 +64,7 @@ interface Scope extends WaitOptions {
 export interface QuoteOptions extends AskOptions, Scope {
   /** `ask` calls it before it pays. It may throw, and nothing is paid then. */
   readonly onQuote?: ((quote: Quote) => void) | undefined;
-  /** Runs the statements' public rest, in place of this thread's PostgreSQL. */
+  /** Runs the statements' post-processing, in place of this thread's PostgreSQL. */
   readonly answer?: AnswerStatements | undefined;
 }
 

@@ -10,7 +10,9 @@ const edges = normEdges({
   scale: 'integer',
   maxNorm: Infinity,
 }).map(Number);
-/** The deviations of a histogram and of a sum of length one, with three Vaults at rho 0.125. */
+/**
+ * The deviations of a histogram and of a sum with a bound of one, with three Vaults at rho 0.125.
+ */
 const [DEVIATION, NOISE] = [11, 3.8];
 const RUNS = 300;
 

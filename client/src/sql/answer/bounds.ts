@@ -1,11 +1,11 @@
 /**
- * Chooses the length to which people's vectors are scaled, from a noised histogram of their
- * lengths. A longer bound means more noise, and a shorter one scales more people down.
+ * Chooses the bound to which people's vectors are scaled, from a noised histogram of their L2
+ * norms. A higher bound means more noise, and a lower one scales more people down.
  */
 import type { Estimate } from '@scs/protocol/sql';
 import type { PrivateSum } from '../planner/model.ts';
 
-/** The lengths that are tried, as powers of two. */
+/** The bounds that are tried, as powers of two. */
 const OCTAVES: Readonly<Record<PrivateSum['scale'], readonly [least: number, most: number]>> = {
   count: [0, 22],
   integer: [0, 44],
@@ -13,11 +13,11 @@ const OCTAVES: Readonly<Record<PrivateSum['scale'], readonly [least: number, mos
   square: [-4, 59],
 };
 
-/** Rounds up, so that a length such as the root of two falls into the bin that it ends. */
+/** Rounds up, so that a norm such as the root of two falls into the bin that it ends. */
 export const boundText = (bound: number): string =>
   bound >= 1e6 ? BigInt(Math.ceil(bound)).toString() : String(Math.ceil(bound * 1e6) / 1e6);
 
-/** Edges half an octave apart, as far as the sum's lengths can reach. */
+/** Edges half an octave apart, as far as the sum's norms can reach. */
 export const normEdges = ({ scale, maxNorm }: PrivateSum): string[] => {
   const [least, most] = OCTAVES[scale];
   const all = Array.from({ length: 2 * (most - least) + 1 }, (_, i) => 2 ** (least + i / 2));
@@ -72,10 +72,10 @@ const occupiedBins = (
 };
 
 /**
- * `noise` is the deviation that the sum will have for each unit of length, and `values` is how many
- * numbers it has. Error is least where the people above the bound are a small multiple of noise *
- * sqrt(values) (Huang, Liang and Yi 2021, "Instance-optimal mean estimation under differential
- * privacy").
+ * `noise` is the deviation that the sum will have for each unit of its bound, and `values` is how
+ * many numbers it has. Error is least where the people above the bound are a small multiple of
+ * noise * sqrt(values) (Huang, Liang and Yi 2021, "Instance-optimal mean estimation under
+ * differential privacy").
  */
 export const chooseBound = (
   { values: noised, deviation, edges }: NormHistogram,

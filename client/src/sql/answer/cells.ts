@@ -1,4 +1,4 @@
-/** The noised cells of a block, as the table that the public rest reads. */
+/** The noised cells of a block, as the table that the post-processing reads. */
 import { cellCount, type Constant, type Estimate } from '@scs/protocol/sql';
 import type { Block, Measure, PrivateAggregate } from '../planner/model.ts';
 import type { Normal } from './gaussian.ts';
@@ -37,7 +37,9 @@ export const cellsOf = (aggregate: PrivateAggregate, { sums }: AggregateAnswer):
 
 const SIGNIFICANT_DIGITS = 12;
 
-/** The number as the rest sees it. Null if there is none, or if it doesn't fit its type. */
+/**
+ * The number as the post-processing sees it. Null if there is none, or if it doesn't fit its type.
+ */
 export const cellNumber = ({ whole, type }: Measure, value: number): number | null => {
   const limit = type === 'integer' ? 2 ** 31 - 1 : type === 'bigint' ? 2 ** 62 : Infinity;
   if (!(Math.abs(value) < limit)) return null;

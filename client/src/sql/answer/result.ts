@@ -1,7 +1,7 @@
 /**
- * Runs the public rest of a statement over its noised cells, and gives each number its interval.
- * A column that shows a measure has that measure's interval. For a column that is computed from
- * measures, the rest runs again and again with the noise drawn anew.
+ * Runs the post-processing of a statement over its noised cells, and gives each number its
+ * interval. A column that shows a measure has that measure's interval. For a column that is
+ * computed from measures, it runs again and again with the noise drawn anew.
  */
 import type { Constant, Estimate } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
@@ -117,8 +117,8 @@ const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefin
 };
 
 /**
- * `answers` has one answer for each of the statement's aggregates. Throws ScsError if the rest
- * fails.
+ * `answers` has one answer for each of the statement's aggregates. Throws ScsError if the
+ * post-processing fails.
  */
 export const statementResult = (
   statement: PlannedStatement,

@@ -1,4 +1,4 @@
-/** Runs the public rest of a statement again and again, with the noise drawn anew. */
+/** Runs the post-processing of a statement again and again, with the noise drawn anew. */
 import type { Block, OutputColumn, PlannedStatement } from '../planner/model.ts';
 import { PostgresError, type Postgres, type Row } from '../postgres.ts';
 import { cellsJson, type Cell } from './cells.ts';
@@ -67,7 +67,7 @@ export const simulate = (
       const byName = new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
       return names.map((name) => byName.get(name));
     } catch (error) {
-      // A draw for which the rest fails, as by the root of a negative number, widens the intervals.
+      // A draw that fails, as by the root of a negative number, widens the intervals.
       if (!(error instanceof PostgresError)) throw error;
       return [];
     }

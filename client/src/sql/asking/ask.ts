@@ -205,7 +205,7 @@ export const prepare = async (
 };
 
 /**
- * The budgets under the lengths that are known. With `within`, sums of unknown length are not
+ * The budgets under the bounds that are known. With `within`, sums of unknown bound are not
  * priced yet.
  */
 export const finalBudgets = ({ budgetRequest, setting, budgets, known }: Preparation): AggregateBudget[] =>
@@ -217,7 +217,7 @@ export const finalBudgets = ({ budgetRequest, setting, budgets, known }: Prepara
   });
 
 /**
- * The Task that answers, under the lengths that are known. Undefined if all answers are stored.
+ * The Task that answers, under the bounds that are known. Undefined if all answers are stored.
  * Throws ScsError.
  */
 export const requestFor = (preparation: Preparation): TaskRequest | undefined => {
@@ -311,7 +311,7 @@ export type AnswerStatements = (
   released: ReadonlyMap<string, ReleasedAnswer>,
 ) => AnsweredStatement[] | Promise<AnsweredStatement[]>;
 
-/** `engine` runs the public rest of each statement. Throws ScsError. */
+/** `engine` runs the post-processing of each statement. Throws ScsError. */
 export const ask = async (
   preparation: Preparation,
   runner: TaskRunner,

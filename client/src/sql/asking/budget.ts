@@ -38,7 +38,7 @@ export interface SumBudget {
   readonly rho: number;
   readonly bound: number;
   /**
-   * `unknown` is not found yet, and `guessed` could not be found. The length is a stand-in for
+   * `unknown` is not found yet, and `guessed` could not be found. The bound is a stand-in for
    * both.
    */
   readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'guessed' | 'squared';
@@ -60,7 +60,7 @@ const total = (parts: readonly number[]): number => parts.reduce((sum, part) => 
 export const rhoOf = (budgets: readonly AggregateBudget[]): number =>
   total(budgets.flatMap(({ sums, scaledDown, clipped }) => [scaledDown, clipped, ...sums.map(({ rho }) => rho)]));
 
-/** The deviation of a sum's noise for each unit of its length. */
+/** The deviation of a sum's noise for each unit of its bound. */
 export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws / (2 * rho));
 
 const needsBound = (aggregate: PrivateAggregate, index: number): boolean =>
@@ -83,7 +83,7 @@ const standIn = ({ maxNorm, scale }: PrivateSum): number => Math.min(maxNorm, GU
  */
 const guessedBound = (sum: PrivateSum): number => standIn(sum) * 1.0013;
 
-/** The labels of the sums whose bound was guessed, among those answered under these `lengths`. */
+/** The labels of the sums whose bound was guessed, among those answered under these `bounds`. */
 export const guessedAmong = (aggregate: PrivateAggregate, bounds: readonly number[]): string[] =>
   scaledSums(aggregate).flatMap((index) => {
     const sum = aggregate.sums[index]!;
@@ -171,7 +171,7 @@ export const isShownDirectly = ({ block }: PrivateAggregate, index: number): boo
 
 /**
  * Gives each count and sum the rho for a 95 % interval of `within` on each side. Other sums, as
- * those of a mean, keep their part of the even budget. The lengths stay as they were chosen for
+ * those of a mean, keep their part of the even budget. The bounds stay as they were chosen for
  * that budget.
  */
 export const budgetForAccuracy = (
@@ -212,7 +212,7 @@ export const sumsPlan = (over: string | JoinedDomains, budgets: readonly Aggrega
   return assemble(over, drafts);
 };
 
-/** The plan that asks for the lengths of these sums. Undefined if none is missing. */
+/** The plan that asks for the norms of these sums. Undefined if none is missing. */
 export const normsPlan = (
   over: string | JoinedDomains,
   budgets: readonly AggregateBudget[],
