@@ -18,6 +18,8 @@ test.each([
   ['second', 109n, 'b124e7d03479bbfa9edf6f5b834c021409daecc452c4c079484c27273929791d'],
   // With every task class, rejections, timeouts, challenges of each outcome, and votes.
   ['third', 444n, 'e03da35e73105933cefcea48dc64d8dbf8223fc80b28149de119aaf84c631a38'],
+  // `fourth-version-log.md` lists its tasks.
+  ['fourth', 739n, 'ad2ff499d57c8dc8c997c993ed7ce4f6acb5b6e6cd7774d93daf0d58a2a29ba0'],
 ])('X1, X4: what the %s version decided gives the same certified states, byte for byte', (version, count, root) => {
   const text = gunzipSync(readFileSync(join(folder, `${version}-version-log.gz`))).toString('utf8');
   const [first, ...blocks] = text.trimEnd().split('\n');

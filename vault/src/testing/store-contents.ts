@@ -4,11 +4,15 @@ import { hash } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { fromHex } from '@scs/protocol/core';
+import { DuckDBUUIDValue } from '@duckdb/node-api';
+import { fromHex, hex } from '@scs/protocol/core';
 import { coversEverybodyOnce, snapshotCommitment } from '@scs/protocol/task';
+import { marksUnder } from '../import/readers/marks.ts';
+import { importReports } from '../import/report.ts';
 import { quoteLiteral, type Row } from '../store/database/database.ts';
 import { openSealed } from '../store/snapshots/sealed-file.ts';
 import type { StoredSegment } from '../store/snapshots/segment-rows.ts';
+import { readSubjectKeys, readSubjectView } from '../store/subjects/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 
 export const plainSegment = (store: VaultStore, segment: StoredSegment): Promise<Buffer> =>
@@ -51,3 +55,29 @@ export const chargesOf = async (store: VaultStore): Promise<readonly bigint[]> =
   );
   return rows.map((row) => row['charge'] as bigint);
 };
+
+/** Returns as JSON what the store shows its subjects, its operator and its running tasks. */
+export const shownBy = async (store: VaultStore): Promise<Record<string, unknown>> => {
+  const names = await store.database.read((sql) => sql.rows('SELECT subject FROM subjects ORDER BY id'));
+  const subjects: Record<string, unknown> = {};
+  for (const name of names.map((row) => String(row['subject'])))
+    subjects[name] = { ...(await readSubjectView(store, name)), keys: await readSubjectKeys(store, name) };
+  const held = await store.database.read((sql) => sql.rows('SELECT id FROM snapshots'));
+  const tasks: Record<string, unknown> = {};
+  for (const reservation of await store.unfinished())
+    tasks[reservation.task] = {
+      reservation,
+      output: await store.output(reservation.task),
+      charged: [...(await store.eligible(reservation)).ids()],
+      // A restored store lacks the snapshots that were taken after its backup.
+      rows: held.some(({ id }) => id === reservation.snapshot) ? await snapshotRows(store, reservation.snapshot) : null,
+    };
+  const imports = await importReports(store);
+  const marks = Object.fromEntries(await marksUnder(store, ''));
+  return JSON.parse(JSON.stringify({ subjects, tasks, imports, marks }, asText)) as Record<string, unknown>;
+};
+function asText(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  const original = this[key];
+  if (original instanceof Uint8Array) return hex(original);
+  return typeof original === 'bigint' || original instanceof DuckDBUUIDValue ? String(original) : value;
+}

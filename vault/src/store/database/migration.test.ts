@@ -2,11 +2,9 @@
 import { createCipheriv, hash, randomBytes } from 'node:crypto';
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DuckDBInstance } from '@duckdb/node-api';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { isWholeFile } from '@scs/protocol/task';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { httpfsExtension } from '../../../scripts/fetch-extensions.ts';
 import { activate } from '../../activation/activate.ts';
 import type { WebhookBatch } from '../../activation/webhook.ts';
 import { restoreBackup } from '../../backup/backup.ts';
@@ -16,6 +14,7 @@ import { FolderCopy } from '../../journal/folder-copy.ts';
 import { KeyManager } from '../../keys/key-file.ts';
 import { SecretSource } from '../../keys/secret-source.ts';
 import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore, VAULT } from '../../testing/a-store.ts';
+import { loadDump } from '../../testing/load-dump.ts';
 import { chargesOf, plainSegment, snapshotRows } from '../../testing/store-contents.ts';
 import { CONSENTING } from '../subjects/consents.ts';
 import { featuresOf } from '../snapshots/features.ts';
@@ -42,17 +41,7 @@ type Release = (typeof releases)[number];
 const writeOld = (version: 1 | 9 | Release = 1): Promise<void> =>
   load(`store-${version}.sql`, join(folder, 'data', 'vault.db'), KEY);
 const fixture = (name: string): URL => new URL(`../../testing/${name}`, import.meta.url);
-const load = async (dump: string, file: string, key: string): Promise<void> => {
-  const instance = await DuckDBInstance.create(':memory:');
-  const connection = await instance.connect();
-  await connection.run(`LOAD '${await httpfsExtension()}'`);
-  await connection.run(`ATTACH '${file}' AS vault (ENCRYPTION_KEY '${key}', ENCRYPTION_CIPHER 'GCM')`);
-  await connection.run('USE vault');
-  await connection.run(await readFile(fixture(dump), 'utf8'));
-  await connection.run('CHECKPOINT vault');
-  connection.closeSync();
-  instance.closeSync();
-};
+const load = (dump: string, file: string, key: string): Promise<void> => loadDump(fixture(dump), file, key);
 const ask = (task: string, amount: bigint) => ({
   task,
   submitter: '0x01',

@@ -1,0 +1,105 @@
+/** The Vaults that the fourth release left in `testing/release-7f3db1ca` open whole, and go on. */
+import { hash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { activate } from '../../activation/activate.ts';
+import type { WebhookBatch } from '../../activation/webhook.ts';
+import { undoImport } from '../../import/delivery/undo.ts';
+import { aFolder, bought, DOMAIN, fill, granted } from '../../testing/a-store.ts';
+import { FORMAT_4, openBackup, openVolume } from '../../testing/format-4.ts';
+import { shownBy, snapshotRows } from '../../testing/store-contents.ts';
+import { firstBrokenSequence } from '../journal.ts';
+import { listDocuments, openDocument } from '../subjects/documents.ts';
+import { readSubjectRecords, readSubjectUses } from '../subjects/subject-view.ts';
+import type { VaultStore } from '../vault-store.ts';
+
+// A Vault deletes some of its history after a time, so the calendar stands at the day of writing.
+beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: Date.parse('2026-12-27T00:00:00Z') }));
+afterAll(() => void vi.useRealTimers());
+
+const opened = async (open: (folder: string) => Promise<VaultStore>, shown: string): Promise<VaultStore> => {
+  const { folder, remove } = await aFolder();
+  const store = await open(folder);
+  onTestFinished(() => store.close().then(remove));
+  expect(await shownBy(store)).toMatchObject(JSON.parse(await readFile(join(FORMAT_4, shown), 'utf8')) as object);
+  expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
+  return store;
+};
+const reserve = (store: VaultStore, ask: bigint) =>
+  store.reserve({
+    task: 'next',
+    submitter: '0x01',
+    nonce: 'next',
+    domain: DOMAIN,
+    usage: 'marketing',
+    ask,
+    limit: 100n,
+  });
+const recordsOf = async (store: VaultStore, subject: string, column: string): Promise<readonly unknown[]> => {
+  const [held] = await readSubjectRecords(store, subject, 10);
+  return held!.records.map((record) => record[column]);
+};
+const tasksOf = async (store: VaultStore, subject: string): Promise<readonly string[]> =>
+  (await readSubjectUses(store, subject)).uses.map(({ task }) => task);
+const marketingSpentBy = async (store: VaultStore, subject: string) =>
+  (await readSubjectUses(store, subject)).spendings.find(({ usage }) => usage === 'marketing');
+const digestOf = (normal: string): string => hash('sha256', normal).slice(0, 32);
+
+const ANN = 'ann@example.net';
+const BOB = 'bob@example.net';
+const CEM = 'cem@example.net';
+
+test.each([
+  ['volume', (folder: string) => openVolume('email', folder), 'email/shown.json'],
+  ['backup', openBackup, 'email/shown-restored.json'],
+])('the %s of a Vault of addresses shows all that it showed, and goes on', async (_, open, shown) => {
+  const store = await opened(open, shown);
+  expect(await recordsOf(store, 'eva@example.net', 'person.phone')).toEqual(
+    expect.arrayContaining(['+14155550132', '+141555501320', '+15550132'].map(digestOf)),
+  );
+  const [warranty] = await listDocuments(store, ANN);
+  const document = await openDocument(store, ANN, warranty!.document);
+  expect(await text(document!.content)).toBe('Two years.');
+
+  // C4: Bob's own word counts more than a later file, and Cem comes back with the old charge.
+  const again = [BOB, CEM].map((subject) => ({ ...granted(subject), time: new Date().toISOString() }));
+  await fill(store, [bought(CEM)], again);
+  expect(await marketingSpentBy(store, CEM)).toMatchObject({ spent: 12n });
+
+  // B5: three tasks have spent 15, and the running one has reserved 20.
+  expect(await reserve(store, 66n)).toMatchObject({ ok: false, code: 'BudgetExhausted', left: 65n });
+  expect(await reserve(store, 65n)).toMatchObject({ ok: true });
+  expect(await tasksOf(store, ANN)).toContain('next');
+  expect(await tasksOf(store, BOB)).not.toContain('next');
+  expect(await snapshotRows(store, (await store.reservation('next'))!.snapshot)).toHaveLength(15);
+
+  const sent: string[] = [];
+  const webhook = { send: async (batch: WebhookBatch) => void sent.push(...batch.subjects) };
+  await activate('audience', 'A coupon', { store, webhook, log: silent, now: Date.now });
+  expect(sent).toEqual([ANN]);
+
+  // Import 4 corrected Ann's coffee from 350 cents.
+  await undoImport(store, 4n, () => undefined);
+  expect(await recordsOf(store, ANN, 'purchase.cents')).toContain('350');
+});
+
+test('a Vault of phone numbers shows all that it showed, and finds each subject as its files spell it', async () => {
+  const store = await opened((folder) => openVolume('phone', folder), 'phone/shown.json');
+  const goodsOf = (subject: string) => recordsOf(store, subject, 'purchase.commodity');
+  expect(await goodsOf('+44 07700 900456')).toEqual(['jam']);
+  expect(await goodsOf('07700\u200b900321')).toEqual(['rum']);
+  expect(await goodsOf('+44 1234 567')).toEqual(['oil']);
+
+  const erased = '7700900789.0';
+  await fill(store, [bought(erased)], []);
+  expect(await marketingSpentBy(store, erased)).toMatchObject({ spent: 7n });
+
+  await store.consent({ subject: '+44 07700 900456', usage: 'marketing', state: 'revoked', time: Date.now() });
+  expect(await reserve(store, 73n)).toMatchObject({ ok: true });
+  expect(await tasksOf(store, '07700\u200b900321')).toContain('next');
+  for (const revoked of ['+44 07700 900123', '+44 07700 900456'])
+    expect(await tasksOf(store, revoked)).not.toContain('next');
+});
