@@ -106,7 +106,7 @@ module.exports = {
       name: 'the-client-by-its-entry-points',
       comment: '@scs/client/internal/* is for tests.',
       severity: 'error',
-      from: { path: '^cli/(src|page)/', pathNot: tests },
+      from: { path: '^(cli/(src|page)|trial)/', pathNot: tests },
       to: { path: '^client/', pathNot: '^client/src/(index\\.ts|entry-points/|sql/syntax-tree\\.ts)' },
     },
     {
@@ -173,6 +173,19 @@ module.exports = {
       to: { path: '^client/' },
     },
     {
+      name: 'the-trial-borrows-computation',
+      comment: 'It runs the executor and the sidecar through their entry points, and no other program (docs/adr/0095).',
+      severity: 'error',
+      from: { path: '^trial/', pathNot: tests },
+      to: { path: `^(${programs}|contracts|charts|test)/`, pathNot: '^(executor|enclave-sidecar)/src/index\\.ts$' },
+    },
+    {
+      name: 'only-the-plugin-imports-the-trial',
+      severity: 'error',
+      from: { pathNot: '^(trial|cli|test)/' },
+      to: { path: '^trial/' },
+    },
+    {
       name: 'contracts-stand-alone',
       severity: 'error',
       from: { path: '^contracts/', pathNot: '\\.test\\.ts$' },
@@ -195,7 +208,7 @@ module.exports = {
       name: 'no-tests-in-programs',
       comment: 'What ships imports no test and no test builder.',
       severity: 'error',
-      from: { path: `^(protocol|${libraries}|client|${programs}|contracts)/`, pathNot: tests },
+      from: { path: `^(protocol|${libraries}|client|trial|${programs}|contracts)/`, pathNot: tests },
       to: { path: '(\\.test\\.ts$|/testing/|^test/)' },
     },
     {
@@ -216,7 +229,7 @@ module.exports = {
     {
       name: 'no-development-packages-in-programs',
       severity: 'error',
-      from: { path: `^(protocol|${libraries}|client|${programs})/src/`, pathNot: tests },
+      from: { path: `^(protocol|${libraries}|client|trial|${programs})/src/`, pathNot: tests },
       to: { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only'] },
     },
   ],

@@ -30,7 +30,7 @@ export default defineConfig({
       project(
         'unit',
         [
-          '{protocol,proto,runtime,ingest,images,operator,vault,enclave-sidecar,executor,client,cli,test/bench,test/cluster,test/kata,test/privacy,test/simulation,test/sql,charts,scripts}/**/*.test.ts',
+          '{protocol,proto,runtime,ingest,images,operator,vault,enclave-sidecar,executor,client,trial,cli,test/bench,test/cluster,test/kata,test/privacy,test/simulation,test/sql,charts,scripts}/**/*.test.ts',
         ],
         600_000,
         { testTimeout: 10_000, setupFiles: ['scripts/time-limits.ts', 'scripts/seed.ts'] },

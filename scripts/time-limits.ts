@@ -10,7 +10,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['vault/src/{crash,main,store/subjects/revocation-race,store/budget/budget-walk,store/budget/ledger}.test.ts', 600],
   ['vault/src/store/snapshots/{snapshots,compaction-crash}.test.ts', 600],
   // These use real databases, processes and servers, which a fresh machine must download first.
-  ['{vault,executor,test,charts,images,scripts/host}/**', 180],
+  ['{vault,executor,trial,test,charts,images,scripts/host}/**', 180],
   ['cli/build.test.ts', 180],
   ['enclave-sidecar/src/{enclave,aggregator/masked-sum,join/**/*,slice/review,slice/kept-features}.test.ts', 60],
   ['proto/src/{connection,masters-*}.test.ts', 60],

@@ -1,4 +1,5 @@
 export { PlanRunner, type PlanInputs, type PlanResult } from './run-plan.ts';
+export { LocalSnapshot } from './local-snapshot.ts';
 export { compile } from './sql/query.ts';
 export type { Columns, SqlStatement } from './statement.ts';
 export type { QueryLimits, Timer } from './locked-database.ts';

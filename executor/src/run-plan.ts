@@ -21,7 +21,7 @@ import { countParquetRows, forEachRange, isOutOfMemory, segmentPaths } from './s
 export type { PlanInputs, PlanResult };
 
 /** DuckDB's messages may quote values, so only the kind of error is passed on. */
-const readFault = (thrown: unknown): ExecutorOutcome<never> =>
+export const readFault = (thrown: unknown): ExecutorOutcome<never> =>
   isOutOfMemory(thrown)
     ? failed('MemoryExceeded', "The slice's memory limit is too small to read this Vault's snapshots.")
     : failed('SnapshotUnreadable', 'The snapshot or the list of eligible subjects is not a readable Parquet file.');
@@ -69,7 +69,11 @@ const computed = async (
     ? runModule(execution, compute, program, output)
     : runBuiltIn(execution, program, output);
 };
-const evaluate = async (given: Omit<ExecutionContext, 'columns'>): Promise<ExecutorOutcome<PlanResult>> => {
+
+/** Fails unless the files have the columns that the plan reads. */
+export const executionOf = async (
+  given: Omit<ExecutionContext, 'columns'>,
+): Promise<ExecutorOutcome<ExecutionContext>> => {
   const { database, plan, files } = given;
   const columns = await database.columns(files.snapshot);
   const eligible = await database.columns(files.eligible);
@@ -79,7 +83,15 @@ const evaluate = async (given: Omit<ExecutionContext, 'columns'>): Promise<Execu
   const unfit = unfitness(plan, columns);
   if (unfit) return unfit;
   const mask = await eligibleMask(database, files.eligible, columns);
-  const execution: ExecutionContext = { ...given, columns, files: { ...files, ...(mask && { mask }) } };
+  return done({ ...given, columns, files: { ...files, ...(mask && { mask }) } });
+};
+
+/** Runs the plan in a database that is locked already. Throws DuckDB's errors. */
+export const evaluate = async (given: Omit<ExecutionContext, 'columns'>): Promise<ExecutorOutcome<PlanResult>> => {
+  const checked = await executionOf(given);
+  if (!checked.ok) return checked;
+  const execution = checked.value;
+  const { plan } = execution;
   if (plan.sql && isJoin(plan.sql)) return done(await runJoinSide(execution, plan.sql));
   if (plan.sql) return done(await runReport(execution, plan.sql));
   if (plan.compute) return computed(execution, plan.compute);

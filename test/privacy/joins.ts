@@ -5,7 +5,7 @@
  */
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { outputParts, type Plan } from '@scs/protocol/plan';
+import { outputParts, planOfVault, type Plan } from '@scs/protocol/plan';
 import type { JoinPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
@@ -14,9 +14,8 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { joinPlanOf } from '@scs/enclave-sidecar/internal/join/side.ts';
 import { noisedOutput } from '@scs/enclave-sidecar/internal/slice/output.ts';
 import { joinedVaults, joining } from '@scs/enclave-sidecar/testing/join-group.ts';
-import { joinRows, type VaultRows } from '@scs/enclave-sidecar/testing/join-rows.ts';
+import { joinRows, type TestRows } from '@scs/enclave-sidecar/testing/join-rows.ts';
 import { snapshotOfRows, type TestRecord, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { rowsOfSnapshot } from '../sql/joins/in-process.ts';
 import { additiveMeter, lossOverCharge } from './measured-loss.ts';
 import { ANN } from './people.ts';
 
@@ -38,6 +37,12 @@ export const certifiedPlan = (plan: JoinPlan): Plan => {
   return certified;
 };
 
+const rowsOf = async (snapshot: TestSnapshot, plan: Plan): Promise<Uint8Array> => {
+  const outcome = await snapshot.run(plan);
+  if (!outcome.ok) throw new Error(outcome.fault.message);
+  return outcome.value.features!;
+};
+
 const once = <Key, Value>(made: Map<Key, Value>, key: Key, make: () => Value): Value =>
   made.get(key) ?? made.set(key, make()).get(key)!;
 
@@ -48,14 +53,14 @@ export class JoinAudit implements AsyncDisposable {
 
   /** The exact numbers, and the size of each message that the joiner reads. */
   async #joined(plan: Plan, records: JoinedRecords) {
-    const vaults: VaultRows[] = [];
+    const vaults: TestRows[] = [];
     for (const [i, member] of joinedVaults.entries()) {
       const key = JSON.stringify(records[i]);
       const snapshot = await once(this.#snapshots, key, () => snapshotOfRows(joinCatalogue(), records[i]!));
       const made = once(this.#rows, plan, () => new Map<string, Promise<Uint8Array>>());
       vaults.push({
         ...member,
-        rows: [await once(made, key, () => rowsOfSnapshot(joinPlanOf(plan), { ...member, snapshot }))],
+        rows: [await once(made, key, () => rowsOf(snapshot, planOfVault(plan, member.vault)))],
       });
     }
     const messages: unknown[] = [];

@@ -18,16 +18,17 @@ import { TaskTerms } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import type { LocalGroup, LocalRunner } from '@scs/trial';
 import { draftOf, draftOfSpec, specOf, TEMPLATES } from '../../cli/page/form/draft.ts';
-import { referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
+import { groupOf, referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
 import { recipes } from './recipes.ts';
-import { simulatedVaults, type SimulatedVaults } from './simulated-vaults.ts';
 
 const catalogue = aSqlCatalogue();
 const setting = { draws: 3, threshold: 30 };
 const NOW = new Date('2030-01-01T03:00:00Z');
 let postgres: Postgres;
 let snapshot: TestSnapshot;
+let group: LocalGroup;
 let reference: Reference;
 beforeAll(async () => {
   const purchases = somePurchases(1500);
@@ -36,25 +37,25 @@ beforeAll(async () => {
     snapshotOf(catalogue, purchases),
     referenceOf(purchases),
   ]);
+  group = groupOf(catalogue, snapshot);
 });
 afterAll(async () => {
   snapshot[Symbol.dispose]();
   await reference[Symbol.asyncDispose]();
 });
 
-const newVaults = (seed = 1) => simulatedVaults(snapshot, setting, seed);
-const prepared = (vaults: SimulatedVaults, text: string, budgetRequest: Partial<BudgetRequest> = {}) =>
+const newVaults = (seed = 1) => group.runner({ seed, now: () => new Date('2030-01-01T00:00:00Z') });
+const prepared = (vaults: LocalRunner, text: string, budgetRequest: Partial<BudgetRequest> = {}) =>
   prepare(
     planReport({ text, name: 'report' }, catalogue, postgres),
     { rho: 0.25, maxRho: 0.5, fresh: false, ...budgetRequest },
     setting,
     vaults,
   );
-const asked = async (vaults: SimulatedVaults, text: string, budgetRequest: Partial<BudgetRequest> = {}) =>
+const asked = async (vaults: LocalRunner, text: string, budgetRequest: Partial<BudgetRequest> = {}) =>
   ask(await prepared(vaults, text, budgetRequest), vaults, postgres);
-const purposes = ({ requests }: SimulatedVaults) => requests.map(({ purpose }) => purpose);
-const spent = ({ requests }: SimulatedVaults): number =>
-  requests.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0);
+const purposes = ({ requests }: LocalRunner) => requests.map(({ purpose }) => purpose);
+const spent = ({ requests }: LocalRunner): number => requests.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0);
 
 const BY_BRAND = 'SELECT brand, sum(spend) AS cents FROM purchase GROUP BY 1 ORDER BY 1';
 const HOUSEHOLDS = 'SELECT count(DISTINCT subject) AS households FROM purchase';

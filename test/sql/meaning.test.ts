@@ -3,16 +3,16 @@
  * SCS_TEST_STATEMENTS=5000 tries that many generated statements.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { exactResult } from './exact.ts';
 import { generatedStatement } from './generate.ts';
 import { recipes } from './recipes.ts';
-import { referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
+import { groupOf, referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
 
 const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? 200);
 const [weekly, daily] = [aSqlCatalogue(), aSqlCatalogue({ minimumDays: 1 })];
@@ -27,10 +27,16 @@ afterAll(async () => {
   await reference[Symbol.asyncDispose]();
 });
 
+const exactResult = async (text: string, catalogue: Catalogue) => {
+  const postgres = await loadPostgres();
+  const report = planReport({ text, name: 'statement' }, catalogue, postgres);
+  return (await groupOf(catalogue, snapshot).truth(report, postgres))[0]!;
+};
+
 type Row = readonly (string | null)[];
 
 const expectSame = async (sql: string, catalogue = daily, emptySumsAreZero = false): Promise<number> => {
-  const { columns, rows, suppressed } = await exactResult(sql, catalogue, snapshot);
+  const { columns, rows, suppressed } = await exactResult(sql, catalogue);
   const truth = await reference.rows(sql.replace('\uFEFF', ''));
   expect(
     columns.map(({ name, type }) => [name, type]),
@@ -161,14 +167,13 @@ test('a full join on a subject that may be NULL is refused, since SQL counts som
     exactResult(
       `${THREE} SELECT count(*) FROM a FULL JOIN b USING (subject) FULL JOIN c ON c.subject = a.subject`,
       weekly,
-      snapshot,
     ),
   ).rejects.toThrow('Write USING (subject)'));
 
 test('a noised divisor of zero gives NULL also where it orders or chooses rows', async () => {
   const ratio = 'sum(spend) / count(*) FILTER (WHERE spend > 1000000)';
   const sql = `SELECT ${ratio} AS r FROM purchase GROUP BY age_band HAVING ${ratio} IS NULL ORDER BY r`;
-  expect((await exactResult(sql, weekly, snapshot)).rows).toEqual(Array.from({ length: 4 }, () => [{ text: null }]));
+  expect((await exactResult(sql, weekly)).rows).toEqual(Array.from({ length: 4 }, () => [{ text: null }]));
 });
 
 test('generated statements', { timeout: 60_000 + STATEMENTS * 1000 }, async () => {

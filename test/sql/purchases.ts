@@ -6,6 +6,8 @@ import { zstdDecompressSync } from 'node:zlib';
 import { PGlite } from '@electric-sql/pglite';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatDay, parseDay } from '@scs/protocol/sql';
+import { aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { LocalGroup, type LocalSnapshot } from '@scs/trial';
 import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { postgresFile } from '../../client/postgres-files.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
@@ -82,6 +84,14 @@ export const snapshotOf = (catalogue: Catalogue, purchases: readonly Purchase[])
       ),
     ),
   );
+
+/** Three Vaults add their noise, and one has all records. A cell needs three times `minimum`. */
+export const groupOf = (catalogue: Catalogue, snapshot: LocalSnapshot, minimum = 10): LocalGroup =>
+  new LocalGroup({
+    catalogue,
+    policy: { ...aPolicy(), privacy: { ...aPolicy().privacy, minimumResultCardinality: minimum } },
+    vaults: vaultNames.map((vault, i) => ({ vault, domain: 'retail.purchase', ...(i === 0 && { snapshot }) })),
+  });
 
 export interface Reference extends AsyncDisposable {
   readonly rows: (sql: string) => Promise<{ names: string[]; types: number[]; rows: (string | null)[][] }>;

@@ -1,7 +1,9 @@
 /** Plans SQL against a catalogue. It needs no cluster. */
 export { findTable } from '../sql/find-table.ts';
+export { overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
+export { assemble } from '../sql/planner/assemble/assemble.ts';
 export { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';
-export type { PlannedStatement, Report } from '../sql/planner/model.ts';
+export type { PlannedStatement, PrivateAggregate, Report } from '../sql/planner/model.ts';
 export { todayOf } from '../sql/planner/parse/today.ts';
 export { takeChoices, withChoices, type TableChoices } from '../sql/planner/parse/vault-choice.ts';
 export { planReport } from '../sql/planner/plan-report.ts';

@@ -22,6 +22,7 @@ export {
   type ReportAnswer,
 } from '../sql/asking/ask.ts';
 export { agreedChoice, DEFAULT_BUDGET_PERCENT, vaultsOption } from '../sql/asking/budget-request.ts';
+export type { Setting } from '../sql/asking/budget.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
 export { forecast } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
@@ -36,7 +37,7 @@ export {
   type Terms,
 } from '../sql/asking/quote-context.ts';
 export { histogramsIn } from '../sql/asking/reuse.ts';
-export type { ReleasedTask, TaskRunner } from '../sql/asking/runner.ts';
+export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
 export { answerCsv } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { answerJson } from '../sql/output/json.ts';

@@ -11,13 +11,17 @@ import type { SliceOutput, TaskResult } from '@scs/protocol/task';
  * Suppression tests the noisy sum, so it reveals no more than that sum would (S5). Up to
  * `overlapBound` Vaults may count the same subject, so the minimum is multiplied by it (B1).
  */
-const minShownCount = ({ minimumResultCardinality, overlapBound }: Plan): bigint =>
+export const minShownCount = ({ minimumResultCardinality, overlapBound }: Plan): bigint =>
   BigInt(minimumResultCardinality) * BigInt(overlapBound);
 export const isSuppressed = (noisyCount: bigint, plan: Plan): boolean => noisyCount < minShownCount(plan);
 
+/** Adds lists of one length, element by element. There must be at least one. */
+export const addNumbers = (lists: readonly (readonly bigint[])[]): readonly bigint[] =>
+  lists.reduce((sums, numbers) => sums.map((sum, i) => sum + numbers[i]!));
+
 /** Adds outputs that came without masks. */
 export const sumOutputs = (outputs: readonly SliceOutput[]): readonly bigint[] =>
-  outputs.map(({ cells }) => cells).reduce((sums, cells) => sums.map((sum, i) => sum + cells[i]!));
+  addNumbers(outputs.map(({ cells }) => cells));
 
 /**
  * Returns a measure's value in a cell: a grid value for a quantile, otherwise the sum. For a mean,

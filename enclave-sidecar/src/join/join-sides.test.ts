@@ -16,14 +16,8 @@ import {
   type Group,
 } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, DOMAIN, integer, sum as sumOf } from '@scs/protocol/testing/sql.ts';
-import {
-  joinRows,
-  rowsOf,
-  sideIndex,
-  type JoinSettings,
-  type TestSubject,
-  type VaultRows,
-} from '../testing/join-rows.ts';
+import { joinRows, rowsOf, type JoinSettings, type TestSubject, type TestRows } from '../testing/join-rows.ts';
+import { sideIndex } from './in-process.ts';
 import { requireRoom } from './room.ts';
 import { openPart, partCount, sealedPartBytes, sealedParts } from './sealed-parts.ts';
 
@@ -189,7 +183,7 @@ test("J5: every Vault's whole noise is added", async () => {
 });
 
 /** Ann has three purchases in the second Vault. The first has her and Bob, and a broken slice. */
-const withBrokenSlice = (broken: Pick<VaultRows, 'alter' | 'noise'>): Promise<bigint[]> => {
+const withBrokenSlice = (broken: Pick<TestRows, 'alter' | 'noise'>): Promise<bigint[]> => {
   const value = call('greatest', column('n'), integer(0));
   const sums = [sumOf({ fn: 'people' }, '1'), sumOf({ fn: 'sum', value }, '8')];
   const plan = resolvedJoin({

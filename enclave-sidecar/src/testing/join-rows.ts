@@ -1,16 +1,11 @@
 /** For tests: the slices' and the joiner's own code on given rows, without masters or network. */
 import { hash, randomBytes } from 'node:crypto';
-import { outputSize, rowLayout, type JoinMember, type ResolvedJoin } from '@scs/protocol/sql';
-import { JOIN_KEY_BYTES, joinRowBytes, joinSizeClass } from '@scs/protocol/task';
+import { rowLayout, type ResolvedJoin } from '@scs/protocol/sql';
+import { JOIN_KEY_BYTES, JOIN_TAG_BYTES, joinRowBytes } from '@scs/protocol/task';
 import { rowFields, type Group } from '@scs/protocol/testing/sql-join.ts';
-import { partialShapes, rowPooling } from '@scs/proto';
+import { paddedRows, sealedSide, sideIndex, type VaultRows } from '../join/in-process.ts';
 import { joinSides, type JoinSide } from '../join/join-sides.ts';
 import type { Instantiate } from '../join/oblivious/engine.ts';
-import { pseudonymousRanges } from '../join/pseudonyms.ts';
-import { openPart, sealedParts } from '../join/sealed-parts.ts';
-
-export const sideIndex = ({ sides }: ResolvedJoin, domain: string): number =>
-  sides.findIndex((side) => side.domain === domain);
 
 export interface TestSubject {
   /** A name, or the digest itself. */
@@ -32,9 +27,7 @@ export const rowsOf = (plan: ResolvedJoin, domain: string, subjects: readonly Te
   return rows;
 };
 
-export interface VaultRows extends JoinMember {
-  /** The executor's rows of each range of subjects. */
-  readonly rows: readonly Uint8Array[];
+export interface TestRows extends VaultRows {
   readonly noise?: readonly bigint[];
   /** A broken slice changes each padded range before it seals it. */
   readonly alter?: (range: Uint8Array) => Uint8Array;
@@ -50,21 +43,18 @@ export interface JoinSettings {
 /** Returns the output's numbers, which are exact unless a Vault has noise. */
 export const joinRows = (
   plan: ResolvedJoin,
-  vaults: readonly VaultRows[],
+  vaults: readonly TestRows[],
   { ranges = 1, pseudonymKey = randomBytes(32), onRead, ...options }: JoinSettings = {},
 ): Promise<bigint[]> => {
-  const sides = vaults.map(({ vault, domain, rows, noise, alter = (range) => range }): JoinSide => {
-    const side = sideIndex(plan, domain);
-    const fields = rowLayout(plan, side).length;
-    const subjects = rows.reduce((sum, { length }) => sum + length / joinRowBytes(fields), 0);
-    const [size, key] = [{ sizeClass: joinSizeClass(subjects), ranges, fields }, randomBytes(32)];
-    const pool = rowPooling(partialShapes(plan, side));
-    const parts = [...sealedParts(pseudonymousRanges(rows, pseudonymKey, size, pool).map(alter), key, size)];
-    const read = (part: number): Promise<Uint8Array> => {
-      onRead?.(vault, part, parts[part]!.length);
-      return Promise.resolve(openPart(key, part, parts[part]!));
+  const sides = vaults.map(({ noise, alter = (range) => range, ...own }): JoinSide => {
+    const rows = paddedRows(plan, own, pseudonymKey, ranges);
+    const side = sealedSide(plan, { ...rows, padded: rows.padded.map(alter) });
+    const read: JoinSide['read'] = async (part) => {
+      const opened = await side.read(part);
+      onRead?.(side.vault, part, opened.length + JOIN_TAG_BYTES);
+      return opened;
     };
-    return { vault, domain, size, read, noise: noise ?? Array.from({ length: outputSize(plan) }, () => 0n) };
+    return { ...side, read, noise: noise ?? side.noise };
   });
   return joinSides(plan, sides, options);
 };

@@ -9,7 +9,7 @@ import { compileStatement, type CompiledStatement } from './contributions.ts';
 import { personRows } from './person-rows.ts';
 import { peopleQuery, recordsQuery, type Input, type SubjectRange } from './records.ts';
 import { Compiler } from './relations.ts';
-import { boundedOutput } from './scaling.ts';
+import { boundedOutput, unboundedSums } from './scaling.ts';
 import { peopleOf, type People } from './vectors.ts';
 
 const plain = (sql: string): SqlStatement => ({ sql, parameters: [] });
@@ -110,20 +110,34 @@ const weightOf = (plan: ResolvedSql, { before, statements }: CompiledReport): We
   groups: (people, records) => Math.max(...statements.map((statement) => groupBytes(statement, people, records))),
 });
 
-export const runReport = async (execution: ExecutionContext, plan: ResolvedSql): Promise<PlanResult> => {
+/** Runs the statements on each range of subjects in turn, and passes their outputs to `add`. */
+const overRanges = <T>(
+  execution: ExecutionContext,
+  plan: ResolvedSql,
+  take: (statement: PlanStatement, people: People) => T,
+  add: (outputs: readonly T[]) => void,
+): Promise<void> => {
   const { database, columns, files, memoryBytes } = execution;
+  const addRange = async (subjects: SubjectRange): Promise<void> =>
+    add(await runStatements(database, plan, columns, { ...files, subjects }, take, memoryBytes / 2));
+  return forEachRange(execution, addRange, weightOf(plan, compileReport(plan, columns, files)));
+};
+
+export const runReport = async (execution: ExecutionContext, plan: ResolvedSql): Promise<PlanResult> => {
   const cells = Array.from({ length: outputSize(plan) }, () => 0n);
-  const addRange = async (subjects: SubjectRange): Promise<void> => {
-    const outputs = await runStatements(
-      database,
-      plan,
-      columns,
-      { ...files, subjects },
-      boundedOutput,
-      memoryBytes / 2,
-    );
+  await overRanges(execution, plan, boundedOutput, (outputs) => {
     for (const [place, number] of outputs.flat().entries()) cells[place]! += number;
-  };
-  await forEachRange(execution, addRange, weightOf(plan, compileReport(plan, columns, files)));
+  });
   return { cells, audience: new Uint8Array() };
+};
+
+/** The values of each sum of each statement, with nobody scaled down. No slice calls it. */
+export const unboundedReport = async (execution: ExecutionContext, plan: ResolvedSql): Promise<number[][][]> => {
+  let totals: number[][][] = [];
+  const take = (_: PlanStatement, people: People): number[][] => unboundedSums(people);
+  await overRanges(execution, plan, take, (outputs) => {
+    const before = totals;
+    totals = outputs.map((sums, a) => sums.map((sum, s) => sum.map((value, i) => value + (before[a]?.[s]?.[i] ?? 0))));
+  });
+  return totals;
 };

@@ -76,3 +76,13 @@ const normHistograms = ({ histograms }: NormsStatement, { vectors, each }: Peopl
 /** The statement's numbers of the output, without noise. */
 export const boundedOutput = (statement: Statement, people: People): readonly bigint[] =>
   statement.kind === 'sums' ? scaledSums(statement, people) : normHistograms(statement, people);
+
+/** The values of each sum in the units of its column, with nobody scaled down. */
+export const unboundedSums = ({ vectors, each }: People): number[][] => {
+  const totals = vectors.map(({ size }) => new Float64Array(size + 1));
+  each((first, count) => {
+    for (const [s, { slots, entries }] of vectors.entries())
+      for (let i = 0; i < count; i++) totals[s]![slots[first + i]!]! += entries[i]!;
+  });
+  return totals.map((total, s) => Array.from(total.subarray(0, -1), (sum) => sum / vectors[s]!.unit));
+};

@@ -6,14 +6,13 @@ import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts'
 import { ask, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
-import { openSnapshot, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { lossText, privacyLoss } from '@scs/protocol/privacy';
+import { LocalSnapshot, type LocalGroup } from '@scs/trial';
 import { step } from '../../../scripts/host/progress.ts';
 import { run } from '../../../scripts/host/run.ts';
 import { withDuckDb } from '../../demo/data.ts';
-import { exactResult } from '../../sql/exact.ts';
-import { simulatedVaults } from '../../sql/simulated-vaults.ts';
+import { groupOf } from '../../sql/purchases.ts';
 import { digits, median, quantile } from '../figures.ts';
 import { installPythonPackages } from '../python.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
@@ -89,7 +88,7 @@ interface Outcome {
 interface Scene {
   readonly db: DuckDBConnection;
   readonly catalogue: Catalogue;
-  readonly snapshot: TestSnapshot;
+  readonly group: LocalGroup;
   readonly runs: number;
   /** The peers are slow, so each runs until it has given this many cells. */
   readonly peerCells: number;
@@ -100,16 +99,16 @@ interface Scene {
 const askScs = async (
   text: string,
   truth: Cells,
-  { catalogue, snapshot, runs }: Scene,
+  { catalogue, group, runs }: Scene,
 ): Promise<Outcome & { readonly tail: number }> => {
-  if (errorOf([cellsOfResult(await exactResult(text, catalogue, snapshot))], truth) !== 0)
-    throw new Error(`Without noise and bounds, SCS and DuckDB differ on: ${text}`);
   const postgres = await loadPostgres();
   const report = planReport({ text, name: 'table' }, catalogue, postgres);
+  if (errorOf((await group.truth(report, postgres)).map(cellsOfResult), truth) !== 0)
+    throw new Error(`Without noise and bounds, SCS and DuckDB differ on: ${text}`);
   const answers: Cells[] = [];
   const lengths: number[] = [];
   for (let seed = 1; seed <= runs; seed++) {
-    const vaults = simulatedVaults(snapshot, SETTING, seed);
+    const vaults = group.runner({ seed });
     const preparation = await prepare(report, { rho: RHO, maxRho: RHO, fresh: false }, SETTING, vaults);
     const statement = (await ask(preparation, vaults, postgres)).statements[0]!;
     const spent = sum(vaults.requests.map(({ epsilon }) => rhoFor(epsilon)));
@@ -180,10 +179,11 @@ export const sqlAccuracy = async (quick: boolean): Promise<BenchReport> => {
   const [runs, peerCells] = quick ? [3, 12] : [200, 1_000];
   const pythonPath = await installPythonPackages(...PACKAGES);
   const data = await purchases();
-  using snapshot = await openSnapshot(data.catalogue, data.snapshot);
+  using snapshot = await LocalSnapshot.open(data.snapshot);
+  const group = groupOf(data.catalogue, snapshot, 1);
   const { tables, met } = await withDuckDb(async (db) => {
     await createPurchaseView(db, data);
-    return measure({ db, catalogue: data.catalogue, snapshot, runs, peerCells, pythonPath });
+    return measure({ db, catalogue: data.catalogue, group, runs, peerCells, pythonPath });
   });
   return {
     name: 'sql-accuracy',

@@ -23,8 +23,8 @@ import { planMismatch } from '@scs/client/internal/sql/planner/assemble/plan-mis
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { joinStarter } from '@scs/client/internal/sql/starters.ts';
-import { simulatedVaults } from '../simulated-vaults.ts';
-import { MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
+import type { LocalGroup } from '@scs/trial';
+import { groupOf, MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
 
 const catalogue = joinCatalogue(7);
 const setting = { draws: 3, threshold: 10 };
@@ -32,11 +32,13 @@ const budgetRequest = { rho: 20, maxRho: 20, fresh: false };
 const NOW = new Date('2030-01-01T03:00:00Z');
 const ending = new AsyncDisposableStack();
 let postgres: Postgres;
-let outputOf: Awaited<ReturnType<typeof vaultsOf>>;
+let group: LocalGroup;
 let truthOf: Awaited<ReturnType<typeof pooled>>;
 beforeAll(async () => {
   const rows = someRows(500);
-  [postgres, outputOf, truthOf] = [await loadPostgres(), await vaultsOf(ending, rows), await pooled(ending, rows)];
+  postgres = await loadPostgres();
+  group = groupOf(catalogue, await vaultsOf(ending, rows));
+  truthOf = await pooled(ending, rows);
 });
 afterAll(() => ending.disposeAsync());
 
@@ -52,7 +54,7 @@ const OVERLAP = `SELECT count(DISTINCT email) AS people FROM purchase WHERE ${ME
 
 describe('an answer', () => {
   test('holds the truth, has the error that was foretold, and is free the second time', async () => {
-    const vaults = simulatedVaults(outputOf, setting);
+    const vaults = group.runner({ seed: 1 });
     const text = `${OVERLAP}; ${starter('lift')}`;
     const preparation = await prepare(plan(text), budgetRequest, setting, vaults);
     const { statements } = answerOf(await ask(preparation, vaults, postgres), NOW);
@@ -75,7 +77,7 @@ describe('an answer', () => {
   });
 
   test('says in every format how many people had more events than a row carries', async () => {
-    const vaults = simulatedVaults(outputOf, setting);
+    const vaults = group.runner({ seed: 1 });
     const text = starter('attribution').replace('FROM retail.purchase', '$&(events => 1)');
     const answer = await ask(await prepare(plan(text), budgetRequest, setting, vaults), vaults, postgres);
     const { value, low } = answerOf(answer, NOW).statements[0]!.clipped!;
@@ -88,7 +90,7 @@ describe('an answer', () => {
 
   test('with a side that is empty is suppressed, and says what to check', async () => {
     const shoppers = someRows(20).filter(({ vault }) => vault !== 'club/main');
-    const vaults = simulatedVaults(await vaultsOf(ending, shoppers), setting);
+    const vaults = groupOf(catalogue, await vaultsOf(ending, shoppers)).runner({ seed: 1 });
     const answer = await ask(await prepare(plan(OVERLAP), budgetRequest, setting, vaults), vaults, postgres);
     const { rows, notes } = answerOf(answer, NOW).statements[0]!;
     expect(rows).toEqual([{ people: null }]);
@@ -97,7 +99,7 @@ describe('an answer', () => {
 
   test('asks the Vaults of a table that only an answered statement reads', async () => {
     const report = plan(`${OVERLAP}; SELECT count(*) FROM contact WHERE email IS NOT NULL`);
-    const { bounds } = await prepare(report, budgetRequest, setting, simulatedVaults(outputOf, setting));
+    const { bounds } = await prepare(report, budgetRequest, setting, group.runner({ seed: 1 }));
     expect(bounds!.plan).toMatchObject({ sides: [{ domain: BRAND }, { domain: 'retail.purchase' }] });
   });
 });

@@ -3,55 +3,34 @@
  * planner, the executor, the pseudonyms and the joiner. SCS_TEST_STATEMENTS=2000 tries more.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readAnswers, tablesOf } from '@scs/protocol/sql';
+import { tablesOf } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
-import { isNumberColumn, statementResult } from '@scs/client/internal/sql/answer/result.ts';
-import { overOf, sumsStatement } from '@scs/client/internal/sql/planner/assemble/sums-statements.ts';
-import { assemble } from '@scs/client/internal/sql/planner/assemble/assemble.ts';
+import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { JOIN_STARTERS, joinStarter } from '@scs/client/internal/sql/starters.ts';
+import type { LocalVault } from '@scs/trial';
 import { generatedJoin } from './generate.ts';
-import { MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
+import { groupOf, MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
 
 const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? 30);
 const [weekly, daily] = [joinCatalogue(7), joinCatalogue()];
 const ending = new AsyncDisposableStack();
-let outputOf: Awaited<ReturnType<typeof vaultsOf>>;
+let vaults: LocalVault[];
 let truthOf: Awaited<ReturnType<typeof pooled>>;
 beforeAll(async () => {
   await loadPostgres();
   const rows = someRows(60);
-  [outputOf, truthOf] = [await vaultsOf(ending, rows), await pooled(ending, rows)];
+  [vaults, truthOf] = [await vaultsOf(ending, rows), await pooled(ending, rows)];
 });
 afterAll(() => ending.disposeAsync());
-
-/** Under this length the output counts in ones, and nobody here is scaled down. */
-const UNBOUNDED = { length: String(2 ** 24), weight: 1 };
 
 const exactResults = async (text: string, catalogue = daily) => {
   const postgres = await loadPostgres();
   const report = planReport({ text, name: 'statement' }, catalogue, postgres);
-  const results = [];
-  for (const statement of report.statements) {
-    const drafts = statement.aggregates.map((one) =>
-      sumsStatement(
-        one,
-        one.sums.map(() => UNBOUNDED),
-      ),
-    );
-    const plan = assemble(overOf(report), drafts);
-    const answers = readAnswers(plan, { epsilon: 1_000_000n, vaults: 0, numbers: await outputOf(plan) }).map(
-      ({ sums: [people, ...others], clipped }) => ({
-        sums: [{ ...people!, values: people!.values.map((count) => count || null) }, ...others],
-        scaledDown: undefined,
-        clipped,
-      }),
-    );
-    results.push({ text: statement.text, ...statementResult(statement, answers, postgres) });
-  }
-  return results;
+  const results = await groupOf(catalogue, vaults).truth(report, postgres);
+  return results.map((result, i) => ({ text: report.statements[i]!.text, ...result }));
 };
 
 const expectSame = async (sql: string, catalogue = daily): Promise<number> => {

@@ -3,13 +3,14 @@
  * an address within a Vault, and some have none.
  */
 import { DuckDBInstance } from '@duckdb/node-api';
-import { formatDay, isJoin, parseDay, tablesOf, type ReportPlan } from '@scs/protocol/sql';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { formatDay, parseDay } from '@scs/protocol/sql';
+import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { ARMS, BRAND, CAMPAIGNS, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql.ts';
-import { resolvedPlan } from '@scs/client/internal/sql/planner/assemble/check-plan.ts';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { LocalGroup, type LocalVault } from '@scs/trial';
 import { seededRandom } from '../purchases.ts';
-import { answerOfJoin, type JoinedSnapshot } from './in-process.ts';
 
 export const MEMBERS = [
   { vault: 'alder/main', domain: DOMAIN },
@@ -60,25 +61,24 @@ const CANONICAL: Readonly<Record<string, string>> = {
   basket: 'purchase.basket',
 };
 
-/** Gives the exact output of a plan, by the real executor, pseudonyms and joiner. */
-export const vaultsOf = async (ending: AsyncDisposableStack, rows: readonly Row[]) => {
-  const catalogue = joinCatalogue();
-  const vaults: JoinedSnapshot[] = [];
+export const vaultsOf = async (ending: AsyncDisposableStack, rows: readonly Row[]): Promise<LocalVault[]> => {
+  const vaults: LocalVault[] = [];
   for (const member of MEMBERS) {
     const records = rows
       .filter(({ vault }) => vault === member.vault)
       .map((row) => Object.fromEntries(Object.entries(row).map(([name, value]) => [CANONICAL[name] ?? name, value])));
-    vaults.push({ ...member, snapshot: ending.use(await snapshotOfRows(catalogue, records)) });
+    vaults.push({ ...member, snapshot: ending.use(await snapshotOfRows(joinCatalogue(), records)) });
   }
-  return (plan: ReportPlan): Promise<bigint[]> => {
-    const resolved = resolvedPlan(plan, tablesOf(catalogue));
-    if (!isJoin(resolved)) throw new Error('The statement is no join');
-    return answerOfJoin(
-      resolved,
-      vaults.filter(({ domain }) => resolved.sides.some((side) => side.domain === domain)),
-    );
-  };
+  return vaults;
 };
+
+/** A cell needs ten people. */
+export const groupOf = (catalogue: Catalogue, vaults: readonly LocalVault[]): LocalGroup =>
+  new LocalGroup({
+    catalogue,
+    vaults,
+    policy: { ...aPolicy(), privacy: { ...aPolicy().privacy, vaultsPerPerson: 1 } },
+  });
 
 const TABLES = {
   [DOMAIN]: { day: 'DATE', category: 'TEXT', age: 'TEXT', spend: 'BIGINT', quantity: 'BIGINT', basket: 'TEXT' },

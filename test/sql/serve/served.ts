@@ -21,8 +21,8 @@ import { termsOf, budgetRequestOf } from '@scs/client/internal/sql/asking/budget
 import { shownTable } from '@scs/client/internal/sql/output/tables.ts';
 import type { Report } from '@scs/client/internal/sql/planner/model.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
-import { snapshotOf, somePurchases, type Purchase } from '../purchases.ts';
-import { simulatedVaults, type SimulatedVaults } from '../simulated-vaults.ts';
+import type { LocalRunner } from '@scs/trial';
+import { groupOf, snapshotOf, somePurchases, type Purchase } from '../purchases.ts';
 
 export const PASSWORD = 'a-password-for-tests';
 const PERIOD = { first: '2016-01-01', last: '2017-12-31' };
@@ -30,7 +30,7 @@ const rules = { genesis: aGenesis(), catalogue: aSqlCatalogue(), policy: aPolicy
 const slots = vaultNames.map((vault) => ({ vault, state: 'Serving', sizeBand: 1, classes: ['query'], period: PERIOD }));
 const kube = { vaultSlots: async () => slots, odometers: async () => [] } as unknown as KubeAccess;
 
-const sessionOf = (vaults: SimulatedVaults, caps: Caps): AskingSession => {
+const sessionOf = (vaults: LocalRunner, caps: Caps): AskingSession => {
   const tally = new Tally(caps);
   const quote = async (question: Question, options: QuoteOptions = {}): Promise<Quote> => {
     const report = question as Report;
@@ -75,7 +75,7 @@ export const serveSimulated = async (ending: AsyncDisposableStack, people: numbe
   const engines = ending.use(new EnginePool());
   const purchases = somePurchases(people);
   const snapshot = ending.use(await snapshotOf(rules.catalogue, purchases));
-  const vaults = simulatedVaults(snapshot, { draws: 3, threshold: 30 });
+  const vaults = groupOf(rules.catalogue, snapshot).runner({ seed: 1, now: () => new Date('2030-01-01T00:00:00Z') });
   const caps = { fee: parseSym('10000'), budget: 10_000 };
   const logged: string[] = [];
   const log = (line: string): void => void logged.push(line);

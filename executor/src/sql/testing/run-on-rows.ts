@@ -15,12 +15,11 @@ import {
   type Statement,
   type StatementAnswer,
 } from '@scs/protocol/sql';
-import { StartedDatabase, type LockedDatabase } from '../../locked-database.ts';
+import { LocalSnapshot } from '../../local-snapshot.ts';
 import type { Columns } from '../../statement.ts';
-import { temporaryFolder, writeParquet, writeQuery } from '../../testing/parquet.ts';
-import type { Input } from '../records.ts';
+import { temporaryFolder, writeParquet } from '../../testing/parquet.ts';
 import { runStatements } from '../report.ts';
-import { boundedOutput } from '../scaling.ts';
+import { boundedOutput, unboundedSums } from '../scaling.ts';
 import type { People } from '../vectors.ts';
 
 /**
@@ -37,15 +36,7 @@ export const resolvedPlan = (catalogue: Catalogue, plan: SqlPlan): ResolvedSql =
 };
 
 const unboundedAnswer = (statement: Statement, people: People): StatementAnswer => {
-  const totals = people.vectors.map(({ size }) => new Float64Array(size + 1));
-  people.each((first, count) => {
-    for (const [s, { slots, entries }] of people.vectors.entries())
-      for (let i = 0; i < count; i++) totals[s]![slots[first + i]!]! += entries[i]!;
-  });
-  const sums = totals.map((total, s) => ({
-    values: Array.from(total.subarray(0, -1), (sum) => sum / people.vectors[s]!.unit),
-    deviation: 0,
-  }));
+  const sums = unboundedSums(people).map((values) => ({ values, deviation: 0 }));
   const scaledDown = statement.kind === 'sums' ? statement.scaledDown.map(() => ({ values: [0], deviation: 0 })) : [];
   return { sums, scaledDown, histograms: [] };
 };
@@ -55,44 +46,34 @@ const boundedAnswer = (statement: Statement, people: People): StatementAnswer =>
   return readAnswers({ statements: [statement] }, { epsilon: 1_000_000n, vaults: 0, numbers })[0]!;
 };
 
-export interface TestSnapshot extends Disposable {
-  readonly database: LockedDatabase;
+export interface TestSnapshot extends LocalSnapshot {
   readonly columns: Columns;
-  readonly input: Input;
   /** No cell is suppressed. Without `bounded`, nobody is scaled down either. */
   readonly answer: (plan: SqlPlan, options?: { readonly bounded?: boolean }) => Promise<readonly StatementAnswer[]>;
 }
 
-/**
- * Opens a Parquet file whose columns are `subject` and canonical attributes. All its subjects are
- * eligible.
- */
+/** Opens the Parquet file that `write` puts into a temporary folder. */
 export const openSnapshot = async (
   catalogue: Catalogue,
-  snapshot: string | ((folder: string) => Promise<string>),
+  write: (folder: string) => Promise<string>,
 ): Promise<TestSnapshot> => {
   const folder = temporaryFolder();
-  const path = typeof snapshot === 'string' ? snapshot : await snapshot(folder.path);
-  const eligible = await writeQuery(
-    join(folder.path, 'eligible.parquet'),
-    `SELECT DISTINCT subject FROM read_parquet('${path}')`,
-  );
-  const input = { snapshot: path, eligible };
-  const database = await (await StartedDatabase.start()).lock([path, eligible], { memoryBytes: 2 ** 32, threads: 1 });
-  const columns = await database.columns(path);
-  return {
-    database,
+  const snapshot = await LocalSnapshot.open(await write(folder.path), { memoryBytes: 2 ** 32, threads: 1 });
+  const { database, input } = snapshot;
+  const columns = await database.columns(input.snapshot);
+  const close = snapshot[Symbol.dispose].bind(snapshot);
+  const answer: TestSnapshot['answer'] = async (plan, { bounded = false } = {}) =>
+    runStatements(database, resolvedPlan(catalogue, plan), columns, input, (statement, people) =>
+      (bounded || statement.kind === 'lengths' ? boundedAnswer : unboundedAnswer)(statement, people),
+    );
+  return Object.assign(snapshot, {
     columns,
-    input,
-    answer: async (plan, { bounded = false } = {}) =>
-      runStatements(database, resolvedPlan(catalogue, plan), columns, input, (statement, people) =>
-        (bounded || statement.kind === 'lengths' ? boundedAnswer : unboundedAnswer)(statement, people),
-      ),
+    answer,
     [Symbol.dispose]: () => {
-      database[Symbol.dispose]();
+      close();
       folder[Symbol.dispose]();
     },
-  };
+  });
 };
 
 /** Writes the records once, for any number of plans. */

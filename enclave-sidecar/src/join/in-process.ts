@@ -1,0 +1,49 @@
+/** The slices' and the joiner's steps on given rows, without masters or a network (ADR 0095). */
+import { randomBytes } from 'node:crypto';
+import { outputSize, rowLayout, type JoinMember, type ResolvedJoin } from '@scs/protocol/sql';
+import { joinRowBytes, joinSizeClass, pseudonymRanges, type JoinSideSize } from '@scs/protocol/task';
+import { partialShapes, rowPooling } from '@scs/proto';
+import { joinSides, type JoinSide } from './join-sides.ts';
+import { pseudonymousRanges } from './pseudonyms.ts';
+import { openPart, sealedParts } from './sealed-parts.ts';
+
+export interface VaultRows extends JoinMember {
+  /** The executor's rows of each range of subjects. */
+  readonly rows: readonly Uint8Array[];
+}
+export interface PaddedRows extends JoinMember {
+  readonly size: JoinSideSize;
+  readonly padded: IteratorObject<Uint8Array>;
+}
+
+export const sideIndex = ({ sides }: ResolvedJoin, domain: string): number =>
+  sides.findIndex((side) => side.domain === domain);
+
+const subjectsIn = (plan: ResolvedJoin, { domain, rows }: VaultRows): number =>
+  rows.reduce((bytes, { length }) => bytes + length, 0) / joinRowBytes(rowLayout(plan, sideIndex(plan, domain)).length);
+
+/** A Vault's rows under their pseudonyms, sorted, and padded in each of `ranges` ranges. */
+export const paddedRows = (plan: ResolvedJoin, own: VaultRows, key: Uint8Array, ranges: number): PaddedRows => {
+  const { vault, domain, rows } = own;
+  const side = sideIndex(plan, domain);
+  const size = { sizeClass: joinSizeClass(subjectsIn(plan, own)), ranges, fields: rowLayout(plan, side).length };
+  return { vault, domain, size, padded: pseudonymousRanges(rows, key, size, rowPooling(partialShapes(plan, side))) };
+};
+
+/** The rows as the joiner reads them. The side brings no noise. */
+export const sealedSide = (plan: ResolvedJoin, { vault, domain, size, padded }: PaddedRows): JoinSide => {
+  const key = randomBytes(32);
+  const parts = [...sealedParts(padded, key, size)];
+  const noise = Array.from({ length: outputSize(plan) }, () => 0n);
+  return { vault, domain, size, noise, read: async (part) => openPart(key, part, parts[part]!) };
+};
+
+/** Returns the output's numbers without noise. */
+export const joinInProcess = (plan: ResolvedJoin, vaults: readonly VaultRows[]): Promise<bigint[]> => {
+  const key = randomBytes(32);
+  const ranges = pseudonymRanges(Math.max(...vaults.map((own) => subjectsIn(plan, own))));
+  return joinSides(
+    plan,
+    vaults.map((own) => sealedSide(plan, paddedRows(plan, own, key, ranges))),
+  );
+};

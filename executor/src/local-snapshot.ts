@@ -1,0 +1,88 @@
+/**
+ * A snapshot outside a slice, which stays open for any number of plans (ADR 0095). It is a Parquet
+ * file whose columns are `subject` and canonical attributes, and all its subjects are eligible.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DuckDBInstance } from '@duckdb/node-api';
+import type { Plan } from '@scs/protocol/plan';
+import { isJoin } from '@scs/protocol/sql';
+import type { ExecutionContext, PlanResult } from './execution-context.ts';
+import { done, failed, type ExecutorOutcome } from './fault.ts';
+import { StartedDatabase, type LockedDatabase, type QueryLimits } from './locked-database.ts';
+import { evaluate, executionOf, readFault } from './run-plan.ts';
+import type { Input } from './sql/records.ts';
+import { unboundedReport } from './sql/report.ts';
+
+type Limits = Omit<QueryLimits, 'timeoutMs'>;
+type Given = Omit<ExecutionContext, 'columns'>;
+
+const DEFAULT_LIMITS: Limits = { memoryBytes: 2 ** 30, threads: 1 };
+
+const writeSubjects = async (snapshot: string, to: string, { memoryBytes }: Limits): Promise<void> => {
+  const instance = await DuckDBInstance.create(':memory:', { memory_limit: `${memoryBytes}B`, temp_directory: '' });
+  try {
+    const connection = await instance.connect();
+    const subjects = 'SELECT DISTINCT subject FROM read_parquet($1) WHERE subject IS NOT NULL';
+    await connection.run(`COPY (${subjects}) TO '${to.replaceAll("'", "''")}' (FORMAT parquet)`, [snapshot]);
+    connection.closeSync();
+  } finally {
+    instance.closeSync();
+  }
+};
+
+export class LocalSnapshot implements Disposable {
+  readonly database: LockedDatabase;
+  readonly input: Input;
+  readonly #memoryBytes: number;
+  readonly #closing: DisposableStack;
+  #last: Promise<unknown> = Promise.resolve();
+
+  private constructor(database: LockedDatabase, input: Input, memoryBytes: number, closing: DisposableStack) {
+    this.database = database;
+    this.input = input;
+    this.#memoryBytes = memoryBytes;
+    this.#closing = closing;
+  }
+
+  /** Throws DuckDB's error if the file is no snapshot, and RangeError unless `isSafePath`. */
+  static async open(snapshot: string, limits = DEFAULT_LIMITS): Promise<LocalSnapshot> {
+    using closing = new DisposableStack();
+    const folder = closing.adopt(mkdtempSync(join(tmpdir(), 'scs-subjects-')), (path) =>
+      rmSync(path, { recursive: true, force: true }),
+    );
+    const eligible = join(folder, 'eligible.parquet');
+    await writeSubjects(snapshot, eligible, limits);
+    const started = await StartedDatabase.start();
+    const database = closing.use(await started.lock([snapshot, eligible], limits));
+    return new LocalSnapshot(database, { snapshot, eligible }, limits.memoryBytes, closing.move());
+  }
+
+  /** Runs a plan as a slice's executor does, but without a time limit. */
+  run(plan: Plan): Promise<ExecutorOutcome<PlanResult>> {
+    return this.#inTurn(plan, evaluate);
+  }
+
+  /** The values of each sum of each statement of a report, with nobody scaled down. */
+  unboundedSums(plan: Plan): Promise<ExecutorOutcome<number[][][]>> {
+    return this.#inTurn(plan, async (given) => {
+      if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report over one table has such sums.');
+      const execution = await executionOf(given);
+      return execution.ok ? done(await unboundedReport(execution.value, plan.sql)) : execution;
+    });
+  }
+
+  /** Plans share one connection and its temporary tables, so they take turns. */
+  #inTurn<T>(plan: Plan, work: (given: Given) => Promise<ExecutorOutcome<T>>): Promise<ExecutorOutcome<T>> {
+    const limits = { memoryBytes: this.#memoryBytes, timeoutMs: 2 ** 31 - 1, wait: () => Promise.resolve() };
+    const given = { ...limits, database: this.database, files: this.input, plan };
+    const outcome = this.#last.then(() => work(given)).catch(readFault);
+    this.#last = outcome;
+    return outcome;
+  }
+
+  [Symbol.dispose](): void {
+    this.#closing.dispose();
+  }
+}

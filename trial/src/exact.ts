@@ -1,0 +1,37 @@
+/** The executors and the joiner compute a Task, with each person bounded and no noise yet. */
+import { hash } from 'node:crypto';
+import { outputLength, planOfVault, type Plan } from '@scs/protocol/plan';
+import { ScsError } from '@scs/client/core';
+import { addNumbers, joinInProcess, joinPlanOf } from '@scs/enclave-sidecar';
+import type { ExecutorOutcome } from '@scs/executor';
+import type { LocalTask } from './resolve.ts';
+
+export const zerosOf = (plan: Plan): bigint[] => Array.from({ length: outputLength(plan) }, () => 0n);
+
+/** Throws the executor's fault as an ScsError. */
+export const valueOf = <T>(outcome: ExecutorOutcome<T>, vault: string): T => {
+  if (outcome.ok) return outcome.value;
+  throw new ScsError(outcome.fault.code, `${vault}: ${outcome.fault.message}`);
+};
+
+/** Returns the sum over all Vaults, or the joiner's totals. Throws ScsError. */
+export const exactNumbers = async ({ plan, vaults }: LocalTask): Promise<readonly bigint[]> => {
+  const results = [];
+  for (const { vault, domain, snapshot } of vaults) {
+    const result = snapshot && valueOf(await snapshot.run(planOfVault(plan, vault)), vault);
+    results.push({
+      vault,
+      domain,
+      cells: result?.cells ?? zerosOf(plan),
+      rows: [result?.features ?? new Uint8Array()],
+    });
+  }
+  return plan.join ? joinInProcess(joinPlanOf(plan), results) : addNumbers(results.map(({ cells }) => cells));
+};
+
+/** Equal for two Tasks with the same exact numbers. The weights of sums only divide the budget. */
+export const exactKey = ({ plan }: LocalTask): string =>
+  hash(
+    'sha256',
+    JSON.stringify(plan.sql, (key, value: unknown) => (key === 'weight' ? undefined : value)),
+  );

@@ -1,0 +1,4 @@
+/** SQL over local files, as a group would answer it. Start reading at `local-group.ts`. */
+export { LocalSnapshot } from '@scs/executor';
+export { LocalGroup, type LocalRunner, type RunnerOptions } from './local-group.ts';
+export type { LocalTerms, LocalVault } from './resolve.ts';

@@ -1,0 +1,86 @@
+/** The masters check a Task's plan, choose its Vaults and decide who adds what noise. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { explain, formatEpsilon } from '@scs/protocol/core';
+import type { Policy, Usage } from '@scs/protocol/governance';
+import { sharedNoiseOf, sharesNoise, withSharedNoise, type Plan } from '@scs/protocol/plan';
+import type { TaskSpec } from '@scs/protocol/resources';
+import { resolveTerms } from '@scs/protocol/rules';
+import { encodeSqlPlan, isJoin } from '@scs/protocol/sql';
+import { ScsError } from '@scs/client/core';
+import type { TaskRequest } from '@scs/client/sql';
+import type { LocalSnapshot } from '@scs/executor';
+
+export interface LocalVault {
+  /** The enterprise and the name, such as north/patients. */
+  readonly vault: string;
+  /** The table that it has records of. */
+  readonly domain: string;
+  /** A Vault without records still adds its noise. */
+  readonly snapshot?: LocalSnapshot | undefined;
+  /** As in a Vault's manifest. */
+  readonly sharedNoise?: { readonly minimumColluding: number } | undefined;
+}
+
+export interface LocalTerms {
+  readonly catalogue: Catalogue;
+  readonly policy: Policy;
+  /** Each of them answers every Task that reads its table. */
+  readonly vaults: readonly LocalVault[];
+  /** The default is analytics. */
+  readonly usage?: Usage;
+  /** The fewest people in a cell that is shown. The policy's minimum applies where it is larger. */
+  readonly minimum?: number;
+}
+
+export interface LocalTask {
+  readonly plan: Plan;
+  /** Sorted by name. */
+  readonly vaults: readonly LocalVault[];
+}
+
+/** Nobody signs, pays for or seals a local Task, and resolving reads none of these. */
+const UNSIGNED = {
+  submitter: `0x${'0'.repeat(64)}`,
+  resultKey: '0'.repeat(64),
+  maxFee: '0',
+  deadlineSeconds: 600,
+  authorization: { nonce: '', expiry: '', publicKey: '', signature: '' },
+};
+const FIRST_EPOCH = 0;
+
+const vaultsOf = (domains: readonly string[], vaults: readonly LocalVault[]): LocalVault[] => {
+  const lacking = domains.find((domain) => !vaults.some((one) => one.domain === domain));
+  if (lacking !== undefined) throw new ScsError('QuorumUnreachable', `No Vault has records of ${lacking}.`);
+  return vaults.filter(({ domain }) => domains.includes(domain)).toSorted((a, b) => (a.vault < b.vault ? -1 : 1));
+};
+
+/** Throws ScsError with the code that the masters would reject the Task with. */
+export const resolveTask = (request: Omit<TaskRequest, 'purpose'>, terms: LocalTerms): LocalTask => {
+  const { catalogue, policy, usage = 'analytics', minimum = 1 } = terms;
+  const sides = isJoin(request.plan) ? request.plan.sides : [request.plan];
+  const vaults = vaultsOf(
+    sides.map(({ domain }) => domain),
+    terms.vaults,
+  );
+  const quorum = vaults.length;
+  const spec: TaskSpec = {
+    ...UNSIGNED,
+    class: 'query',
+    usage,
+    sql: request.text,
+    sqlPlan: encodeSqlPlan(request.plan),
+    ...(isJoin(request.plan) && { join: { vaults: vaults.map(({ vault, domain }) => ({ vault, domain })) } }),
+    privacy: { epsilon: formatEpsilon(request.epsilon), minimumResultCardinality: minimum },
+    coordination: { quorum },
+  };
+  const resolution = resolveTerms(spec, catalogue, policy, FIRST_EPOCH);
+  if (!resolution.ok) throw new ScsError(resolution.rejection.code, explain(resolution.rejection));
+  const { plan } = resolution.value;
+  const adders = vaults.map((one) => ({
+    vault: one.vault,
+    enterprise: one.vault.split('/', 1).join(),
+    sharesNoise: sharesNoise(one, policy),
+  }));
+  const sharedNoise = sharedNoiseOf(plan, { vaults: adders, quorum, submitter: undefined }, policy);
+  return { plan: withSharedNoise(plan, sharedNoise), vaults };
+};

@@ -1,0 +1,103 @@
+/** A statement's answer with no noise, no bound on a person, and a minimum of one person. */
+import { readAnswers, type Estimate, type ReportPlan, type StatementAnswer } from '@scs/protocol/sql';
+import { statementResult, type StatementResult } from '@scs/client/sql';
+import {
+  assemble,
+  overOf,
+  sumsStatement,
+  type PlannedStatement,
+  type PrivateAggregate,
+  type Report,
+} from '@scs/client/planner';
+import type { Postgres } from '@scs/client/postgres';
+import { exactNumbers, valueOf, zerosOf } from './exact.ts';
+import { resolveTask, type LocalTask, type LocalTerms } from './resolve.ts';
+
+type Totals = Pick<StatementAnswer, 'sums' | 'clipped'>;
+
+/** Resolving needs a budget, and nothing here depends on it. */
+const EPSILON = 1_000_000n;
+/** Under this bound an output counts in ones. */
+const BOUND_OF_WHOLE_UNITS = 2 ** 24;
+const BOUND_GROWTH = 4;
+
+/** `bounds` has one for each sum of each aggregate. Each sum counts the people it scales down. */
+const planWith = (report: Report, aggregates: readonly PrivateAggregate[], bounds: readonly number[][]): ReportPlan =>
+  assemble(
+    overOf(report),
+    aggregates.map((aggregate, a) =>
+      sumsStatement(
+        { ...aggregate, factors: [] },
+        bounds[a]!.map((bound) => ({ length: BigInt(bound).toString(), weight: 1 })),
+        aggregate.sums.map((_, s) => ({ sums: [s], weight: 1 })),
+      ),
+    ),
+  );
+
+/** A Task for these aggregates. Without `bounds`, its output counts in ones. */
+export const taskFor = (
+  report: Report,
+  aggregates: readonly PrivateAggregate[],
+  terms: LocalTerms,
+  bounds = aggregates.map(({ sums }) => sums.map(() => BOUND_OF_WHOLE_UNITS)),
+): LocalTask =>
+  resolveTask({ text: report.source.text, plan: planWith(report, aggregates, bounds), epsilon: EPSILON }, terms);
+
+const answersOf = ({ plan }: LocalTask, numbers: readonly bigint[]): readonly StatementAnswer[] =>
+  readAnswers(plan.sql!, { epsilon: EPSILON, vaults: 0, numbers });
+
+const totalsOfVaults = async (task: LocalTask): Promise<readonly Totals[]> => {
+  let totals: readonly Totals[] = answersOf(task, zerosOf(task.plan));
+  for (const { vault, snapshot } of task.vaults) {
+    if (!snapshot) continue;
+    const own = valueOf(await snapshot.unboundedSums(task.plan), vault);
+    totals = totals.map(({ sums }, a) => ({
+      sums: sums.map((sum, s) => ({ ...sum, values: sum.values.map((value, i) => value! + own[a]![s]![i]!) })),
+    }));
+  }
+  return totals;
+};
+
+/**
+ * The joiner bounds every person, so each sum's bound grows until it scales nobody down. The sum is
+ * exact unless somebody adds more than 2^24. Then each person's part is rounded toward zero, by
+ * less than a millionth of the largest part.
+ */
+const totalsOfJoin = async (
+  taskWith: (bounds: number[][]) => LocalTask,
+  bounds: number[][],
+): Promise<readonly Totals[]> => {
+  const task = taskWith(bounds);
+  const answers = answersOf(task, await exactNumbers(task));
+  const scales = ({ values }: Estimate): boolean => values[0] !== 0;
+  if (!answers.some(({ scaledDown }) => scaledDown.some(scales))) return answers;
+  const wider = answers.map(({ scaledDown }, a) =>
+    scaledDown.map((count, s) => bounds[a]![s]! * (scales(count) ? BOUND_GROWTH : 1)),
+  );
+  return totalsOfJoin(taskWith, wider);
+};
+
+const totalsOf = async (report: Report, { aggregates }: PlannedStatement, terms: LocalTerms) => {
+  if (aggregates.length === 0) return [];
+  if (!report.join) return totalsOfVaults(taskFor(report, aggregates, terms));
+  const first = aggregates.map(({ sums }) => sums.map(() => BOUND_OF_WHOLE_UNITS));
+  return totalsOfJoin((bounds) => taskFor(report, aggregates, terms, bounds), first);
+};
+
+/** The first sum counts the people. A cell without any is no row of the result, as in SQL. */
+const withoutEmptyCells = (sums: readonly Estimate[]): Estimate[] =>
+  sums.map((sum, s) => (s === 0 ? { ...sum, values: sum.values.map((people) => people || null) } : sum));
+
+export const truthOf = async (report: Report, terms: LocalTerms, postgres: Postgres): Promise<StatementResult[]> => {
+  const results: StatementResult[] = [];
+  for (const statement of report.statements) {
+    const totals = await totalsOf(report, statement, terms);
+    const answers = totals.map(({ sums, clipped }) => ({
+      sums: withoutEmptyCells(sums),
+      scaledDown: undefined,
+      clipped,
+    }));
+    results.push(statementResult(statement, answers, postgres));
+  }
+  return results;
+};
