@@ -103,6 +103,13 @@ module.exports = {
       },
     },
     {
+      name: 'printing-needs-no-planner',
+      comment: 'A result must open after the planner has changed (docs/adr/0093).',
+      severity: 'error',
+      from: { path: '^client/src/sql/(answer|output|legacy)/', pathNot: tests },
+      to: { path: `${planner}|^client/src/sql/asking/(budget|present)\\.ts$` },
+    },
+    {
       name: 'the-client-by-its-entry-points',
       comment: '@scs/client/internal/* is for tests.',
       severity: 'error',

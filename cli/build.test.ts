@@ -68,6 +68,11 @@ test('on Node 20 it signs, verifies, plans SQL, and asks a cluster after a sign-
   const sql = 'SELECT count(DISTINCT subject) FROM retail.purchase';
   expect((await on20('sql', sql, '--explain', '--genesis', at('genesis.bin'))).stdout).toMatch(/^price +at most/m);
 
+  // Only a result of release 4 unpacks that release's planner.
+  const released = (name: string): string => join(import.meta.dirname, 'src/testing/format-4', name);
+  const group = ['--genesis', released('genesis.bin'), '--keys', released('keys')];
+  expect((await on20('verify', '-f', released('join-lift.saved'), ...group)).stdout).toMatch(/^ok +sql /m);
+
   await using server = await testApiServer(() => undefined);
   const exec = { command: 'sh', args: ['-c', `echo Enter the code ABCD >&2; echo '{"status":{"token":"t"}}'`] };
   writeFileSync(

@@ -13,6 +13,7 @@ const LATE_PACKAGES = [
   '@electric-sql/pglite',
   '@grpc/grpc-js',
   '@peculiar/x509',
+  '@scs/client/release-4-planner',
   'hyparquet',
   'libpg-query',
   'pgsql-deparser',

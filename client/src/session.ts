@@ -21,7 +21,7 @@ import {
   ask,
   plannedRequests,
   prepare,
-  type AnswerStatements,
+  type PostProcessor,
   type Preparation,
   type ReportAnswer,
 } from './sql/asking/ask.ts';
@@ -41,7 +41,7 @@ import type { SqlSource } from './sql/planner/refusal.ts';
 import { planReport } from './sql/planner/plan-report.ts';
 import { todayOf } from './sql/planner/parse/today.ts';
 import { loadPostgres } from './sql/postgres.ts';
-import { answerOfTask, catalogueOf, foundBoundsOnly, reportOf } from './sql/task-answer.ts';
+import { answerOfTask, catalogueOf, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
 import { verifyProof, type VerifiedProof } from './verify/verify-proof.ts';
 
 export interface SessionOptions {
@@ -65,7 +65,7 @@ export interface QuoteOptions extends AskOptions, Scope {
   /** `ask` calls it before it pays. It may throw, and nothing is paid then. */
   readonly onQuote?: ((quote: Quote) => void) | undefined;
   /** Runs the statements' post-processing, in place of this thread's PostgreSQL. */
-  readonly answer?: AnswerStatements | undefined;
+  readonly answer?: PostProcessor | undefined;
 }
 
 /** A text, or a report that was planned under the session's rules. */
@@ -260,19 +260,21 @@ export class Session {
     const [keys, kube] = [keysOf(settings), connect(settings)];
     if (typeof task === 'string')
       await waitForResult(await kube.task(taskName(task)), { ...settings, kube, onProgress: scope.onProgress });
-    const [proof, { genesis }] = await Promise.all([this.#proof(task, settings), this.rules()]);
+    const proof = await this.#proof(task, settings);
     const { record, result } = await openProof(proof, keys);
     const { metadata, spec } = proof.task;
     const release = spec.sql === undefined ? undefined : releaseOf(proof.task, record, result);
     if (!release || foundBoundsOnly(release))
       throw new ScsError('NoResult', `task/${metadata.name} holds no answer to SQL. kubectl symphony result shows it.`);
-    const catalogue = catalogueOf(proof.bundle, genesis);
-    if (!catalogue)
+    const presentation = await presentationOfTask(proof.task, async () => {
+      const catalogue = catalogueOf(proof.bundle, (await this.rules()).genesis);
+      if (catalogue) return catalogue;
       throw new ScsError(
         'ResultMalformed',
         `The catalogue of task/${metadata.name} is not in this genesis or its proof.`,
       );
-    return answerOfTask(await reportOf(spec, catalogue), release);
+    });
+    return answerOfTask(presentation, release);
   }
 
   async verify(task: TaskReference, scope: Scope = {}): Promise<VerifiedProof> {

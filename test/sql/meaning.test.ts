@@ -68,18 +68,6 @@ const expectSame = async (sql: string, catalogue = daily, emptySumsAreZero = fal
 
 test('the page of recipes has sixteen questions', () => expect(recipes()).toHaveLength(16));
 
-// verify, result and the reuse of answers plan an old Task's text again, and must find its plan.
-test('the plans of the recipes stay as they were released', async () => {
-  const text = recipes()
-    .map(({ sql }) => sql)
-    .join('\n');
-  const { statements } = planReport({ text, name: 'recipes' }, weekly, await loadPostgres());
-  const keys = statements.map(({ aggregates }) => aggregates[0]!.key.slice(0, 6));
-  expect(keys.join(' ')).toMatchInlineSnapshot(
-    `"fcb708 dfbbb5 4785be 220ff4 d21cf8 e75bc0 627b7b f459f8 88fd5a 2084dd bec106 100ce7 20d6ea 334b95 920251 903165"`,
-  );
-});
-
 // The test's sixty households need a lower HAVING, and a tie in an order may fall either way.
 const forFewPeople = (sql: string): string =>
   sql.replace('> 500', '> 20').replace('ORDER BY 2 DESC LIMIT', 'ORDER BY 2 DESC, 1 LIMIT');

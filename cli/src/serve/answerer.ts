@@ -11,7 +11,7 @@ import {
   statementNotes,
   taskNotes,
   warningsOf,
-  type AnswerStatements,
+  type PostProcessor,
   type QuoteOptions,
   type ReportAnswer,
   type Session,
@@ -129,13 +129,12 @@ export class Answerer {
     return [...unsaid, ...lines].map((line) => [inSettings(line)]);
   }
 
-  #statements(signal: AbortSignal): AnswerStatements {
-    return async ({ statements: [statement] }, released) => {
-      const answers = statement!.aggregates.map(({ key }) => released.get(key)!);
-      const key = JSON.stringify([statement!.text, answers.map(({ release }) => [release.task, release.createdAt])]);
+  #postProcessor(signal: AbortSignal): PostProcessor {
+    return async (statement, answers) => {
+      const key = JSON.stringify([statement.text, answers.map(({ release }) => [release.task, release.createdAt])]);
       const cells = answers.map(({ sums, scaledDown, clipped }) => ({ sums, scaledDown, clipped }));
-      const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement!, cells));
-      return [{ statement: statement!, answers, result: this.#results.obtain(key, () => result) }];
+      const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement, cells));
+      return this.#results.obtain(key, () => result);
     };
   }
 
@@ -145,7 +144,7 @@ export class Answerer {
     const answer = await this.#withSession(asking, (options) =>
       this.#session.ask(question.report, {
         ...options,
-        answer: this.#statements(signal),
+        answer: this.#postProcessor(signal),
         onQuote: (quote) => {
           for (const one of question.notices) notify(one);
           if (quote.isStored) return;

@@ -4,7 +4,7 @@
 import { explain, formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
-import { encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
+import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import { connect, isOffline, tryCluster } from '@scs/client/cluster';
 import { ScsError, withTexts } from '@scs/client/core';
 import {
@@ -17,6 +17,7 @@ import {
   obstacleTo,
   plannedRequests,
   prepare,
+  presentationOf,
   reportQuoteContext,
   requestFor,
   rhoFor,
@@ -27,6 +28,7 @@ import {
 } from '@scs/client/sql';
 import { planMismatch, planReport } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
+import type { CompletedSpec } from '@scs/client/tasks';
 import { rulesWithOverride } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysIfGiven, keysOf } from '../shell/options.ts';
@@ -42,8 +44,7 @@ export interface SqlManifest {
   readonly asksAll: boolean;
 }
 
-export interface PlannedManifest {
-  readonly spec: TaskSpec;
+export interface PlannedManifest extends CompletedSpec {
   /** Absent where the manifest has no SQL, or brings its own plan. */
   readonly sql?: { readonly preparation: Preparation; readonly quoteContext: QuoteContext };
 }
@@ -140,9 +141,13 @@ export const planManifest = async (
   if (!report.table)
     throw new ScsError('ManifestInvalid', `spec.sql of ${file} reads no table. See kubectl symphony tables.`);
   const isPlanned = chosen.sqlPlan !== undefined && !planMismatch(chosen.sqlPlan, report, tablesOf(catalogue));
-  if (isPlanned && !report.join) return { spec: chosen };
+  const presented = (spec: TaskSpec): CompletedSpec => ({
+    spec,
+    presentation: presentationOf(report.statements, decodeReportPlan(spec.sqlPlan ?? '')),
+  });
+  if (isPlanned && !report.join) return presented(chosen);
   if (isPlanned && chosen.join)
-    return { spec: manifest.asksAll ? withJoined(chosen, chosen.join.vaults, file) : chosen };
+    return presented(manifest.asksAll ? withJoined(chosen, chosen.join.vaults, file) : chosen);
   // A manifest without a quorum has the default, and in a join that stands for all.
   const asksAll = manifest.asksAll || (report.join !== undefined && chosen.coordination.quorum === DEFAULT_QUORUM);
   const [terms, keys] = [termsOf({ ...manifest, spec: chosen, asksAll }), signs ? keysOf(given) : keysIfGiven(given)];
@@ -181,5 +186,5 @@ export const planManifest = async (
     signs && preparation.bounds
       ? await withBoundsFound(invocation, spec, preparation, quoteContext, runner, missingBounds)
       : { ...spec, sqlPlan: encodeSqlPlan(requestFor(preparation)!.plan) };
-  return { spec: planned, sql: { preparation, quoteContext } };
+  return { ...presented(planned), sql: { preparation, quoteContext } };
 };

@@ -1,29 +1,23 @@
 /** Prints the result of a SQL Task that has run. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import type { TaskSpec } from '@scs/protocol/resources';
+import type { Task } from '@scs/protocol/resources';
 import { ScsError, UsageError } from '@scs/client/core';
 import {
   answerOfTask,
   formatNumber,
   formatRoughly,
   foundBoundsOnly,
-  histogramsIn,
-  reportOf,
+  histogramsByIndex,
+  presentationOfTask,
   tableLines,
   Z95,
   type ReleasedTask,
 } from '@scs/client/sql';
-import type { Report } from '@scs/client/planner';
 import type { Invocation } from '../shell/command.ts';
 import { FORMATS, printAnswer } from './print.ts';
 
-const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, { statements }: Report): void => {
-  const labels = new Map(
-    statements.flatMap(({ aggregates }) =>
-      aggregates.flatMap(({ sums, sumKeys }) => sums.map(({ label }, i) => [sumKeys[i]!, label] as const)),
-    ),
-  );
-  const histograms = [...histogramsIn(release)].map(([key, histogram]) => ({ sum: labels.get(key), ...histogram }));
+const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, labels: readonly string[]): void => {
+  const histograms = histogramsByIndex(release).map((histogram, i) => ({ sum: labels[i], ...histogram }));
   if (format === 'json') return out(JSON.stringify({ histograms }, null, 2));
   if (format === 'csv') throw new UsageError('This Task found bounds for another. Use -o text or json.');
   out(
@@ -45,22 +39,24 @@ const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, 
   }
 };
 
-/** `catalogue` is the one that the Task was resolved by. Throws ScsError. */
+/** `findCatalogue` gives the one that the Task was resolved by. Throws ScsError. */
 export const printSqlResult = async (
   invocation: Invocation,
   given: string,
-  spec: TaskSpec,
+  task: Task,
   release: ReleasedTask,
-  catalogue: Catalogue | undefined,
+  findCatalogue: () => Promise<Catalogue | undefined>,
 ): Promise<void> => {
   const format = FORMATS.find((name) => name === given);
   if (!format) throw new UsageError('The answer to SQL is a table. Use -o text, csv or json.');
-  if (!catalogue)
+  const presentation = await presentationOfTask(task, async () => {
+    const catalogue = await findCatalogue();
+    if (catalogue) return catalogue;
     throw new ScsError(
       'GenesisMissing',
       "The answer to SQL is read with the group's catalogue. Give its genesis with --genesis FILE.",
     );
-  const report = await reportOf(spec, catalogue);
-  if (foundBoundsOnly(release)) printNorms(invocation, format, release, report);
-  else printAnswer(invocation, format, await answerOfTask(report, release));
+  });
+  if (foundBoundsOnly(release)) printNorms(invocation, format, release, presentation.histogramLabels);
+  else printAnswer(invocation, format, await answerOfTask(presentation, release));
 };

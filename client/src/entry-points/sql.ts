@@ -2,6 +2,8 @@
 export { Session, type Quote, type QuoteOptions } from '../session.ts';
 export type { AggregateAnswer } from '../sql/answer/cells.ts';
 export { Z95 } from '../sql/answer/gaussian.ts';
+export type { Presentation } from '../sql/answer/presentation.ts';
+export type { PrintableStatement } from '../sql/answer/printable.ts';
 export {
   isNumberColumn,
   statementResult,
@@ -17,7 +19,7 @@ export {
   requestFor,
   rhoFor,
   type AnsweredStatement,
-  type AnswerStatements,
+  type PostProcessor,
   type Preparation,
   type ReportAnswer,
 } from '../sql/asking/ask.ts';
@@ -26,6 +28,7 @@ export type { Setting } from '../sql/asking/budget.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
 export { forecast } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
+export { presentationOf } from '../sql/asking/present.ts';
 export {
   costOf,
   domainObject,
@@ -36,7 +39,7 @@ export {
   type QuoteContext,
   type Terms,
 } from '../sql/asking/quote-context.ts';
-export { histogramsIn } from '../sql/asking/reuse.ts';
+export { histogramsByIndex } from '../sql/asking/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
 export { answerCsv } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
@@ -55,4 +58,4 @@ export {
 export { answerLines, tableLines } from '../sql/output/text.ts';
 export { figuresOf, formatNumber, formatRoughly, isMostlyNoise, plainText, typeName } from '../sql/output/values.ts';
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
-export { answerOfTask, foundBoundsOnly, reportOf } from '../sql/task-answer.ts';
+export { answerOfTask, foundBoundsOnly, presentationOfTask } from '../sql/task-answer.ts';

@@ -3,6 +3,7 @@ export { factsOf, type ResultFacts } from '../result/facts.ts';
 export { openProof } from '../result/open-proof.ts';
 export { decodeSavedResult, readProof, readRound, type TaskProof } from '../result/proof.ts';
 export { readSavedResult, saveResult } from '../result/saved-result.ts';
+export { fitsKubectlApply } from '../sql/presentation-annotation.ts';
 export {
   estimateBudget,
   estimateJson,
@@ -21,6 +22,7 @@ export {
   vaultsByGenesis,
   withChoiceParsed,
   withQuorum,
+  type CompletedSpec,
 } from '../task/sign-task.ts';
 export {
   availabilityOf,

@@ -129,3 +129,23 @@ let started: Promise<Postgres> | undefined;
 
 /** One instance serves the whole thread. It starts with no table and no state. */
 export const loadPostgres = (): Promise<Postgres> => (started ??= start());
+
+/**
+ * The same instance for SQL that comes from a file or a cluster. It runs only a SELECT, in a
+ * transaction that can't write and is rolled back, so nothing of it reaches a later statement.
+ */
+export const readOnly = (postgres: Postgres): Postgres => {
+  const selects = new Set<string>();
+  const query: Postgres['query'] = (sql, parameters) => {
+    const isSelect = selects.has(sql) || postgres.parse(sql).every(({ stmt = {} }) => 'SelectStmt' in stmt);
+    if (!isSelect) throw new PostgresError('only a SELECT may run here');
+    selects.add(sql);
+    postgres.query('BEGIN READ ONLY');
+    try {
+      return postgres.query(sql, parameters);
+    } finally {
+      postgres.query('ROLLBACK');
+    }
+  };
+  return { ...postgres, query };
+};

@@ -1,19 +1,20 @@
-/** Reads a SQL Task that has run, by planning its signed text again. */
+/** Reads a SQL Task that has run, by the presentation that it carries (ADR 0093). */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import type { Genesis } from '@scs/protocol/governance';
-import { vaultChoiceText, type TaskSpec } from '@scs/protocol/resources';
-import { tablesOf } from '@scs/protocol/sql';
+import type { Task, TaskSpec } from '@scs/protocol/resources';
+import { ScsError } from '../errors.ts';
 import type { ProofBundle } from '../result/bundle.ts';
-import type { ProofCheck } from '../verify/check.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
-import { answerStatements, type ReportAnswer } from './asking/ask.ts';
-import { answersIn } from './asking/reuse.ts';
+import type { Presentation } from './answer/presentation.ts';
+import { itemAt, printableStatement } from './answer/printable.ts';
+import { statementResult } from './answer/result.ts';
+import type { ReportAnswer } from './asking/ask.ts';
+import { answersByIndex } from './asking/reuse.ts';
 import type { ReleasedTask } from './asking/runner.ts';
-import { planMismatch } from './planner/assemble/plan-mismatch.ts';
-import type { Report } from './planner/model.ts';
-import { SqlError } from './planner/refusal.ts';
-import { planReport } from './planner/plan-report.ts';
-import { loadPostgres } from './postgres.ts';
+import { replanAsRelease4 } from './legacy/release-4.ts';
+import { loadPostgres, readOnly } from './postgres.ts';
+import { PRESENTATION, presentationIn } from './presentation-annotation.ts';
+import { replan, type Replanned } from './replanning.ts';
 
 /** A proof carries the catalogue that its Task was resolved by, unless that is the genesis'. */
 export const catalogueOf = (bundle: ProofBundle, genesis: Genesis): Catalogue | undefined => {
@@ -21,37 +22,51 @@ export const catalogueOf = (bundle: ProofBundle, genesis: Genesis): Catalogue | 
   return [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
 };
 
-/** Throws SqlError. */
-export const reportOf = async ({ sql = '' }: TaskSpec, catalogue: Catalogue): Promise<Report> =>
-  planReport({ text: sql, name: 'spec.sql' }, catalogue, await loadPostgres());
-
 export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>
   plan.statements.every(({ kind }) => kind === 'lengths');
 
-/** Throws ScsError. */
-export const answerOfTask = async (report: Report, release: ReleasedTask): Promise<ReportAnswer> => ({
-  statements: answerStatements(report, answersIn(release), await loadPostgres()),
-  paid: [release],
-});
+/** A Task without a presentation is one of release 4, or else it has lost its annotation. */
+export const replanWithoutPresentation = async (spec: TaskSpec, catalogue: Catalogue): Promise<Replanned> => {
+  const released = await replanAsRelease4(spec, catalogue);
+  if (released.problem === undefined) return released;
+  const current = await replan(spec, catalogue);
+  return current.problem === undefined ? current : released;
+};
 
-export const sqlCheck = async (spec: TaskSpec, catalogue: Catalogue | undefined): Promise<ProofCheck> => {
-  const line = {
-    name: 'sql',
-    basis: 'recomputation',
-    proves: 'the signed plan follows from the SQL text beside it',
-  } as const;
-  if (!catalogue) return { ...line, problem: "the task's catalogue is neither the genesis' nor in the proof" };
-  try {
-    const report = await reportOf(spec, catalogue);
-    const isChosen = report.join
-      ? report.join.namedVaults.every((name) => spec.join?.vaults.some(({ vault }) => vault === name))
-      : !report.vaults || vaultChoiceText(report.vaults) === vaultChoiceText(spec.coordination.vaults);
-    const problem = isChosen
-      ? planMismatch(spec.sqlPlan ?? '', report, tablesOf(catalogue))
-      : 'the SQL text chooses other Vaults';
-    return { ...line, problem };
-  } catch (error) {
-    if (!(error instanceof SqlError)) throw error;
-    return { ...line, problem: `the SQL text can't be planned: ${error.reason}` };
-  }
+/**
+ * `findCatalogue` gives the catalogue that the Task was resolved by. Only a Task without a
+ * presentation needs it. Throws ScsError.
+ */
+export const presentationOfTask = async (
+  task: Pick<Task, 'metadata' | 'spec'>,
+  findCatalogue: () => Promise<Catalogue>,
+): Promise<Presentation> => {
+  const name = `task/${task.metadata.name}`;
+  const carried = presentationIn(task);
+  if (carried.kind === 'valid') return carried.presentation;
+  if (carried.kind === 'later')
+    throw new ScsError('PresentationInvalid', `A later release of the plugin wrote ${name}. Upgrade to open it.`);
+  if (carried.kind === 'invalid')
+    throw new ScsError(
+      'PresentationInvalid',
+      `${name} is not opened: ${carried.problem}. Restore it from the signed manifest, or remove it to have the SQL planned again.`,
+    );
+  const { presentation } = await replanWithoutPresentation(task.spec, await findCatalogue());
+  if (presentation) return presentation;
+  throw new ScsError(
+    'ResultMismatch',
+    `The Task's plan does not answer all of its SQL. kubectl symphony verify says more. If the Task had the annotation ${PRESENTATION}, restore it.`,
+  );
+};
+
+/** Throws ScsError. */
+export const answerOfTask = async (presentation: Presentation, release: ReleasedTask): Promise<ReportAnswer> => {
+  const postgres = readOnly(await loadPostgres());
+  const released = answersByIndex(release);
+  const statements = presentation.statements.map(({ answeredBy, ...presented }) => {
+    const answers = answeredBy.map((index) => itemAt(released, index));
+    const statement = printableStatement(presented, answers);
+    return { statement, answers, result: statementResult(statement, answers, postgres) };
+  });
+  return { statements, paid: [release] };
 };

@@ -8,12 +8,20 @@ import { authorizationMessage } from '@scs/protocol/task';
 import { decodeReportPlan, isJoin } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
+import type { Presentation } from '../sql/answer/presentation.ts';
+import {
+  annotationBytes,
+  MAX_OWN_ANNOTATION_BYTES,
+  PRESENTATION,
+  presentationAnnotation,
+} from '../sql/presentation-annotation.ts';
 import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';
 import { unknownFields } from '../files/unknown-fields.ts';
 import { parseWithSchema, parseYaml, type YamlPositions, positionsWithin } from '../files/yaml-file.ts';
 
 const CODE = 'ManifestInvalid';
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const kubeName = z
   .string()
   .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/, 'lowercase letters, digits, dashes and dots')
@@ -31,9 +39,15 @@ const Manifest = z.strictObject({
   spec: z.record(z.string(), z.unknown()),
 });
 
+export interface CompletedSpec {
+  readonly spec: TaskSpec;
+  /** Present if the spec has SQL. */
+  readonly presentation?: Presentation | undefined;
+}
+
 export interface SigningInput {
   /** Adds what only the plugin can fill in, such as the plan of `spec.sql`. */
-  readonly complete?: (spec: TaskSpec, metadata: { name: string; namespace: string }) => Promise<TaskSpec>;
+  readonly complete?: (spec: TaskSpec, metadata: { name: string; namespace: string }) => Promise<CompletedSpec>;
   readonly yaml: string;
   /** The manifest's file name, for messages. */
   readonly file: string;
@@ -122,7 +136,15 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
   const namespace = namespaceOf(input, manifest.metadata.namespace);
   const name =
     input.name === undefined ? manifest.metadata.name : parseWithSchema(kubeName, input.name, '--name', CODE);
-  const whole = (await input.complete?.(written, { name, namespace })) ?? written;
+  const { labels, annotations: given } = manifest.metadata;
+  // A manifest that was signed before has annotations that belong to its earlier signature.
+  const { [PRESENTATION]: _outdated, [LAST_APPLIED]: _copy, ...own } = given ?? {};
+  if (written.sql !== undefined && annotationBytes(own) > MAX_OWN_ANNOTATION_BYTES)
+    throw new ScsError(
+      CODE,
+      `${file}: the annotations of a Task with SQL may take ${MAX_OWN_ANNOTATION_BYTES / 1024} KiB, because its presentation needs the rest. Shorten them.`,
+    );
+  const { spec: whole, presentation } = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
   const spec = asksAllVaults(manifest.spec)
     ? withQuorum(whole, whole.join?.vaults.length ?? (await countVaults(whole)))
     : whole;
@@ -137,13 +159,20 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
     nonce,
     expiryMs: BigInt(expiry.getTime()),
   });
-  const signature = sign(await readSeed(keys, 'actor.key'), message);
-  const { labels, annotations } = manifest.metadata;
+  const seed = await readSeed(keys, 'actor.key');
+  const signature = sign(seed, message);
+  const signed = {
+    ...spec,
+    authorization: { publicKey: actor.publicKey, nonce, expiry: expiry.toISOString(), signature },
+  };
+  const annotations = presentation
+    ? { ...own, [PRESENTATION]: presentationAnnotation(signed, presentation, seed) }
+    : given && own;
   return {
     apiVersion: API_VERSION,
     kind: 'Task',
     metadata: { name, namespace, ...(labels && { labels }), ...(annotations && { annotations }) },
-    spec: { ...spec, authorization: { publicKey: actor.publicKey, nonce, expiry: expiry.toISOString(), signature } },
+    spec: signed,
   };
 };
 

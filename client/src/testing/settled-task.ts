@@ -5,7 +5,16 @@
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { ownName, type CatalogueChange, type OwnAttribute } from '@scs/protocol/catalogue';
-import { decideMessage, encodeCanonical, formatSym, fromHex, hex, sign, type CertifiedLeaf } from '@scs/protocol/core';
+import {
+  decideMessage,
+  encodeCanonical,
+  explain,
+  formatSym,
+  fromHex,
+  hex,
+  sign,
+  type CertifiedLeaf,
+} from '@scs/protocol/core';
 import { batchKey, decodeBatch, encodeSettlementLeaf, listPath } from '@scs/protocol/economy';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { headOf } from '@scs/protocol/log';
@@ -69,8 +78,9 @@ const resultOf = (record: TaskRecord): TaskResult => ({
   envelope: record.envelope!,
   cells: record.plan!.group.cells.map(({ label }, i) => ({
     label,
-    ...(COUNTS[i] !== undefined && { count: COUNTS[i] }),
+    ...(COUNTS[i] !== undefined && !record.plan!.sql && { count: COUNTS[i] }),
   })),
+  ...(record.plan!.sql && { numbers: COUNTS.slice(0, outputLength(record.plan!)).map((count) => count ?? null) }),
   ...(record.plan!.compute?.output.kind === 'vector' && {
     vector: { ...record.plan!.compute.output, values: [388n, 3n] },
   }),
@@ -92,7 +102,8 @@ const sealed = async (result: TaskResult, key: string): Promise<Uint8Array> =>
 /** Runs a task from admission to the aggregate's evidence. */
 const work = (world: World, task: TaskBuilder | AdmitCommand): string => {
   const uid = world.submit(task);
-  world.runTo(uid, 'dispatched');
+  const { rejection } = world.runTo(uid, 'dispatched');
+  if (rejection) throw new Error(explain(rejection));
   world.ready(uid);
   world.release(uid);
   world.aggregatorReady(uid);

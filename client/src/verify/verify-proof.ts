@@ -11,11 +11,12 @@ import type { ProofBundle } from '../result/bundle.ts';
 import { openWithFolder } from '../result/open-result.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { chainUrlOf, keysIfGiven, type Settings } from '../settings.ts';
-import { catalogueOf, sqlCheck } from '../sql/task-answer.ts';
+import { catalogueOf } from '../sql/task-answer.ts';
 import { failedChecks, type ProofCheck } from './check.ts';
 import type { ChainFacts, ResultOpening, VerifyInput } from './context.ts';
 import { verifyTraining } from './rounds.ts';
 import { buildsOf, sourceNamed, sourceRebuilt, sourceUnknown, type AttestedBuild } from './source.ts';
+import { sqlCheck } from './sql.ts';
 import { verifyTask } from './verify-task.ts';
 
 export interface VerifiedProof {
@@ -66,7 +67,7 @@ const withSqlCheck = async (
 ): Promise<readonly ProofCheck[]> => {
   if (task.spec.sql === undefined || failedChecks(checks).some(({ name }) => name === 'manifest')) return checks;
   const catalogue = catalogueOf(bundle, genesis);
-  return checks.toSpliced(checks.findIndex(({ name }) => name === 'plan') + 1, 0, await sqlCheck(task.spec, catalogue));
+  return checks.toSpliced(checks.findIndex(({ name }) => name === 'plan') + 1, 0, await sqlCheck(task, catalogue));
 };
 
 const checksOf = async (

@@ -97,7 +97,7 @@ ${KUBE_HELP}`,
     const { result: opened } = await openProof(proof, keys);
     if (task.spec.sql !== undefined) {
       const release = releaseOf(task, record, opened);
-      return printSqlResult(invocation, format, task.spec, release, await catalogueFor(invocation, proof));
+      return printSqlResult(invocation, format, task, release, () => catalogueFor(invocation, proof));
     }
     if (task.spec.train && format === 'csv')
       throw new UsageError('A model is no table. Use -o text, json, model or onnx.');

@@ -6,13 +6,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
-import { API_VERSION } from '@scs/protocol/resources';
+import { API_VERSION, type TaskSpec } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
-import { sqlCheck } from '@scs/client/internal/sql/task-answer.ts';
+import { passedChecks } from '@scs/client/internal/verify/check.ts';
+import { sqlCheck } from '@scs/client/internal/verify/sql.ts';
 import { JOIN_STARTERS } from '@scs/client/internal/sql/starters.ts';
 import { catalogueOption } from '../../genesis/catalogue-file.ts';
 import type { Invocation } from '../../shell/command.ts';
@@ -132,6 +133,27 @@ const sign = (spec: object, ...args: string[]) => {
   return symphony(['sign', '-f', '-', '--genesis', at('genesis.bin'), '--keys', at('keys'), ...args], { input });
 };
 
+/** Without its presentation, a Task's text is planned whatever it says. */
+const problemOf = async (spec: TaskSpec, within = catalogue): Promise<string | undefined> =>
+  (await sqlCheck({ metadata: { name: 'report' }, spec }, within)).problem;
+
+test('sign writes a presentation that verifies, and replaces that of an earlier signature', async () => {
+  const { out: first } = await sign({ sql: 'SELECT sum(spend) FROM purchase' }, '--bound', 'sum(spend)=5000');
+  const earlier = parse(first);
+  earlier.metadata.annotations['team'] = 'insights';
+  const keys = ['--genesis', at('genesis.bin'), '--keys', at('keys')];
+  const { out: second, err } = await symphony(['sign', '-f', '-', ...keys], { input: JSON.stringify(earlier) });
+  const later = parse(second);
+  expect(err).toBe('');
+  expect(Object.keys(later.metadata.annotations)).toEqual(['team', 'scp.symphony.foundation/presentation']);
+  for (const task of [earlier, later]) expect(passedChecks([await sqlCheck(task, catalogue)])).toHaveLength(1);
+  expect((await sqlCheck({ ...later, metadata: earlier.metadata }, catalogue)).problem).toContain('another Task');
+
+  earlier.metadata.annotations['team'] = 'x'.repeat(60_000);
+  const crowded = await symphony(['sign', '-f', '-', ...keys], { input: JSON.stringify(earlier) });
+  expect(crowded.err).toContain('the annotations of a Task with SQL may take 56 KiB');
+});
+
 test('sign creates no Task to find a bound unless it is told to', async () => {
   const places = [{ vault: 'alder/shoppers', state: 'Serving', sizeBand: 1 }];
   await using server = await testApiServer((path) => {
@@ -148,7 +170,7 @@ test('without a cluster, sign needs bounds by hand, and its plan follows from th
   const sql = 'SELECT brand, sum(spend) FROM purchase GROUP BY 1';
   expect((await sign({ sql })).err).toContain('give each bound, as in --bound "sum(spend)=1000". (BoundsUnknown)');
   const { spec } = parse((await sign({ sql }, '--bound', 'sum(spend)=5000')).out);
-  const problemWith = async (text: string) => (await sqlCheck({ ...spec, sql: text }, catalogue)).problem;
+  const problemWith = async (text: string) => await problemOf({ ...spec, sql: text });
   expect(await problemWith(sql)).toBeUndefined();
   expect(await problemWith(sql.replace('brand', 'category'))).toBe(
     'the plan asks for something that the SQL text does not',
@@ -159,15 +181,15 @@ test('without a cluster, sign needs bounds by hand, and its plan follows from th
   // replaced.
   expect(parse((await sign(spec)).out).spec.sqlPlan).toBe(spec.sqlPlan);
   const changed = parse((await sign({ ...spec, sql: 'SELECT count(DISTINCT subject) FROM purchase' })).out).spec;
-  expect((await sqlCheck(changed, catalogue)).problem).toBeUndefined();
+  expect(await problemOf(changed)).toBeUndefined();
 });
 
 test('sign writes the day in the place of current_date, and only such a text verifies', async () => {
   const sql = 'SELECT count(DISTINCT subject) FROM purchase WHERE purchase_day >= current_date - 7';
   const { spec } = parse((await sign({ sql }, '--today', '2017-12-25')).out);
   expect(spec.sql).toBe(sql.replace('current_date', "DATE '2017-12-25'"));
-  expect((await sqlCheck(spec, catalogue)).problem).toBeUndefined();
-  expect((await sqlCheck({ ...spec, sql }, catalogue)).problem).toContain("the SQL text can't be planned");
+  expect(await problemOf(spec)).toBeUndefined();
+  expect(await problemOf({ ...spec, sql })).toContain("the SQL text can't be planned");
 });
 
 describe('joins of examples/campaign-lift', () => {
@@ -215,8 +237,8 @@ describe('joins of examples/campaign-lift', () => {
       coordination: { quorum: 3 },
       join: { vaults: [{ vault: 'alder/shoppers' }, { vault: 'birch/shoppers' }, { domain: 'brand.contact' }] },
     });
-    expect((await sqlCheck(spec, example)).problem).toBeUndefined();
-    expect((await sqlCheck({ ...spec, sql: sql.replace('birch', 'cedar') }, example)).problem).toMatch(/other Vaults/);
+    expect(await problemOf(spec, example)).toBeUndefined();
+    expect(await problemOf({ ...spec, sql: sql.replace('birch', 'cedar') }, example)).toMatch(/other Vaults/);
     expect((await symphony(offline('resolve', '-f', '-'), { input })).out).toMatch(
       /join +alder\/shoppers, birch\/shoppers, club\/members, by person.email/,
     );

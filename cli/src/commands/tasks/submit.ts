@@ -7,6 +7,7 @@ import {
   asksAllVaults,
   checkQuorum,
   quorumOfAll,
+  fitsKubectlApply,
   readManifest,
   signTask,
   vaultsByGenesis,
@@ -105,10 +106,8 @@ const signManifest = async (
     validSeconds,
     name: invocation.text('name'),
     deadlineSeconds: await fetchLongestDeadline(invocation, genesis),
-    complete: async (spec, metadata) => {
-      const written = { ...metadata, spec, file: manifest.file, asksAll };
-      return (await planManifest(invocation, written, genesis, missingBounds)).spec;
-    },
+    complete: (spec, metadata) =>
+      planManifest(invocation, { ...metadata, spec, file: manifest.file, asksAll }, genesis, missingBounds),
     countVaults: async (spec) => countQuorumVaults(invocation, await preview(spec), spec, genesis),
   });
   return { task, preview: () => preview(task.spec) };
@@ -128,7 +127,10 @@ ${SIGN_HELP}`,
   options: { ...signOptions, 'find-bounds': { type: 'boolean' } },
   run: async (invocation) => {
     const missingBounds = invocation.flag('find-bounds') ? 'find' : 'refuse';
-    invocation.out(printYaml((await signManifest(invocation, () => connect(invocation), missingBounds)).task));
+    const { task } = await signManifest(invocation, () => connect(invocation), missingBounds);
+    if (!fitsKubectlApply(task))
+      invocation.err('Warning: this Task is too large for kubectl apply. Use kubectl create, or apply --server-side.');
+    invocation.out(printYaml(task));
   },
 };
 

@@ -3,10 +3,10 @@
  * norms. A higher bound means more noise, and a lower one scales more people down.
  */
 import type { Estimate } from '@scs/protocol/sql';
-import type { PrivateSum } from '../planner/model.ts';
+import type { PrintableSum } from './printable.ts';
 
 /** The bounds that are tried, as powers of two. */
-const OCTAVES: Readonly<Record<PrivateSum['scale'], readonly [least: number, most: number]>> = {
+const OCTAVES: Readonly<Record<PrintableSum['scale'], readonly [least: number, most: number]>> = {
   count: [0, 22],
   integer: [0, 44],
   decimal: [-10, 44],
@@ -18,7 +18,7 @@ export const boundText = (bound: number): string =>
   bound >= 1e6 ? BigInt(Math.ceil(bound)).toString() : String(Math.ceil(bound * 1e6) / 1e6);
 
 /** Edges half an octave apart, as far as the sum's norms can reach. */
-export const normEdges = ({ scale, maxNorm }: PrivateSum): string[] => {
+export const normEdges = ({ scale, maxNorm }: PrintableSum): string[] => {
   const [least, most] = OCTAVES[scale];
   const all = Array.from({ length: 2 * (most - least) + 1 }, (_, i) => 2 ** (least + i / 2));
   return [...all.filter((edge) => edge < maxNorm * 0.999), ...(maxNorm <= all.at(-1)! ? [maxNorm] : [])].map(boundText);

@@ -1,6 +1,6 @@
 /** The noised cells of a block, as the table that the post-processing reads. */
 import { cellCount, type Constant, type Estimate } from '@scs/protocol/sql';
-import type { Block, Measure, PrivateAggregate } from '../planner/model.ts';
+import type { PrintableBlock, PrintableMeasure, PrintableAggregate } from './printable.ts';
 import type { Normal } from './gaussian.ts';
 import { noisedValue, type NoisedValue } from './statistics.ts';
 
@@ -20,7 +20,7 @@ export interface Cell {
   readonly values: readonly NoisedValue[] | undefined;
 }
 
-export const cellsOf = (aggregate: PrivateAggregate, { sums }: AggregateAnswer): Cell[] =>
+export const cellsOf = (aggregate: PrintableAggregate, { sums }: AggregateAnswer): Cell[] =>
   Array.from({ length: cellCount({ dimensions: [...aggregate.dimensions] }) }, (_, cell) => {
     const keys: (Constant | undefined)[] = Array.from({ length: aggregate.block.keyCount });
     let remaining = cell;
@@ -40,7 +40,7 @@ const SIGNIFICANT_DIGITS = 12;
 /**
  * The number as the post-processing sees it. Null if there is none, or if it doesn't fit its type.
  */
-export const cellNumber = ({ whole, type }: Measure, value: number): number | null => {
+export const cellNumber = ({ whole, type }: PrintableMeasure, value: number): number | null => {
   const limit = type === 'integer' ? 2 ** 31 - 1 : type === 'bigint' ? 2 ** 62 : Infinity;
   if (!(Math.abs(value) < limit)) return null;
   return whole ? Math.round(value) + 0 : Number(value.toPrecision(SIGNIFICANT_DIGITS));
@@ -51,7 +51,12 @@ export const cellNumber = ({ whole, type }: Measure, value: number): number | nu
  * keys always has its row. With `normal`, the values are drawn anew around the answer, and with
  * `choosesAnew` also those that HAVING and ORDER BY read.
  */
-export const cellsJson = ({ measures }: Block, cells: readonly Cell[], normal?: Normal, choosesAnew = false): string =>
+export const cellsJson = (
+  { measures }: PrintableBlock,
+  cells: readonly Cell[],
+  normal?: Normal,
+  choosesAnew = false,
+): string =>
   JSON.stringify(
     cells
       .filter(({ keys, values }) => values ?? keys.every((key) => key === undefined))

@@ -2,7 +2,7 @@
  * A percentile from a noised histogram. Its interval holds both the noise and the width of the
  * bins.
  */
-import type { Statistic } from '../planner/model.ts';
+import type { Statistic } from './printable.ts';
 import { Z95, type Interval } from './gaussian.ts';
 
 type Quantile = Extract<Statistic, { kind: 'quantile' }>;

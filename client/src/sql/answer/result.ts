@@ -5,7 +5,7 @@
  */
 import type { Constant, Estimate } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
-import type { OutputColumn, PlannedStatement } from '../planner/model.ts';
+import type { PrintableColumn, PrintableStatement } from './printable.ts';
 import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
 import { cellNumber, cellsJson, cellsOf, type AggregateAnswer } from './cells.ts';
 import { Z95, type Interval } from './gaussian.ts';
@@ -56,7 +56,7 @@ export const isNumberColumn = ({ type }: Pick<ResultColumn, 'type'>): boolean =>
 /**
  * Stars over joins and functions can give other columns than the planner traced. Names decide then.
  */
-const tracedColumns = ({ columns }: PlannedStatement, fields: Rows['fields']): OutputColumn[] => {
+const tracedColumns = ({ columns }: PrintableStatement, fields: Rows['fields']): PrintableColumn[] => {
   const isAligned = columns.length === fields.length && fields.every(({ name }, i) => name === columns[i]!.name);
   const unknown = {
     measures: columns
@@ -70,7 +70,7 @@ const tracedColumns = ({ columns }: PlannedStatement, fields: Rows['fields']): O
 };
 
 /** Finds a shown number among the cells. Cells with the same number share the widest interval. */
-const directValues = ({ measures }: OutputColumn, cells: CellsByBlock): ((text: string) => ResultValue) => {
+const directValues = ({ measures }: PrintableColumn, cells: CellsByBlock): ((text: string) => ResultValue) => {
   const candidates = measures.flatMap(({ block, measure }) =>
     cells
       .get(block)!
@@ -94,7 +94,7 @@ const directValues = ({ measures }: OutputColumn, cells: CellsByBlock): ((text: 
 };
 
 const runPostProcessing = (
-  { postProcessing, blocks }: PlannedStatement,
+  { postProcessing, blocks }: PrintableStatement,
   cells: CellsByBlock,
   postgres: Postgres,
 ): Rows => {
@@ -121,7 +121,7 @@ const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefin
  * post-processing fails.
  */
 export const statementResult = (
-  statement: PlannedStatement,
+  statement: PrintableStatement,
   answers: readonly AggregateAnswer[],
   postgres: Postgres,
 ): StatementResult => {

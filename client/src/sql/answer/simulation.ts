@@ -1,13 +1,13 @@
 /** Runs the post-processing of a statement again and again, with the noise drawn anew. */
-import type { Block, OutputColumn, PlannedStatement } from '../planner/model.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from './printable.ts';
 import { PostgresError, type Postgres, type Row } from '../postgres.ts';
 import { cellsJson, type Cell } from './cells.ts';
 import { intervalOfDraws, seededNormal, SIMULATIONS, Z95, type Interval } from './gaussian.ts';
 
-export type CellsByBlock = ReadonlyMap<Block, readonly Cell[]>;
+export type CellsByBlock = ReadonlyMap<PrintableBlock, readonly Cell[]>;
 
 /** Names each row by its columns without noise, and by its place among rows that agree in those. */
-const rowNames = (rows: readonly Row[], columns: readonly OutputColumn[]): string[] => {
+const rowNames = (rows: readonly Row[], columns: readonly PrintableColumn[]): string[] => {
   const seen = new Map<string, number>();
   return rows.map((row) => {
     const keys = JSON.stringify(row.filter((_, i) => columns[i]!.measures.length === 0));
@@ -23,7 +23,7 @@ const BIASED_SHARE = 0.65;
  * The largest of several cells is often the one with the most noise, which no draw around it shows.
  * This factor widens an interval until it holds for all cells at once, by the union bound.
  */
-export const wideningFor = ({ postProcessing }: PlannedStatement, cells: number): number =>
+export const wideningFor = ({ postProcessing }: PrintableStatement, cells: number): number =>
   /\b(?:max|min)\s*\(/i.test(postProcessing.sql) ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
 
 /**
@@ -49,8 +49,8 @@ export const intervalAround = (value: number, draws: readonly number[], widening
 
 /** Gives the draws for a value of the shown rows. NaN stands for a draw without a value. */
 export const simulate = (
-  { blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows }: PlannedStatement,
-  columns: readonly OutputColumn[],
+  { blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows }: PrintableStatement,
+  columns: readonly PrintableColumn[],
   cells: CellsByBlock,
   postgres: Postgres,
   shown: readonly Row[],

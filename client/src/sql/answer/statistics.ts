@@ -1,6 +1,6 @@
 /** The value and the interval of one measure in one cell, from the cell's noised sums. */
 import type { Estimate } from '@scs/protocol/sql';
-import type { Measure, Statistic } from '../planner/model.ts';
+import type { PrintableMeasure, Statistic } from './printable.ts';
 import { intervalOfDraws, seededNormal, SIMULATIONS, Z95, type Interval, type Normal } from './gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
 
@@ -12,7 +12,7 @@ export interface NoisedValue {
   readonly draw: (normal: Normal) => number;
 }
 
-/** The sums come in the order of `Measure.sums`. */
+/** The sums come in the order of `PrintableMeasure.sums`. */
 const compute = (
   statistic: Exclude<Statistic, { kind: 'quantile' }>,
   [n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[],
@@ -57,7 +57,7 @@ export const rangeOf = ({ kind }: Statistic): Interval => {
 
 /** `sums` are those of the measure's grouping. The cell must not be suppressed. */
 export const noisedValue = (
-  { statistic, sums: indices }: Measure,
+  { statistic, sums: indices }: PrintableMeasure,
   sums: readonly Estimate[],
   cell: number,
 ): NoisedValue => {

@@ -10,10 +10,12 @@ import { rhoOfEpsilon } from '@scs/protocol/core';
 import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '../../errors.ts';
 import { chooseBound, type NormHistogram } from '../answer/bounds.ts';
+import type { PrintableStatement } from '../answer/printable.ts';
 import { statementResult, type StatementResult } from '../answer/result.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
-import type { PlannedStatement, Report } from '../planner/model.ts';
+import type { Report } from '../planner/model.ts';
 import type { Postgres } from '../postgres.ts';
+import { checkPresentation } from '../presentation-annotation.ts';
 import {
   BOUNDS_SHARE,
   budgetForAccuracy,
@@ -28,6 +30,7 @@ import {
   type KnownBounds,
   type Setting,
 } from './budget.ts';
+import { presentationOf, printableWith } from './present.ts';
 import { answersIn, histogramsIn, storedAnswers, storedHistograms, type ReleasedAnswer } from './reuse.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 
@@ -59,7 +62,7 @@ export interface Preparation {
 }
 
 export interface AnsweredStatement {
-  readonly statement: PlannedStatement;
+  readonly statement: PrintableStatement;
   /** One for each of its aggregates. */
   readonly answers: readonly ReleasedAnswer[];
   readonly result: StatementResult;
@@ -133,7 +136,9 @@ const requestOf = (
     asked.length === report.statements.length
       ? report.source.text
       : asked.map((statement) => statement.text).join(';\n');
-  return { purpose, text, plan, epsilon };
+  const presentation = presentationOf(asked, plan);
+  checkPresentation(presentation);
+  return { purpose, text, plan, presentation, epsilon };
 };
 
 /**
@@ -290,41 +295,30 @@ export const guessedSums = (preparation: Preparation): string[] => [
   ),
 ];
 
-/** Throws ScsError if an answer is missing, as it is where a plan does not follow from its text. */
-export const answerStatements = (
-  { statements }: Report,
-  released: ReadonlyMap<string, ReleasedAnswer>,
-  postgres: Postgres,
-): AnsweredStatement[] =>
-  statements.map((statement) => {
-    const answers = statement.aggregates.flatMap(({ key }) => released.get(key) ?? []);
-    if (answers.length < statement.aggregates.length)
-      throw new ScsError(
-        'ResultMismatch',
-        "The Task's plan does not answer all of its SQL. kubectl symphony verify says more.",
-      );
-    return { statement, answers, result: statementResult(statement, answers, postgres) };
-  });
-
-export type AnswerStatements = (
-  report: Report,
-  released: ReadonlyMap<string, ReleasedAnswer>,
-) => AnsweredStatement[] | Promise<AnsweredStatement[]>;
+/** Runs a statement's post-processing elsewhere than in this thread's PostgreSQL. */
+export type PostProcessor = (
+  statement: PrintableStatement,
+  answers: readonly ReleasedAnswer[],
+) => Promise<StatementResult>;
 
 /** `engine` runs the post-processing of each statement. Throws ScsError. */
 export const ask = async (
   preparation: Preparation,
   runner: TaskRunner,
-  engine: Postgres | AnswerStatements,
+  engine: Postgres | PostProcessor,
 ): Promise<ReportAnswer> => {
   const { report, reused } = preparation;
   const { bounded, paid } = await findBounds(preparation, runner);
   const request = requestFor(bounded);
   const release = request && (await runner.run(request));
   const released = new Map([...reused, ...(release ? answersIn(release) : [])]);
-  return {
-    statements:
-      typeof engine === 'function' ? await engine(report, released) : answerStatements(report, released, engine),
-    paid: release ? [...paid, release] : paid,
-  };
+  const statements: AnsweredStatement[] = [];
+  for (const planned of report.statements) {
+    const answers = planned.aggregates.flatMap(({ key }) => released.get(key) ?? []);
+    const statement = printableWith(planned, answers);
+    const result =
+      typeof engine === 'function' ? await engine(statement, answers) : statementResult(statement, answers, engine);
+    statements.push({ statement, answers, result });
+  }
+  return { statements, paid: release ? [...paid, release] : paid };
 };

@@ -83,12 +83,9 @@ const standIn = ({ maxNorm, scale }: PrivateSum): number => Math.min(maxNorm, GU
  */
 const guessedBound = (sum: PrivateSum): number => standIn(sum) * 1.0013;
 
-/** The labels of the sums whose bound was guessed, among those answered under these `bounds`. */
-export const guessedAmong = (aggregate: PrivateAggregate, bounds: readonly number[]): string[] =>
-  scaledSums(aggregate).flatMap((index) => {
-    const sum = aggregate.sums[index]!;
-    return bounds[index] === Number(boundText(guessedBound(sum))) ? [sum.label] : [];
-  });
+/** The indices of the sums whose bound was guessed, among those answered under these `bounds`. */
+export const guessedAmong = (aggregate: PrivateAggregate, bounds: readonly number[]): number[] =>
+  scaledSums(aggregate).filter((index) => bounds[index] === Number(boundText(guessedBound(aggregate.sums[index]!))));
 
 const sumBudget = (
   aggregate: PrivateAggregate,

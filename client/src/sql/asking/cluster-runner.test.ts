@@ -25,7 +25,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const [catalogue, policy, plan] = [sqlCatalogue(), aPolicy(), planOf([scan('spend')])];
 const SERVING = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers'];
-const request: TaskRequest = { purpose: 'answer', text: 'SELECT 1', plan, epsilon: 100_000n };
+const presentation = { statements: [], histogramLabels: [] };
+const request: TaskRequest = { purpose: 'answer', text: 'SELECT 1', plan, presentation, epsilon: 100_000n };
 
 /** A cluster with one answered Task, which has no ConfigMap. It creates no other. */
 const aRunner = async (quorum?: number) => {

@@ -229,6 +229,7 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
         ...signing,
         yaml: JSON.stringify(manifestOf(request)),
         file: 'the Task',
+        complete: (spec) => Promise.resolve({ spec, presentation: request.presentation }),
         deadlineSeconds: longestDeadline(policy),
       });
       // A result that can't be opened is not found again, so every retry would pay.

@@ -1,15 +1,16 @@
 /** Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free. */
 import { noiseDraws } from '@scs/protocol/plan';
-import { readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
+import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
 import type { AggregateAnswer } from '../answer/cells.ts';
 import { Z95 } from '../answer/gaussian.ts';
 import { boundText, type NormHistogram } from '../answer/bounds.ts';
+import type { AggregateSource } from '../answer/printable.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
 import { BOUNDS_SHARE, isShownDirectly, scaledSums, unitNoise, type AggregateBudget } from './budget.ts';
 import type { ReleasedTask, StoredTask } from './runner.ts';
 
-export interface ReleasedAnswer extends AggregateAnswer {
+export interface ReleasedAnswer extends AggregateAnswer, AggregateSource {
   readonly release: ReleasedTask;
   /** The bound of each sum. */
   readonly bounds: readonly number[];
@@ -17,37 +18,43 @@ export interface ReleasedAnswer extends AggregateAnswer {
 
 const answersOf = (release: ReleasedTask) => readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
 
-/** The answers of a result, by the keys of their aggregates. */
-export const answersIn = (release: ReleasedTask): Map<string, ReleasedAnswer> => {
-  const { plan } = release;
+/** The answer to each statement of a result's plan. One that finds bounds has none. */
+export const answersByIndex = (release: ReleasedTask): (ReleasedAnswer | undefined)[] => {
   const answers = answersOf(release);
-  return new Map(
-    plan.statements.flatMap((statement, i) => {
-      if (statement.kind !== 'sums') return [];
-      const { sums, scaledDown, clipped } = answers[i]!;
-      const bounds = statement.sums.map(({ length }) => Number(length));
-      return [[statementKey(plan, statement), { release, sums, scaledDown: scaledDown[0], clipped, bounds }] as const];
-    }),
-  );
+  const isJoined = isJoin(release.plan);
+  return release.plan.statements.map((planned, i) => {
+    if (planned.kind !== 'sums') return undefined;
+    const { sums, scaledDown, clipped } = answers[i]!;
+    const bounds = planned.sums.map(({ length }) => Number(length));
+    return { release, planned, isJoined, sums, scaledDown: scaledDown[0], clipped, bounds };
+  });
 };
 
-const histogramKeys = (plan: ReportPlan): string[][] =>
+/** The answers of a result, by the keys of their aggregates. */
+export const answersIn = (release: ReleasedTask): Map<string, ReleasedAnswer> =>
+  new Map(
+    answersByIndex(release).flatMap((answer) => (answer ? [[statementKey(release.plan, answer.planned), answer]] : [])),
+  );
+
+export const histogramKeys = (plan: ReportPlan): string[][] =>
   plan.statements.map((statement) =>
     statement.kind === 'lengths' ? statement.histograms.map(({ of }) => sumKey(plan, statement, of)) : [],
   );
 
+/** The histograms of a result, in the order of its plan. */
+export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
+  const answers = answersOf(release);
+  return release.plan.statements.flatMap((statement, i) =>
+    statement.kind === 'lengths'
+      ? statement.histograms.map(({ edges }, j) => ({ ...answers[i]!.histograms[j]!, edges: edges.map(Number) }))
+      : [],
+  );
+};
+
 /** The histograms of a result, by the keys of their sums. */
 export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> => {
-  const [keys, answers] = [histogramKeys(release.plan), answersOf(release)];
-  return new Map(
-    release.plan.statements.flatMap((statement, i) =>
-      statement.kind === 'lengths'
-        ? statement.histograms.map(
-            ({ edges }, j) => [keys[i]![j]!, { ...answers[i]!.histograms[j]!, edges: edges.map(Number) }] as const,
-          )
-        : [],
-    ),
-  );
+  const keys = histogramKeys(release.plan).flat();
+  return new Map(histogramsByIndex(release).map((histogram, i) => [keys[i]!, histogram]));
 };
 
 /** The first answer spent a part of the same budget on bounds, and weights are rounded. */

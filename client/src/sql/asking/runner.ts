@@ -5,12 +5,14 @@ import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
 import type { Coverage } from '@scs/protocol/task';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
+import type { Presentation } from '../answer/presentation.ts';
 
 export interface TaskRequest {
   readonly purpose: 'bounds' | 'answer';
   /** The statements that the plan follows from. */
   readonly text: string;
   readonly plan: ReportPlan;
+  readonly presentation: Presentation;
   /** In millionths. The Task costs a person epsilon^2 / 2 of rho in each Vault. */
   readonly epsilon: bigint;
 }

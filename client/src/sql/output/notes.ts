@@ -5,9 +5,8 @@ import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
 import type { People } from '../answer/result.ts';
 import type { AnsweredStatement, ReportAnswer } from '../asking/ask.ts';
-import { guessedAmong } from '../asking/budget.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
-import type { PlannedStatement } from '../planner/model.ts';
+import type { PrintableStatement } from '../answer/printable.ts';
 import { formatNumber } from './values.ts';
 
 const MAX_NAMED_CELLS = 6;
@@ -41,7 +40,7 @@ const scalingNote = ({ result: { scaledDown } }: AnsweredStatement): string[] =>
     : [];
 
 /** Such as "the latest 16 events of retail.purchase". Undefined if rows have room for all. */
-export const carriedText = ({ aggregates }: PlannedStatement): string | undefined => {
+export const carriedText = ({ aggregates }: PrintableStatement): string | undefined => {
   const partials = aggregates.flatMap(({ clipped }) => clipped?.partials ?? []);
   const parts = new Set(
     partials.map(({ domain, limit }) => `${limit} ${limit === 1 ? 'event' : 'events'} of ${domain}`),
@@ -89,8 +88,8 @@ export const guessedWarning = (guessed: readonly string[]): string[] =>
       ]
     : [];
 
-const guessedIn = ({ statement, answers }: AnsweredStatement): string[] =>
-  statement.aggregates.flatMap((aggregate, i) => guessedAmong(aggregate, answers[i]!.bounds));
+const guessedIn = ({ statement }: AnsweredStatement): string[] =>
+  statement.aggregates.flatMap(({ sums }) => sums.filter(({ isGuessed }) => isGuessed).map(({ label }) => label));
 
 /** A reader must see these before any number. */
 export const warningsOf = ({ statements }: ReportAnswer): string[] => [

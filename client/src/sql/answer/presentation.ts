@@ -1,0 +1,134 @@
+/**
+ * A presentation is all that printing a Task's result needs beside the signed plan (ADR 0093). It
+ * is stored with the Task, so a released format never changes.
+ *
+ * For SELECT brand, avg(spend) FROM purchase GROUP BY 1, it says in short:
+ *
+ *   answeredBy      statement 0 of the plan
+ *   aggregates      its sums are count(DISTINCT subject), count(spend) and sum(spend)
+ *   blocks          measure 0 is the mean of the sums 1 and 2
+ *   columns         brand shows key 0, and avg shows measure 0
+ *   postProcessing  SELECT key0 AS brand, value0 AS avg FROM json_to_recordset($1) ...
+ */
+import * as z from 'zod';
+
+export const PRESENTATION_FORMAT = 1;
+const MAX_SEALED_LENGTH = 64 * 1024;
+
+const index = z.int().min(0);
+/** JSON has no infinite numbers, so `presentationJson` writes them as texts. */
+const extendedNumber = z.union([z.number(), z.enum(['Infinity', '-Infinity']).transform(Number)]);
+const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
+
+export const Statistic = z.discriminatedUnion('kind', [
+  /** The interval of a sample's mean also holds the error of sampling. */
+  z.strictObject({ kind: z.enum(['count', 'sum', 'mean', 'sampleMean']) }),
+  z.strictObject({ kind: z.enum(['variance', 'deviation', 'covariance']), sample: z.boolean() }),
+  z.strictObject({ kind: z.enum(['correlation', 'slope', 'intercept']) }),
+  z.strictObject({
+    kind: z.literal('quantile'),
+    fraction: z.number(),
+    edges: list(extendedNumber),
+    whole: z.boolean(),
+  }),
+]);
+export type Statistic = z.infer<typeof Statistic>;
+
+/** An aggregate function of the statement, such as avg(spend). */
+export const PresentedMeasure = z.strictObject({
+  statistic: Statistic,
+  /** Indices into the sums of the plan's statement, in the order that the statistic reads them. */
+  sums: list(index),
+  /** The name of its type in PostgreSQL. */
+  type: z.string(),
+  unit: z.string().optional(),
+  /** Whether the true value is a whole number. */
+  whole: z.boolean(),
+});
+export type PresentedMeasure = z.infer<typeof PresentedMeasure>;
+
+export const PresentedSum = z.strictObject({
+  /** As a user would write it, such as "sum(spend)". */
+  label: z.string(),
+  unit: z.string().optional(),
+  scale: z.enum(['count', 'integer', 'decimal', 'square']),
+  /** No person's vector has a larger norm. Infinite if the statement gives no limit. */
+  maxNorm: extendedNumber,
+  /** One person can move the sum by this many bounds. */
+  sensitivity: z.number(),
+  /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
+  squaresOf: index.optional(),
+  /** Whether noise hid all people from the search for its bound. */
+  isGuessed: z.boolean(),
+});
+export type PresentedSum = z.infer<typeof PresentedSum>;
+
+/** One statement of the plan feeds it. */
+const PresentedAggregate = z.strictObject({
+  block: index,
+  /** For each dimension of the plan's statement, its index among the block's keys. */
+  keys: list(index),
+  /** One for each sum of the plan's statement. */
+  sums: list(PresentedSum),
+  /** In a join, how many events of each table a person's row has room for. */
+  clipped: z
+    .strictObject({ partials: list(z.strictObject({ domain: z.string(), limit: z.int() })).check(z.minLength(1)) })
+    .optional(),
+});
+
+const PresentedColumn = z.strictObject({
+  name: z.string(),
+  /** The measures whose noise it holds. */
+  measures: list(z.strictObject({ block: index, measure: index })),
+  /** Whether it shows a measure or a key unchanged. */
+  direct: z.boolean(),
+  unit: z.string().optional(),
+  /** The key that it shows. */
+  key: z.strictObject({ block: index, index }).optional(),
+});
+
+const PostProcessing = z.strictObject({
+  /** Parameter n holds the cells of block n, as `cellsJson` writes them. */
+  sql: z.string(),
+  /** The same with NULL for each noised divisor that is not positive, if it has such divisors. */
+  positiveSql: z.string().optional(),
+});
+
+const MAX_KEYS = 1024;
+
+export const PresentedStatement = z.strictObject({
+  text: z.string(),
+  title: z.string().optional(),
+  /** A block is a SELECT that aggregates across people. With ROLLUP it has several aggregates. */
+  blocks: list(z.strictObject({ keyCount: index.max(MAX_KEYS), measures: list(PresentedMeasure) })),
+  aggregates: list(PresentedAggregate),
+  columns: list(PresentedColumn),
+  postProcessing: PostProcessing,
+  /** The same without its last LIMIT and OFFSET, to find a row again under other noise. */
+  unlimitedPostProcessing: PostProcessing,
+  /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses anew. */
+  aggregatesChosenRows: z.boolean(),
+});
+export type PresentedStatement = z.infer<typeof PresentedStatement>;
+
+export const Presentation = z.strictObject({
+  /** Empty if the Task only finds bounds. */
+  statements: list(
+    PresentedStatement.extend({
+      /** For each aggregate, the index of the plan's statement that feeds it. */
+      answeredBy: list(index),
+    }),
+  ),
+  /** For each histogram of norms in the plan, the label of its sum. */
+  histogramLabels: list(z.string()),
+  /**
+   * The noised histograms that the plan's bounds came from, sealed to `spec.resultKey`, in base64.
+   * It is signed with the rest, but does not follow from the text.
+   */
+  sealedHistograms: z.base64().max(MAX_SEALED_LENGTH).optional(),
+});
+export type Presentation = z.infer<typeof Presentation>;
+
+/** The stored form of a presentation, or of one of its statements. */
+export const presentationJson = (presented: Presentation | PresentedStatement): string =>
+  JSON.stringify(presented, (_, value: unknown) => (value === Infinity || value === -Infinity ? String(value) : value));

@@ -1,0 +1,104 @@
+/** `verify` plans again if a Task names today's planner, so a number must mean one planner. */
+import { hash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { decodeSavedResult } from '@scs/client/internal/result/proof.ts';
+import { openProof } from '@scs/client/internal/result/open-proof.ts';
+import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
+import { Presentation, presentationJson, PresentedStatement } from '@scs/client/internal/sql/answer/presentation.ts';
+import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { releaseOf } from '@scs/client/internal/sql/asking/cluster-runner.ts';
+import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
+import { replanAsRelease4 } from '@scs/client/internal/sql/legacy/release-4.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
+import { PLANNER_VERSION } from '@scs/client/internal/sql/planner/version.ts';
+import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { catalogueOf } from '@scs/client/internal/sql/task-answer.ts';
+import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { decodeGenesis } from '@scs/protocol/governance';
+import { recipes } from './recipes.ts';
+
+/** If the test fails, raise PLANNER_VERSION and add a line. Never change a line. */
+const DIGESTS: Readonly<Record<number, string>> = {
+  2: '219e743ec4c96f1f',
+};
+
+const inRepository = (path: string): string => join(import.meta.dirname, '../..', path);
+const inRelease4 = (name: string): string => inRepository(`cli/src/testing/format-4/${name}`);
+const savedFiles = readdirSync(inRelease4('.'))
+  .filter((file) => /^(sql|join)-.*\.saved$/.test(file))
+  .toSorted();
+
+const saved = async (file: string) => {
+  const proof = decodeSavedResult(await readSavedResult(inRelease4(file)));
+  const catalogue = catalogueOf(proof.bundle, decodeGenesis(readFileSync(inRelease4('genesis.bin'))))!;
+  return { proof, catalogue, spec: proof.task.spec };
+};
+
+/** This bound stands for a guess in a sum of whole numbers. */
+const GUESS = 10_013;
+
+/** The keys are digests of the plan, without the bounds and weights that a submitter chooses. */
+const plannedAs = async (text: string, catalogue: Catalogue) =>
+  planReport({ text, name: 'report' }, catalogue, await loadPostgres()).statements.map((statement) => {
+    const bounds = statement.aggregates.map(({ sums }) => sums.map(() => GUESS));
+    return {
+      keys: statement.aggregates.map(({ key, sumKeys }) => [key, ...sumKeys]),
+      presented: PresentedStatement.parse(JSON.parse(presentationJson(presentedStatement(statement, bounds)))),
+    };
+  });
+
+test("the plans and presentations of the recipes and of release 4's texts are those of the planner's number", async () => {
+  const planned = [];
+  for (const { sql } of recipes()) planned.push(await plannedAs(sql, aSqlCatalogue()));
+  for (const file of savedFiles) {
+    const { spec, catalogue } = await saved(file);
+    planned.push(await plannedAs(spec.sql!, catalogue));
+  }
+  expect(hash('sha256', JSON.stringify(planned)).slice(0, 16)).toBe(DIGESTS[PLANNER_VERSION]);
+});
+
+// A Task leaves out the statements whose answers are stored.
+test.each(savedFiles)('each statement of %s is planned alone as it is in its report', async (file) => {
+  const { spec, catalogue } = await saved(file);
+  for (const statement of await plannedAs(spec.sql!, catalogue))
+    expect(await plannedAs(statement.presented.text, catalogue)).toEqual([statement]);
+});
+
+test("release 4's planner is the bundle that client/freeze-planner.ts builds", () => {
+  const bundle = readFileSync(inRepository('client/src/sql/legacy/gen/release-4-planner.js'));
+  expect(hash('sha256', bundle)).toBe('2678fc0466be1bb1e535c958bf48048cbd2ce2df95a8a3ad4583ac4a4897836f');
+});
+
+test.each(savedFiles)("release 4's planner gives %s a valid presentation", async (file) => {
+  const { spec, catalogue } = await saved(file);
+  const { problem, presentation } = await replanAsRelease4(spec, catalogue);
+  expect(problem).toBeUndefined();
+  expect(Presentation.parse(JSON.parse(presentationJson(presentation!)))).toEqual(presentation);
+});
+
+test("release 4's planner refuses a text that does not fit the plan", async () => {
+  const { spec, catalogue } = await saved('sql-shared-noise.saved');
+  const problemWith = async (change: object) => (await replanAsRelease4({ ...spec, ...change }, catalogue)).problem;
+  expect(await problemWith({ sql: `${spec.sql}; SELECT sum(spend * 7) FROM retail.purchase` })).toMatch(
+    /leaves out a part/,
+  );
+  expect(await problemWith({ sql: 'SELEKT' })).toMatch(
+    /^the SQL text can't be planned: There is a problem with the syntax/,
+  );
+  expect(await problemWith({ sqlPlan: '{}' })).toMatch(/^the plan is not valid/);
+});
+
+test('an answer of release 4 is reused while its plan is the same', async () => {
+  const { proof, spec, catalogue } = await saved('sql-shared-noise.saved');
+  const { record, result } = await openProof(proof, inRelease4('keys'));
+  const release = releaseOf(proof.task, record, result);
+  const report = planReport({ text: spec.sql!, name: 'report' }, catalogue, await loadPostgres());
+  const runner = { stored: async () => [{ ...release, open: async () => release }] };
+  const setting = { draws: release.vaults, threshold: release.threshold };
+  expect(plannedRequests(await prepare(report, { rho: 0.001, maxRho: 0.001, fresh: false }, setting, runner))).toEqual(
+    [],
+  );
+});
