@@ -1,8 +1,20 @@
 /**
- * Tools look at a table before they ask anything: they preview its rows, and fill filters with its
+ * Metadata queries: tools probe a table's columns, preview its rows, and fill filters with its
  * values. The catalogue answers these for free. No count or sum is ever answered this way.
+ *
+ * For a list of values, the catalogue's values stand in for the table. So
+ *
+ *   SELECT DISTINCT brand FROM retail.purchase WHERE spend > 5 AND brand <> 'x'
+ *
+ * runs as follows, with a notice that the condition on spend was left out:
+ *
+ *   SELECT DISTINCT brand
+ *   FROM (SELECT unnest(ARRAY['National', 'Private']) AS brand, ...) purchase
+ *   WHERE brand <> 'x'
+ *
+ * Tools wrap SELECTs around each other. Each of them is called a layer here.
  */
-import type { Node, SelectStmt } from 'libpg-query';
+import type { Node, RangeVar, SelectStmt } from 'libpg-query';
 import type { Table, TableColumn } from '@scs/protocol/sql';
 import { as, conjuncts, findAll, functionName, lastName, outputName, targetsOf, walk } from '@scs/client/syntax-tree';
 import { quoteLiteral, type Postgres } from '@scs/client/postgres';
@@ -39,17 +51,23 @@ export const isEmpty = (select: SelectStmt, database: Database): boolean => {
   return (JSON.parse(plan!) as [{ Plan: Record<string, unknown> }])[0].Plan['One-Time Filter'] === 'false';
 };
 
-/** A query for all values that the column can have, and where they come from. */
-const valuesQuery = (column: TableColumn, period: Period | undefined): [sql: string, source: string] | undefined => {
+/**
+ * An expression for all values that the column can have, and a sentence that names their source.
+ */
+const possibleValues = (
+  column: TableColumn,
+  period: Period | undefined,
+): { readonly sql: string; readonly source: string } | undefined => {
   if (column.type === 'date')
     return (
-      period && [
-        `generate_series(DATE '${period.first}', DATE '${period.last}', interval '1 day')::date`,
-        `These are the days that the Vaults say they cover, ${period.first} to ${period.last}.`,
-      ]
+      period && {
+        sql: `generate_series(DATE '${period.first}', DATE '${period.last}', interval '1 day')::date`,
+        source: `These are the days that the Vaults say they cover, ${period.first} to ${period.last}.`,
+      }
     );
   const values = column.type === 'boolean' ? ['false', 'true'] : column.values?.map(quoteLiteral);
-  return values && [`unnest(ARRAY[${values.join()}])`, `These are the catalogue's values of ${column.name}.`];
+  if (!values) return undefined;
+  return { sql: `unnest(ARRAY[${values.join()}])`, source: `These are the catalogue's values of ${column.name}.` };
 };
 
 /** Whether the layer gives the column's name to nothing but that column. */
@@ -75,7 +93,87 @@ const preview = (table: Table): MetadataAnswer => ({
   ),
 });
 
-/** Undefined if the statement is no mere look. It must read `table`. */
+/** The layer that lists a column's values, and the layers within it. */
+interface Listing {
+  readonly column: TableColumn;
+  readonly layers: readonly [lister: SelectStmt, ...inner: SelectStmt[]];
+}
+
+/** The table in FROM of the innermost layer, unless the statement reads anything else. */
+const onlyTable = (select: SelectStmt): RangeVar | undefined => {
+  const layers = layersOf(select);
+  const readsMore = findAll('RangeVar', select).length > 1 || layers.some(({ withClause }) => withClause);
+  return readsMore ? undefined : as('RangeVar', onlySource(layers.at(-1)!));
+};
+
+const aggregatesIn = (tree: unknown, postgres: Postgres): object[] =>
+  walk(tree).filter((node) => isAggregate(node, postgres));
+
+const mergesRows = (layer: SelectStmt, postgres: Postgres): boolean =>
+  groups(layer) || aggregatesIn([layer.targetList, layer.havingClause], postgres).length > 0;
+
+/** Whether the statement asks for some of the table's rows as they are. */
+const isPreview = (select: SelectStmt, postgres: Postgres): boolean => {
+  const layers = layersOf(select);
+  if (layers.some(groups) || aggregatesIn(select, postgres).length > 0) return false;
+  return layers.some(({ limitCount }) => limitCount);
+};
+
+/** The innermost layer that merges rows must use one column, which reaches it unchanged. */
+const listingIn = (select: SelectStmt, table: Table, postgres: Postgres): Listing | undefined => {
+  const layers = layersOf(select);
+  const lister = layers.findLast((layer) => mergesRows(layer, postgres));
+  if (!lister) return undefined;
+  const inner = layers.slice(layers.indexOf(lister) + 1);
+  const column = listedColumn(lister, table);
+  if (!column || !inner.every((layer) => handsOn(layer, column.name))) return undefined;
+  return { column, layers: [lister, ...inner] };
+};
+
+const readsOnly = (condition: Node, column: TableColumn): boolean =>
+  columnsNamedIn(condition).every((name) => name === column.name);
+
+const filtersOtherColumns = ({ column, layers }: Listing): boolean =>
+  layers.some(({ whereClause }) => conjuncts(whereClause).some((condition) => !readsOnly(condition, column)));
+
+/** The first and the last day of the whole table are the only aggregates that need no rows. */
+const needsRows = (aggregates: readonly object[], listing: Listing): boolean => {
+  if (aggregates.length === 0) return false;
+  const isEnd = (node: object): boolean => /^(min|max)$/.test(functionName(as('FuncCall', node)!));
+  return listing.column.type !== 'date' || filtersOtherColumns(listing) || !aggregates.every(isEnd);
+};
+
+/** Takes out what only makes sense over the table's rows. */
+const dropRowClauses = ({ column, layers }: Listing): void => {
+  for (const layer of layers) {
+    const kept = conjuncts(layer.whereClause).filter((condition) => readsOnly(condition, column));
+    setConditions(layer, kept);
+  }
+  // A limit below the list is a tool's way to sample rows, and would only cut the values short.
+  for (const layer of layers.slice(1)) {
+    delete layer.limitCount;
+    delete layer.limitOffset;
+    delete layer.limitOption;
+  }
+};
+
+/** A subquery to stand in for the table. It has a row for each value, and NULL in other columns. */
+const standInSql = (table: Table, column: TableColumn, values: string): string => {
+  const names = ['subject', ...[...table.columns, ...joinColumns(table)].map(({ name }) => name)];
+  const nulls = names
+    .filter((name) => name !== column.name)
+    .map((name) => `(NULL::${qualifiedName(table)}).${quoteName(name)}`);
+  return `SELECT ${values} AS ${quoteName(column.name)}, ${nulls.join()}`;
+};
+
+const replaceTable = (select: SelectStmt, range: RangeVar, standIn: string, postgres: Postgres): void => {
+  // A subquery has no schema, so retail.purchase.brand must become purchase.brand.
+  for (const reference of findAll('ColumnRef', select)) reference.fields = reference.fields!.slice(-2);
+  const alias = quoteName(range.alias?.aliasname ?? range.relname!);
+  layersOf(select).at(-1)!.fromClause = parsedSelect(`SELECT FROM (${standIn}) ${alias}`, postgres).fromClause!;
+};
+
+/** Undefined if the statement needs private rows. It must read `table`. */
 export const metadataAnswerOf = (
   given: SelectStmt,
   table: Table,
@@ -83,36 +181,17 @@ export const metadataAnswerOf = (
   postgres: Postgres,
 ): MetadataAnswer | undefined => {
   const select = structuredClone(given);
-  const layers = layersOf(select);
-  const range = as('RangeVar', onlySource(layers.at(-1)!));
-  if (!range || findAll('RangeVar', select).length > 1 || layers.some(({ withClause }) => withClause)) return undefined;
-  const aggregates = walk(select).filter((node) => isAggregate(node, postgres));
-  const index = layers.findLastIndex(
-    (layer) => groups(layer) || walk([layer.targetList, layer.havingClause]).some((node) => aggregates.includes(node)),
-  );
-  if (index < 0)
-    return aggregates.length === 0 && layers.some(({ limitCount }) => limitCount) ? preview(table) : undefined;
+  const range = onlyTable(select);
+  if (!range) return undefined;
+  if (isPreview(select, postgres)) return preview(table);
 
-  const [listing, ...inner] = layers.slice(index) as [SelectStmt, ...SelectStmt[]];
-  const column = listedColumn(listing, table);
-  const [values, source] = (column && valuesQuery(column, period)) ?? [];
-  if (!column || !values || !inner.every((layer) => handsOn(layer, column.name))) return undefined;
-  const isOwn = (condition: Node): boolean => columnsNamedIn(condition).every((name) => name === column.name);
-  const isFiltered = [listing, ...inner].some(({ whereClause }) => !conjuncts(whereClause).every(isOwn));
-  const isEnd = (node: object): boolean => /^(min|max)$/.test(functionName(as('FuncCall', node)!));
-  if (aggregates.length > 0 && (column.type !== 'date' || isFiltered || !aggregates.every(isEnd))) return undefined;
+  const listing = listingIn(select, table, postgres);
+  if (!listing || needsRows(aggregatesIn(select, postgres), listing)) return undefined;
+  const values = possibleValues(listing.column, period);
+  if (!values) return undefined;
 
-  for (const layer of [listing, ...inner]) setConditions(layer, conjuncts(layer.whereClause).filter(isOwn));
-  // A limit below the list is a tool's way to sample rows, and would only cut the values short.
-  for (const layer of inner) for (const key of ['limitCount', 'limitOffset', 'limitOption'] as const) delete layer[key];
-  for (const reference of findAll('ColumnRef', select)) reference.fields = reference.fields!.slice(-2);
-  const others = ['subject', ...[...table.columns, ...joinColumns(table)].map(({ name }) => name)].filter(
-    (name) => name !== column.name,
-  );
-  const nulls = others.map((name) => `(NULL::${qualifiedName(table)}).${quoteName(name)}`);
-  const alias = quoteName(range.alias?.aliasname ?? range.relname!);
-  const from = `SELECT FROM (SELECT ${values} AS ${quoteName(column.name)}, ${nulls.join()}) ${alias}`;
-  layers.at(-1)!.fromClause = parsedSelect(from, postgres).fromClause!;
-  const ignored = isFiltered ? ' Conditions on other columns were left out.' : '';
-  return { select, notice: notice(`${source} No Vault was asked, so some may have no rows.${ignored}`) };
+  const ignored = filtersOtherColumns(listing) ? ' Conditions on other columns were left out.' : '';
+  dropRowClauses(listing);
+  replaceTable(select, range, standInSql(table, listing.column, values.sql), postgres);
+  return { select, notice: notice(`${values.source} No Vault was asked, so some may have no rows.${ignored}`) };
 };
