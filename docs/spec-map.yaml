@@ -281,7 +281,7 @@ E1:
     - protocol/src/task/envelope.test.ts
 E2:
   says: >-
-    Nobody changes an envelope. Each slice's evidence, each receipt and the task's settlement name
+    Nobody changes an envelope. Each slice's evidence, each release statement and the task's settlement name
     the envelope by its digest.
   code:
     - protocol/src/task/envelope.ts#envelopeDigest
@@ -545,8 +545,8 @@ B2:
 B3:
   says: >-
     A Vault first stores the sealed output of a slice together with its evidence, and sends the
-    masters a signed receipt. The first byte leaves only after the masters have decided that
-    receipt.
+    masters a signed release statement. The first byte leaves only after the masters have decided that
+    statement.
   code:
     - protocol/src/rules/execution/release.ts#releaseSlice
     - vault/src/tasks/release.ts#storeAndRelease
@@ -610,7 +610,7 @@ B7:
     Counts and bounded sums get discrete Laplace noise, and vectors and the bins of a quantile get
     discrete Gaussian noise, after each subject's contribution has been clipped. The ledger adds up
     integer micro-rho, the unit of zero-concentrated differential privacy (zCDP).
-    Each sum of a SQL report is such a vector, with a length and a share of rho of its own.
+    Each sum of a SQL report is such a vector, with a bound and a share of rho of its own.
   code:
     - protocol/src/privacy/laplace.ts#discreteLaplace
     - protocol/src/privacy/gaussian.ts#discreteGaussian
@@ -870,7 +870,7 @@ J3:
     - protocol/src/rules/joins/joins.test.ts
 J4:
   says: >-
-    A Vault's receipt commits to its rows, and the joiner's evidence to the result. The result rests on
+    A Vault's release statement commits to its rows, and the joiner's evidence to the result. The result rests on
     attestation alone. A challenge replays all slices and the joiner, at another host if there is one.
   code:
     - protocol/src/task/join.ts#joinedResult

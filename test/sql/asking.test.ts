@@ -327,7 +327,7 @@ describe('output', () => {
     expect(unitsIn({ ...catalogue, queryAttributes }, 'retail.purchase')(unit).currency).toBe(currency);
   });
 
-  test('without GROUP BY one row remains, and the public rest never sees a suppressed cell', async () => {
+  test('without GROUP BY one row remains, and the post-processing never sees a suppressed cell', async () => {
     const nobody = await asked(newVaults(), `${HOUSEHOLDS} WHERE spend > 1000000`);
     expect(answerLines(nobody, NOW).slice(1, 4)).toEqual([
       expect.stringContaining('suppressed'),
@@ -338,7 +338,7 @@ describe('output', () => {
     expect(statements[0]!.result.rows[0]![1]!.text).not.toBeNull();
   });
 
-  test('a failure of the public rest keeps the paid aggregates for the corrected statement', async () => {
+  test('a failure of the post-processing keeps the paid aggregates for the corrected statement', async () => {
     const vaults = newVaults();
     await expect(asked(vaults, 'SELECT sqrt(-count(DISTINCT subject)) FROM purchase')).rejects.toMatchObject({
       code: 'SqlFailed',

@@ -98,7 +98,8 @@ export interface Reference extends AsyncDisposable {
 }
 
 /**
- * A PostgreSQL of its own that holds the rows, so that the public rest can't read them by mistake.
+ * A PostgreSQL of its own that holds the rows, so that the post-processing can't read them by
+ * mistake.
  */
 export const referenceOf = async (purchases: readonly Purchase[]): Promise<Reference> => {
   const database = await PGlite.create({

@@ -65,20 +65,20 @@ export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, 
     WHAT,
     'ManifestInvalid',
   );
-  const outlook = await sources.toReply(() => estimateQuestion(spec, all, now));
-  const quorum = all ? (valueOf(outlook)?.quorum ?? vaultsByGenesis(now.genesis, spec)) : spec.coordination.quorum;
+  const estimate = await sources.toReply(() => estimateQuestion(spec, all, now));
+  const quorum = all ? (valueOf(estimate)?.quorum ?? vaultsByGenesis(now.genesis, spec)) : spec.coordination.quorum;
   const question = {
     ...asked,
     spec: withQuorum(asked.spec, quorum),
     name: asked.name || nameOf(withQuorum(spec, quorum)),
-    maxFee: asked.maxFee || (valueOf(outlook)?.quotes.at(-1)?.amount ?? '0'),
+    maxFee: asked.maxFee || (valueOf(estimate)?.quotes.at(-1)?.amount ?? '0'),
   };
   // A copy of the manifest may be used later with other Vaults, so it keeps `quorum: all`.
   const shown = all ? { ...question, spec: withQuorum(question.spec, 'all') } : question;
   return {
     question,
     yaml: yamlOf(shown),
-    outlook,
+    outlook: estimate,
     sql: sqlOfQuestion(spec, now.genesis.catalogue, await nameQuoter()),
   };
 };

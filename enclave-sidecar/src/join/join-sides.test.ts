@@ -130,7 +130,7 @@ const spending = (identifier: string, ...cents: number[]): TestSubject => ({
   groups: cents.map((spent, n) => ({ day: day(100 - 20 * n), spent: String(spent) })),
 });
 
-test('B7: a long vector is scaled down to its length, and one of exactly that length is not', async () => {
+test('B7: a long vector is scaled down to its bound, and one of exactly that norm is not', async () => {
   const run = (...cents: number[]) => answer(attributionPlan(3), [[contacted('ann')], [spending('ann', ...cents)]]);
   expect((await run(60_000, -80_000)).slice(1, 3)).toEqual([[60_000, -80_000, 0], [0]]);
   for (const cents of [
@@ -147,7 +147,7 @@ test('B7: a long vector is scaled down to its length, and one of exactly that le
   }
 });
 
-test('B7: sums that share a factor are scaled together, and lengths are counted in their bins', async () => {
+test('B7: sums that share a factor are scaled together, and norms are counted in their bins', async () => {
   const lift = liftPlan(2);
   const [statement] = lift.statements;
   if (statement?.kind !== 'sums') throw new Error('no sums');

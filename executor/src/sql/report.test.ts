@@ -112,7 +112,7 @@ describe('B7: scaling', () => {
     expect(answer.sums.slice(1).map(({ values }) => values)).toEqual([near(2.1, 0.1), near(70, -40)]);
   });
 
-  test('a histogram of lengths has a length at an edge below it, and none for zero', async () => {
+  test('a histogram of norms has a norm at an edge below it, and none for zero', async () => {
     const filtered = { ...spend, filter: call('lt', column('spend'), integer(0)) };
     const histograms = [spend, filtered].map((of) => ({ of, edges: ['40', '499.9', '500'], weight: 1 }));
     const statements = [{ kind: 'lengths' as const, input: 0, dimensions: byCategory, histograms }];
@@ -137,7 +137,7 @@ describe('B7: scaling', () => {
     expect((await on.answer(planOf([scan('spend')], [], [bins])))[0]!.sums[1]!.values).toEqual([1, 1, 2]);
   });
 
-  test('in generated plans, one person moves no vector by more than its length', async () => {
+  test('in generated plans, one person moves no vector by more than its bound', async () => {
     const { subject } = records[0]!;
     using others = await snapshotOfRows(catalogue, records.filter((record) => record.subject !== subject).toReversed());
     for (let seed = 0; seed < PLANS / 2; seed++) {

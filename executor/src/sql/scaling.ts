@@ -13,7 +13,7 @@ import {
 } from '@scs/protocol/sql';
 import { lengthOf, type People } from './vectors.ts';
 
-/** The factor that leaves a vector as it is. A length has at most 25 bits in output units. */
+/** The factor that leaves a vector as it is. A bound has at most 25 bits in output units. */
 const FULL_FACTOR = 2 ** 28;
 
 const powerOfTwo = (exponent: number): number =>

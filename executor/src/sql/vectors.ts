@@ -151,7 +151,7 @@ const floatWords = new Int32Array(float.buffer);
 const POWERS_OF_TWO = Float64Array.from({ length: 256 }, (_, exponent) => Number(1n << BigInt(exponent)));
 
 /**
- * The Euclidean length of whole numbers, too large by a millionth for each root of their count at
+ * The L2 norm of whole numbers, too large by a millionth for each root of their count at
  * most. They are rounded up to 20 bits of the largest, so that 2^13 squares add up exactly.
  */
 export const lengthOf = (entries: Float64Array, count: number): number => {

@@ -333,7 +333,7 @@ test.each([
   ['a cell twice', planOf([all], [{ value: column('spend'), cells: ['1', '01'] }]), 'Malformed'],
   ['no count of people', planOf([all], [], [], { sums: [sum({ fn: 'count' })] }), 'Malformed'],
   ['a count of other people', planOf([all], [], [], { sums: [sum({ fn: 'people', filter: coffee })] }), 'Malformed'],
-  ['a length of zero', planOf([all], [], [sum({ fn: 'count' }, '0')]), 'Malformed'],
+  ['a bound of zero', planOf([all], [], [sum({ fn: 'count' }, '0')]), 'Malformed'],
   [
     'edges out of order',
     planOf([all], [], [sum({ fn: 'histogram', value: column('spend'), edges: ['2', '1'] })]),

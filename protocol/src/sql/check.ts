@@ -186,7 +186,7 @@ export const checkStatement = (statement: Statement, input: CheckedRelation, pat
 export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
   for (const [index, statement] of plan.statements.entries()) {
     const cells = cellCount(statement);
-    // A histogram of lengths has a small output, but the sum that it prepares must fit.
+    // A histogram of norms has a small output, but the sum that it prepares must fit.
     const widest =
       statement.kind === 'lengths' ? Math.max(...statement.histograms.map(({ of }) => cells * binCount(of))) : 0;
     const size = Math.max(widest, outputSize({ statements: [statement] }));

@@ -1,7 +1,7 @@
 /**
  * Where each number of a report stands in a slice's output. Statements follow each other. A
  * statement of sums has its sums in order and then its counts of people scaled down, and in a join
- * its count of those clipped. One of lengths has its histograms. A sum goes cell by cell, with a
+ * its count of those clipped. One of norms has its histograms. A sum goes cell by cell, with a
  * histogram's bins inside each cell. Cells are in row-major order: the last dimension changes
  * fastest.
  */
@@ -10,7 +10,7 @@ import type { Contribution, SqlPlan, Statement } from './plan.ts';
 /** A sealed result with its proof must fit into a ConfigMap. */
 export const MAX_SQL_OUTPUT_VALUES = 8192;
 
-/** A run of numbers with a length, a weight and noise of its own. */
+/** A run of numbers with a bound, a weight and noise of its own. */
 export interface OutputVector {
   readonly statement: number;
   readonly kind: 'sum' | 'scaledDown' | 'clipped' | 'lengths';
@@ -18,7 +18,7 @@ export interface OutputVector {
   readonly index: number;
   readonly offset: number;
   readonly size: number;
-  /** One person's vector has at most this Euclidean length. */
+  /** One person's vector has at most this L2 norm. */
   readonly length: string;
   /** Whether an entry of it may be below zero. */
   readonly signed: boolean;

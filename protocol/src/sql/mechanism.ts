@@ -10,16 +10,16 @@ import type { JoinPlan } from './join/plan.ts';
 import { cellCount, outputVectors, type OutputVector } from './layout.ts';
 import type { SqlPlan } from './plan.ts';
 
-/** A vector's length is between 2^24 and 2^25 of its units. */
+/** A vector's bound is between 2^24 and 2^25 of its units. */
 const BOUND_BITS = 24;
 
 /**
  * The output counts in units of 2^-shift. A power of two keeps whole numbers exact, so a person who
- * is not scaled down adds no rounding error, unless the length is above 2^25.
+ * is not scaled down adds no rounding error, unless the bound is above 2^25.
  */
 export interface Units {
   readonly shift: number;
-  /** The length in these units, rounded down. */
+  /** The bound in these units, rounded down. */
   readonly bound: bigint;
 }
 
@@ -38,9 +38,9 @@ export interface NoisedVector extends OutputVector, Units {
 export type NoisedPlan = Pick<SqlPlan, 'statements'> | Pick<JoinPlan, 'statements' | 'sides'>;
 
 /**
- * The square of the sensitivity in a join, over that of the length. A subject who leaves one Vault
- * may stay in another, so one vector of at most that length replaces another. Two such vectors are
- * at most two lengths apart, root 2 if no entry is negative, and one if they also have one entry.
+ * The square of the sensitivity in a join, over that of the bound. A subject who leaves one Vault
+ * may stay in another, so one vector of at most that norm replaces another. Two such vectors are
+ * at most two bounds apart, root 2 if no entry is negative, and one if they also have one entry.
  */
 export const replacementFactor = ({ size, signed }: Pick<OutputVector, 'size' | 'signed'>): number =>
   signed ? 4 : Math.min(size, 2);

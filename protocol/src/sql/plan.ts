@@ -230,7 +230,7 @@ const weight = z.int().min(1).max(MAX_WEIGHT);
 
 export const Sum = z.strictObject({
   of: Contribution,
-  /** A person's vector is scaled down to this Euclidean length, from 0.000001 to 10^18. */
+  /** The bound: a person's vector is scaled down to this L2 norm, from 0.000001 to 10^18. */
   length: decimal,
   weight,
   /** Sums of one statement with the same number are all scaled by the person's smallest factor. */
@@ -261,9 +261,9 @@ export const SumsStatement = z.strictObject({
 export type SumsStatement = z.infer<typeof SumsStatement>;
 
 /**
- * Histograms of the lengths of people's vectors, from which a client chooses `Sum.length`. Each has
- * `edges.length + 1` bins, and bin i counts the people whose length is above `edges[i - 1]` and at
- * most `edges[i]`. A length of zero is in no bin. No bin is suppressed.
+ * Histograms of the L2 norms of people's vectors, from which a client chooses `Sum.length`. Each
+ * has `edges.length + 1` bins, and bin i counts the people whose norm is above `edges[i - 1]` and
+ * at most `edges[i]`. A norm of zero is in no bin. No bin is suppressed.
  */
 export const NormsStatement = z.strictObject({
   kind: z.literal('lengths'),

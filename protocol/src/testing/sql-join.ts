@@ -181,7 +181,10 @@ export const liftPlan = (days = 16): JoinPlan => ({
 
 export type Group = Readonly<Record<string, Constant>>;
 
-/** A Vault's row for one identifier. `carries` has all groups of each carry, the greatest first. */
+/**
+ * A Vault's row for one identifier. `carries` has all groups of each partial aggregate, the
+ * greatest first.
+ */
 export const rowFields = (layout: readonly RowField[], carries: readonly (readonly Group[])[]): number[] =>
   layout.map((field) => {
     const groups = carries[field.carry] ?? [];

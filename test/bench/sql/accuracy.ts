@@ -120,7 +120,7 @@ const askScs = async (
     answers.map((answer) => errorOf([answer], truth)),
     0.95,
   );
-  return { error: errorOf(answers, truth), tail, bounds: `length ${digits(median(lengths))}` };
+  return { error: errorOf(answers, truth), tail, bounds: `norm ${digits(median(lengths))}` };
 };
 
 const PeerOutput = z.array(z.object({ bounds: z.array(z.number()), tables: z.array(z.array(z.number())) }));
@@ -144,7 +144,7 @@ const askPeers = async (question: Question, truth: Cells, { db, peerCells, pytho
       tables.map((table) => new Map(keys.map((key, i) => [key, table[i]!]))),
       truth,
     ),
-    bounds: second === undefined ? `length ${digits(first!)}` : `${first} cells of ${second.toLocaleString('en')}`,
+    bounds: second === undefined ? `norm ${digits(first!)}` : `${first} cells of ${second.toLocaleString('en')}`,
   }));
 };
 

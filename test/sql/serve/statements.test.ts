@@ -39,7 +39,7 @@ test('C1: a table or a setting chooses the Vaults', async () => {
   await expect(asked("purchase(vaults => 'cedar')")).rejects.toThrow('"cedar" chooses no Vaults');
 });
 
-describe('looking costs nothing', () => {
+describe('metadata queries cost nothing', () => {
   test('domains are tables, with their descriptions as comments and no made-up size', async () => {
     expect(
       await client.rows(`SELECT table_catalog, table_schema, table_name FROM information_schema.tables

@@ -75,7 +75,7 @@ const countQuorumVaults = (
 };
 
 /**
- * Signs the manifest. The returned `outlook` resolves the task and reads its Vaults at most once.
+ * Signs the manifest. The returned `preview` resolves the task and reads its Vaults at most once.
  */
 const signManifest = async (
   invocation: Invocation,

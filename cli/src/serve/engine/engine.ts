@@ -178,7 +178,7 @@ export class Engine {
     return this.#postgres.deparse(copy ? { CopyStmt: { ...copy, query } } : query);
   }
 
-  /** Runs the public rest of a statement over its noised cells. */
+  /** Runs the post-processing of a statement over its noised cells. */
   result(statement: PrintableStatement, answers: readonly AggregateAnswer[]): StatementResult {
     this.#use(PLANNER_SETTINGS);
     return statementResult(statement, answers, this.#postgres);

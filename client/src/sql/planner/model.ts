@@ -1,4 +1,4 @@
-/** The parts into which the planner cuts a report. */
+/** The parts into which the planner splits a report. */
 import type { Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
@@ -13,12 +13,12 @@ export interface PrivateSum {
   readonly label: string;
   readonly unit: string | undefined;
   /**
-   * Whether one person's entries may be fractions, or are squares. It decides the lengths to try.
+   * Whether one person's entries may be fractions, or are squares. It decides the bounds to try.
    */
   readonly scale: 'count' | 'integer' | 'decimal' | 'square';
-  /** No person's vector can be longer. Infinite if the statement gives no limit. */
+  /** No person's vector has a larger L2 norm. Infinite if the statement gives no limit. */
   readonly maxNorm: number;
-  /** One person can move the sum by this many lengths. It is above 1 only in a join. */
+  /** One person can move the sum by this many times its bound. It is above 1 only in a join. */
   readonly sensitivity: number;
   /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
   readonly squaresOf?: number;
@@ -110,6 +110,7 @@ export interface OutputColumn {
   readonly key?: { readonly block: Block; readonly index: number } | undefined;
 }
 
+/** The part of a statement that PostgreSQL runs on the submitter's machine, over noised cells. */
 export interface PostProcessing {
   readonly sql: string;
   /** The same with NULL for each noised divisor that is not positive, if it has such divisors. */
@@ -122,7 +123,7 @@ export interface PlannedStatement {
   readonly blocks: readonly Block[];
   readonly aggregates: readonly PrivateAggregate[];
   readonly columns: readonly OutputColumn[];
-  /** The public rest as SQL. Parameter n holds the cells of block n as JSON. */
+  /** Parameter n holds the cells of block n as JSON. */
   readonly postProcessing: PostProcessing;
   /** The same without its last LIMIT and OFFSET, to find a row again under other noise. */
   readonly unlimitedPostProcessing: PostProcessing;

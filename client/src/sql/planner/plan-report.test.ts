@@ -205,7 +205,7 @@ test('a report whose result the masters would find too large is refused before a
   );
 });
 
-test('spelling, aliases and the public rest leave the key of an aggregate as it is', () => {
+test('spelling, aliases and the post-processing leave the key of an aggregate as it is', () => {
   const keyOf = (text: string) => plan(text).statements[0]!.aggregates[0]!.key;
   const key = keyOf(
     "SELECT brand, sum(spend) FROM retail.purchase WHERE category IN ('TEAS', 'COFFEE') GROUP BY brand",

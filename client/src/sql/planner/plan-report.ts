@@ -1,6 +1,15 @@
 /**
- * Plans a report (ADR 0065). Each statement is cut into the person's part, the private aggregates
- * and the public rest. Planning asks no cluster, and follows from the text and the catalogue alone.
+ * Plans a report (ADR 0065). Each statement is split into the person's part, the private aggregates
+ * and the post-processing. Planning asks no cluster, and follows from the text and the catalogue
+ * alone. Each phase has a folder, and imports only the phases before it:
+ *
+ *   parse      text -> syntax trees
+ *   bind       names -> the catalogue's tables and columns
+ *   lower      SQL within one person -> relations and expressions of the plan
+ *   split      aggregates across people -> cells, sums and post-processing
+ *   assemble   trees and sums -> the plan that is signed
+ *
+ * docs/internals/planner.md follows one statement through them.
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
@@ -19,7 +28,7 @@ import type { Context } from './bind/scope.ts';
 import { withToday, type DatedText } from './parse/today.ts';
 import { commonChoice } from './parse/vault-choice.ts';
 
-/** Runs the rest over no cells, so that its mistakes show before anything is paid. */
+/** Runs the post-processing over no cells, so that its mistakes show before anything is paid. */
 const checkPostProcessing = (
   { postProcessing: { sql: postProcessing }, blocks }: PlannedStatement,
   { tokens }: ParsedStatement,
@@ -49,18 +58,21 @@ const postProcessingOf = (select: SelectStmt, postgres: Postgres): PostProcessin
 
 type Base = Pick<Context, 'postgres' | 'tables'>;
 
+/** The context in which a statement begins. It hands the earlier phases their way back in. */
+export const contextOf = ({ choices }: ParsedStatement, base: Base, report: Context['report']): Context => ({
+  ...base,
+  report,
+  choices,
+  blocks: [],
+  selection: { measures: [], isAggregated: false },
+  named: new Map(),
+  outer: [],
+  planQuery,
+  translate: translateExpression,
+});
+
 const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']): PlannedStatement => {
-  const context: Context = {
-    ...base,
-    report,
-    choices: parsed.choices,
-    blocks: [],
-    selection: { measures: [], isAggregated: false },
-    named: new Map(),
-    outer: [],
-    planQuery,
-    translate: translateExpression,
-  };
+  const context = contextOf(parsed, base, report);
   const { select, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
   const { limitCount: _count, limitOffset: _offset, limitOption: _option, ...unlimited } = select;
   const { postgres, blocks } = context;

@@ -30,7 +30,7 @@ type Argument = Value | number;
 /** The memory begins with a pair of doubles for each number of the output. */
 export const TOTAL_BYTES = 16;
 const PERSON = Number(unitsOf('1').bound);
-/** The factor that leaves a vector as it is. A length has at most 25 bits in output units. */
+/** The factor that leaves a vector as it is. A bound has at most 25 bits in output units. */
 const FULL_FACTOR = 2 ** 28;
 /** Adding 2^13 large squares loses 2^-40 of their sum at most, which this margin covers. */
 const BELOW_ONE = 1 - 2 ** -38;

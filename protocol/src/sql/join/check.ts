@@ -180,7 +180,7 @@ export const resolveJoin = (
     if (statement.kind === 'sums' && statement.clipped)
       checkCuts(cutsWhere(relations[statement.clipped.input]!.conditions));
   }
-  // `anybody` tells whether a carry has a group, also where no statement reads that carry's rows.
+  // `anybody` tells whether a partial aggregate has a group, even if no statement reads it.
   if (plan.relations.some(({ op }) => op === 'anybody'))
     for (const [side, { carries }] of plan.sides.entries())
       for (const { input } of carries) checkCuts(cutsWhere(ofSides[side]![input]!.conditions));

@@ -25,7 +25,7 @@ import { rowLayout, textsOf, type RowField } from './row.ts';
 
 /** One person's entries before they are scaled, as indices of gates. */
 export interface CircuitStatement {
-  /** For each sum or histogram of lengths, the entry of each cell and bin, as in the output. */
+  /** For each sum or histogram of norms, the entry of each cell and bin, as in the output. */
   readonly vectors: readonly (readonly number[])[];
   /** 1 for a person whom the statement's `clipped` counts. */
   readonly clipped?: number;

@@ -13,7 +13,7 @@ export const MAX_CARRIED_COUNT = 10 ** 9;
 export const MAX_CARRIED_INTEGER = 10 ** 12;
 export const MAX_ROW_FIELDS = 512;
 
-/** How many groups the carry had before it was cut, but at most its limit plus one. */
+/** How many groups the partial aggregate had in all, but at most its limit plus one. */
 interface GroupsField {
   readonly kind: 'groups';
   readonly carry: number;
@@ -70,7 +70,10 @@ const functionOf = (relation: Relation, column: string): ValueField['fn'] => {
   return fn === 'countDistinct' ? 'count' : fn;
 };
 
-/** The fields of a side's row: for each carry its number of groups, and then slot after slot. */
+/**
+ * The fields of a side's row: for each partial aggregate its number of groups, and then slot after
+ * slot.
+ */
 export const rowLayout = (plan: ResolvedJoin, side: number): readonly RowField[] => {
   const texts = textsOf(plan);
   const ranges: Readonly<Record<ValueType, readonly [number, number]>> = {

@@ -15,7 +15,7 @@ export interface Ordering {
   readonly nullsFirst: boolean;
 }
 
-/** The joiner's `pair`, before a join is cut. */
+/** The joiner's `pair`, before a join is split. */
 interface Pairing {
   readonly op: 'pairing';
   readonly kind: 'inner' | 'left' | 'first';

@@ -1,6 +1,19 @@
 /**
- * Puts groupings together as one plan, in which equal relations are shared and unused columns are
- * gone.
+ * Phase 5, assemble: puts groupings together as one plan, in which equal relations are shared and
+ * unused columns are gone. For example, take the tree of lower/expression.ts, the cells and sums of
+ * split/query.ts, and a bound of 5000 for the sum. They give:
+ *
+ *   #0 scan basket, category, spend
+ *   #1 of #0: filter category in (COFFEE, BEER)
+ *   #2 of #1: aggregate by (person) _aggregate1_0 = countDistinct(basket),
+ *                                   _aggregate1_1 = sum(spend)
+ *   sums of #2
+ *     cells least(_aggregate1_0, 3): 0, 1, 2, 3
+ *     people(), bound 1, weight 200000
+ *     sum(_aggregate1_1), bound 5000, weight 1000000
+ *     people() where not(isNull(_aggregate1_1)), bound 1, weight 1000000
+ *
+ * The scan has lost six columns. The weights split the Task's budget among the sums.
  */
 import { hash } from 'node:crypto';
 import {

@@ -10,7 +10,7 @@ const MAX_KNOWN_BOUND = 1.5;
 export const hasKnownBound = ({ maxNorm }: PrivateSum): boolean => maxNorm <= MAX_KNOWN_BOUND;
 
 /**
- * For each sum, the number of the sums that it is scaled with. A sum with a known length is never
+ * For each sum, the number of the sums that it is scaled with. A sum with a known bound is never
  * scaled.
  */
 const sharedFactors = ({ sums }: Grouping, { related }: Block): (number | undefined)[] => {

@@ -1,4 +1,25 @@
-/** The items of FROM: tables, subqueries, and the queries that WITH names. */
+/**
+ * Phase 2, bind: finds what each item of FROM stands for. It may be a table of the catalogue, a
+ * subquery, or a query that WITH names. For example,
+ *
+ *   FROM purchase
+ *
+ * gives a scan of retail.purchase and these names, each with its type and its expression:
+ *
+ *   subject   subject  true
+ *   day       date     day
+ *   category  text     category
+ *   is_drink  boolean  is_drink
+ *   age       text     age
+ *   spend     bigint   spend
+ *   quantity  bigint   quantity
+ *   size      text     size
+ *   basket    key      basket
+ *   store     text     store
+ *
+ * A plan can't name a person, so the expression of `subject` only says that it is not NULL.
+ * scope.ts looks a statement's columns up among such names.
+ */
 import type { Alias, Node, RangeVar, SelectStmt } from 'libpg-query';
 import { vaultChoiceText } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';

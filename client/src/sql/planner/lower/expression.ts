@@ -1,4 +1,21 @@
-/** Translates an expression over one person's rows into an expression of the plan. */
+/**
+ * Phase 3, lower: translates SQL over one person's rows into the plan's operators. This file takes
+ * expressions, and the files beside it take joins, subqueries and aggregates. For example,
+ *
+ *   SELECT subject, count(DISTINCT basket) AS baskets, sum(spend) AS spent
+ *   FROM purchase WHERE category LIKE '%EE%' GROUP BY subject
+ *
+ * gives a tree of relations, and a name for each column of the select list:
+ *
+ *   aggregate by (person) _aggregate1_0 = countDistinct(basket), _aggregate1_1 = sum(spend)
+ *     filter category in (COFFEE, BEER)
+ *       scan day, category, is_drink, age, spend, quantity, size, basket, store
+ *   subject   subject  true
+ *   baskets   bigint   _aggregate1_0
+ *   spent     numeric  _aggregate1_1
+ *
+ * A plan has no LIKE. PostgreSQL has tried it on each of the catalogue's categories (evaluate.ts).
+ */
 import type { A_Const, BooleanTest, CaseExpr, Node, NullTest } from 'libpg-query';
 import { MAX_EXPRESSION_NODES, type Expression } from '@scs/protocol/sql';
 import { as, findAll, functionName, locationOf } from '../../syntax-tree.ts';

@@ -1,4 +1,28 @@
-/** Splits a text into SELECT statements, and refuses what no part of a statement may hold. */
+/**
+ * Phase 1, parse: turns a text into SELECT statements, and refuses what no part of a statement may
+ * hold. For example, this text
+ *
+ *   -- Spend by visits
+ *   SELECT least(baskets, 3) AS visits, avg(spent)
+ *   FROM (
+ *     SELECT subject, count(DISTINCT basket) AS baskets, sum(spend) AS spent
+ *     FROM purchase(vaults => 'region=north')
+ *     WHERE category LIKE '%EE%'
+ *     GROUP BY subject
+ *   ) people
+ *   GROUP BY 1 ORDER BY 2 DESC
+ *
+ * gives one statement. Its tree is written here as SQL again:
+ *
+ *   title: Spend by visits
+ *   choices: [{"labels":["region=north"]}]
+ *   select: SELECT LEAST(baskets, 3) AS visits, avg(spent) FROM (
+ *             SELECT subject, count(DISTINCT basket) AS baskets, sum(spend) AS spent
+ *             FROM purchase WHERE category LIKE '%EE%' GROUP BY subject
+ *           ) AS people GROUP BY 1 ORDER BY 2 DESC
+ *
+ * The choice of Vaults has left the tree, so all later phases read plain PostgreSQL.
+ */
 import type { FuncCall, ScanToken, SelectStmt } from 'libpg-query';
 import { nearestName } from '@scs/protocol/core';
 import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';

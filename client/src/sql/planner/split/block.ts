@@ -1,5 +1,5 @@
 /**
- * Cuts a SELECT that aggregates across people. Its groups become public cells, its aggregates
+ * Splits a SELECT that aggregates across people. Its groups become public cells, its aggregates
  * become sums, and the SELECT goes on over a table of the noised cells. That table has these
  * columns:
  *

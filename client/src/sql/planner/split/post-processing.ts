@@ -1,6 +1,6 @@
 /**
- * The public rest. PostgreSQL runs it as written, so this only puts the subqueries' cells in place,
- * and traces which columns hold noise.
+ * The post-processing. PostgreSQL runs it as written, so this only puts the subqueries' cells in
+ * place, and traces which columns hold noise.
  */
 import type { ColumnRef, Node, SelectStmt } from 'libpg-query';
 import {

@@ -1,6 +1,21 @@
 /**
- * Decides for each SELECT whether it stays within one person, aggregates across people, or is
- * public.
+ * Phase 4, split: decides for each SELECT whether it stays within one person, aggregates across
+ * people, or is post-processing. One that aggregates across people is split into sums over public
+ * cells, and a SELECT over those cells (block.ts). For example, over one row for each person,
+ *
+ *   SELECT least(baskets, 3) AS visits, avg(spent) FROM people GROUP BY 1 ORDER BY 2 DESC
+ *
+ * gives this, where _aggregate1_0 is `baskets` and _aggregate1_1 is `spent`:
+ *
+ *   cells least(_aggregate1_0, 3): 0, 1, 2, 3
+ *   sum 0: people(), norm at most 1
+ *   sum 1: sum(_aggregate1_1), norm at most Infinity
+ *   sum 2: people() where not(isNull(_aggregate1_1)), norm at most 1
+ *   post-processing: SELECT cells.key0 AS visits, cells.value0 AS avg
+ *     FROM json_to_recordset($1) cells (key0 bigint, grouped0 int, value0 numeric, shown0 numeric)
+ *     ORDER BY cells.shown0 DESC
+ *
+ * Sum 0 counts people for suppression. The mean, `value0`, is sum 1 over sum 2.
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { MAX_STATEMENTS } from '@scs/protocol/sql';

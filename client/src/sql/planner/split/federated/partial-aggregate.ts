@@ -69,7 +69,10 @@ export const carriedTree = (
   columns: { readonly vault?: string; readonly clipped?: string },
 ) => ({ operator: { op: 'carried', ...columns }, inputs: [], partial }) as const;
 
-/** One row for each person who has a group in the carry. Its column says if any was left out. */
+/**
+ * One row for each person who has a group in the partial aggregate. Its column says if any was left
+ * out.
+ */
 export const clippingOf = (splitter: Splitter, partial: PartialAggregate) => {
   const name = splitter.name();
   const aggregates: Aggregate[] = [{ name, fn: 'max', value: column(CLIPPED) }];

@@ -1,5 +1,5 @@
 /**
- * The planner reads a join as if all rows lay in one place. The cut then asks each relation, from
+ * The planner reads a join as if all rows lay in one place. The split then asks each relation, from
  * the top down, for as little as will do: rows that agree in some keys may be merged, as long as
  * their partial aggregates are kept. This is the eager aggregation of Yan and Larson (1995).
  */
@@ -35,7 +35,7 @@ export interface Term {
   readonly within: readonly Expression[];
 }
 
-/** All are expressions over the relation that is asked. */
+/** The request that is pushed down to a relation. All its expressions are over that relation. */
 export interface Pushdown {
   /** Only rows for which all are true count. */
   readonly conditions: readonly Expression[];
@@ -46,11 +46,11 @@ export interface Pushdown {
 /** A relation of the joiner. Each of its rows stands for one or more rows that were asked for. */
 export interface Parts {
   readonly tree: RelationTree;
-  /** The demand's keys, as expressions over `tree`. */
+  /** The pushdown's keys, as expressions over `tree`. */
   readonly keys: readonly Expression[];
   /** Each term's aggregate over the rows that a row stands for. */
   readonly terms: readonly Expression[];
-  /** A person has a row only if each of these carries has a group. */
+  /** A person has a row only if each of these partial aggregates has a group. */
   readonly required: readonly PartialAggregate[];
 }
 
@@ -58,7 +58,7 @@ export interface Splitter {
   readonly split: (relation: PersonRelation, pushdown: Pushdown) => Parts;
   /** Gives a name that no other column has. */
   readonly name: () => string;
-  /** Collects the carries that may leave groups out. */
+  /** Collects the partial aggregates that may leave groups out. */
   readonly clipping: PartialAggregate[];
 }
 
@@ -149,7 +149,9 @@ export const withoutOnes = (expression: Expression): Expression => {
   return isOne(a) ? b : isOne(b) ? a : withOrigin(call('multiply', a, b), origins.get(expression));
 };
 
-/** The terms that are asked of one input. A placeholder stands for each until the input is cut. */
+/**
+ * The terms that are asked of one input. A placeholder stands for each until the input is split.
+ */
 export class AskedTerms {
   readonly terms: Term[] = [];
   readonly placeholders: Expression[] = [];

@@ -1,4 +1,4 @@
-/** Cuts a grouping of a join into what the slices compute and what the joiner does (ADR 0077). */
+/** Splits a grouping of a join into what the slices compute and what the joiner does (ADR 0077). */
 import {
   binCount,
   cellCount,

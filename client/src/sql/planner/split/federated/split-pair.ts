@@ -1,4 +1,4 @@
-/** Cuts a join of two relations. Each side aggregates what it can before their rows meet. */
+/** Splits a join of two relations. Each side aggregates what it can before their rows meet. */
 import type { Expression } from '@scs/protocol/sql';
 import { isPerPerson, type Ordering, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
 import { valuesOf } from '../../algebra/facts.ts';
