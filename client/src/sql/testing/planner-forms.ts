@@ -2,6 +2,7 @@
 import {
   isJoin,
   type Aggregate,
+  type Constant,
   type Contribution,
   type Expression,
   type JoinerRelation,
@@ -14,7 +15,7 @@ import type { Binding } from '../planner/bind/scope.ts';
 import type { Grouping } from '../planner/model.ts';
 
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
-const constantText = (value: unknown): string => (value === null ? 'NULL' : String(value));
+const constantText = (value: Constant): string => (value === null ? 'NULL' : String(value));
 
 const expressionText = (expression: Expression): string => {
   if (expression.op === 'column') return expression.name;

@@ -4,7 +4,7 @@
  */
 import type { Node } from 'libpg-query';
 import { formatDay, MAX_LIST_LENGTH, periods, type Constant, type Expression } from '@scs/protocol/sql';
-import { PostgresError, type Postgres, type Rows } from '../../postgres.ts';
+import type { Postgres, Rows } from '../../postgres.ts';
 import { as, columnNode, findAll, functionName, lastName, rewrite } from '../../syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';

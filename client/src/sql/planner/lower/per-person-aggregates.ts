@@ -16,7 +16,6 @@ import {
   identifies,
   integer,
   isNumber,
-  isTrue,
   keyOf,
   misusedIdentity,
   TRUE,

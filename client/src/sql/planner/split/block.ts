@@ -11,7 +11,7 @@
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
 import { cellCount, MAX_DIMENSIONS, MAX_LIST_LENGTH, MAX_SQL_OUTPUT_VALUES, type Dimension } from '@scs/protocol/sql';
 import { splitFederatedJoin } from './federated/split-join.ts';
-import { as, columnNode, lastName, locationOf, rewrite } from '../../syntax-tree.ts';
+import { as, columnNode, locationOf, rewrite } from '../../syntax-tree.ts';
 import { missingRange } from '../lower/evaluate.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Measures } from './statistics-to-sums.ts';
