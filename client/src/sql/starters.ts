@@ -46,6 +46,7 @@ const MISSING: Readonly<Partial<Record<keyof Names, string>>> = {
 };
 
 const HELD_OUT = /^(held|hold).?out$|^control$/i;
+const AMOUNT = /spend|amount|price|revenue|total/;
 const WINDOW_DAYS = 14;
 
 type Need = (name: Exclude<keyof Names, 'retailers'>) => string;
@@ -131,50 +132,61 @@ const armIn = (table: Table): TableColumn | undefined =>
 const lastListed = ({ values, attribute: { derivation } }: TableColumn): string =>
   values!.findLast((value) => !('otherwise' in derivation) || value !== derivation.otherwise) ?? values![0]!;
 
-/** Purchases have amounts, and contacts have an arm or a campaign. */
-const rolesOf = (catalogue: Catalogue, tables: readonly OfferedTable[], domain: string | undefined) => {
-  const rank = ({ table, vaults }: OfferedTable): number =>
-    1000 * ofType(table, 'integer').length + (vaults?.length ?? 0);
-  const matched = tables.filter(({ table }) => table.identifiers).toSorted((a, b) => rank(b) - rank(a));
-  const purchases = matched.find(({ table }) => table.name === (domain ?? table.name));
-  if (!purchases)
-    throw new ScsError(
-      'UnknownAttribute',
-      `${domain ?? 'No table'} has ${domain ? 'no' : 'an'} identifier, by which people could be matched. Governance can add one, such as person.email, to the catalogue.`,
+interface Roles {
+  readonly purchases: OfferedTable;
+  readonly identifier: NonNullable<Table['identifiers']>[number];
+  readonly contacts: OfferedTable | undefined;
+}
+
+/** Orders choices by these numbers: the first decides, and the next breaks a tie. */
+const meritsOf = ({ purchases, contacts }: Roles): number[] => [
+  Number(purchases.vaults?.length !== 0),
+  Number(contacts !== undefined && contacts.vaults?.length !== 0),
+  Number(ofType(purchases.table, 'integer').some(({ name }) => AMOUNT.test(name))),
+  Number(contacts !== undefined && armIn(contacts.table) !== undefined),
+  ofType(purchases.table, 'integer').length,
+  purchases.vaults?.length ?? 0,
+];
+
+const byMerit = (a: Roles, b: Roles): number => {
+  const others = meritsOf(a);
+  const differences = meritsOf(b).map((merit, i) => merit - others[i]!);
+  return differences.find((difference) => difference !== 0) ?? 0;
+};
+
+/**
+ * Every way to give the tables their roles, the likeliest first. Purchases have amounts, contacts
+ * have an arm, and both should have a Vault.
+ */
+const possibleRoles = (catalogue: Catalogue, tables: readonly OfferedTable[], domain: string | undefined): Roles[] => {
+  const partnersOf = ({ table: own }: OfferedTable, column: string): OfferedTable[] =>
+    tables.filter(
+      ({ table }) =>
+        table !== own &&
+        table.identifiers?.some((identifier) => identifier.column === column) &&
+        !unapprovedJoin(catalogue, column, [table.name, own.name]),
     );
-  const pairs = purchases.table.identifiers!.flatMap((identifier) =>
-    matched
-      .filter(
-        ({ table }) =>
-          table !== purchases.table && table.identifiers!.some(({ column }) => column === identifier.column),
-      )
-      .filter(({ table }) => !unapprovedJoin(catalogue, identifier.column, [table.name, purchases.table.name]))
-      .map(({ table }) => ({ identifier, contacts: table })),
-  );
-  const pair = pairs.find(({ contacts }) => armIn(contacts)) ?? pairs.at(-1);
-  return { purchases, identifier: pair?.identifier ?? purchases.table.identifiers![0]!, contacts: pair?.contacts };
+  return tables
+    .filter(({ table }) => table.name === (domain ?? table.name))
+    .flatMap((purchases) =>
+      (purchases.table.identifiers ?? []).flatMap((identifier) =>
+        [...partnersOf(purchases, identifier.column), undefined].map((contacts) => ({
+          purchases,
+          identifier,
+          contacts,
+        })),
+      ),
+    )
+    .toSorted(byMerit);
 };
 
 const plainName = (name: string): string => (/^[a-z_][a-z0-9_.]*$/.test(name) ? name : `"${name}"`);
 
-/**
- * `domain` is the table of purchases, and `quoted` writes a name in SQL. Throws ScsError if the
- * catalogue lacks what the question needs.
- */
-export const joinStarter = (
-  kind: JoinStarter,
-  catalogue: Catalogue,
-  tables: readonly OfferedTable[],
-  {
-    domain,
-    quoted = plainName,
-  }: { readonly domain?: string | undefined; readonly quoted?: (name: string) => string } = {},
-): string => {
-  const {
-    purchases: { table, vaults = [] },
-    identifier,
-    contacts,
-  } = rolesOf(catalogue, tables, domain);
+/** Throws ScsError if the tables lack what the question needs. */
+const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => string): string => {
+  const { table, vaults = [] } = roles.purchases;
+  const { identifier } = roles;
+  const contacts = roles.contacts?.table;
   const nameOf = (named: { readonly name: string } | undefined): string | undefined => named && quoted(named.name);
   const arm = contacts && armIn(contacts);
   const campaign =
@@ -190,7 +202,7 @@ export const joinStarter = (
     purchases: quoted(table.name),
     contacts: nameOf(contacts),
     day: nameOf(ofType(table, 'date')[0]),
-    amount: nameOf(preferred(ofType(table, 'integer'), /spend|amount|price|revenue|total/)),
+    amount: nameOf(preferred(ofType(table, 'integer'), AMOUNT)),
     visit: nameOf(ofType(table, 'key')[0]),
     profile: nameOf(
       preferred(
@@ -208,7 +220,43 @@ export const joinStarter = (
   const need: Need = (name) => {
     if (names[name] !== undefined) return names[name];
     const lacking = MISSING[names.contacts === undefined ? 'contacts' : name];
-    throw new ScsError('UnknownAttribute', `A question of ${kind} needs ${lacking}. See kubectl symphony tables.`);
+    const tried = `${table.name} as purchases${contacts ? ` and ${contacts.name} as contacts` : ''}`;
+    throw new ScsError(
+      'UnknownAttribute',
+      `A question of ${kind} needs ${lacking}. The nearest fit is ${tried}. See kubectl symphony tables, and name the table of purchases with --domain.`,
+    );
   };
   return { overlap, reach, attribution, lift }[kind](need, names).join('\n\n');
+};
+
+/**
+ * Writes the question for the likeliest tables that have all it needs. `domain` is the table of
+ * purchases, and `quoted` writes a name in SQL. Throws ScsError if no tables fit.
+ */
+export const joinStarter = (
+  kind: JoinStarter,
+  catalogue: Catalogue,
+  tables: readonly OfferedTable[],
+  {
+    domain,
+    quoted = plainName,
+  }: { readonly domain?: string | undefined; readonly quoted?: (name: string) => string } = {},
+): string => {
+  let refusal: ScsError | undefined;
+  for (const roles of possibleRoles(catalogue, tables, domain)) {
+    try {
+      return starterWith(kind, roles, quoted);
+    } catch (error) {
+      if (!(error instanceof ScsError)) throw error;
+      refusal ??= error;
+    }
+  }
+  const lack = domain === undefined ? 'No table has an' : `${domain} has no`;
+  throw (
+    refusal ??
+    new ScsError(
+      'UnknownAttribute',
+      `${lack} identifier, by which people could be matched. Governance can add one, such as person.email, to the catalogue.`,
+    )
+  );
 };
