@@ -177,6 +177,15 @@ describe('J2: the Vaults of a join', () => {
     const requests = plannedRequests(await prepare(plan(OVERLAP), budgetRequest, setting, { stored: async () => [] }));
     expect(obstacleTo(requests, quoteContext)?.message).toMatch(/All Vaults of a join must answer: birch\/main/);
   });
+
+  test('outside of a join, the advice for Vaults that are all away is to wait', async () => {
+    const text = 'SELECT count(DISTINCT subject) FROM purchase';
+    const quoteContext = await quoteContextOf(text, [slot('birch/main', everybody, 'Away')]);
+    const requests = plannedRequests(await prepare(plan(text), budgetRequest, setting, { stored: async () => [] }));
+    expect(obstacleTo(requests, quoteContext)?.message).toMatch(
+      /birch\/main \(is away\)\. .* Ask again in a few minutes/,
+    );
+  });
 });
 
 const JOINED = 'FROM purchase p JOIN contact c USING (email)';

@@ -159,6 +159,15 @@ const joinerObstacle = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quo
   }
 };
 
+/** `hindered` are the Vaults that take the question, and can't answer now. */
+const quorumAdvice = (answering: number, hindered: readonly { readonly reason: string }[]): string => {
+  if (answering > 0) return `Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`;
+  if (hindered.length === 0) return 'Check --usage, and see kubectl symphony tables.';
+  return hindered.some(({ reason }) => reason === 'is away')
+    ? 'A Vault is away after it has missed a task, until it reports back. Ask again in a few minutes, or tell its owner.'
+    : 'Wait until their budget comes back.';
+};
+
 /**
  * Why these Tasks would fail. It is asked before the first, so that no bound is paid for in vain.
  */
@@ -176,10 +185,7 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
   if (availability && vaults.length - away.length < quorum) {
     const missing = [...availability.unable, ...away];
     const answering = vaults.length - away.length;
-    const instead =
-      answering > 0
-        ? `Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`
-        : 'Check --usage, and see kubectl symphony tables.';
+    const instead = quorumAdvice(answering, away);
     return new ScsError(
       'QuorumUnreachable',
       `${answering} Vaults can answer, and ${quorum} must${missing.length > 0 ? `: ${missingText(missing)}` : ''}. ${instead}`,

@@ -117,6 +117,7 @@ test.each([
   ['SqlUnknownName', "SELECT count(*) FROM purchase WHERE category LIKE »'%tea%'", 'ILIKE'],
   ['SqlUnknownName', 'SELECT sum(»ifnull(spend, 0)) FROM purchase', 'coalesce'],
   ['SqlUnknownName', "SELECT count(*) FROM purchase GROUP BY »strftime('%m', purchase_day)", 'to_char'],
+  ['SqlUnknownName', 'SELECT »vault, sum(spend) FROM purchase GROUP BY 1', "retail.purchase(vaults => 'alder/main')"],
   ['SqlUnknownName', 'SELECT »median(spend) FROM purchase', 'percentile_cont(0.5)'],
   ['SqlInvalid', "SELECT 'é', count(*) FROM purchase WHERE »GROUP BY 1", 'syntax error'],
   ['SqlInvalid', 'SELECT TOP »10 category FROM purchase', 'LIMIT'],
@@ -298,4 +299,13 @@ describe('a table chooses its Vaults', () => {
     const { tree, choices } = takeChoices(postgres.parse(from('largest 2'))[0]!.stmt!);
     expect([tree, withChoices(tree, choices)].map((one) => postgres.deparse(one))).toEqual([ALL, from('largest 2')]);
   });
+});
+
+test('the refusal of a join of baskets names the form that is taken', () => {
+  const joined = `SELECT b.category, count(DISTINCT a.basket) FROM purchase a JOIN purchase b USING (subject, basket)
+    WHERE a.category = 'COFFEE' GROUP BY 1`;
+  const advised = /WHERE basket IN .*\)/.exec(refusalOf(joined).reason)![0].replace('...', "category = 'COFFEE'");
+  expect(plan(`SELECT category, count(DISTINCT basket) FROM purchase ${advised} GROUP BY 1`).statements).toHaveLength(
+    1,
+  );
 });

@@ -109,6 +109,13 @@ const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) =
   }
 };
 
+/** Only a join has the column `vault`. Elsewhere the Vaults' parts are masked and added up. */
+const withAdviceOnVaults = (error: unknown, table: Table | undefined): unknown => {
+  if (!(error instanceof Refusal) || !table || !error.message.startsWith('There is no column vault.')) return error;
+  const message = `Only a join has the column vault, because other answers are one sum over all Vaults. Ask each Vault in a question of its own, as in FROM ${table.name}(vaults => 'alder/main'). kubectl symphony describe ${table.name} lists them.`;
+  return new Refusal(error.code, message, error.location);
+};
+
 /**
  * A statement is a join only if it can't be planned without an identifier, whose name could also be
  * an alias. `table` is the one that earlier statements read.
@@ -124,7 +131,7 @@ const planStatement = (
     return { ...report, statement };
   } catch (error) {
     const identifier = error instanceof Refusal ? identifierIn(parsed.select, base.tables) : undefined;
-    if (!identifier) throw error;
+    if (!identifier) throw withAdviceOnVaults(error, report.table);
     return planJoin(parsed, base, identifier);
   }
 };

@@ -82,6 +82,18 @@ export const sentencesOf = ({ message }: PlanError, tables: readonly Table[]): s
   return `${[beginsWithName ? problem! : capitalized(problem!), ...advice.map(capitalized)].join('. ')}.`;
 };
 
+/** The masters' messages are part of their log and can't change, so advice is added here. */
+const hintFor = ({ message }: PlanError, plan: ReportPlan, tables: readonly Table[]): string => {
+  if (isJoin(plan))
+    return message.includes('single days apart')
+      ? " Such a day can be compared with another table's only if that has a granularity too."
+      : '';
+  const key = tables.find(({ name }) => name === plan.domain)?.columns.find(({ type }) => type === 'key')?.name;
+  return key !== undefined && message.includes('can be grouped by or counted as distinct')
+    ? ` To ask what else is in a ${key}, join nothing and write WHERE ${key} IN (SELECT ${key} FROM ${plan.domain} WHERE ...).`
+    : '';
+};
+
 /** Throws Refusal. */
 export const checkAggregates = (
   aggregates: readonly PrivateAggregate[],
@@ -128,10 +140,7 @@ export const checkAggregates = (
       );
   } catch (error) {
     if (!(error instanceof PlanError)) throw error;
-    const hint =
-      isJoin(plan) && error.message.includes('single days apart')
-        ? " Such a day can be compared with another table's only if that has a granularity too."
-        : '';
+    const hint = hintFor(error, plan, tables);
     throw new Refusal(REFUSAL_CODES[error.code], sentencesOf(error, tables) + hint, originAt(plan, error.path));
   }
 };
