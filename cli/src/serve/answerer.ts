@@ -20,7 +20,7 @@ import {
 import type { Row } from '@scs/client/postgres';
 import type { Invocation } from '../shell/command.ts';
 import { askOptions } from '../sql/options.ts';
-import { errorNotes, inSettings, priceNote, rowsOf, stateErrorOf } from './answers.ts';
+import { errorNotes, inSettings, priceNote, rowsOf, stateErrorOf, type Display } from './answers.ts';
 import type { EnginePool } from './engine-pool.ts';
 import { JSON_TYPE, type Period, type Question, type Settings, type Shape } from './engine/calls.ts';
 import { Recent } from './recent.ts';
@@ -43,7 +43,7 @@ export interface Asking {
 }
 
 const REMEMBERED_RESULTS = 32;
-const REMEMBERED_WARNINGS = 1000;
+const REMEMBERED_ANSWERS = 1000;
 
 const shortText = ({ report }: Question): string => report.source.text.replaceAll(/\s+/g, ' ').slice(0, 200);
 
@@ -55,7 +55,7 @@ export class Answerer {
   readonly #terminal: Pick<Invocation, 'err' | 'now'>;
   /** The intervals of a computed column take 199 runs of its statement. */
   readonly #results = new Recent<StatementResult>(REMEMBERED_RESULTS);
-  readonly #warned = new Recent<true>(REMEMBERED_WARNINGS);
+  readonly #logged = new Recent<true>(REMEMBERED_ANSWERS);
   readonly #periods: Record<string, Period> = {};
 
   /** The session must have these caps. */
@@ -139,8 +139,10 @@ export class Answerer {
   }
 
   async ask(asking: Asking): Promise<Row[]> {
-    const { question, signal, notify } = asking;
+    const { question, settings, signal, notify } = asking;
+    const display = { ends: question.ends, hidesNoise: settings['scs.hide_noise'] === 'on' };
     let isPaid = false;
+    let beforePayment: Notice[] = [];
     const answer = await this.#withSession(asking, (options) =>
       this.#session.ask(question.report, {
         ...options,
@@ -149,41 +151,42 @@ export class Answerer {
           for (const one of question.notices) notify(one);
           if (quote.isStored) return;
           isPaid = true;
-          for (const one of [notice(priceNote(quote)), ...quote.warnings.map(warning)]) notify(one);
+          beforePayment = quote.warnings.map(warning);
+          for (const one of [notice(priceNote(quote)), ...beforePayment]) notify(one);
           this.#terminal.err(`${priceNote(quote)} ${shortText(question)}`);
         },
       }),
     );
-    const notices = this.#noticesOf(answer, question);
+    const notices = this.#noticesOf(answer, display);
     for (const one of notices) notify(one);
-    this.#logWarnings(question, [...question.notices, ...notices], isPaid);
+    this.#logNotices(question, answer, [...question.notices, ...beforePayment, ...notices], isPaid);
     if (isPaid) this.#logSpending();
-    return rowsOf(answer.statements[0]!.result, question.ends);
+    return rowsOf(answer.statements[0]!.result, display);
   }
 
-  #noticesOf(answer: ReportAnswer, { ends }: Question): Notice[] {
+  #noticesOf(answer: ReportAnswer, display: Display): Notice[] {
     const answered = answer.statements[0]!;
     const notes = [
       ...statementNotes(answered),
-      ...errorNotes(answered.result, ends),
+      ...errorNotes(answered.result, display),
       ...taskNotes(answer, this.#terminal.now()),
     ];
     return [...warningsOf(answer).map(inSettings).map(warning), ...notes.map(inSettings).map(notice)];
   }
 
   /**
-   * Dashboards show no notices, so the terminal repeats the warnings. A stored answer's come once,
-   * because a client that timed out first sees its answer as a stored one.
+   * pandas and dashboards show no notices, so the terminal repeats them all. Those of a stored
+   * answer come once, because a client that timed out first sees its answer as a stored one.
    */
-  #logWarnings(question: Question, notices: readonly Notice[], isPaid: boolean): void {
-    const warnings = notices.filter(({ severity }) => severity === 'WARNING').map(({ message }) => message);
-    if (warnings.length === 0) return;
-    const key = JSON.stringify([shortText(question), warnings]);
-    const isNew = !this.#warned.get(key);
-    this.#warned.obtain(key, () => true);
+  #logNotices(question: Question, answer: ReportAnswer, notices: readonly Notice[], isPaid: boolean): void {
+    const tasks = answer.statements[0]!.answers.map(({ release }) => release.task);
+    const key = JSON.stringify([question.report.source.text, question.notices, tasks]);
+    const isNew = !this.#logged.get(key);
+    this.#logged.obtain(key, () => true);
     if (!isPaid && !isNew) return;
     if (!isPaid) this.#terminal.err(`Stored answer: ${shortText(question)}`);
-    for (const message of warnings) this.#terminal.err(`Warning: ${message}`);
+    const lines = notices.map(({ severity, message }) => `${severity === 'WARNING' ? 'Warning' : 'Note'}: ${message}`);
+    for (const line of new Set(lines)) this.#terminal.err(line);
   }
 
   #logSpending(): void {

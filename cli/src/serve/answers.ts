@@ -43,8 +43,15 @@ export const stateErrorOf = ({ code, message }: ScsError): SqlStateError =>
 export const priceNote = ({ cost, quoteContext }: Quote): string =>
   `Asking ${quoteContext.vaults.length} Vaults for at most ${formatSym(cost.price)} SYM and ${percentOfEpoch(cost.rho, quoteContext)} of what an epoch allows.`;
 
+/** How a connection wants a question's numbers. */
+export interface Display {
+  readonly ends: Question['ends'];
+  /** Whether a number that is mostly noise becomes NULL. The ends of its interval stay. */
+  readonly hidesNoise: boolean;
+}
+
 /** One sentence for each noised column that shows its value. */
-export const errorNotes = ({ columns, rows }: StatementResult, ends: Question['ends']): string[] =>
+export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): string[] =>
   columns.flatMap(({ name, unit }, i) => {
     const intervals = ends[i] ? [] : rows.flatMap((row) => row[i]!.interval ?? []);
     if (intervals.length === 0) return [];
@@ -53,7 +60,8 @@ export const errorNotes = ({ columns, rows }: StatementResult, ends: Question['e
       ? `is noised by up to ±${formatRoughly(widest)}${unit === undefined ? '' : ` ${unit}`}, in 95 of 100 cases`
       : 'is noised, and has no bounded interval in some rows';
     const drowned = intervals.filter(isMostlyNoise).length;
-    const noise = drowned > 0 ? ` In ${drowned} of ${rows.length} rows it may be all noise.` : '';
+    const hiding = hidesNoise ? ', and is NULL there' : ', which scs.hide_noise = on would make NULL';
+    const noise = drowned > 0 ? ` In ${drowned} of ${rows.length} rows it may be all noise${hiding}.` : '';
     return [`${name} ${error}.${noise} low() and high() select the ends of the interval.`];
   });
 
@@ -65,9 +73,11 @@ const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: Interval
   return Number.isFinite(number) ? number.toFixed(figures.decimals) : null;
 };
 
-export const rowsOf = ({ columns, rows }: StatementResult, ends: Question['ends']): Row[] =>
+export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): Row[] =>
   rows.map((row) =>
-    row.map((value, i) =>
-      isNumberColumn(columns[i]!) ? cellOf(value, WHOLE_TYPES.has(columns[i]!.type), ends[i]) : value.text,
-    ),
+    row.map((value, i) => {
+      if (!isNumberColumn(columns[i]!)) return value.text;
+      if (hidesNoise && !ends[i] && value.interval && isMostlyNoise(value.interval)) return null;
+      return cellOf(value, WHOLE_TYPES.has(columns[i]!.type), ends[i]);
+    }),
   );

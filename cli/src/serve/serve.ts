@@ -52,6 +52,7 @@ export const runServer = async (invocation: Invocation, port: number, caps: Caps
   await answerer.refresh();
   const settings = { ...DEFAULT_SETTINGS };
   for (const name of QUESTION_OPTIONS) settings[`scs.${name}`] = invocation.text(name) ?? '';
+  if (invocation.flag('hide-noise')) settings['scs.hide_noise'] = 'on';
   await engines.call(signal, 'split', '').catch((error: unknown) => {
     throw signal.aborted ? new ScsError('Interrupted', 'Interrupted.') : error;
   });

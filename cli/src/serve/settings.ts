@@ -4,13 +4,14 @@ import { sqlError } from './wire/errors.ts';
 
 /** Each stands for the option of the same name of `kubectl symphony sql`. */
 export const QUESTION_OPTIONS = ['budget', 'within', 'bound', 'vaults', 'quorum', 'minimum', 'usage'] as const;
-const SWITCHES = ['scs.fresh', 'scs.adapt'];
+const SWITCHES = ['scs.fresh', 'scs.adapt', 'scs.hide_noise'];
 const OWN_NAMES = [...QUESTION_OPTIONS.map((name) => `scs.${name}`), ...SWITCHES];
 
 export const DEFAULT_SETTINGS: Settings = {
   ...Object.fromEntries(QUESTION_OPTIONS.map((name) => [`scs.${name}`, ''])),
   'scs.fresh': 'off',
   'scs.adapt': 'on',
+  'scs.hide_noise': 'off',
   client_encoding: 'UTF8',
 };
 

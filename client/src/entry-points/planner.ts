@@ -4,6 +4,7 @@ export { overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.t
 export { assemble } from '../sql/planner/assemble/assemble.ts';
 export { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';
 export type { PlannedStatement, PrivateAggregate, Report } from '../sql/planner/model.ts';
+export { equivalentOf } from '../sql/planner/parse/other-dialects.ts';
 export { todayOf } from '../sql/planner/parse/today.ts';
 export { takeChoices, withChoices, type TableChoices } from '../sql/planner/parse/vault-choice.ts';
 export { planReport } from '../sql/planner/plan-report.ts';

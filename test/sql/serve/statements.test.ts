@@ -198,6 +198,35 @@ describe('questions', () => {
     });
   });
 
+  test('scs.hide_noise makes NULL of numbers that are mostly noise, and the terminal repeats the note', async () => {
+    const rare = `count(DISTINCT subject) FILTER (WHERE spend = 19999 AND quantity = 999)`;
+    const sql = `SELECT count(DISTINCT subject) AS people, ${rare} AS nobody, high(${rare}) FROM purchase`;
+    const [shown] = await client.rows(sql);
+    expect(shown).not.toContain(null);
+    expect(served.logged.join('\n')).toMatch(/Note: nobody is noised .* In 1 of 1 rows it may be all noise/);
+    await client.query('SET scs.hide_noise = on');
+    expect(await client.rows(sql)).toEqual([[shown![0], null, shown![2]]]);
+    expect(said()).toContain('it may be all noise, and is NULL there');
+  });
+
+  test("Power BI's distinct count is the plain one", async () => {
+    const plain = await client.rows('SELECT brand, count(DISTINCT subject) FROM purchase GROUP BY 1 ORDER BY 1');
+    const paid = newTasks();
+    const rows = await client.rows(`select "rows"."brand" as "brand",
+      count(distinct("rows"."subject")) + max(case when "rows"."subject" is null then 1 else 0 end) as "a0"
+      from (select "_"."brand", "_"."subject" from "retail"."purchase" "_") "rows" group by "brand" order by 1 limit 1000001`);
+    expect([rows, newTasks()]).toEqual([plain, paid]);
+    const other = 'SELECT count(DISTINCT subject) + max(CASE WHEN brand IS NULL THEN 1 ELSE 0 END) FROM purchase';
+    expect((await client.refusal(other)).message).toContain('SqlMixesPeople');
+  });
+
+  test("another dialect's function is refused with PostgreSQL's form", async () => {
+    expect(await client.refusal('SELECT median(spend) FROM purchase')).toMatchObject({
+      code: '42883',
+      message: expect.stringContaining('Write percentile_cont(0.5) WITHIN GROUP (ORDER BY x).'),
+    });
+  });
+
   test('settings choose the budget, and none raises a cap', async () => {
     await client.query(`SET scs.budget = '2%'`);
     expect((await client.rows('EXPLAIN SELECT count(*) FROM purchase WHERE spend > 7')).join()).toContain('2% of what');
@@ -251,6 +280,31 @@ describe("a dashboard's series", () => {
     expect((await client.rows(`EXPLAIN ${sql}`)).join('\n')).toContain(`The series runs from ${range}`);
   });
 
+  const grafana = (seconds: string, groupBy = '1'): string =>
+    `SELECT floor(extract(epoch from purchase_day)/${seconds})*${seconds} AS "time", count(*) AS purchases
+      FROM retail.purchase WHERE purchase_day BETWEEN '2017-01-01T09:30:00Z' AND '2017-12-31T09:30:00.5Z'
+      GROUP BY ${groupBy} ORDER BY 1`;
+
+  test("Grafana's buckets of 30 days become months, in seconds since 1970", async () => {
+    const rows = await client.rows(grafana('2.592e+06'));
+    const months = Array.from({ length: 12 }, (_, month) => Date.UTC(2017, month) / 1000);
+    expect(rows.map(([time]) => Number(time))).toEqual(months);
+    expectNear(rows[2]![1], (one) => String(one['purchase_day']).startsWith('2017-03'), 0.5);
+    expect(said()).toContain(
+      'WARNING: Buckets of 30 days are asked as calendar periods, so each row holds the whole month',
+    );
+  });
+
+  test.each([
+    ['21600', '1'],
+    ['86400', '"time"'],
+    ['604800', 'floor(extract(epoch from purchase_day)/604800)*604800'],
+  ])("Grafana's buckets of %s seconds become weeks, also under GROUP BY %s", async (seconds, groupBy) => {
+    const lines = (await client.rows(`EXPLAIN ${grafana(seconds, groupBy)}`)).join('\n');
+    expect(lines).toContain('each row holds the whole week');
+    expect(lines).toContain('The series runs from 2017-01-02 to 2017-12-31');
+  });
+
   test('a bare day is never read as a week, and scs.adapt turns all of this off', async () => {
     expect((await client.refusal('SELECT purchase_day, count(*) FROM purchase GROUP BY 1')).message).toContain(
       'SqlCellsUnknown',
@@ -270,15 +324,17 @@ describe("a dashboard's series", () => {
     expect(newTasks()).toBe(paid);
   });
 
-  test("the terminal repeats a stored answer's warnings too, once", async () => {
+  test("the terminal repeats a stored answer's warnings and notes too, once", async () => {
     const sql = (period: string): string => series(period, `WHERE purchase_day BETWEEN '2017-01-02' AND '2017-01-29'`);
     const rows = await client.rows(sql('week'));
     const [paid, lines] = [newTasks(), served.logged.length];
     expect([await client.rows(sql('day')), await client.rows(sql('day'))]).toEqual([rows, rows]);
-    expect([newTasks(), served.logged.slice(lines)]).toEqual([
+    const logged = served.logged.slice(lines);
+    expect([newTasks(), logged.filter((line) => !line.startsWith('Note: '))]).toEqual([
       paid,
       [expect.stringMatching(/^Stored answer: SELECT/), expect.stringMatching(/^Warning: purchase_day is asked/)],
     ]);
+    expect(logged.filter((line) => line.startsWith('Note: count is noised'))).toHaveLength(1);
   });
 });
 

@@ -25,7 +25,7 @@ const run = async (invocation: Invocation): Promise<void> => {
 export const serve: CliCommand = {
   words: ['serve'],
   summary: "answer psql, pandas and dashboards, in PostgreSQL's protocol",
-  help: `kubectl symphony serve --keys FOLDER --cap SYM [--port PORT] [--password-file FILE]
+  help: `kubectl symphony serve --keys FOLDER --cap SYM [--hide-noise] [--port PORT] [--password-file FILE]
 
 Listens on 127.0.0.1 and prints a connection string. Your keys stay in this process. Looking at tables, EXPLAIN and
 questions that were answered before are free. No statement can raise the caps, which count from the start.
@@ -33,6 +33,7 @@ questions that were answered before are free. No statement can raise the caps, w
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --cap SYM             the most to pay for all questions together (default 0: only what is free)
   --cap-budget PERCENT  the most to spend of what an epoch allows you, likewise (default ${DEFAULT_CAP_PERCENT}%)
+  --hide-noise          give NULL for a number that is mostly noise; pandas and dashboards show no warnings
   --port PORT           port on 127.0.0.1 (default: any free one)
   --password-file FILE  keep the password in this file, which is made if it is missing (default: a new password)
   --budget PERCENT      the share that one question spends, unless a client sets scs.budget (default ${DEFAULT_BUDGET_PERCENT}%)
@@ -48,6 +49,7 @@ ${KUBE_HELP}`,
     ...keysOptions,
     cap: { type: 'string' },
     'cap-budget': { type: 'string' },
+    'hide-noise': { type: 'boolean' },
     port: { type: 'string', default: '0' },
     'password-file': { type: 'string' },
     budget: { type: 'string' },

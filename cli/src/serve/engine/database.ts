@@ -1,6 +1,7 @@
 /** PGlite as a connection sees it: under its settings, and as a role that can only read. */
+import { equivalentOf } from '@scs/client/planner';
 import { quoteLiteral, type Postgres, type Row } from '@scs/client/postgres';
-import { SqlStateError, sqlError, type Notice } from '../wire/errors.ts';
+import { SqlStateError, sqlError, type Diagnostic, type Notice } from '../wire/errors.ts';
 import {
   BodyReader,
   frame,
@@ -34,6 +35,13 @@ const bind = ({ formats, values }: Parameters, results: Formats): Buffer =>
 const ofType = (messages: readonly Message[], wanted: string): Buffer[] =>
   messages.filter(({ type }) => type === wanted).map(({ body }) => body);
 
+/** Many clients show no hints, so the advice for another dialect's function joins the message. */
+const withEquivalent = (error: Diagnostic): Diagnostic => {
+  const name = /^function (\w+)\(.*\) does not exist$/.exec(error.message)?.[1];
+  const instead = name === undefined ? undefined : equivalentOf(name);
+  return instead === undefined ? error : { ...error, message: `${error.message}. Write ${instead}.`, hint: undefined };
+};
+
 /** Each method throws SqlStateError if PostgreSQL refuses. Any other error means that it broke. */
 export class Database {
   readonly postgres: Postgres;
@@ -51,7 +59,7 @@ export class Database {
     const messages = [...messagesIn(bytes)];
     const [error] = ofType(messages, 'E').map(readDiagnostic);
     if (error && error.severity !== 'ERROR') throw new Error(error.message);
-    if (error) throw new SqlStateError(error);
+    if (error) throw new SqlStateError(withEquivalent(error));
     // PGlite swallows a trap of its WebAssembly, and then leaves the statement without an answer.
     if (!messages.some(({ type }) => 'CIsTn'.includes(type))) throw new Error('it gave no answer');
     return messages;

@@ -14,11 +14,12 @@ import {
 } from '@scs/client/planner';
 import { findAll } from '@scs/client/syntax-tree';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
-import { SQLSTATE, SqlStateError } from '../wire/errors.ts';
+import { SQLSTATE, SqlStateError, type Notice } from '../wire/errors.ts';
 import type { Period, Question } from './calls.ts';
 import { placeOf } from './catalogue.ts';
 import { takeIntervalEnds } from './interval-ends.ts';
 import { adaptSeries } from './series.ts';
+import { adaptDistinctCounts, adaptTimeBuckets } from './tool-idioms.ts';
 
 const STATES: Readonly<Record<RefusalCode, keyof typeof SQLSTATE>> = {
   SqlInvalid: 'syntaxErrorOrAccessRuleViolation',
@@ -32,7 +33,7 @@ const STATES: Readonly<Record<RefusalCode, keyof typeof SQLSTATE>> = {
   SqlMixesPeople: 'insufficientPrivilege',
   SqlTooFine: 'insufficientPrivilege',
 };
-const ADAPTABLE: ReadonlySet<string> = new Set<RefusalCode>(['SqlCellsUnknown', 'SqlTooFine']);
+const SERIES_REFUSALS: ReadonlySet<string> = new Set<RefusalCode>(['SqlCellsUnknown', 'SqlTooFine']);
 
 export interface Draft {
   /** It is changed in place. */
@@ -78,6 +79,13 @@ const refusalOf = ({ code, reason, position, message }: SqlError, ownText: strin
       : { position: Array.from(ownText.slice(0, position)).length + 1 }),
   });
 
+/** Changes a refused SELECT into the nearest that can be asked. Without a notice, there is none. */
+const adapt = ({ select, tables }: Draft, { code }: SqlError, postgres: Postgres): Notice[] => {
+  const idioms = [...adaptTimeBuckets(select, postgres), ...adaptDistinctCounts(select, postgres)];
+  if (idioms.length === 0 && !SERIES_REFUSALS.has(code)) return [];
+  return [...idioms, ...tables.flatMap(({ table, period }) => adaptSeries(select, table, period, postgres))];
+};
+
 /** PostgreSQL must have the planner's settings. Throws SqlStateError. */
 export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postgres): Question => {
   const { select, tables } = draft;
@@ -98,10 +106,7 @@ export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postg
     try {
       return { report: plan(), ends, notices: [] };
     } catch (error) {
-      const isAdaptable = draft.adapts && error instanceof SqlError && ADAPTABLE.has(error.code);
-      const notices = isAdaptable
-        ? tables.flatMap(({ table, period }) => adaptSeries(select, table, period, postgres))
-        : [];
+      const notices = draft.adapts && error instanceof SqlError ? adapt(draft, error, postgres) : [];
       if (notices.length === 0) throw error;
       return { report: plan(), ends, notices };
     }

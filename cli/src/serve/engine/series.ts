@@ -17,6 +17,7 @@ import {
   layersOf,
   onlySource,
   parsedExpression,
+  selectsIn,
   setConditions,
   valuesOf,
 } from './trees.ts';
@@ -123,8 +124,8 @@ export const adaptSeries = (
   stated: Period | undefined,
   postgres: Postgres,
 ): Notice[] => {
-  const selects = walk(select).filter((node): node is SelectStmt => 'fromClause' in node);
-  const notices = selects.filter(groups).flatMap((grouping) => {
+  const groupings = selectsIn(select).filter(groups);
+  const notices = groupings.flatMap((grouping) => {
     const layers = layersOf(grouping);
     const readsTable = as('RangeVar', onlySource(layers.at(-1)!))?.relname === placeOf(table).relation;
     const people = ['subject', ...(table.identifiers ?? []).map(({ name }) => name)];

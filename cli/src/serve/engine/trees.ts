@@ -1,6 +1,6 @@
 /** Reads the shapes of SELECT that tools write around a table. */
 import type { Node, SelectStmt } from 'libpg-query';
-import { as, findAll, functionName, lastName, targetsOf } from '@scs/client/syntax-tree';
+import { as, findAll, functionName, lastName, targetsOf, walk } from '@scs/client/syntax-tree';
 import type { Postgres } from '@scs/client/postgres';
 
 export const onlySource = ({ fromClause }: SelectStmt): Node | undefined =>
@@ -11,6 +11,10 @@ export const layersOf = (select: SelectStmt): SelectStmt[] => {
   const inner = as('SelectStmt', as('RangeSubselect', onlySource(select))?.subquery);
   return [select, ...(inner ? layersOf(inner) : [])];
 };
+
+/** Every SELECT of the tree that has a FROM, the outermost first. */
+export const selectsIn = (tree: SelectStmt): SelectStmt[] =>
+  walk(tree).filter((node): node is SelectStmt => 'fromClause' in node);
 
 export const groups = ({ groupClause, distinctClause }: SelectStmt): boolean => Boolean(groupClause ?? distinctClause);
 

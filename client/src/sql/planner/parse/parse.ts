@@ -29,6 +29,7 @@ import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { PostgresError, type Postgres } from '../../postgres.ts';
 import { as, findAll, functionName, lastName, locationOf, walk } from '../../syntax-tree.ts';
 import { Refusal } from '../refusal.ts';
+import { equivalentOf } from './other-dialects.ts';
 import { withoutShorthands } from './shorthands.ts';
 import { takeChoices, type TableChoices } from './vault-choice.ts';
 
@@ -45,33 +46,6 @@ export interface ParsedStatement {
 const MAX_PARENTHESES = 50;
 const MAX_TREE_DEPTH = 400;
 
-/** Functions of other dialects, and what PostgreSQL has for them. */
-const EQUIVALENTS: readonly (readonly [RegExp, string])[] = [
-  [/^(ifnull|nvl|isnull|zeroifnull)$/, 'coalesce(x, 0)'],
-  [/^(if|iif|iff)$/, 'CASE WHEN condition THEN x ELSE y END'],
-  [/^(count_?if|sum_?if)$/, 'count(*) FILTER (WHERE condition), or the same with sum'],
-  [
-    /^(median|quantile.*|approx_(quantiles?|percentile)|percentile(_approx)?)$/,
-    'percentile_cont(0.5) WITHIN GROUP (ORDER BY x)',
-  ],
-  [/^(approx_count_distinct|approx_distinct|uniq|count_distinct)$/, 'count(DISTINCT subject)'],
-  [
-    /^(year|quarter|month|week|weekofyear|day|dayofweek|weekday|datepart)$/,
-    'extract(month FROM day), with the part that you need',
-  ],
-  [
-    /^(strftime|date_format|format_date|datename|monthname|dayname)$/,
-    "to_char(day, 'YYYY-MM') or date_trunc('month', day)",
-  ],
-  [/^(datetrunc|timestamp_trunc|time_bucket|tostartof.*|yearweek)$/, "date_trunc('month', day)"],
-  [/^(date_?diff|timestampdiff|julianday)$/, 'later_day - earlier_day, which gives days'],
-  [/^(dateadd|date_sub|adddate|add_months)$/, "day + 7 or day + interval '1 month'"],
-  [/^(getdate|curdate|today|sysdate)$/, 'current_date'],
-  [/^(safe_divide|div0)$/, 'x / y, which is NULL where y is 0'],
-  [/^(stdev|std)$/, 'stddev(x)'],
-  [/^mean$/, 'avg(x)'],
-  [/^(contains|instr|regexp_contains)$/, "x LIKE '%TEA%'"],
-];
 const SYNTAX_HINTS: readonly (readonly [RegExp, string])[] = [
   [/`/, 'Write names bare or in double quotes.'],
   [/\bselect\s+top\b/i, 'Write LIMIT at the end in place of TOP.'],
@@ -104,7 +78,7 @@ const checkFunctions = (select: SelectStmt, { functions }: Postgres): void => {
     if (hasPeriodLast(call))
       throw new Refusal('SqlInvalid', "Name the period first and in quotes, as in date_trunc('week', day).", call);
     if (functions.has(name)) continue;
-    const instead = EQUIVALENTS.find(([names]) => names.test(name))?.[1] ?? nearestName(name, [...functions.keys()]);
+    const instead = equivalentOf(name) ?? nearestName(name, [...functions.keys()]);
     const hint = instead === undefined ? "Use PostgreSQL's functions." : `Write ${instead}.`;
     throw new Refusal('SqlUnknownName', `PostgreSQL has no function ${name}(). ${hint}`, call.location);
   }
