@@ -37,7 +37,11 @@ export default defineConfig({
       ),
       project('contracts', ['contracts/**/*.test.ts'], 600_000, { setupFiles: ['scripts/seed.ts'] }),
       project('integration', ['test/integration/**/*.test.ts'], 600_000),
-      project('e2e', ['test/e2e/**/*.test.ts'], 900_000, { fileParallelism: false }),
+      project('e2e', ['test/e2e/**/*.test.ts'], 900_000, {
+        fileParallelism: false,
+        maxConcurrency: 12,
+        experimental: { viteModuleRunner: false, nodeLoader: false },
+      }),
     ],
   },
 });

@@ -21,7 +21,7 @@ N1:
     - operator/src/master/log/anchored-log.test.ts
     - test/integration/agreement.test.ts
     - operator/src/master/lying-proposer.test.ts
-    - test/e2e/20-agreement.test.ts
+    - test/e2e/runbooks.long.test.ts
     - protocol/src/rules/lying-proposer.test.ts
 N2:
   says: >-
@@ -96,7 +96,6 @@ N6:
     - contracts/scs/tests/merkle_tests.move
     - operator/src/master/projection/failover-delay.test.ts
     - operator/src/master/settlement/effects.test.ts
-    - test/e2e/10-main-job.test.ts
 N7:
   says: >-
     A master signs a proposed block only after it has stored the block and its own reading of

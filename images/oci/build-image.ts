@@ -56,6 +56,7 @@ const packageName = (item: string | { name: string }): string => (typeof item ==
 
 const replacing = (instead: Readonly<Record<string, string>>): Plugin => {
   const places = new Map(Object.entries(instead).map(([from, to]) => [join(repository, from), join(repository, to)]));
+  for (const file of places.keys()) if (!existsSync(file)) throw new Error(`there is no ${file} to replace`);
   return {
     name: 'instead',
     setup: (build) => {

@@ -9,8 +9,8 @@ import { aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts'
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { step } from '../../scripts/host/progress.ts';
+import { watchTasks } from '../demo/object-reader.ts';
 import { campaign, followTo, submit } from '../demo/scenario.ts';
-import { kubectlOf } from '../cluster/kubectl.ts';
 import { digits, median, seconds, times } from './figures.ts';
 import { stageOf, USAGE } from './latency.ts';
 import { processorMs } from './machine.ts';
@@ -85,7 +85,8 @@ export const challenges = (quick: boolean): Promise<BenchReport> => {
 
 export const review = async (quick: boolean, attach: boolean): Promise<BenchReport> => {
   const { group, submitter, kubeconfig, stop } = await stageOf(attach);
-  const kubectl = await kubectlOf(kubeconfig);
+  const watching = new AbortController();
+  const tasks = watchTasks({ kubeconfig }, watching.signal);
   const once = async (name: string): Promise<number> => {
     await submit(
       { group, as: { roastery: submitter, stranger: '' } },
@@ -95,7 +96,7 @@ export const review = async (quick: boolean, attach: boolean): Promise<BenchRepo
         spec.usage = USAGE;
       }),
     );
-    await followTo({ kubectl }, name, 'awaiting_settlement', 300_000);
+    await followTo({ tasks }, name, 'awaiting_settlement', 300_000);
     const start = Date.now();
     const as = ['--keys', group.keys('submitter-roastery'), '--kubeconfig', submitter, '-n', 'roastery'];
     assert.match(await group.symphony('challenge', `task/${name}`, '--reason', 'A benchmark.', ...as), /byte for byte/);
@@ -118,6 +119,7 @@ export const review = async (quick: boolean, attach: boolean): Promise<BenchRepo
       ],
     };
   } finally {
+    watching.abort();
     stop();
   }
 };

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
-import type { KubeObject, Pod } from '@scs/operator/internal/kube/objects.ts';
+import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import type { Task, TaskState, TaskStatus } from '@scs/protocol/resources';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../../scripts/host/progress.ts';
@@ -238,24 +238,15 @@ export const signedManifest = async (
     scene.group.keys(`submitter-${keys}`),
   );
 
-export const taskOf = (
-  { kubectl }: Pick<DemoSystem, 'kubectl'>,
-  name: string,
-  namespace = 'roastery',
-): Promise<Task | undefined> =>
-  objectReaderFor(kubectl)
-    .get<Task & KubeObject>({ kind: kinds.scpKind('Task'), namespace, name })
-    .catch(() => undefined); // the API server may be busy
-
 /** Waits until a task has reached `state` or has ended. */
 export const followTo = (
-  scene: Pick<DemoSystem, 'kubectl'>,
+  scene: Pick<DemoSystem, 'tasks'>,
   name: string,
   state: TaskState,
   timeoutMs: number,
 ): Promise<Task> =>
   until(`task ${name} to be ${state}`, timeoutMs, async () => {
-    const task = await taskOf(scene, name);
+    const task = scene.tasks.get('roastery', name);
     return ENDED.has(task?.status?.state) || task?.status?.history?.some((entry) => entry.state === state)
       ? task
       : undefined;
@@ -272,7 +263,7 @@ export const followToEnd = async (
 ): Promise<Task> => {
   let seen = 0;
   return until(`task ${name} to end`, timeoutMs, async () => {
-    const task = await taskOf(scene, name, namespace);
+    const task = scene.tasks.get(namespace, name);
     for (const entry of task?.status?.history?.slice(seen) ?? []) {
       seen += 1;
       onChange(entry);

@@ -17,7 +17,7 @@ import { publishScs } from '../../contracts/publish.ts';
 import { DOMAIN, enterprises, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
 import { gasAddresses, identities, type DemoGroup } from './group.ts';
-import { objectReaderFor } from './object-reader.ts';
+import { objectReaderFor, watchTasks, type WatchedTasks } from './object-reader.ts';
 
 export const SYSTEM = 'scs';
 /** The enterprise that joins later. */
@@ -25,7 +25,7 @@ export const NEWCOMER = 'dogwood';
 /** The enterprise that keeps the roastery's members (examples/campaign-lift). */
 export const CLUB = 'club';
 export const submitterNamespaces = identities.submitters;
-const TEE_LABEL = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
+export const TEE_LABEL = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
 const GAS = 1_000_000_000;
 
 export interface Images {
@@ -43,6 +43,7 @@ export interface DemoSystem {
   readonly group: DemoGroup;
   /** The chain's URL, reachable from this machine. */
   readonly chainUrl: string;
+  readonly tasks: WatchedTasks;
   readonly stop: () => void;
 }
 
@@ -344,5 +345,6 @@ export const openSystem = async (kubeconfig: string, group: DemoGroup): Promise<
   const abort = new AbortController();
   process.once('exit', () => abort.abort());
   const chainUrl = `http://${await forward(kubeconfig, SYSTEM, 'service/scs-devnet', 8080, abort.signal)}`;
-  return { kubeconfig, kubectl: await kubectlOf(kubeconfig), group, chainUrl, stop: () => abort.abort() };
+  const kubectl = await kubectlOf(kubeconfig);
+  return { kubeconfig, kubectl, group, chainUrl, tasks: watchTasks(kubectl, abort.signal), stop: () => abort.abort() };
 };

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aMadeUpReceipt } from '../../executor/src/testing/made-up-receipts.ts';
 import { pdfOf } from '../../executor/src/testing/receipt-pictures.ts';
 import { layOut } from '../../images/lay-out.ts';
@@ -30,40 +31,44 @@ const ways = {
   },
 };
 
-test.each(Object.entries(ways))('%s read receipts without a network, and leave nothing behind', async (_, fill) => {
-  const folder = mkdtempSync(join(tmpdir(), 'reader-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const command = await fill(await imageSpec('scs-reader'), folder);
-  const files = () => readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted();
-  const before = files();
-  const socketPath = join(folder, 'reader.sock');
-  const inside = command.includes(`--root=${folder}`) ? '/' : folder;
-  const env = {
-    PATH: process.env['PATH'],
-    HOME: inside,
-    TMPDIR: inside,
-    SCS_SOCKET: join(inside, 'reader.sock'),
-    SCS_MODELS: 'app/models',
-  };
-  const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-  const child = spawn('unshare', [...user, '--net', ...command, 'app/main.mjs'], {
-    cwd: folder,
-    env,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  onTestFinished(() => void child.kill());
-  expect(String(await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]))).toContain('ready');
+// In `make test`, the receipts of test/e2e run this image.
+if (LONG_RUN)
+  test.each(Object.entries(ways))('%s read receipts without a network, and leave nothing behind', async (_, fill) => {
+    const folder = mkdtempSync(join(tmpdir(), 'reader-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const command = await fill(await imageSpec('scs-reader'), folder);
+    const files = () => readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted();
+    const before = files();
+    const socketPath = join(folder, 'reader.sock');
+    const inside = command.includes(`--root=${folder}`) ? '/' : folder;
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: inside,
+      TMPDIR: inside,
+      SCS_SOCKET: join(inside, 'reader.sock'),
+      SCS_MODELS: 'app/models',
+    };
+    const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
+    const child = spawn('unshare', [...user, '--net', ...command, 'app/main.mjs'], {
+      cwd: folder,
+      env,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    onTestFinished(() => void child.kill());
+    expect(String(await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]))).toContain('ready');
 
-  const { rows, truth } = aMadeUpReceipt(0, 2);
-  for (const file of [
-    pdfOf([rows]),
-    readFileSync(join(import.meta.dirname, '../../executor/src/testing/receipt.heic')),
-  ]) {
-    const [response] = (await once(request({ socketPath, method: 'POST' }).end(file), 'response')) as [IncomingMessage];
-    expect(await json(response)).toMatchObject({ total: { value: truth.total } });
-  }
-  expect(files()).toEqual([...before, 'reader.sock'].toSorted());
-});
+    const { rows, truth } = aMadeUpReceipt(0, 2);
+    for (const file of [
+      pdfOf([rows]),
+      readFileSync(join(import.meta.dirname, '../../executor/src/testing/receipt.heic')),
+    ]) {
+      const [response] = (await once(request({ socketPath, method: 'POST' }).end(file), 'response')) as [
+        IncomingMessage,
+      ];
+      expect(await json(response)).toMatchObject({ total: { value: truth.total } });
+    }
+    expect(files()).toEqual([...before, 'reader.sock'].toSorted());
+  });
 
 test("the executor's program has nothing of the reader", async () =>
   expect(

@@ -16,7 +16,7 @@ export const liarImage = async (): Promise<Image> =>
     ref: 'scs.local/scs-master-liar:test',
     instead: {
       [`${LOG}/build-block.ts`]: 'test/e2e/agreement/liar-build.ts',
-      [`${LOG}/judge.ts`]: 'test/e2e/agreement/liar-judge.ts',
+      [`${LOG}/validate-block.ts`]: 'test/e2e/agreement/liar-validate.ts',
       [`${LOG}/voting.ts`]: 'test/e2e/agreement/liar-voting.ts',
     },
   });

@@ -10,6 +10,8 @@ import type { DemoScene } from '../../demo/scenario.ts';
 import { deletePods, SYSTEM, until, waitForPod } from '../../demo/system.ts';
 
 export const indexes = [0, 1, 2] as const;
+/** The line that `replay` prints for a log that gives the certified state. */
+export const REPLAYED = /^ok +\d+ blocks/m;
 const MINUTES = 60_000;
 
 export interface MasterRow {

@@ -48,6 +48,7 @@ export class TaskStream {
 
   #heard(line: string): void {
     const [name = '', state = ''] = line.split(' ');
+    if (!this.submitted.includes(name)) return;
     this.#states.set(name, state);
     if (ENDED.has(state) && state !== 'completed') this.failures.push(`${name} is ${state}`);
     for (const wake of this.#waiting) wake();

@@ -1,18 +1,17 @@
-/**
- * The examples that use examples/retail/catalogue.yaml, for the Vaults of the sovereignty scene.
- */
+/** The examples that ask for receipts, as examples/retail/catalogue.yaml defines them. */
 import { enterprises } from '../../demo/data.ts';
-import { trueAudience, trueCoffeeBuyers, type People } from '../sovereignty/people.ts';
+import { trueAudience, trueCoffeeBuyers } from '../installation/people.ts';
+import type { Records } from '../installation/script.ts';
 import { expectCounts, type Examples } from './example.ts';
 
-export const receiptExamples: Examples<People> = {
+export const receiptExamples: Examples<Records> = {
   'retail/coffee-in-singapore.yaml': {
-    check: async ({ scene, result }) => expectCounts(await result(), await trueCoffeeBuyers(scene.data)),
+    check: async ({ scene, result }) => expectCounts(await result(), await trueCoffeeBuyers(scene.data.people)),
   },
-  // The sovereignty tests activate this audience and compare its members.
+  // scenes/activation.ts activates such an audience and compares its members.
   'retail/luckin-coupon.yaml': {
     check: async ({ scene, result }) => {
-      const audiences = await Promise.all(enterprises.map((name) => trueAudience(scene.data, name)));
+      const audiences = await Promise.all(enterprises.map((name) => trueAudience(scene.data.people, name)));
       expectCounts(await result(), [audiences.flat().length]);
     },
   },

@@ -11,14 +11,16 @@ const HALF_WIDTHS = 3;
  * truth that is allowed for it.
  */
 export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswer[], bias: number, tables?: TruthTables): Promise<void> => {
+  const faults: string[] = [];
   for (const [i, numbers] of (await compareWithTruth(data, answers, tables)).entries()) {
     const name = answers[i]!.title ?? answers[i]!.sql;
     const isInformative = numbers.some(({ low, high, truth = 0 }) => (high ?? Infinity) - (low ?? -Infinity) < truth);
-    expect.soft(isInformative, `${name}: ${JSON.stringify(numbers)}`).toBe(true);
+    if (!isInformative) faults.push(`${name} says nothing: ${JSON.stringify(numbers)}`);
     const far = numbers.filter(({ value, low, high, truth = 0 }) => {
       const halfWidth = Math.max((high ?? Infinity) - value, value - (low ?? -Infinity));
       return !(Math.abs(value - truth) <= HALF_WIDTHS * halfWidth + bias * Math.abs(truth));
     });
-    expect.soft(far, name).toEqual([]);
+    if (far.length > 0) faults.push(`${name} is far from the truth: ${JSON.stringify(far)}`);
   }
+  expect(faults, faults.join('\n')).toEqual([]);
 };

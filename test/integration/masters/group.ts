@@ -308,7 +308,8 @@ export const until = async <T>(
   ask: () => Promise<T | undefined> | T | undefined,
   timeoutMs = 120_000,
 ): Promise<T> => {
-  const end = Date.now() + timeoutMs;
+  const start = Date.now();
+  const end = start + timeoutMs;
   let last: unknown;
   while (Date.now() < end) {
     try {
@@ -317,7 +318,8 @@ export const until = async <T>(
     } catch (error) {
       last = error;
     }
-    await realClock.sleep(50);
+    // A long wait asks less often, and leaves the processor to the files that run beside it.
+    await realClock.sleep(Math.min(400, 50 + (Date.now() - start) / 10));
   }
   throw new Error(`${what}: not within ${timeoutMs} ms`, { cause: last });
 };

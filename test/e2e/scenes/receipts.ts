@@ -1,31 +1,23 @@
-/**
- * Receipts on the cluster (T1, K4): two Vaults get readers, and two people hand in the same
- * receipt.
- */
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
 import { pdfOf, pictureOf } from '@scs/executor/testing/receipt-pictures.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { Receipt, ReceiptList } from '@scs/vault/internal/rights/receipts-api.ts';
-import { example, followTo, submit, type DemoScene } from '../demo/scenario.ts';
-import { until } from '../demo/system.ts';
-import { activations, requestFromCluster } from './sovereignty/coupons.ts';
-import { issuer, MARKS_KEY } from './sovereignty/script.ts';
-
-const WAIT_MS = 180_000;
-const VAULT_PROGRAM = ['/usr/local/bin/node', '/app/main.mjs'];
-const READING = [
-  { op: 'add', path: '/spec/domains/0/classes/-', value: 'parse' },
-  { op: 'add', path: '/spec/receipts', value: { digestSecret: 'receipt-marks' } },
-];
+import { example } from '../../demo/scenario.ts';
+import { until } from '../../demo/system.ts';
+import { activatedFor, requestFromCluster } from '../installation/coupons.ts';
+import { scene } from '../installation/scene.ts';
+import { issuer, READERS } from '../installation/script.ts';
+import { inVault, PATIENCE_MS, system } from '../installation/system.ts';
+import { answered } from '../installation/tasks.ts';
 
 /** Returns a function by which a signed-in person calls their Vault. */
-const personAt = async (kubectl: DemoScene<unknown>['kubectl'], name: string, subject: string) => {
+const personAt = async (name: string, subject: string) => {
   const headers = {
     authorization: `Bearer ${await issuer.token({ sub: subject })}`,
     'content-type': 'application/json',
   };
   return async (method: string, path: string, body?: string | Buffer): Promise<unknown> => {
-    const { status, text } = await requestFromCluster(kubectl, {
+    const { status, text } = await requestFromCluster(system.kubectl, {
       url: `https://vault-shoppers-rights.${name}.svc/v1/${path}`,
       method,
       headers,
@@ -36,12 +28,8 @@ const personAt = async (kubectl: DemoScene<unknown>['kubectl'], name: string, su
   };
 };
 
-export const expectReceiptsRead = async ({ kubectl }: Pick<DemoScene<unknown>, 'kubectl'>): Promise<void> => {
-  const tasks = await kubectl('get', 'tasks', '-A', '-o', 'name');
-  for (const name of ['alder', 'birch']) {
-    await kubectl('create', 'secret', 'generic', 'receipt-marks', '-n', name, `--from-literal=key=${MARKS_KEY}`);
-    await kubectl('patch', 'vault', 'shoppers', '-n', name, '--type=json', '-p', JSON.stringify(READING));
-  }
+const expectReceiptsRead = async (): Promise<void> => {
+  const { kubectl } = system;
   const date = new Date().toISOString().slice(0, 10);
   const rows = [
     ['LUCKIN COFFEE'],
@@ -52,10 +40,10 @@ export const expectReceiptsRead = async ({ kubectl }: Pick<DemoScene<unknown>, '
   ] as const;
 
   const handIn = async (name: string, font: number): Promise<Receipt['reward']> => {
-    const asks = await personAt(kubectl, name, 'dora');
+    const asks = await personAt(name, 'dora');
     await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=create', '--timeout=60s');
     await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=condition=Ready', '--timeout=180s');
-    await until(`the subjects' service of ${name}`, WAIT_MS, () => asks('GET', 'receipts').catch(() => undefined));
+    await until(`the subjects' service of ${name}`, PATIENCE_MS, () => asks('GET', 'receipts').catch(() => undefined));
     await asks('PUT', 'consents/personal', '{"state":"granted"}');
     const { document, fields } = Receipt.parse(
       await asks('POST', 'receipts?name=coffee.pdf', pdfOf([rows], font).toString()),
@@ -67,29 +55,31 @@ export const expectReceiptsRead = async ({ kubectl }: Pick<DemoScene<unknown>, '
       `receipts/${document}`,
       JSON.stringify({ date, total: 1050, items, account: testKey(name).address }),
     );
-    expect(await asks('GET', 'held')).toMatchObject({ domains: [{ total: '2' }], documents: [{ name: 'coffee.pdf' }] });
-    return until(`the masters' verdict at ${name}`, WAIT_MS, async () => {
+    expect(await asks('GET', 'held')).toMatchObject({
+      domains: expect.arrayContaining([expect.objectContaining({ total: '2' })]) as unknown,
+      documents: [{ name: 'coffee.pdf' }],
+    });
+    return until(`the masters' verdict at ${name}`, PATIENCE_MS, async () => {
       const [receipt] = ReceiptList.parse(await asks('GET', 'receipts')).receipts;
       return receipt?.task.height === undefined ? undefined : receipt.reward;
     });
   };
-  const rewards = await Promise.all([handIn('alder', 0), handIn('birch', 1)]);
+  const rewards = await Promise.all(READERS.map(handIn));
   // Neither enterprise learns that the other has the same receipt.
   expect(rewards.filter(({ score = 0 }) => score >= 8_000)).toHaveLength(2);
-  expect(await kubectl('get', 'tasks', '-A', '-o', 'name')).toBe(tasks);
-  for (const name of ['alder', 'birch'])
+  expect(await kubectl('get', 'tasks', '-A', '-o', 'jsonpath={.items[*].spec.class}')).not.toContain('parse');
+  for (const name of READERS)
     for (const pod of ['reader-shoppers-0', 'vault-shoppers-0'])
       expect(await kubectl('logs', '-n', name, pod, '--all-containers')).not.toMatch(/latte|dora/i);
 };
 
 /** The protocol's own example, from a photo to the coupon. It needs alder's reader to run. */
-export const expectCouponFromPhoto = async (scene: DemoScene<unknown>): Promise<void> => {
-  const { kubectl } = scene;
+const expectCouponFromPhoto = async (): Promise<void> => {
   for (const [subject, shop] of [
     ['emil', 'luckincoffee'],
     ['fay', 'Juniper Coffee'],
   ] as const) {
-    const asks = await personAt(kubectl, 'alder', subject);
+    const asks = await personAt('alder', subject);
     for (const usage of ['personal', 'marketing']) await asks('PUT', `consents/${usage}`, '{"state":"granted"}');
     const photo = await pictureOf(
       [[shop], ['Operated by Orchard Foods Pte Ltd'], ['2026-10-21 09:12'], ['Americano', '5.00'], ['TOTAL', '5.00']],
@@ -106,15 +96,19 @@ export const expectCouponFromPhoto = async (scene: DemoScene<unknown>): Promise<
     await asks('PUT', `receipts/${document}`, JSON.stringify(confirmed));
   }
 
-  expect((await submit(scene, 'photo-coupon', example('retail/luckin-coupon.yaml'))).stderr).toBe('');
-  const uid = (await followTo(scene, 'photo-coupon', 'awaiting_settlement', WAIT_MS)).metadata.uid!;
-  const vault = (...args: readonly string[]) =>
-    kubectl('exec', '-n', 'alder', 'vault-shoppers-0', '-c', 'vault', '--', ...VAULT_PROGRAM, ...args);
-  await until('the audience', WAIT_MS, async () => (await vault('audiences')).includes(uid) || undefined);
-  await vault('activate', '--task', uid, '--message', 'A coupon for coffee');
-  const reached = (await activations(kubectl)).flatMap(
-    ({ body }) => (JSON.parse(body) as { subjects: string[] }).subjects,
+  const uid = (await answered('photo-coupon', example('retail/luckin-coupon.yaml'))).metadata.uid!;
+  await until(
+    'the audience',
+    PATIENCE_MS,
+    async () => (await inVault('alder', 'audiences')).stdout.includes(uid) || undefined,
   );
+  expect((await inVault('alder', 'activate', '--task', uid, '--message', 'A coupon for coffee')).stderr).toBe('');
+  const reached = await activatedFor(system.kubectl, uid);
   expect(reached).toContain('emil');
   expect(reached).not.toContain('fay');
 };
+
+export const receipts = scene('receipts', () => {
+  test('T1, K4: readers read what people upload, and a receipt scores at each enterprise', () => expectReceiptsRead());
+  test('T1: the photo of a Luckin receipt brings its person a coupon', () => expectCouponFromPhoto());
+});

@@ -1,42 +1,25 @@
-/**
- * B8: a volume that is put back, and a restore from a backup, undo neither a revocation nor an
- * erasure.
- */
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import type { Vault } from '@scs/protocol/resources';
 import type { Enterprise } from '../../demo/data.ts';
-import type { DemoScene } from '../../demo/scenario.ts';
 import { until } from '../../demo/system.ts';
+import { scene } from '../installation/scene.ts';
+import { inVault, PATIENCE_MS, system } from '../installation/system.ts';
 
-const WAIT_MS = 5 * 60_000;
-type AnyScene = Pick<DemoScene, 'kubectl' | 'kubeconfig' | 'group'>;
-
-const vaultOf = ({ kubectl }: AnyScene, name: Enterprise) => {
-  const here = (...args: string[]) => kubectl('-n', name, ...args);
-  const does = (...args: string[]) =>
-    kubectl.attempt(
-      'exec',
-      '-n',
-      name,
-      'vault-shoppers-0',
-      '-c',
-      'vault',
-      '--',
-      '/usr/local/bin/node',
-      '/app/main.mjs',
-      ...args,
-    );
-  const [revoked, erased] = [`${name}-11`, `${name}-12`];
+const vaultOf = (name: Enterprise) => {
+  const here = (...args: string[]) => system.kubectl('-n', name, ...args);
+  const does = (...args: string[]) => inVault(name, ...args);
+  const revoked = `${name}-11`;
+  const erased = `${name}-12`;
   const status = async () => (JSON.parse(await here('get', 'vault/shoppers', '-o', 'json')) as Vault).status!;
   return {
     here,
     does,
     status,
     becomes: (state: string) =>
-      until(`${name}'s Vault to be ${state}`, WAIT_MS, async () => (await status()).state === state || undefined),
+      until(`${name}'s Vault to be ${state}`, PATIENCE_MS, async () => (await status()).state === state || undefined),
     revokeAndErase: async () => {
       expect((await does('consent', '--subject', revoked, '--usage', 'marketing', '--state', 'revoked')).stderr).toBe(
         '',
@@ -54,11 +37,11 @@ const vaultOf = ({ kubectl }: AnyScene, name: Enterprise) => {
 };
 
 /** Alder's manifest names neither journal nor backup. */
-export const expectOlderVolumeCatchesUp = async (scene: AnyScene): Promise<void> => {
-  const { here, status, becomes, revokeAndErase, expectBothStand } = vaultOf(scene, 'alder');
+const expectOlderVolumeCatchesUp = async (): Promise<void> => {
+  const { here, status, becomes, revokeAndErase, expectBothStand } = vaultOf('alder');
   const volume = await here('get', 'pvc/data-vault-shoppers-0', '-o', 'jsonpath={.spec.volumeName}');
   const folder = (await here('get', 'pv', volume.trim(), '-o', 'jsonpath={.spec.local.path}')).trim();
-  const copy = join(scene.group.folder, 'older-volume');
+  const copy = join(system.group.folder, 'older-volume');
   // The group's folder outlives a run, and may hold the copy of an earlier one.
   rmSync(copy, { recursive: true, force: true });
   execFileSync('cp', ['-a', folder, copy]);
@@ -78,12 +61,12 @@ export const expectOlderVolumeCatchesUp = async (scene: AnyScene): Promise<void>
 };
 
 /** Cedar's manifest has `backup` and no `journal`. */
-export const expectRestoreByOneCommand = async (scene: AnyScene): Promise<void> => {
-  const { does, status, becomes, revokeAndErase, expectBothStand } = vaultOf(scene, 'cedar');
+const expectRestoreByOneCommand = async (): Promise<void> => {
+  const { does, status, becomes, revokeAndErase, expectBothStand } = vaultOf('cedar');
   const id = /^\d{8}T\d{6}Z$/m.exec((await does('backup')).stdout)![0];
   await revokeAndErase();
-  const restore = ['vault', 'restore', 'shoppers', '-n', 'cedar', '--new-volume', '--yes'];
-  const restored = await scene.group.trySymphony(restore, { KUBECONFIG: scene.kubeconfig });
+  const command = ['vault', 'restore', 'shoppers', '-n', 'cedar', '--new-volume', '--yes'];
+  const restored = await system.group.trySymphony(command, { KUBECONFIG: system.kubeconfig });
   expect(restored).toMatchObject({ code: 0, stdout: expect.stringContaining(`restored from backup ${id}`) as unknown });
   await becomes('Ready');
   await expectBothStand();
@@ -91,3 +74,12 @@ export const expectRestoreByOneCommand = async (scene: AnyScene): Promise<void> 
   expect(lastBackupTime!.replaceAll(/[-:]/g, '')).toBe(id);
   expect(conditions).toContainEqual(expect.objectContaining({ type: 'Restorable', status: 'True' }));
 };
+
+export const restore = scene('B8: a revocation and an erasure stand', () => {
+  afterAll(async () => {
+    await system.kubectl('scale', '-n', 'alder', 'statefulset/vault-shoppers', 'deployment/scs-agent', '--replicas=1');
+  });
+
+  test('after an older volume is put back', { concurrent: true }, () => expectOlderVolumeCatchesUp());
+  test('after a restore from a backup', { concurrent: true }, () => expectRestoreByOneCommand());
+});

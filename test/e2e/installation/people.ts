@@ -54,8 +54,7 @@ export const makePeople = async (): Promise<People> => {
           CASE WHEN named OR ${draw("'i/' || k")} < 40 THEN 'latte' ELSE 'lunch' END AS "receipt.item",
           200 + ${draw("'p/' || k")} * 5 AS "receipt.cents",
           ['25-34', '45-54', NULL][1 + ${draw("'a/' || subject")} % 3] AS "household.age",
-          NULL::VARCHAR AS "household.income", NULL::VARCHAR AS "household.size", NULL::VARCHAR AS "household.kids",
-          NULL::VARCHAR AS "household.home", NULL::VARCHAR AS "household.marital"
+          NULL::VARCHAR AS "person.email"
         FROM (SELECT *, subject || '/' || line AS k FROM people, range(${LINES}) l(line))`);
       await db.run(`CREATE OR REPLACE TABLE consents AS
         SELECT subject, usage, 'granted' AS state, TIMESTAMPTZ '2026-09-01 00:00:00Z' AS time, named FROM (${DECISIONS}) WHERE draw >= 12

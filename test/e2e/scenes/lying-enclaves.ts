@@ -7,11 +7,12 @@ import type { AccountOutput } from '@scs/cli/internal/money/account-view.ts';
 import { imageSpec } from '../../../images/specs.ts';
 import { buildImage } from '../../../images/oci/build-image.ts';
 import { enterprises, type Enterprise } from '../../demo/data.ts';
-import { COLD, example, followToEnd, submit, type DemoScene } from '../../demo/scenario.ts';
-import { installEnterprise, until } from '../../demo/system.ts';
-import { script } from '../sovereignty/script.ts';
+import { COLD, followToEnd } from '../../demo/scenario.ts';
+import { until } from '../../demo/system.ts';
+import { scene } from '../installation/scene.ts';
+import { configure, onChain, PATIENCE_MS, system } from '../installation/system.ts';
+import { ask, coffees } from '../installation/tasks.ts';
 
-const MINUTES = 60_000;
 const HERE = 'test/e2e/challenges';
 
 const lyingImages = async (measurement: string) =>
@@ -33,9 +34,7 @@ const lyingImages = async (measurement: string) =>
     }),
   ]);
 
-export const challengeStory = (scene: () => DemoScene<unknown>): void => {
-  const onChain = (identity: string, ...args: readonly string[]) =>
-    scene().group.symphony(...args, '--keys', scene().group.keys(identity), '--chain-url', `${scene().chainUrl}/v1`);
+export const lyingEnclaves = scene('challenges', () => {
   const account = async (identity: string) =>
     JSON.parse(await onChain(identity, 'account', '-o', 'json')) as AccountOutput;
   const stakeOf = async (name: Enterprise) => (await account(`enterprise-${name}`)).stakes[0]!;
@@ -44,12 +43,9 @@ export const challengeStory = (scene: () => DemoScene<unknown>): void => {
   const lostSince = async (before: readonly number[]) =>
     Object.fromEntries((await bonded()).map((now, i) => [enterprises[i]!, Math.round(100 * (1 - now / before[i]!))]));
 
-  const ask = async (name: string): Promise<void> => {
-    const manifest = example('retail/coffee-in-singapore.yaml', (spec) => void (spec.privacy.epsilon = '0.1'));
-    expect((await submit(scene(), name, manifest)).stderr).toBe('');
-  };
+  const askCoffees = (name: string) => ask(name, coffees('analytics', '0.1'));
   const challenge = async (by: 'roastery' | 'stranger', task: string, ...args: readonly string[]): Promise<string> => {
-    const { group, as } = scene();
+    const { group, as } = system;
     const words = [
       'challenge',
       `task/${task}`,
@@ -65,7 +61,7 @@ export const challengeStory = (scene: () => DemoScene<unknown>): void => {
     return stdout;
   };
   const invalid = async (task: string) => {
-    const { status } = await followToEnd(scene(), task, MINUTES);
+    const { status } = await followToEnd(system, task, PATIENCE_MS);
     expect(status).toMatchObject({
       state: 'rejected',
       reason: 'ChallengeConfirmed',
@@ -75,38 +71,35 @@ export const challengeStory = (scene: () => DemoScene<unknown>): void => {
     return status!;
   };
   const untilListed = (line: RegExp) => {
-    const list = () => scene().kubectl('get', 'challenges', '-n', 'roastery');
-    return until(`a challenge like ${line}`, 3 * MINUTES, async () => line.exec(await list()) ?? undefined, list);
+    const list = () => system.kubectl('get', 'challenges', '-n', 'roastery');
+    return until(`a challenge like ${line}`, PATIENCE_MS, async () => line.exec(await list()) ?? undefined, list);
   };
 
   beforeAll(async () => {
-    const { group, cluster, kubeconfig, kubectl, images } = scene();
+    const { group, cluster, kubectl } = system;
     const [sidecar, vault] = await lyingImages(group.genesis.policy.enclave.measurements[0]!);
     await cluster.load([sidecar, vault]);
+    await configure({ images: { sidecar: sidecar.ref, vault: vault.ref }, values: COLD });
     const turn = async (name: Enterprise): Promise<void> => {
-      await installEnterprise(kubeconfig, group, { ...images, sidecar: sidecar.ref, vault: vault.ref }, name, [
-        ...COLD,
-        ...script.enterpriseValues,
-      ]);
       await onChain(`enterprise-${name}`, 'stake', '100');
       const shown = 'jsonpath={.spec.containers[0].image} {.status.containerStatuses[0].ready}';
-      await until(`the Vault of ${name} to run the lying image`, 3 * MINUTES, async () => {
+      await until(`the Vault of ${name} to run the lying image`, PATIENCE_MS, async () => {
         const { stdout } = await kubectl.attempt('get', 'pod', '-n', name, 'vault-shoppers-0', '-o', shown);
         return stdout === `${vault.ref} true` || undefined;
       });
     };
     await Promise.all(enterprises.map(turn));
-  }, 10 * MINUTES);
+  });
 
   let aggregator: Enterprise;
   test('H3: an aggregator that swaps a part fails its proof', async () => {
     const before = await bonded();
-    await ask('swap-quietly');
+    await askCoffees('swap-quietly');
     expect(await challenge('roastery', 'swap-quietly', '--target', 'aggregation', '--disclose')).toMatch(
       /^confirmed +The result is not the sum/m,
     );
     const status = await invalid('swap-quietly');
-    aggregator = enterprises.find((name) => scene().group.addressOf(`enterprise-${name}`) === status.aggregator)!;
+    aggregator = enterprises.find((name) => system.group.addressOf(`enterprise-${name}`) === status.aggregator)!;
     expect(await lostSince(before)).toEqual({ alder: 0, birch: 0, cedar: 0, [aggregator]: 30 });
   });
 
@@ -115,13 +108,13 @@ export const challengeStory = (scene: () => DemoScene<unknown>): void => {
     const [before, stranger] = [await bonded(), await account('submitter-stranger')];
     const [lied, withheld] = [`lie-by-${liar}`, `withheld-by-${withholder}`];
     const ofSlice = (task: string, name: Enterprise) => challenge('stranger', task, '--vault', `${name}/shoppers`);
-    await ask(lied);
+    await askCoffees(lied);
     const [founded, unfounded] = await Promise.all([ofSlice(lied, liar), ofSlice(lied, withholder)]);
     expect(founded).toContain(`The replay of ${liar}/shoppers gives another output`);
     expect(unfounded).toMatch(/^not_confirmed .* byte for byte/m);
-    await ask(withheld);
+    await askCoffees(withheld);
     expect(await ofSlice(withheld, withholder)).toContain(`did not get the committed inputs of ${withholder}/shoppers`);
-    const [, { status }] = await Promise.all([invalid(lied), followToEnd(scene(), withheld, MINUTES)]);
+    const [, { status }] = await Promise.all([invalid(lied), followToEnd(system, withheld, PATIENCE_MS)]);
     expect(status).toMatchObject({
       state: 'completed',
       message: expect.stringContaining('did not answer a challenge'),
@@ -129,7 +122,7 @@ export const challengeStory = (scene: () => DemoScene<unknown>): void => {
     expect(Number(status!.fee!.charged) / Number(status!.fee!.quoted)).toSatisfy(
       (part: number) => part > 0.7 && part < 0.85,
     );
-    const [, bond] = await untilListed(/ReplayMatches +([\d.]+) +taken/);
+    const [, bond] = await untilListed(new RegExp(`${lied} .*ReplayMatches +([\\d.]+) +taken`));
     expect(await lostSince(before)).toEqual({ [aggregator]: 0, [liar]: 30, [withholder]: 1 });
     const taken = (await bonded()).reduce((sum, now, i) => sum + before[i]! - now, 0);
     const { claimable, escrow } = await account('submitter-stranger');
@@ -139,8 +132,8 @@ export const challengeStory = (scene: () => DemoScene<unknown>): void => {
 
   test('T3, G3: evidence of another sum opens a challenge by itself, and the repeat climbs', async () => {
     const before = await bonded();
-    await ask('swap-openly');
+    await askCoffees('swap-openly');
     await untilListed(/offence-\d+ +swap-openly +aggregation +penalty_recorded +EvidenceContradicts/);
     expect(Object.values(await lostSince(before)).filter(Boolean)).toEqual([30]);
   });
-};
+});

@@ -1,8 +1,8 @@
 /**
- * The masters' consensus on a real cluster, under a steady stream of tasks (rules N1, N2, N6-N9,
- * G4, X1, X4). Masters are killed, partitioned, and lose a disk and the chain. One lies, all are
- * upgraded, one is replaced, and all are recovered. After each fault, a task gets its result. At
- * the end, every task passes `verify` and was paid once, and each master's log replays.
+ * The masters' runbooks on a cluster of their own, under a steady stream of tasks (rules N1, N2,
+ * N6-N9, X1, X4). Masters are killed, partitioned, and lose a disk and the chain. All are upgraded,
+ * one is replaced, and all are recovered. After each fault, a task gets its result. At the end,
+ * every task passes `verify` and was paid once, and each master's log replays.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -14,8 +14,8 @@ import type { DemoGroup } from '../demo/group.ts';
 import { demoScript, ESCROW, setUp, type DemoScene } from '../demo/scenario.ts';
 import { diagnose, SYSTEM } from '../demo/system.ts';
 import { untilChainAnswers, upgradeChart } from './agreement/chart.ts';
-import { liarImage, nextImage } from './agreement/images.ts';
-import { indexes, MastersUnderTest, type MasterRow } from './agreement/masters.ts';
+import { nextImage } from './agreement/images.ts';
+import { indexes, MastersUnderTest, REPLAYED, type MasterRow } from './agreement/masters.ts';
 import { recover } from './agreement/recover.ts';
 import { handOver, upgradeEnterprises, upgradeMasters } from './agreement/replace-master.ts';
 import { TaskStream } from './agreement/task-stream.ts';
@@ -27,7 +27,7 @@ const MORE_ESCROW = '400';
 let scene: DemoScene;
 let masters: MastersUnderTest;
 let stream: TaskStream;
-let images: { readonly liar: Image; readonly next: Image };
+let upgraded: Image;
 
 beforeAll(async () => {
   // A replacement takes effect at the end of an epoch, and a task's windows outlast the minute
@@ -40,8 +40,8 @@ beforeAll(async () => {
   const files = { ...demoScript.files, genesis };
   scene = await setUp('e2e', undefined, { ...demoScript, files });
   masters = new MastersUnderTest(scene);
-  images = { liar: await liarImage(), next: await nextImage() };
-  await scene.cluster.load(Object.values(images));
+  upgraded = await nextImage();
+  await scene.cluster.load([upgraded]);
   const { keys, symphony } = scene.group;
   await symphony('fund', MORE_ESCROW, '--keys', keys('submitter-roastery'), '--chain-url', `${scene.chainUrl}/v1`);
   stream = await TaskStream.start(scene, IN_FLIGHT);
@@ -69,7 +69,6 @@ const whole = async (): Promise<readonly MasterRow[]> => {
   await stream.answered();
   return rows;
 };
-const REPLAYED = /^ok +\d+ blocks/m;
 /** Verifies the task with the current genesis file. */
 const proven = async (task: string): Promise<void> => {
   const stdout = await asRoastery('verify', `task/${task}`, '-n', 'roastery', '--kubeconfig', scene.as.roastery);
@@ -94,14 +93,6 @@ const goOnWith = (group: DemoGroup): void => {
   scene = { ...scene, group };
   masters = new MastersUnderTest(scene);
 };
-stage('N1: one master is killed: the others go on, and it follows', async () => {
-  const gone = await masters.primary();
-  await masters.signal(gone, 'SIGKILL');
-  await masters.scale(gone, 0);
-  await stream.answered();
-  await masters.scale(gone, 1);
-  expect(await whole()).toHaveLength(3);
-});
 
 stage('two are killed and come back: alone the third decides nothing, and says so', async () => {
   const [here, ...away] = indexes;
@@ -151,26 +142,8 @@ stage(
   },
 );
 
-stage(
-  'N1, G4: one lies, signs everything and votes twice; the others go on, hold the proof, and bring it to the chain',
-  async () => {
-    const liar = 1;
-    await masters.setImage(liar, images.liar.ref);
-    const told = await masters.untilShown('the proof', (table) =>
-      table.text.includes('MasterVotedTwice') ? table : undefined,
-    );
-    expect(told.text).toMatch(/There is proof/);
-    // After its restart it is passed over for a while.
-    await masters.untilLogged([liar], 'proposing a lie');
-    await stream.answered();
-    await masters.untilLogged([0, 2], `"what":"equivocation/0/${liar}","msg":"landed on the chain"`);
-    await masters.setImage(liar, scene.images.master);
-    expect(await whole()).toHaveLength(3);
-  },
-);
-
 stage('X4: an upgrade, one master after the other: the group never loses its two', async () => {
-  await upgradeChart(scene, scene.group, images.next.ref);
+  await upgradeChart(scene, scene.group, upgraded.ref);
   for (const index of indexes) {
     const { rows } = await masters.untilHealthy();
     await masters.restart([index]);
@@ -199,7 +172,7 @@ stage('X4: an upgrade, one master after the other: the group never loses its two
 stage(
   "G5, P5: another durable key takes a master's seat, by the runbook; each task stays proven by the masters of its time",
   async () => {
-    const place = { scene, masters, seat: 1, image: images.next.ref };
+    const place = { scene, masters, seat: 1, image: upgraded.ref };
     const next = await handOver(place);
     await upgradeMasters(place, next);
     goOnWith(next);
@@ -211,7 +184,7 @@ stage(
 );
 
 stage('N9: recovered by offline keys, by the runbook, the group goes on with the tasks that were running', async () => {
-  const place = { scene, masters, image: images.next.ref };
+  const place = { scene, masters, image: upgraded.ref };
   // Without one agent, a task stays in the others' enclaves until the recovery is over.
   const agents = (replicas: number) =>
     scene.kubectl('scale', '-n', 'alder', 'deployment/scs-agent', `--replicas=${replicas}`);

@@ -10,7 +10,7 @@ import {
 
 export { UNAVAILABLE };
 export type { ValidateBlockOptions, BlockVerdict };
-export const judge = async ({ replica }: ValidateBlockOptions, bytes: Uint8Array): Promise<BlockVerdict> => {
+export const validateBlock = async ({ replica }: ValidateBlockOptions, bytes: Uint8Array): Promise<BlockVerdict> => {
   const evaluation = replica.evaluate(bytes);
   return evaluation.ok ? { ok: true, evaluated: evaluation.evaluated } : { ok: false, ...evaluation.fault };
 };

@@ -10,7 +10,7 @@ import { loadImages } from '../../cluster/cluster.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 
 const NAMESPACE = 'roastery';
-export const authority = newAuthority('sovereignty-ca');
+export const authority = newAuthority('e2e-ca');
 export const activationKey = randomBytes(32);
 export const COUPONS_URL = `https://coupons.${NAMESPACE}.svc:8443/activate`;
 
@@ -58,9 +58,11 @@ const tlsSecret = (name: string, namespace: string, host: string): object => {
   );
 };
 /**
- * The Secrets that a Vault's manifest names: its certificate for subjects and its activation key.
+ * The Secrets that a Vault's manifest names: its certificate for subjects, its activation key, and
+ * the key that marks receipts.
  */
-export const vaultSecrets = (namespace: string): readonly object[] => [
+export const vaultSecrets = (namespace: string, marksKey: string): readonly object[] => [
+  secret('receipt-marks', namespace, { key: marksKey }),
   tlsSecret('rights-tls', namespace, `vault-shoppers-rights.${namespace}.svc`),
   secret('coupons', namespace, { key: activationKey, 'ca.crt': authority.certificate }),
 ];
@@ -119,6 +121,12 @@ export const activations = async (kubectl: Kubectl): Promise<readonly ReceivedAc
     .split('\n')
     .filter((line) => line.startsWith('{'))
     .map((line) => JSON.parse(line) as ReceivedActivation);
+
+/** Returns the subjects that were activated for a task, in the order in which they came. */
+export const activatedFor = async (kubectl: Kubectl, task: string): Promise<readonly string[]> =>
+  (await activations(kubectl))
+    .map(({ body }) => JSON.parse(body) as { task: string; subjects: string[] })
+    .flatMap((batch) => (batch.task === task ? batch.subjects : []));
 
 export interface InClusterRequest {
   readonly url: string;

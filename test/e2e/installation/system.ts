@@ -1,0 +1,82 @@
+/** The one installation that all scenes share, and the ways in which they change it. */
+import { dirname } from 'node:path';
+import { expect } from 'vitest';
+import { ensureKubectl, down } from '../../cluster/cluster.ts';
+import { enterprises, type Enterprise } from '../../demo/data.ts';
+import { setUp, type DemoScene } from '../../demo/scenario.ts';
+import { installEnterprise, type Images } from '../../demo/system.ts';
+import { startCoupons } from './coupons.ts';
+import { script, type Records } from './script.ts';
+
+/** How long a scene waits for anything, on the slowest machine. */
+export const PATIENCE_MS = 6 * 60_000;
+/** The roastery deposits this beside the demo's escrow, because many tasks lock fees at once. */
+export const MORE_ESCROW = '2000';
+
+/** It is set before the first test of any scene. */
+export let system: DemoScene<Records>;
+
+export const install = async (): Promise<void> => {
+  system = await setUp('e2e', undefined, script);
+  await Promise.all([startCoupons(system.kubectl), onChain('submitter-roastery', 'fund', MORE_ESCROW)]);
+};
+export const takeDown = async (): Promise<void> => {
+  system?.stop();
+  await down({ purge: true });
+};
+
+/** Runs one of the plugin's commands for money, and returns what it printed. */
+export const onChain = (identity: string, ...args: readonly string[]): Promise<string> =>
+  system.group.symphony(...args, '--keys', system.group.keys(identity), '--chain-url', `${system.chainUrl}/v1`);
+
+/** Runs `kubectl symphony vault` as the operator of the enterprise's Vault. It must succeed. */
+export const asOperator = async (enterprise: Enterprise, verb: string, ...more: readonly string[]): Promise<string> => {
+  const { code, stdout, stderr } = await system.group.trySymphony(
+    ['vault', verb, 'shoppers', '-n', enterprise, ...more],
+    {
+      KUBECONFIG: system.kubeconfig,
+      PATH: `${dirname(await ensureKubectl())}:${process.env['PATH']}`,
+    },
+  );
+  expect(code, stdout + stderr).toBe(0);
+  return stdout;
+};
+/** Runs the Vault's own program in its pod. */
+export const inVault = (enterprise: Enterprise, ...args: readonly string[]) =>
+  system.kubectl.attempt(
+    'exec',
+    '-n',
+    enterprise,
+    'vault-shoppers-0',
+    '-c',
+    'vault',
+    '--',
+    '/usr/local/bin/node',
+    '/app/main.mjs',
+    ...args,
+  );
+
+interface Configuration {
+  readonly images?: Partial<Images>;
+  /** Arguments of Helm. */
+  readonly values?: readonly string[];
+}
+const AS_INSTALLED = JSON.stringify({});
+const configured = new Map<Enterprise, string>();
+
+/**
+ * Upgrades enterprises' charts, where they differ from this, and waits for their agents. A scene
+ * asks for what it needs, so it depends on no other scene to leave it behind.
+ */
+export const configure = async (wanted: Configuration, which: readonly Enterprise[] = enterprises): Promise<void> => {
+  const { kubeconfig, kubectl, group, images } = system;
+  const upgrade = async (enterprise: Enterprise): Promise<void> => {
+    if ((configured.get(enterprise) ?? AS_INSTALLED) === JSON.stringify(wanted)) return;
+    configured.set(enterprise, 'unknown');
+    const values = [...script.enterpriseValues, ...(wanted.values ?? [])];
+    await installEnterprise(kubeconfig, group, { ...images, ...wanted.images }, enterprise, values);
+    await kubectl('rollout', 'status', '-n', enterprise, 'deployment/scs-agent', '--timeout=300s');
+    configured.set(enterprise, JSON.stringify(wanted));
+  };
+  await Promise.all(which.map(upgrade));
+};
