@@ -212,6 +212,20 @@ module.exports = {
       to: { path: '^operator/src/(master|agent)/' },
     },
     {
+      name: 'the-journal-knows-no-store',
+      comment: 'The store uses the journal’s chain and its copies, never the other way round.',
+      severity: 'error',
+      from: { path: '^vault/src/journal/' },
+      to: { path: '^vault/', pathNot: '^vault/src/journal/' },
+    },
+    {
+      name: 'the-store-knows-none-of-its-users',
+      comment: 'Of the Vault’s other folders, the store imports only the journal.',
+      severity: 'error',
+      from: { path: '^vault/src/store/', pathNot: tests },
+      to: { path: '^vault/src/[^/]+/', pathNot: '^vault/src/(store|journal)/' },
+    },
+    {
       name: 'no-tests-in-programs',
       comment: 'What ships imports no test and no test builder.',
       severity: 'error',

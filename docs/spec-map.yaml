@@ -261,7 +261,7 @@ T9:
   code:
     - protocol/src/rules/retention/forget.ts#forget
     - protocol/src/rules/retention/finished.ts#isForgettable
-    - operator/src/master/forgetting/folds.ts#Folds
+    - operator/src/master/forgetting/archive-batches.ts#Folds
     - operator/src/master/forgetting/forgotten-tasks.ts#ForgottenTasks
   test:
     - operator/src/master/forgetting/forgetting.test.ts
@@ -452,7 +452,7 @@ C2:
     - protocol/src/rules/budget/consent.test.ts
     - vault/src/tasks/slice-life.test.ts
     - vault/src/store/subjects/revocation-race.test.ts
-    - vault/src/server.test.ts
+    - vault/src/grpc-server.test.ts
     - enclave-sidecar/src/enclave.test.ts
 C3:
   says: >-
@@ -639,9 +639,9 @@ B8:
     nothing until it has caught up with that copy.
   code:
     - protocol/src/rules/execution/journal.ts#journalFault
-    - vault/src/store/journal.ts#appendJournal
-    - vault/src/journal/sync.ts#catchUpWithCopy
-    - vault/src/journal/replay.ts#replay
+    - vault/src/store/journaling/table.ts#appendJournal
+    - vault/src/store/journaling/sync.ts#catchUpWithCopy
+    - vault/src/store/journaling/replay.ts#replay
     - vault/src/journal/folder-copy.ts#FolderCopy
     - vault/src/journal/s3-copy.ts#S3Copy
     - vault/src/backup/backup.ts#restoreBackup
@@ -650,7 +650,7 @@ B8:
     - vault/src/tasks/rollback-check.test.ts
     - protocol/src/rules/members/register-vault.test.ts
     - protocol/src/rules/lying-proposer.test.ts
-    - vault/src/journal/journal-copy.test.ts
+    - vault/src/store/journaling/journal-copy.test.ts
     - vault/src/store/beside-the-writer.test.ts
     - vault/src/backup/backup.test.ts
     - vault/src/open-vault.test.ts

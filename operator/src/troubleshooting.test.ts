@@ -31,7 +31,7 @@ const files = [
   'operator/src/master/settlement/stale-reading.ts',
   'operator/src/master/settlement/gas-watch.ts',
   'vault/src/tasks/rollback-check.ts',
-  'vault/src/serve.ts',
+  'vault/src/serving-process.ts',
   'vault/src/readiness.ts',
 ];
 /**

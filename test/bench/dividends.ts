@@ -8,7 +8,7 @@ import { dividendLeaf, rootFromPath } from '@scs/protocol/economy';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { Dividends, type DividendsOptions } from '@scs/vault/internal/dividends/dividends.ts';
-import { saveTaskShare } from '@scs/vault/internal/dividends/tables.ts';
+import { saveTaskShare } from '@scs/vault/internal/store/dividends/tables.ts';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aFolder, copiedIn, DOMAIN, openStore, parquetOf } from '@scs/vault/testing/a-store.ts';

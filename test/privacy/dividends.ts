@@ -4,7 +4,7 @@
  */
 import { importRecords } from '@scs/vault/internal/import/import.ts';
 import { allContributions } from '@scs/vault/testing/contributions.ts';
-import { saveTaskShare } from '@scs/vault/internal/dividends/tables.ts';
+import { saveTaskShare } from '@scs/vault/internal/store/dividends/tables.ts';
 import { type Database } from '@scs/vault/internal/store/database/database.ts';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { aFolder, DOMAIN, openStore, parquetOf } from '@scs/vault/testing/a-store.ts';

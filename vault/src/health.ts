@@ -5,7 +5,7 @@
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { SourceStatus } from '@scs/protocol/resources';
 import { serveHealth, type HealthOptions as ServerOptions, type HealthServer } from '@scs/runtime';
-import type { VaultHealthStatus } from './server.ts';
+import type { VaultHealthStatus } from './grpc-server.ts';
 
 export interface VaultProbes extends HealthServer {
   readonly countCall: (method: string, code: string) => void;

@@ -21,7 +21,7 @@ import {
 } from './import/schedule.ts';
 import { readSource } from './import/sources.ts';
 import { IMPORTING, sourceFailure } from './readiness.ts';
-import type { VaultHealthStatus } from './server.ts';
+import type { VaultHealthStatus } from './grpc-server.ts';
 import { removeFetched } from './store/database/files.ts';
 import { Mutex } from './store/database/mutex.ts';
 import type { VaultStore } from './store/vault-store.ts';

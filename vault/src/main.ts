@@ -84,7 +84,7 @@ const runServe = async (): Promise<number> => {
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => stop.abort());
   try {
     // Only the server loads this module, because the other commands share its container's memory.
-    const { serve } = await import('./serve.ts');
+    const { serve } = await import('./serving-process.ts');
     await serve(readConfig(readEnvironment(process.env)), stop.signal);
   } catch (error) {
     writeTerminationMessage(terminationMessageOf(error));

@@ -9,7 +9,7 @@ import { BackupError, type BackupStorage } from './backup/storage.ts';
 import type { KeyManager } from './keys/key-file.ts';
 import { KeyError } from './keys/key-source.ts';
 import { rotateDataKey } from './keys/rotate.ts';
-import type { VaultHealthStatus } from './server.ts';
+import type { VaultHealthStatus } from './grpc-server.ts';
 import { StoreError } from './store/database/database.ts';
 import type { VaultStore } from './store/vault-store.ts';
 

@@ -7,7 +7,7 @@ import { EntrySeal, JournalError, type JournalCopy } from './journal/copy.ts';
 import { FolderCopy } from './journal/folder-copy.ts';
 import { STORAGE_FULL, JOURNAL_UNAVAILABLE, SERVING, readinessOf, STORE_FAILED } from './readiness.ts';
 import { StoreError } from './store/database/database.ts';
-import type { JournalHead } from './store/journal.ts';
+import type { JournalHead } from './journal/chain.ts';
 import { aFolder } from './testing/a-store.ts';
 import { aStore } from './testing/store-for-test.ts';
 

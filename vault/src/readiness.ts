@@ -6,8 +6,8 @@ import { errorCode } from '@scs/runtime';
 import { CloudError } from '@scs/runtime/cloud';
 import { ImportError } from '@scs/ingest';
 import { JournalError } from './journal/copy.ts';
-import { isJournalLost } from './journal/replay.ts';
-import type { VaultHealthStatus } from './server.ts';
+import { isJournalLost } from './store/journaling/replay.ts';
+import type { VaultHealthStatus } from './grpc-server.ts';
 import type { VaultStore } from './store/vault-store.ts';
 
 export const SERVING: VaultHealthStatus = { ready: true, reason: 'Serving', message: 'the Vault serves' };

@@ -5,7 +5,7 @@ import { forgottenIn } from '@scs/protocol/rules';
 import type { Clock } from '@scs/runtime';
 import type { AnchoredLog } from './log/anchored-log.ts';
 import type { Archive } from './log/archive/archive.ts';
-import type { Folds } from './forgetting/folds.ts';
+import type { Folds } from './forgetting/archive-batches.ts';
 import type { BucketStore } from './log/archive/bucket-store.ts';
 import type { Archivist } from './log/archive/archivist.ts';
 import type { TaskIndex } from './task-index.ts';

@@ -1,7 +1,7 @@
 /** Opens all that a master keeps: its SQLite file, and the three parts of its archive. */
 import { join } from 'node:path';
 import type { Committee } from '@scs/protocol/core';
-import { Folds } from './forgetting/folds.ts';
+import { Folds } from './forgetting/archive-batches.ts';
 import { Archive } from './log/archive/archive.ts';
 import { folderStore, type ArchiveStore } from './log/archive/archive-store.ts';
 import { BucketStore, type Bucket } from './log/archive/bucket-store.ts';

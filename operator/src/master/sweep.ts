@@ -2,7 +2,7 @@
 import { signedName, type TaskRecord } from '@scs/protocol/task';
 import type { Clock } from '@scs/runtime';
 import type { Blobs } from './api/blobs.ts';
-import type { Folds } from './forgetting/folds.ts';
+import type { Folds } from './forgetting/archive-batches.ts';
 import type { Log } from './log/log.ts';
 import type { Disk } from './log/storage/disk.ts';
 import type { CandidateCollector } from './candidate-collector.ts';

@@ -20,7 +20,7 @@ import { decodeBundle } from '@scs/client/internal/result/bundle.ts';
 import { failedChecks, passedChecks } from '@scs/client/internal/verify/check.ts';
 import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { FoldArchivist } from '@scs/operator/internal/master/forgetting/fold-archivist.ts';
+import { FoldArchivist } from '@scs/operator/internal/master/forgetting/batch-archivist.ts';
 import { loneMaster } from '@scs/operator/internal/master/forgetting/testing/lone-master.ts';
 import { memoryCluster } from '@scs/operator/internal/master/forgetting/testing/memory-cluster.ts';
 import { Archivist } from '@scs/operator/internal/master/log/archive/archivist.ts';

@@ -3,7 +3,8 @@
  * 0006).
  */
 import { accessRow } from '@scs/vault/internal/store/subjects/access-log.ts';
-import { entryAfter, journalRow } from '@scs/vault/internal/store/journal.ts';
+import { entryAfter } from '@scs/vault/internal/journal/chain.ts';
+import { journalRow } from '@scs/vault/internal/store/journaling/table.ts';
 import { AppendBuffer } from '@scs/vault/internal/store/database/append-buffer.ts';
 import { addStep } from '@scs/vault/internal/store/budget/cohorts.ts';
 import { quotaUseRow } from '@scs/vault/internal/store/budget/quota-uses.ts';

@@ -34,7 +34,7 @@ import { ExecutorQueue } from '@scs/enclave-sidecar/internal/slice/work-queue.ts
 import { PlanRunner } from '@scs/executor';
 import { workUntilReleased } from '@scs/executor/internal/work.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
-import { startServer } from '@scs/vault/internal/server.ts';
+import { startServer } from '@scs/vault/internal/grpc-server.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { manifestOf } from '@scs/vault/testing/a-group.ts';
 import type { InProcessGroup } from './group.ts';

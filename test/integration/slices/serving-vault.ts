@@ -16,7 +16,7 @@ import { authoritiesOf, enterpriseIdentity, masterIdentity, type TlsFiles } from
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { certified } from '@scs/enclave-sidecar/testing/group.ts';
 import { MastersServer } from '@scs/enclave-sidecar/testing/masters-server.ts';
-import { startServer, type ServerOptions } from '@scs/vault/internal/server.ts';
+import { startServer, type ServerOptions } from '@scs/vault/internal/grpc-server.ts';
 import type { OutputToStore } from '@scs/vault/internal/store/task-steps.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';

@@ -17,7 +17,7 @@ import {
   readyAudiences,
   type AudienceSummary,
 } from '../store/audiences.ts';
-import { appendJournal } from '../store/journal.ts';
+import { appendJournal } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Webhook } from './webhook.ts';
 

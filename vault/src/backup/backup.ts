@@ -17,7 +17,7 @@ import { mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
-import { RESTORED } from '../journal/sync.ts';
+import { RESTORED } from '../store/journaling/sync.ts';
 import { newDataKey, type KeyManager } from '../keys/key-file.ts';
 import { KeyError } from '../keys/key-source.ts';
 import type { Sql } from '../store/database/database.ts';

@@ -24,14 +24,14 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importConsents, importRecords } from '../import/import.ts';
 import { quoteLiteral } from '../store/database/database.ts';
-import { firstBrokenSequence } from '../store/journal.ts';
+import { firstBrokenSequence } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, copiedIn, DOMAIN, openStore, parquetOf } from '../testing/a-store.ts';
 import { manifestOf, OURS, WorldMasters } from '../testing/a-group.ts';
 import { Issuer, openRights, rightsManifest, send, signed } from '../testing/a-rights.ts';
 import { Dividends } from './dividends.ts';
-import { LEAVES_PER_PART, savePart } from './leaves.ts';
-import { saveTaskShare } from './tables.ts';
+import { LEAVES_PER_PART, savePart } from '../store/dividends/leaves.ts';
+import { saveTaskShare } from '../store/dividends/tables.ts';
 import { allContributions } from '../testing/contributions.ts';
 
 const genesis = aGenesis();

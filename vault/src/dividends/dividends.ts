@@ -18,7 +18,7 @@ import { certifiedTask } from '../tasks/certified.ts';
 import { saveReceiptRewards, saveVerdicts, rewardsOf } from '../receipts/tasks.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { contributionsTo } from './contributions.ts';
-import { hasDividendLeaves, leavesOfAccount, promiseLeaves } from './leaves.ts';
+import { hasDividendLeaves, leavesOfAccount, promiseLeaves } from '../store/dividends/leaves.ts';
 import {
   dividendRootFor,
   markPotEmpty,
@@ -29,7 +29,7 @@ import {
   saveTaskShare,
   sumOfShares,
   tasksWithoutShare,
-} from './tables.ts';
+} from '../store/dividends/tables.ts';
 import { DividendTrees } from './trees.ts';
 
 export interface DividendsOptions {

@@ -10,7 +10,7 @@ import { importRecords } from '../import/import.ts';
 import { aFolder, DOMAIN, granted, openStore } from '../testing/a-store.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { allContributions } from '../testing/contributions.ts';
-import { saveTaskShare } from './tables.ts';
+import { saveTaskShare } from '../store/dividends/tables.ts';
 
 const [FIRST, SECOND] = [`0x${'a1'.repeat(32)}`, `0x${'b2'.repeat(32)}`];
 let store: VaultStore;

@@ -15,8 +15,8 @@ import {
   type Transfer,
 } from '@scs/protocol/economy';
 import type { VaultStore } from '../store/vault-store.ts';
-import { leavesOf, type PromisedLeaf } from './leaves.ts';
-import { dividendRootFor, type PromisedRoot } from './tables.ts';
+import { leavesOf, type PromisedLeaf } from '../store/dividends/leaves.ts';
+import { dividendRootFor, type PromisedRoot } from '../store/dividends/tables.ts';
 
 const PAGES_PER_WRITE = 512;
 

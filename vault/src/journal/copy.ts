@@ -6,7 +6,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { concat, fromHex, utf8 } from '@scs/protocol/core';
 import { CodedError } from '@scs/runtime';
-import type { JournalEntry, JournalHead } from '../store/journal.ts';
+import type { JournalEntry, JournalHead } from './chain.ts';
 
 export class JournalError extends CodedError<
   'JournalUnavailable' | 'JournalMoved' | 'JournalDamaged' | 'JournalForked' | 'JournalLost'

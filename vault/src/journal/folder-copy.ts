@@ -6,7 +6,7 @@
 import { open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { concat } from '@scs/protocol/core';
-import { EMPTY_JOURNAL_HEAD, type JournalEntry, type JournalHead } from '../store/journal.ts';
+import { EMPTY_JOURNAL_HEAD, type JournalEntry, type JournalHead } from './chain.ts';
 import { JournalError, type EntrySeal, type JournalCopy } from './copy.ts';
 import { segmentFirstSequence, segmentName, encodeJournalRecord, parseJournalRecords } from './records.ts';
 

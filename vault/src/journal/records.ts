@@ -4,7 +4,7 @@
  *   length of the rest (u32) | sequence (u64) | head (32 bytes) | sealed entry
  */
 import { concat, fromHex, hex } from '@scs/protocol/core';
-import type { JournalEntry, JournalHead } from '../store/journal.ts';
+import type { JournalEntry, JournalHead } from './chain.ts';
 import type { EntrySeal } from './copy.ts';
 
 const PREFIX_BYTES = 4 + 8 + 32;

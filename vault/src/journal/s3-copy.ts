@@ -5,7 +5,7 @@
  */
 import { concat } from '@scs/protocol/core';
 import { CloudError, type S3Bucket } from '@scs/runtime/cloud';
-import { EMPTY_JOURNAL_HEAD, type JournalEntry, type JournalHead } from '../store/journal.ts';
+import { EMPTY_JOURNAL_HEAD, type JournalEntry, type JournalHead } from './chain.ts';
 import { JournalError, type EntrySeal, type JournalCopy } from './copy.ts';
 import {
   segmentFirstSequence,

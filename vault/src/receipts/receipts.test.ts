@@ -11,7 +11,7 @@ import { S3Bucket } from '@scs/runtime/cloud';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aReader, aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts';
 import { Dividends } from '../dividends/dividends.ts';
-import { openEpochs } from '../dividends/tables.ts';
+import { openEpochs } from '../store/dividends/tables.ts';
 import { Export } from '../rights/api.ts';
 import { Receipt } from '../rights/receipts-api.ts';
 import { ENTERPRISE, OURS } from '../testing/a-group.ts';

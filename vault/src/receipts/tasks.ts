@@ -8,7 +8,7 @@ import { qualityRewards, type Transfer } from '@scs/protocol/economy';
 import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import { MAX_PARSE_BATCH_TASKS, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/task';
 import type { MastersPort } from '@scs/proto';
-import { markEpochScored } from '../dividends/tables.ts';
+import { markEpochScored } from '../store/dividends/tables.ts';
 import { quoteLiteral, type Sql } from '../store/database/database.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { VerifiedParse } from './reader-queue.ts';

@@ -17,7 +17,7 @@ import {
 } from '../testing/a-store.ts';
 import { chargesOf } from '../testing/store-contents.ts';
 import type { Reservation } from './budget/reservations.ts';
-import { firstBrokenSequence } from './journal.ts';
+import { firstBrokenSequence } from './journaling/table.ts';
 import type { StoreOptions } from './store-options.ts';
 import { readSubjectRecords, readSubjectUses } from './subjects/subject-view.ts';
 import { commitmentsOf } from './task-steps.ts';

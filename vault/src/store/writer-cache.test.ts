@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../testing/a-store.ts';
 import { chargesOf } from '../testing/store-contents.ts';
-import { journalHead } from './journal.ts';
+import { journalHead } from './journaling/table.ts';
 import type { VaultStore } from './vault-store.ts';
 
 const HOUR = 3_600_000;

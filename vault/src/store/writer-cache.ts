@@ -7,9 +7,10 @@
  * The cache does not grow with the number of past tasks. Finished tasks go into a Bloom filter, and
  * a possible match is looked up in the database.
  */
-import { isJournalLost } from '../journal/replay.ts';
+import { isJournalLost } from './journaling/replay.ts';
 import type { Sql } from './database/database.ts';
-import { journalHead, type JournalHead } from './journal.ts';
+import type { JournalHead } from '../journal/chain.ts';
+import { journalHead } from './journaling/table.ts';
 import { latestSteps } from './budget/cohorts.ts';
 import { highestCharges, lastReservations } from './budget/ledger.ts';
 import { BloomFilter } from './database/bloom-filter.ts';

@@ -4,7 +4,7 @@ import { JournalError } from '../journal/copy.ts';
 import { bought, DOMAIN, fill, granted } from '../testing/a-store.ts';
 import { chargesOf } from '../testing/store-contents.ts';
 import { aStore } from '../testing/store-for-test.ts';
-import { firstBrokenSequence } from './journal.ts';
+import { firstBrokenSequence } from './journaling/table.ts';
 import { outputOfTask, reservationOfTask } from './budget/reservations.ts';
 import { commitmentsOf } from './task-steps.ts';
 import type { VaultStore } from './vault-store.ts';

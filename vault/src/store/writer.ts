@@ -8,18 +8,12 @@
  * of its own. Tasks and revocations pass an import, and every other write waits for it.
  */
 import type { JournalCopy } from '../journal/copy.ts';
-import { firstWaiting, chainWaitingEntries } from '../journal/outbox.ts';
-import { catchUpWithCopy, appendMissingEntries } from '../journal/sync.ts';
+import { firstWaiting, chainWaitingEntries } from './journaling/outbox.ts';
+import { catchUpWithCopy, appendMissingEntries } from './journaling/sync.ts';
 import { WriterCache } from './writer-cache.ts';
 import { StoreError, type Database, type Sql } from './database/database.ts';
-import {
-  entryAfter,
-  journalHead,
-  journalRow,
-  type JournalEntry,
-  type JournalHead,
-  type JournalKind,
-} from './journal.ts';
+import { entryAfter, type JournalEntry, type JournalHead, type JournalKind } from '../journal/chain.ts';
+import { journalHead, journalRow } from './journaling/table.ts';
 import { Busy, Mutex } from './database/mutex.ts';
 import { AppendBuffer } from './database/append-buffer.ts';
 import { lastAccount } from './subjects/accounts.ts';

@@ -19,7 +19,7 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease, type ReleaseContext } from './release.ts';
-import { journalAfter, firstBrokenSequence } from '../store/journal.ts';
+import { journalAfter, firstBrokenSequence } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, genesisFor, OTHERS, OURS, type WorldMasters } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';

@@ -9,7 +9,7 @@ import { registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
-import { markJournalLost } from '../journal/replay.ts';
+import { markJournalLost } from '../store/journaling/replay.ts';
 import { openSlice } from './open-slice.ts';
 import type { ReleaseContext } from './release.ts';
 import type { VaultStore } from '../store/vault-store.ts';

@@ -12,7 +12,7 @@ import { TaskFollower } from './follower.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease, type ReleaseContext } from './release.ts';
-import type { JournalHead } from '../store/journal.ts';
+import type { JournalHead } from '../journal/chain.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, OTHERS, OURS, type WorldMasters } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';

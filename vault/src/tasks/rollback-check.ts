@@ -11,10 +11,11 @@
  */
 import { decodeRecord } from '@scs/protocol/log';
 import type { CertifiedLeafReader } from './certified.ts';
-import { isJournalLost } from '../journal/replay.ts';
+import { isJournalLost } from '../store/journaling/replay.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import type { Sql } from '../store/database/database.ts';
-import { EMPTY_JOURNAL_HEAD, journalContainsHead, blindedHead, type JournalHead } from '../store/journal.ts';
+import { EMPTY_JOURNAL_HEAD, blindedHead, type JournalHead } from '../journal/chain.ts';
+import { journalContainsHead } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 
 /** The health status of a Vault that runs on an older copy of its volume. */

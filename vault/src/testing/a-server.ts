@@ -14,7 +14,7 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { Genesis } from '@scs/protocol/governance';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import type { ReleaseContext } from '../tasks/release.ts';
-import { startServer, type RunningServer, type ServerOptions } from '../server.ts';
+import { startServer, type RunningServer, type ServerOptions } from '../grpc-server.ts';
 
 const ENTERPRISES = ['alder', 'birch', 'cedar'] as const;
 type Enterprise = (typeof ENTERPRISES)[number];

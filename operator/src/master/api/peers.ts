@@ -41,9 +41,9 @@ import {
   type SignRequest,
   type TlsFiles,
 } from '@scs/proto';
-import type { FoldPeer } from '../forgetting/fold-archivist.ts';
-import { MAX_FOLD_BYTES } from '../forgetting/fold-file.ts';
-import type { Folds } from '../forgetting/folds.ts';
+import type { FoldPeer } from '../forgetting/batch-archivist.ts';
+import { MAX_FOLD_BYTES } from '../forgetting/batch-file.ts';
+import type { Folds } from '../forgetting/archive-batches.ts';
 import { archivedResult } from '../forgetting/forgotten-tasks.ts';
 import type { Archive } from '../log/archive/archive.ts';
 import { endsFile } from '../log/archive/archive-file.ts';

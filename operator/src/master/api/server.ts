@@ -24,7 +24,7 @@ import { encodeSuccession, piecesToSend, type Command, type Succession } from '@
 import { itemOf } from '@scs/protocol/rules';
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { errorCode } from '@scs/runtime';
-import { viewNow, type CertifiedView, type Folds } from '../forgetting/folds.ts';
+import { viewNow, type CertifiedView, type Folds } from '../forgetting/archive-batches.ts';
 import { commandOfBytes } from '../log/command-bytes.ts';
 import type { Log } from '../log/log.ts';
 import { involvesEnterprise, type TaskIndex } from '../task-index.ts';

@@ -28,9 +28,9 @@ import type { ResultConfigMap } from '../projection/result-files.ts';
 import { openStorage } from '../storage.ts';
 import { sweep } from '../sweep.ts';
 import type { TaskObject } from '../task-objects.ts';
-import { FoldArchivist, type FoldPeer } from './fold-archivist.ts';
-import { decodeFold, encodeFold, unpackFold } from './fold-file.ts';
-import { Folds, viewNow } from './folds.ts';
+import { FoldArchivist, type FoldPeer } from './batch-archivist.ts';
+import { decodeFold, encodeFold, unpackFold } from './batch-file.ts';
+import { Folds, viewNow } from './archive-batches.ts';
 import { loneMaster, type LoneMaster } from './testing/lone-master.ts';
 import { memoryCluster } from './testing/memory-cluster.ts';
 

@@ -24,7 +24,7 @@ import { expiryOf } from '../projection/resync-queue.ts';
 import { TaskReconciler } from '../projection/task-reconciler.ts';
 import { resultName } from '../projection/task-status.ts';
 import type { TaskObject } from '../task-objects.ts';
-import { viewNow, type CertifiedView, type Folds } from './folds.ts';
+import { viewNow, type CertifiedView, type Folds } from './archive-batches.ts';
 
 export interface ForgottenTasksOptions {
   readonly log: Pick<Log, 'state' | 'certificate'>;

@@ -6,7 +6,7 @@ import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
 import { isApiError } from '../../kube/errors.ts';
 import { scpKind } from '../../kube/kinds.ts';
-import type { Folds } from './folds.ts';
+import type { Folds } from './archive-batches.ts';
 
 export interface WatchForgottenOptions {
   readonly cluster: Cluster;

@@ -10,7 +10,7 @@ import { encodeLogged, replayNext, replayStart } from '@scs/protocol/rules';
 import { aggregateCommand, readyCommand } from '@scs/protocol/testing/statements.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
-import { viewNow } from '../forgetting/folds.ts';
+import { viewNow } from '../forgetting/archive-batches.ts';
 import { loneMaster } from '../forgetting/testing/lone-master.ts';
 import { memoryCluster } from '../forgetting/testing/memory-cluster.ts';
 import { openStorage } from '../storage.ts';

@@ -14,7 +14,7 @@ import { startInformer, type Change, type Informer } from '../../kube/informer.t
 import { scpKind } from '../../kube/kinds.ts';
 import { createWorkQueue, type QueueObserver, type Requeue, type WorkQueue } from '../../kube/work-queue.ts';
 import type { Blobs } from '../api/blobs.ts';
-import type { Folds } from '../forgetting/folds.ts';
+import type { Folds } from '../forgetting/archive-batches.ts';
 import type { Log } from '../log/log.ts';
 import type { TaskObject, TaskObjects } from '../task-objects.ts';
 import {

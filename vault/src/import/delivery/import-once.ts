@@ -7,7 +7,7 @@ import { assertLossesAllowed } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { hasRows } from '../../store/database/tables.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
-import { appendEntries } from '../../store/journal.ts';
+import { appendEntries } from '../../store/journaling/table.ts';
 import { unstage } from '../../store/staged.ts';
 import { hasReturned, recordReturned, recordSeen, type SeenFile } from '../../store/subjects/erasures.ts';
 import type { VaultStore } from '../../store/vault-store.ts';

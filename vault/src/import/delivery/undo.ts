@@ -5,7 +5,7 @@ import type { Row, Sql } from '../../store/database/database.ts';
 import { recordsTable, removedTable } from '../../store/database/schema.ts';
 import { areStillKept, KEPT_DAYS } from '../../store/imports/removed-records.ts';
 import { applyTakeBack, importsBehind, type TakeBack } from '../../store/imports/take-back.ts';
-import { appendJournal } from '../../store/journal.ts';
+import { appendJournal } from '../../store/journaling/table.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { sourceNameOf, type Progress } from './delivery.ts';
 

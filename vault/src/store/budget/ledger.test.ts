@@ -19,7 +19,7 @@ import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../../testing
 import { consentsNow } from '../../testing/consents-now.ts';
 import { addConsents } from '../subjects/consents.ts';
 import { quoteLiteral } from '../database/database.ts';
-import { firstBrokenSequence } from '../journal.ts';
+import { firstBrokenSequence } from '../journaling/table.ts';
 import type { VaultStore } from '../vault-store.ts';
 
 const LIMIT = 100n;

@@ -4,7 +4,7 @@
  */
 import type { Usage } from '@scs/protocol/governance';
 import type { Sql } from '../database/database.ts';
-import { appendJournal } from '../journal.ts';
+import { appendJournal } from '../journaling/table.ts';
 
 export const isReplenished = async (sql: Sql, usage: Usage, count: number): Promise<boolean> =>
   (await sql.rows('SELECT 1 FROM replenishments WHERE usage = $usage AND count >= $count::BIGINT', { usage, count }))

@@ -11,7 +11,7 @@ import { undoImport } from '../../import/delivery/undo.ts';
 import { aFolder, bought, DOMAIN, fill, granted } from '../../testing/a-store.ts';
 import { FORMAT_4, openBackup, openVolume } from '../../testing/format-4.ts';
 import { shownBy, snapshotRows } from '../../testing/store-contents.ts';
-import { firstBrokenSequence } from '../journal.ts';
+import { firstBrokenSequence } from '../journaling/table.ts';
 import { listDocuments, openDocument } from '../subjects/documents.ts';
 import { readSubjectRecords, readSubjectUses } from '../subjects/subject-view.ts';
 import type { VaultStore } from '../vault-store.ts';

@@ -18,7 +18,7 @@ import { loadDump } from '../../testing/load-dump.ts';
 import { chargesOf, plainSegment, snapshotRows } from '../../testing/store-contents.ts';
 import { CONSENTING } from '../subjects/consents.ts';
 import { featuresOf } from '../snapshots/features.ts';
-import { firstBrokenSequence } from '../journal.ts';
+import { firstBrokenSequence } from '../journaling/table.ts';
 import { SCHEMA_VERSION } from './schema.ts';
 import { readSubjectRecords } from '../subjects/subject-view.ts';
 import { subjectId } from '../subjects/subjects.ts';

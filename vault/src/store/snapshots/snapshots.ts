@@ -7,7 +7,7 @@ import type { SubjectSet } from '@scs/protocol/task';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 import { StoreError, type Database, type Sql } from '../database/database.ts';
 import { Mutex } from '../database/mutex.ts';
-import { journalHead } from '../journal.ts';
+import { journalHead } from '../journaling/table.ts';
 import { recordVersions } from '../records.ts';
 import { SubjectBits } from '../subjects/subject-bits.ts';
 import type { Writer } from '../writer.ts';

@@ -7,7 +7,7 @@ import type { Sql } from '../database/database.ts';
 import { hasRows } from '../database/tables.ts';
 import { namingOf, normalFormOf } from './spellings.ts';
 import { forgetImportedObjects, recordErasure } from './erasures.ts';
-import { appendJournal } from '../journal.ts';
+import { appendJournal } from '../journaling/table.ts';
 import { eraseRecords } from '../records.ts';
 import { accountBatches, NO_ACCOUNTS, subjectHashSql, type AccountRange, type NewAccounts } from './accounts.ts';
 import { accountsReachedBy } from './twins.ts';

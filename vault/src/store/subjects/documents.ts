@@ -10,7 +10,7 @@ import { normalizeName } from '@scs/ingest';
 import { writeDurably } from '../../durable-file.ts';
 import type { Row, Sql } from '../database/database.ts';
 import { dropDocument } from './document-rows.ts';
-import { appendJournal } from '../journal.ts';
+import { appendJournal } from '../journaling/table.ts';
 import { hasRecordKey } from '../imports/record-keys.ts';
 import { openSealed } from '../snapshots/sealed-file.ts';
 import { subjectId } from './subjects.ts';

@@ -6,7 +6,7 @@ import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES } from '@scs/ingest';
 import type { Database, Sql } from '../database/database.ts';
 import { dropTables, hasRows } from '../database/tables.ts';
-import { appendJournal } from '../journal.ts';
+import { appendJournal } from '../journaling/table.ts';
 import { NO_ACCOUNT_RANGE } from './accounts.ts';
 import { addConsents, addedConsents } from './consents.ts';
 import { respell, savedNaming, saveNaming } from './spellings.ts';

@@ -5,7 +5,7 @@
 import { addressOf } from '@scs/protocol/core';
 import { appendAccessLog } from './access-log.ts';
 import type { Sql } from '../database/database.ts';
-import { appendJournal } from '../journal.ts';
+import { appendJournal } from '../journaling/table.ts';
 import { NO_ACCOUNTS } from './accounts.ts';
 import { enrolOne, subjectId } from './subjects.ts';
 

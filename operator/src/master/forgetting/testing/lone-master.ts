@@ -12,7 +12,7 @@ import type { Rules } from '../../log/rules-port.ts';
 import { rulesOf } from '../../rules.ts';
 import type { MasterStorage } from '../../storage.ts';
 import { TaskIndex } from '../../task-index.ts';
-import { FoldProposer } from '../fold-proposer.ts';
+import { FoldProposer } from '../batch-proposer.ts';
 import { ForgottenTasks } from '../forgotten-tasks.ts';
 
 export interface LoneOptions extends MasterStorage {

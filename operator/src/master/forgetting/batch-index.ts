@@ -6,7 +6,7 @@
 import { sha3, utf8 } from '@scs/protocol/core';
 import { itemOf } from '@scs/protocol/rules';
 import { bytesOf, integerOf, textOf, type Row, type SqliteFile } from '../log/storage/sqlite-file.ts';
-import type { Fold, FoldId } from './fold-file.ts';
+import type { Fold, FoldId } from './batch-file.ts';
 
 /**
  * A fold is in one of these states:

@@ -1,6 +1,6 @@
 /**
  * The texts of the imports' journal entries, numbered by `place`. An import stores them in its own
- * transaction, and the journal's rows later refer to them (`journal/outbox.ts`).
+ * transaction, and the journal's rows later refer to them (`outbox.ts`).
  *
  * They lie in small pieces, because a checkpoint rewrites a table's last 122,880 rows whatever
  * their size, and no revocation is written meanwhile.

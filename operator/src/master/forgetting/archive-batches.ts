@@ -24,8 +24,8 @@ import {
   type Fold,
   type FoldEntry,
   type FoldId,
-} from './fold-file.ts';
-import { FoldIndex } from './fold-index.ts';
+} from './batch-file.ts';
+import { FoldIndex } from './batch-index.ts';
 
 export interface FoldsOptions {
   readonly file: SqliteFile;

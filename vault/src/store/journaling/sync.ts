@@ -3,17 +3,10 @@
  * database catches up first, and new entries reach the copy before the commit. A crash can
  * therefore leave the database behind, but never ahead.
  */
-import type { Sql } from '../store/database/database.ts';
-import {
-  appendJournal,
-  journalAfter,
-  journalHead,
-  MAX_ENTRIES_PER_READ,
-  nextHead,
-  type JournalEntry,
-  type JournalHead,
-} from '../store/journal.ts';
-import { JournalError, type JournalCopy } from './copy.ts';
+import type { Sql } from '../database/database.ts';
+import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
+import { appendJournal, journalAfter, journalHead, MAX_ENTRIES_PER_READ } from './table.ts';
+import { JournalError, type JournalCopy } from '../../journal/copy.ts';
 import { markJournalLost, replay } from './replay.ts';
 
 const ADOPTED = 'journal/adopted';

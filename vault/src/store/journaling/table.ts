@@ -1,58 +1,19 @@
 /**
- * The journal (rule B8) is a hash chain of every change to the ledger, consents, records and
- * outputs. Each entry is written in the same transaction as its change, and has a random nonce, so
- * the head reveals nothing. An entry holds everything that `journal/replay.ts` needs to redo the
- * change, except the records themselves. `journal/copy.ts` keeps a copy outside the volume.
+ * The journal's chain in the database (rule B8). Each entry is written in the same transaction as
+ * its change.
  */
-import { createHash, randomBytes } from 'node:crypto';
-import { encodeCanonical, fromHex, hex, taggedHash } from '@scs/protocol/core';
-import type { SqlCell } from './database/columns.ts';
-import type { Sql } from './database/database.ts';
-import { importEntries, storeImportEntries } from './imports/entries.ts';
-
-export interface JournalHead {
-  readonly sequence: bigint;
-  /** A digest in hex. */
-  readonly head: string;
-}
-export interface JournalEntry extends JournalHead {
-  /** Prevents the head from revealing the entry. */
-  readonly nonce: Uint8Array;
-  /** The entry's canonical encoding. */
-  readonly entry: Uint8Array;
-}
-export type JournalKind =
-  | 'lost'
-  | 'records'
-  | 'undo'
-  | 'consents'
-  | 'consent'
-  | 'subject-key'
-  | 'document'
-  | 'erase'
-  | 'cohort'
-  | 'reserve'
-  | 'refresh'
-  | 'output'
-  | 'commit'
-  | 'release'
-  | 'replenish'
-  | 'batch'
-  | 'activate'
-  | 'dividends';
-
-export const EMPTY_JOURNAL_HEAD: JournalHead = { sequence: 0n, head: '0'.repeat(64) };
+import { encodeCanonical } from '@scs/protocol/core';
+import { blindedHead, chained, EMPTY_JOURNAL_HEAD, nextHead, type JournalEntry, type JournalHead, type JournalKind } from '../../journal/chain.ts';
+import type { SqlCell } from '../database/columns.ts';
+import type { Sql } from '../database/database.ts';
+import { importEntries, storeImportEntries } from './import-entries.ts';
 
 export const journalHead = async (sql: Sql): Promise<JournalHead> => {
   const [row] = await sql.rows('SELECT sequence, head FROM journal ORDER BY sequence DESC LIMIT 1');
   return row ? { sequence: row['sequence'] as bigint, head: String(row['head']) } : EMPTY_JOURNAL_HEAD;
 };
-/**
- * Blinds a head for a statement with the given number. Without the key, nobody can tell whether two
- * statements carry the same head.
- */
-export const blindedHead = ({ sequence, head }: JournalHead, key: string): string =>
-  createHash('sha256').update(`${key} ${sequence} ${head}`).digest('hex');
+
+/** Computes `blindedHead` for a row. */
 const BLINDED_HEAD_SQL = "sha256($key || ' ' || $sequence || ' ' || head)";
 /** The number of recent entries that are searched before the whole journal. */
 const RECENT_ENTRIES = 10_000n;
@@ -78,22 +39,12 @@ export const journalContainsHead = async (sql: Sql, reported: JournalHead, key: 
   }
   return false;
 };
-export const nextHead = (before: string, nonce: Uint8Array, entry: Uint8Array): string =>
-  hex(taggedHash('SCS::journal', fromHex(before), nonce, entry));
-
 export interface EncodedEntry {
   readonly kind: string;
   readonly entry: Uint8Array;
   /** The place of an import's entry, which is stored already. */
   readonly place?: bigint;
 }
-const chained = (before: JournalHead, entry: Uint8Array): JournalEntry => {
-  const nonce = Uint8Array.from(randomBytes(32));
-  return { sequence: before.sequence + 1n, head: nextHead(before.head, nonce, entry), nonce, entry };
-};
-/** Builds the entry that follows a head. */
-export const entryAfter = (before: JournalHead, kind: JournalKind, content: object): JournalEntry =>
-  chained(before, encodeCanonical({ kind, ...content }));
 /** Converts an entry to a row of the `journal` table. */
 export const journalRow = (
   { sequence, entry, nonce, head }: JournalEntry,
@@ -111,7 +62,7 @@ export const chainEntries = async (sql: Sql, entries: readonly EncodedEntry[]): 
   await sql.append('journal', rows);
   return head.sequence;
 };
-/** Leaves the entries for the writer (`journal/outbox.ts`). */
+/** Leaves the entries for the writer (`outbox.ts`). */
 const leaveEntries = async (sql: Sql, entries: readonly EncodedEntry[]): Promise<bigint> => {
   if (entries[0])
     await storeImportEntries(

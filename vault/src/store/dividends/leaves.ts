@@ -4,8 +4,8 @@
  * root. Parts without a root promise nothing, and the next attempt replaces them.
  */
 import type { Transfer } from '@scs/protocol/economy';
-import type { Database, Sql } from '../store/database/database.ts';
-import { appendJournal } from '../store/journal.ts';
+import type { Database, Sql } from '../database/database.ts';
+import { appendJournal } from '../journaling/table.ts';
 import { dividendRootOf, type PromisedRoot, type StoredDividendRoot } from './tables.ts';
 
 /** A part is about 300 KB of the journal. */

@@ -5,8 +5,8 @@
 import type { State } from '@scs/protocol/log';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import { DiskError } from '../log/storage/disk.ts';
-import type { FoldId } from './fold-file.ts';
-import type { Folds } from './folds.ts';
+import type { FoldId } from './batch-file.ts';
+import type { Folds } from './archive-batches.ts';
 
 export interface FoldPeer {
   readonly index: number;

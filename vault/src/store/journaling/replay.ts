@@ -9,22 +9,23 @@ import { decodeCanonical, fromHex } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
 import { savePart } from '../dividends/leaves.ts';
-import { eraseAccount } from '../store/subjects/consents.ts';
-import { forgetImportedObjects, recordErasure, recordSeen } from '../store/subjects/erasures.ts';
-import type { SqlCell } from '../store/database/columns.ts';
-import type { Sql } from '../store/database/database.ts';
-import { dropDocument } from '../store/subjects/document-rows.ts';
-import { recordFeatureSet } from '../store/snapshots/features.ts';
-import { applyTakeBack, forgetTakeBack, TakeBack } from '../store/imports/take-back.ts';
-import { journalRow, nextHead, type JournalEntry, type JournalHead } from '../store/journal.ts';
-import { cohortDomainOf, addDropped, addStep, membersAt } from '../store/budget/cohorts.ts';
-import { AppendBuffer } from '../store/database/append-buffer.ts';
-import { idOfCommitment } from '../store/snapshots/segment-rows.ts';
-import { addMembers, markActivated, markBatch, recordAudience } from '../store/audiences.ts';
-import { recordOwnDecision } from '../store/subjects/own-revocations.ts';
-import { listAllKeptParts } from '../store/kept-parts.ts';
-import { applyReplenishment } from '../store/budget/replenish.ts';
-import { quotaUseRow } from '../store/budget/quota-uses.ts';
+import { eraseAccount } from '../subjects/consents.ts';
+import { forgetImportedObjects, recordErasure, recordSeen } from '../subjects/erasures.ts';
+import type { SqlCell } from '../database/columns.ts';
+import type { Sql } from '../database/database.ts';
+import { dropDocument } from '../subjects/document-rows.ts';
+import { recordFeatureSet } from '../snapshots/features.ts';
+import { applyTakeBack, forgetTakeBack, TakeBack } from '../imports/take-back.ts';
+import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
+import { journalRow } from './table.ts';
+import { cohortDomainOf, addDropped, addStep, membersAt } from '../budget/cohorts.ts';
+import { AppendBuffer } from '../database/append-buffer.ts';
+import { idOfCommitment } from '../snapshots/segment-rows.ts';
+import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
+import { recordOwnDecision } from '../subjects/own-revocations.ts';
+import { listAllKeptParts } from '../kept-parts.ts';
+import { applyReplenishment } from '../budget/replenish.ts';
+import { quotaUseRow } from '../budget/quota-uses.ts';
 import {
   JoinTerms,
   outputRow,
@@ -34,10 +35,10 @@ import {
   settleReservation,
   updateAttempt,
   type Reservation,
-} from '../store/budget/reservations.ts';
-import { JournalError } from './copy.ts';
+} from '../budget/reservations.ts';
+import { JournalError } from '../../journal/copy.ts';
 import { firstWaiting, waitsAt } from './outbox.ts';
-import { unpackSubjectIds } from './subject-ids.ts';
+import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 
 const usage = z.enum(usages);
 const task = z.string();

@@ -2,7 +2,7 @@
  * The Vault's dividend tables (rule K6): the amount that each task set aside, which can be fetched
  * again from the masters, and the roots that the Vault committed to.
  */
-import type { Row, Sql } from '../store/database/database.ts';
+import type { Row, Sql } from '../database/database.ts';
 
 /** `epoch` is -1 for a task that set nothing aside. */
 export interface TaskShare {

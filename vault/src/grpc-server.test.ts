@@ -4,7 +4,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import type { GrpcClient, VaultNode } from '@scs/proto';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './tasks/follower.ts';
-import type { RunningServer } from './server.ts';
+import type { RunningServer } from './grpc-server.ts';
 import type { VaultStore } from './store/vault-store.ts';
 import { aGroup, genesisFor, OTHERS, OURS, type WorldMasters } from './testing/a-group.ts';
 import { callerOf, serveVault, withTls, type TlsGroup } from './testing/a-server.ts';

@@ -24,7 +24,7 @@ import { Dividends } from './dividends/dividends.ts';
 import { ReceiptFolders } from './receipts/folders.ts';
 import { Receipts, type ReceiptsOptions } from './receipts/receipts.ts';
 import { startRights } from './rights/server.ts';
-import { startServer, type VaultHealthStatus } from './server.ts';
+import { startServer, type VaultHealthStatus } from './grpc-server.ts';
 import { SERVING, readinessOf, STOPPING } from './readiness.ts';
 import { Maintenance } from './maintenance.ts';
 import { StoreError } from './store/database/database.ts';

@@ -4,9 +4,9 @@
  * is acknowledged, and its new accounts can be used, only after that (rule B8).
  */
 import { equalBytes } from '@scs/protocol/core';
-import type { Sql } from '../store/database/database.ts';
-import { importEntries } from '../store/imports/entries.ts';
-import { chainEntries } from '../store/journal.ts';
+import type { Sql } from '../database/database.ts';
+import { importEntries } from './import-entries.ts';
+import { chainEntries } from './table.ts';
 
 /** This many entries take about 500 KB, and keep the writer for 30 ms. */
 const ENTRIES_PER_STEP = 16n;
