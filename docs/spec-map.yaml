@@ -261,7 +261,7 @@ T9:
   code:
     - protocol/src/rules/retention/forget.ts#forget
     - protocol/src/rules/retention/finished.ts#isForgettable
-    - operator/src/master/forgetting/archive-batches.ts#Folds
+    - operator/src/master/forgetting/archive-batches.ts#ArchiveBatches
     - operator/src/master/forgetting/forgotten-tasks.ts#ForgottenTasks
   test:
     - operator/src/master/forgetting/forgetting.test.ts

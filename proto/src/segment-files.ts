@@ -49,10 +49,10 @@ export const rangeRowsSql = (
   segments
     .flatMap(({ path, removes }, i) => {
       if (removes) return [];
-      const voided = segments
+      const tombstones = segments
         .slice(i + 1)
         .filter((later) => later.removes)
         .map((later) => ` ANTI JOIN read_parquet(${quote(later.path)}) USING (subject)`);
-      return [`SELECT * FROM (SELECT * FROM read_parquet(${quote(path)}) WHERE ${condition})${voided.join('')}`];
+      return [`SELECT * FROM (SELECT * FROM read_parquet(${quote(path)}) WHERE ${condition})${tombstones.join('')}`];
     })
     .join(' UNION ALL BY NAME ');

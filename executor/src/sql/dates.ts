@@ -18,7 +18,7 @@ const firstOfMonth = (month: string): string => `make_date(${month} // 12, ${mon
 const daysOf = (terms: Terms, date: string): string =>
   terms.operand(`CAST(date_diff('day', ${EPOCH}, ${date}) AS INTEGER)`);
 
-/** `date` is a DATE that follows from the leaf `attribute`, and is NULL where that is. */
+/** `date` is a DATE that follows from the column `attribute`, and is NULL where that is. */
 export const dateAttribute = (terms: Terms, attribute: string, date: string): Value => ({
   ...DAYS,
   sql: terms.define(`coalesce(${daysOf(terms, date)}, 0)`),

@@ -1,4 +1,4 @@
-/** GROUP BY subject and further leaves, in which rows that don't count add nothing (rule B4). */
+/** GROUP BY subject and further columns, in which rows that don't count add nothing (rule B4). */
 import type { RowSource, Terms } from './terms.ts';
 import { all, flag, holds, times, type Value, type Whole } from './values.ts';
 
@@ -21,18 +21,18 @@ export interface NamedAggregate {
 export const groupsQuery = (
   terms: Terms,
   input: RowSource,
-  leaves: readonly string[],
+  columns: readonly string[],
   aggregates: readonly NamedAggregate[],
 ): string => {
-  const keys = ['subject', ...leaves];
+  const keys = ['subject', ...columns];
   const results = aggregates.map(({ name, combiner, argument }) => `${combiner}(${argument}) AS ${name}`);
   return `${terms.select(input, [...keys, ...results])} GROUP BY ${keys.join(', ')}`;
 };
 
-/** The leaves to group by, so that these values are the same throughout each group. */
+/** The columns to group by, so that these values are the same throughout each group. */
 export const groupKeys = (terms: Terms, values: readonly Value[]): readonly string[] => {
   const parts = values.flatMap(({ sql, known, attribute }) => (attribute ? [attribute] : [sql, known]));
-  return [...new Set([...terms.leaves(parts), ...terms.basis(parts)])];
+  return [...new Set([...terms.groupingColumns(parts), ...terms.determinants(parts)])];
 };
 
 export class Grouping {
@@ -51,7 +51,11 @@ export class Grouping {
   aggregate(combiner: Combiner, argument: string): string {
     const sql = `${combiner}(${argument})`;
     if (!this.#aggregates.has(sql))
-      this.#aggregates.set(sql, { name: this.#terms.newLeaf(this.#terms.basis(this.keys)), combiner, argument });
+      this.#aggregates.set(sql, {
+        name: this.#terms.newGroupingColumn(this.#terms.determinants(this.keys)),
+        combiner,
+        argument,
+      });
     return this.#aggregates.get(sql)!.name;
   }
 
@@ -66,7 +70,7 @@ export class Grouping {
   split(counts: string): readonly [ofGroup: string, ofRow: string] {
     const terms = this.#terms;
     const { ofGroup = [], ofRow = [] } = Object.groupBy(terms.conjunctions.get(counts) ?? [counts], (part) =>
-      terms.leaves([part]).every((leaf) => this.keys.includes(leaf)) ? 'ofGroup' : 'ofRow',
+      terms.groupingColumns([part]).every((column) => this.keys.includes(column)) ? 'ofGroup' : 'ofRow',
     );
     const rest = all(terms, ofRow);
     // With a name, a conjunction is computed once for all aggregates that use it.
@@ -97,7 +101,7 @@ export class Grouping {
 
 /** Whether two groups of a subject by these keys always differ in one of the values. */
 export const tellGroupsApart = (terms: Terms, values: readonly Value[], keys: readonly string[]): boolean =>
-  terms.basis(keys).every((leaf) => values.some(({ attribute }) => attribute === leaf));
+  terms.determinants(keys).every((column) => values.some(({ attribute }) => attribute === column));
 
 /**
  * Only one of the rows that agree in `values` and have the flag keeps it. The rows are grouped by

@@ -161,13 +161,14 @@ export class Compiler {
       b: right.columns.get(pair.right)!,
     }));
     const joinKeys = pairs.filter(({ b }) => right.uniqueBy?.includes(b));
-    const basis = terms.basis(joinKeys.flatMap(({ a }) => [a.sql, a.known]));
+    const determinants = terms.determinants(joinKeys.flatMap(({ a }) => [a.sql, a.known]));
     const isKeyed = joinKeys.length > 0;
     const table = { name: `g${this.#tables.length}`, subject: terms.newName() };
     const fetched = new Map([['subject', table.subject]]);
     this.#tables.push({ name: table.name, input: right, columns: fetched, isKeyed });
     const fetch = (sql: string): string =>
-      fetched.get(sql) ?? fetched.set(sql, isKeyed ? terms.newLeaf(basis) : terms.newLookup(table)).get(sql)!;
+      fetched.get(sql) ??
+      fetched.set(sql, isKeyed ? terms.newGroupingColumn(determinants) : terms.newLookup(table)).get(sql)!;
     const fetchOr = (sql: string, otherwise: bigint): string => `coalesce(${fetch(sql)}, ${literal(otherwise).sql})`;
     const equalities = joinKeys.flatMap(({ a, b }) => {
       const [x, y] = a.type === 'key' ? [a, b] : unify(terms, [a, b]);

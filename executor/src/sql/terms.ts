@@ -1,15 +1,30 @@
 /**
- * Named pieces of SQL. A long expression gets a name, so that using it twice doesn't double the
- * statement. `select` then defines the names that it needs, in layers of subqueries.
+ * Names for the expressions of one SQL statement. They serve two purposes.
  *
- * A leaf is a name that rows may be grouped by. Each leaf has a basis: the attributes that, with
- * the subject, determine its value. Grouping by a leaf and its basis gives as many groups as
- * grouping by those attributes alone, so no condition can change that number (rule B4).
+ * 1. A long expression gets a name, so that using it twice doesn't double the statement. `select`
+ *    then computes the names that it needs, each in a subquery around those that it uses:
+ *
+ *      define('c0 * 100')       t0
+ *      define('t0 + c1')        t1
+ *      select(rows, ['t1'])     SELECT t1 FROM (
+ *                                 SELECT *, t0 + c1 AS t1 FROM (
+ *                                   SELECT *, c0 * 100 AS t0 FROM rows))
+ *
+ * 2. Some names are grouping columns: an attribute, an aggregate, or a column of a joined table.
+ *    Each depends functionally on the subject and on some attributes, which are its determinants:
+ *
+ *      grouping column                     determinants
+ *      the attribute `store`               store
+ *      sum(spend), by store and week       store, week
+ *
+ *    A GROUP BY lists grouping columns together with their determinants. That gives as many groups
+ *    as the determinants alone, so no condition of a statement can change that number (rule B4).
  */
 import { SqlParameters, type SqlStatement } from '../statement.ts';
 
 /** Columns of the records are named c0, c1 and so on, and everything else t0, t1 and so on. */
 const NAME = /\b[ct]\d+\b/g;
+const namesIn = (sql: string): readonly string[] => sql.match(NAME) ?? [];
 const ONLY_A_WORD = /^\w+$/;
 const MAX_INLINE_LENGTH = 240;
 
@@ -29,9 +44,12 @@ export class Terms {
   readonly parameters = new SqlParameters();
   /** The flags that a conjunction is made of, so that none of them is computed twice. */
   readonly conjunctions = new Map<string, readonly string[]>();
+  /** The expression of each defined name. */
   readonly #definitions = new Map<string, string>();
+  /** The name of each defined expression. */
   readonly #names = new Map<string, string>();
-  readonly #bases = new Map<string, readonly string[]>();
+  /** Its keys are the grouping columns. */
+  readonly #determinants = new Map<string, readonly string[]>();
   readonly #cardinalities = new Map<string, number>();
   readonly #lookups = new Map<string, SubjectTable>();
   #count = 0;
@@ -40,6 +58,7 @@ export class Terms {
     return `t${this.#count++}`;
   }
 
+  /** Names the expression. Equal expressions get the same name. */
   define(sql: string): string {
     const name = this.#names.get(sql) ?? this.newName();
     this.#names.set(sql, name);
@@ -53,22 +72,26 @@ export class Terms {
     return sql.length > MAX_INLINE_LENGTH ? this.define(sql) : `(${sql})`;
   }
 
-  /** `cardinality` estimates how many values one subject has, for the plan of memory. */
+  /**
+   * Makes the name a grouping column that determines itself. `cardinality` estimates how many
+   * values one subject has, for the plan of memory.
+   */
   markAttribute(name: string, cardinality: number): string {
-    this.#bases.set(name, [name]);
+    this.#determinants.set(name, [name]);
     this.#cardinalities.set(name, cardinality);
     return name;
   }
 
-  newLeaf(basis: readonly string[]): string {
+  /** Names an aggregate, or a column of a table that is joined by further keys. */
+  newGroupingColumn(determinants: readonly string[]): string {
     const name = this.newName();
-    this.#bases.set(name, basis);
+    this.#determinants.set(name, determinants);
     return name;
   }
 
   /**
-   * A name for a column of the table. It is no leaf, because the table can be joined to any rows.
-   * So the join is made as late as possible, which is mostly after the records are grouped.
+   * Names a column of the table. It is no grouping column, because the table can be joined to any
+   * rows. So the join is made as late as possible, which is mostly after the records are grouped.
    */
   newLookup(table: SubjectTable): string {
     const name = this.newName();
@@ -76,48 +99,71 @@ export class Terms {
     return name;
   }
 
-  /** The leaves that these expressions are computed from. */
-  leaves(expressions: readonly string[]): string[] {
-    const reached = new Set(expressions.flatMap((sql) => sql.match(NAME) ?? []));
-    for (const name of reached)
-      if (!this.#bases.has(name)) for (const used of this.#definitions.get(name)?.match(NAME) ?? []) reached.add(used);
-    return [...reached].filter((name) => this.#bases.has(name));
+  /** Follows definitions down to the grouping columns that these expressions are computed from. */
+  groupingColumns(expressions: readonly string[]): string[] {
+    const reached = new Set(expressions.flatMap(namesIn));
+    // A loop over a Set also visits the names that are added meanwhile.
+    for (const name of reached) {
+      if (this.#determinants.has(name)) continue;
+      for (const used of namesIn(this.#definitions.get(name) ?? '')) reached.add(used);
+    }
+    return [...reached].filter((name) => this.#determinants.has(name));
   }
 
-  basis(expressions: readonly string[]): string[] {
-    return [...new Set(this.leaves(expressions).flatMap((leaf) => this.#bases.get(leaf)!))];
+  /** Returns the attributes that, with the subject, determine the values of these expressions. */
+  determinants(expressions: readonly string[]): string[] {
+    const attributes = this.groupingColumns(expressions).flatMap((column) => this.#determinants.get(column) ?? []);
+    return [...new Set(attributes)];
   }
 
+  /** Estimates how many groups one subject has under these keys. */
   groupsPerSubject(keys: readonly string[]): number {
-    return this.basis(keys).reduce((product, attribute) => product * this.#cardinalities.get(attribute)!, 1);
+    return this.determinants(keys).reduce((product, attribute) => product * this.#cardinalities.get(attribute)!, 1);
   }
 
-  /** The source with a column for each name that these expressions need. */
+  /** Returns the source with a column for each name that these expressions need. */
   providing(source: RowSource, expressions: readonly string[]): RowSource {
-    const depths = new Map<string, number>();
-    const tables = new Set<SubjectTable>();
-    const depthOf = (sql: string): number => Math.max(0, ...(sql.match(NAME) ?? []).map(depthOfName));
-    const depthOfName = (name: string): number => {
-      const [definition, table] = [this.#definitions.get(name), this.#lookups.get(name)];
-      if (table && !source.defined.has(table.name)) tables.add(table);
-      if (definition === undefined || source.defined.has(name)) return 0;
-      if (!depths.has(name)) depths.set(name, 1 + depthOf(definition));
-      return depths.get(name)!;
-    };
-    const layers = Math.max(0, ...expressions.map(depthOf));
+    const { depths, tables } = this.#missingFrom(source, expressions);
     let { from } = source;
     for (const { name, subject } of tables)
       from = `(SELECT * FROM ${from} AS l LEFT JOIN ${name} ON subject = ${subject})`;
-    for (let layer = 1; layer <= layers; layer++) {
-      const columns = [...depths]
-        .filter(([, depth]) => depth === layer)
-        .map(([name]) => `${this.#definitions.get(name)} AS ${name}`);
+
+    const deepest = Math.max(0, ...depths.values());
+    for (let depth = 1; depth <= deepest; depth++) {
+      const names = [...depths.keys()].filter((name) => depths.get(name) === depth);
+      const columns = names.map((name) => `${this.#definitions.get(name)} AS ${name}`);
       from = `(SELECT *, ${columns.join(', ')} FROM ${from})`;
     }
-    return { from, defined: new Set([...source.defined, ...depths.keys(), ...Array.from(tables, ({ name }) => name)]) };
+    const joined = Array.from(tables, ({ name }) => name);
+    return { from, defined: new Set([...source.defined, ...depths.keys(), ...joined]) };
   }
 
-  /** Leaves out the parameters that the text lacks, because DuckDB refuses those. */
+  /**
+   * Finds the definitions and the tables that the expressions need and the source lacks. A
+   * definition has depth 1 if it uses only what the source has, depth 2 if it uses a definition of
+   * depth 1, and so on.
+   */
+  #missingFrom(source: RowSource, expressions: readonly string[]) {
+    const depths = new Map<string, number>();
+    const tables = new Set<SubjectTable>();
+    const visit = (name: string): number => {
+      const table = this.#lookups.get(name);
+      if (table && !source.defined.has(table.name)) tables.add(table);
+
+      const definition = this.#definitions.get(name);
+      if (definition === undefined || source.defined.has(name)) return 0;
+      const depth = depths.get(name) ?? 1 + Math.max(0, ...namesIn(definition).map(visit));
+      depths.set(name, depth);
+      return depth;
+    };
+    for (const name of expressions.flatMap(namesIn)) visit(name);
+    return { depths, tables };
+  }
+
+  /**
+   * Leaves out the parameters that the text lacks, because DuckDB refuses those, and numbers the
+   * others anew. A `$1` within a quoted name is no parameter.
+   */
   statement(text: string): SqlStatement {
     const places = new Map<number, number>();
     const sql = text.replaceAll(/"(?:[^"]|"")*"|\$(\d+)/g, (quoted, place?: string) => {
@@ -128,6 +174,7 @@ export class Terms {
     return { sql, parameters: [...places.keys()].map((place) => this.parameters.list[place - 1]!) };
   }
 
+  /** A column is an expression, with or without `AS name`. */
   select(source: RowSource, columns: readonly string[]): string {
     const expressions = columns.map((column) => column.replace(/ AS \w+$/, ''));
     return `SELECT ${columns.join(', ')} FROM ${this.providing(source, expressions).from}`;

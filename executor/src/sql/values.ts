@@ -23,7 +23,7 @@ export interface Value extends Whole {
   /** 0 where the value is NULL, and else 1. */
   readonly known: string;
   readonly texts?: readonly string[];
-  /** Set for an attribute or a period of one: the leaf that has as many values as this has. */
+  /** Set for an attribute or a period of one: the grouping column with as many values as this. */
   readonly attribute?: string;
   /** Set for a date that is an attribute: the same as a DATE, with SQL's own NULL. */
   readonly date?: string;

@@ -33,7 +33,7 @@ const toldBy = async (): Promise<string> => {
     { figures: () => ({ files: 0, bytes: 0, blocks: 0, last: 0n }), live: () => 1n },
     { missing: () => 0 },
   );
-  forgettingMetrics(registry, { state: () => log.state(), folds: { missing: () => 0 }, buckets: [] });
+  forgettingMetrics(registry, { state: () => log.state(), archiveBatches: { missing: () => 0 }, buckets: [] });
   const told = await registry.metrics();
   group.close();
   return told;

@@ -42,7 +42,8 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
   const { genesis, cluster, chain, clock, logger, namespaces, log } = o;
   const maxEscrowAgeMs = (): number => policyInForce({ genesis, state: log().state() }).settlement.maxEscrowAgeMs;
   const accounts = genesis.actors.filter((a) => a.role !== 'producer').map((a) => a.address);
-  const mayBeForgotten = ({ metadata }: TaskObject): boolean => o.folds.mayHaveForgotten(metadata, log().state());
+  const mayBeForgotten = ({ metadata }: TaskObject): boolean =>
+    o.archiveBatches.mayHaveForgotten(metadata, log().state());
   const shared = { ...o, accounts, mayBeForgotten, state: () => log().state() };
   let isListed = false;
 
@@ -50,7 +51,7 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
   const objects: TaskObjects = new TaskObjects({
     ...o,
     observer: informerMetrics(o.registry, 'Task'),
-    isAdmitted: (uid) => log().state().map.has(`task/${uid}`) || o.folds.holds(uid),
+    isAdmitted: (uid) => log().state().map.has(`task/${uid}`) || o.archiveBatches.holds(uid),
     onChange: (change) => {
       proposer.changed(change);
       o.projector().taskChanged(change);

@@ -6,8 +6,8 @@ import { queueMetrics } from '../kube/metrics.ts';
 import { Blobs } from './api/blobs.ts';
 import type { PeerConnection } from './api/peers.ts';
 import { TaskStreams } from './api/task-streams.ts';
-import { FoldArchivist } from './forgetting/batch-archivist.ts';
-import { FoldProposer } from './forgetting/batch-proposer.ts';
+import { BatchArchivist } from './forgetting/batch-archivist.ts';
+import { BatchProposer } from './forgetting/batch-proposer.ts';
 import { ForgottenTasks } from './forgetting/forgotten-tasks.ts';
 import { replacementsOf } from './links.ts';
 import type { AnchoredLog } from './log/anchored-log.ts';
@@ -109,8 +109,8 @@ export const createLogConsumers = (o: LogConsumersOptions): LogConsumers => {
   archiveMetrics(registry, archive, archivist);
   forgettingMetrics(registry, { ...o, state: () => log.state() });
   const forgetting = [
-    new FoldProposer(o),
-    new FoldArchivist({ ...o, state: () => log.state() }),
+    new BatchProposer(o),
+    new BatchArchivist({ ...o, state: () => log.state() }),
     new ForgottenTasks({ ...o, blobs, blockAt, committee, isLevel: () => log.condition() === undefined }),
   ];
   return { tasks, blobs, streams, events, projector, effects, gas, archivist, forgetting };

@@ -32,7 +32,7 @@ export interface Master {
 
 /** Starts a master. Rejects if a port is in use or the disk belongs to another master. */
 export const startMaster = async (o: MasterOptions): Promise<Master> => {
-  const { genesis, genesisDigest, index, tls, disk, archive, folds, results } = o;
+  const { genesis, genesisDigest, index, tls, disk, archive, archiveBatches, results } = o;
   const stored = await loadStateInTurns(disk);
   const rules = rulesOf(genesis, genesisDigest);
   const others = [0, 1, 2].filter((i) => i !== index);
@@ -66,10 +66,17 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
 
   const isAlone = (): boolean => log.condition()?.code === 'PeersAway';
   const servers = await startServers(o, {
-    peers: { log, about: { register: o.register.address, genesis: genesisDigest }, blobs, archive, folds, results },
+    peers: {
+      log,
+      about: { register: o.register.address, genesis: genesisDigest },
+      blobs,
+      archive,
+      archiveBatches,
+      results,
+    },
     masters: {
       log,
-      folds,
+      archiveBatches,
       tasks,
       blobs,
       streams,

@@ -5,7 +5,7 @@ import { forgottenIn } from '@scs/protocol/rules';
 import type { Clock } from '@scs/runtime';
 import type { AnchoredLog } from './log/anchored-log.ts';
 import type { Archive } from './log/archive/archive.ts';
-import type { Folds } from './forgetting/archive-batches.ts';
+import type { ArchiveBatches } from './forgetting/archive-batches.ts';
 import type { BucketStore } from './log/archive/bucket-store.ts';
 import type { Archivist } from './log/archive/archivist.ts';
 import type { TaskIndex } from './task-index.ts';
@@ -197,7 +197,7 @@ export const forgettingMetrics = (
   registry: Registry,
   o: {
     state(): State;
-    readonly folds: Pick<Folds, 'missing'>;
+    readonly archiveBatches: Pick<ArchiveBatches, 'missing'>;
     readonly buckets: readonly Pick<BucketStore, 'unsent'>[];
   },
 ): void => {
@@ -208,7 +208,7 @@ export const forgettingMetrics = (
     () => forgottenIn(o.state()).tasks,
   );
   gauge(registry, 'scs_archive_missing_folds', 'Files of forgotten records that this master lacks.', () =>
-    o.folds.missing(o.state()),
+    o.archiveBatches.missing(o.state()),
   );
   gauge(registry, 'scs_archive_unsent_files', 'Files of the archive that wait on the volume for the bucket.', () =>
     o.buckets.reduce((sum, bucket) => sum + bucket.unsent(), 0),

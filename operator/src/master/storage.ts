@@ -1,7 +1,7 @@
 /** Opens all that a master keeps: its SQLite file, and the three parts of its archive. */
 import { join } from 'node:path';
 import type { Committee } from '@scs/protocol/core';
-import { Folds } from './forgetting/archive-batches.ts';
+import { ArchiveBatches } from './forgetting/archive-batches.ts';
 import { Archive } from './log/archive/archive.ts';
 import { folderStore, type ArchiveStore } from './log/archive/archive-store.ts';
 import { BucketStore, type Bucket } from './log/archive/bucket-store.ts';
@@ -22,7 +22,7 @@ export interface MasterStorage {
   /** The old blocks (X1). */
   readonly archive: Archive;
   /** The forgotten records (T9). */
-  readonly folds: Folds;
+  readonly archiveBatches: ArchiveBatches;
   /** The sealed results of forgotten tasks whose Tasks are kept. */
   readonly results: ArchiveStore;
   /** The stores whose files are to be sent to a bucket. */
@@ -36,12 +36,14 @@ export const openStorage = ({ folder, genesis, committee, master, bucketAt }: St
     const local = folderStore(join(folder, part));
     return bucketAt ? new BucketStore(local, bucketAt(`${part}/`)) : local;
   };
-  const [blocks, folds, results] = [storeOf('archive'), storeOf('folds'), storeOf('results')];
+  const blocks = storeOf('archive');
+  const batches = storeOf('folds');
+  const results = storeOf('results');
   return {
     disk,
     archive: new Archive({ file, disk, store: blocks, genesis, committee }),
-    folds: new Folds({ file, store: folds, genesis, committee }),
+    archiveBatches: new ArchiveBatches({ file, store: batches, genesis, committee }),
     results,
-    buckets: [blocks, folds, results].filter((store) => store instanceof BucketStore),
+    buckets: [blocks, batches, results].filter((store) => store instanceof BucketStore),
   };
 };

@@ -2,7 +2,7 @@
 import { signedName, type TaskRecord } from '@scs/protocol/task';
 import type { Clock } from '@scs/runtime';
 import type { Blobs } from './api/blobs.ts';
-import type { Folds } from './forgetting/archive-batches.ts';
+import type { ArchiveBatches } from './forgetting/archive-batches.ts';
 import type { Log } from './log/log.ts';
 import type { Disk } from './log/storage/disk.ts';
 import type { CandidateCollector } from './candidate-collector.ts';
@@ -15,7 +15,7 @@ export interface SweepOptions {
   readonly proposer: Pick<CandidateCollector, 'checkGone'>;
   readonly blobs: Blobs;
   readonly disk: Pick<Disk, 'blobTasks'>;
-  readonly folds: Pick<Folds, 'mayHold' | 'checks'>;
+  readonly archiveBatches: Pick<ArchiveBatches, 'mayHold' | 'checks'>;
   readonly clock: Clock;
   readonly log: Pick<Log, 'state'>;
 }
@@ -38,17 +38,17 @@ const isDeleted = async ({ objects }: SweepOptions, { uid, namespace, name, spec
 };
 
 const sweepOnce = async (o: SweepOptions, signal: AbortSignal): Promise<void> => {
-  const { objects, tasks, proposer, blobs, disk, folds, clock, log } = o;
+  const { objects, tasks, proposer, blobs, disk, archiveBatches, clock, log } = o;
   for (const uid of tasks.unfinished()) if (!objects.byUid(uid)) await proposer.checkGone(uid);
   const deleted = new Set<string>();
   for (const uid of disk.blobTasks()) {
     const record = objects.byUid(uid) || signal.aborted ? undefined : tasks.record(uid);
     if (record && (await isDeleted(o, record))) deleted.add(uid);
-    else if (record && !record.spec.round) folds.checks.add([uid], clock.now());
+    else if (record && !record.spec.round) archiveBatches.checks.add([uid], clock.now());
   }
   blobs.collectGarbage(
     (uid) => !deleted.has(uid),
-    (uid) => folds.mayHold(uid, log.state()),
+    (uid) => archiveBatches.mayHold(uid, log.state()),
   );
 };
 

@@ -208,7 +208,7 @@ export const EscrowReading = z.strictObject({
 });
 
 /** The most items that one command forgets (T9). */
-export const MAX_FOLD_ITEMS = 256;
+export const MAX_ARCHIVE_BATCH_ITEMS = 256;
 
 export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('vault.register'), offer: VaultOffer, signature }),
@@ -307,7 +307,7 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('tick') }),
   z.strictObject({
     type: z.literal('records.forget'),
-    items: z.array(z.string().max(256)).min(1).max(MAX_FOLD_ITEMS),
+    items: z.array(z.string().max(256)).min(1).max(MAX_ARCHIVE_BATCH_ITEMS),
   }),
   z.strictObject({ type: z.literal('settlement.batch'), number: z.bigint().min(0n) }),
   z.strictObject({

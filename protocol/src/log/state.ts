@@ -166,8 +166,9 @@ export interface SemanticsRecord {
 
 /** All that the state knows of the items that have left it (T9). */
 export interface ForgottenRecord {
+  /** The number of archive batches. */
   readonly folds: number;
-  /** The root of the last fold, which covers all folds before it. */
+  /** The root of the last archive batch, which covers all archive batches before it. */
   readonly root: string;
   readonly tasks: number;
   /** No forgotten task was admitted after this log time. */

@@ -68,7 +68,7 @@ export {
   isForgettable,
   itemOf,
 } from './retention/finished.ts';
-export { foldRoot, forgottenIn, nextFold } from './retention/forget.ts';
+export { archiveBatchRoot, forgottenIn, nextArchiveBatch } from './retention/forget.ts';
 export { bondedBy, economyIn, leafName } from './settlement/chain-leaves.ts';
 export { creditOf } from './settlement/credits.ts';
 export { leavesUnderRoot, potName, subjectsOfBand } from './settlement/dividend-pots.ts';

@@ -20,7 +20,7 @@ import { decodeBundle } from '@scs/client/internal/result/bundle.ts';
 import { failedChecks, passedChecks } from '@scs/client/internal/verify/check.ts';
 import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { FoldArchivist } from '@scs/operator/internal/master/forgetting/batch-archivist.ts';
+import { BatchArchivist } from '@scs/operator/internal/master/forgetting/batch-archivist.ts';
 import { loneMaster } from '@scs/operator/internal/master/forgetting/testing/lone-master.ts';
 import { memoryCluster } from '@scs/operator/internal/master/forgetting/testing/memory-cluster.ts';
 import { Archivist } from '@scs/operator/internal/master/log/archive/archivist.ts';
@@ -92,9 +92,9 @@ const storage = openStorage({ folder, genesis: world.genesisDigest, committee: c
 const cluster = memoryCluster(objects);
 const master = loneMaster({ ...storage, world, rules, clock, cluster, stored: await loadStateInTurns(storage.disk) });
 const startMs = performance.now() - began;
-const { log, folds, disk } = master;
+const { log, archiveBatches, disk } = master;
 const archivists = [
-  new FoldArchivist({ ...master, peers: [], state: () => log.state() }),
+  new BatchArchivist({ ...master, peers: [], state: () => log.state() }),
   new Archivist({ ...master, peers: [], height: () => log.height(), upTo: () => log.height() - 1_024n }),
 ];
 await Promise.all([master.tasks.countFinished(signal), master.proposer.readState(signal)]);
@@ -119,7 +119,7 @@ const report = async (checks = 0): Promise<void> => {
 
 const verifyFirst = async (): Promise<number> => {
   if (log.state().get('task', uid)) throw new Error('the first task is not forgotten');
-  folds.checks.add([uid], 0);
+  archiveBatches.checks.add([uid], 0);
   await master.check();
   const { data = {}, binaryData = {} }: Partial<ResultConfigMap> = objects.get(`ConfigMap/${name}-result`) ?? {};
   const bundle = decodeBundle({

@@ -36,7 +36,7 @@ export const years = async (tasks: number): Promise<BenchReport> => {
     return {
       name: 'years',
       work: [
-        `One process runs a master's state, SQLite file, index of tasks and archive, and its code for forgetting: the rule, the folds and their files, and the check of each forgotten task. The retention time covers about ${digits(retained)} tasks. The archive is a folder, whose size is left out. The heap may take 512 MiB, and memory is read after a garbage collection.`,
+        `One process runs a master's state, SQLite file, index of tasks and archive, and its code for forgetting: the rule, the archive batches, and the check of each forgotten task. The retention time covers about ${digits(retained)} tasks. The archive is a folder, whose size is left out. The heap may take 512 MiB, and memory is read after a garbage collection.`,
         `The first task, over three Vaults, goes through the real rules. All others are copies of its record and envelope, written straight into the state in batches of 100, without commands, nonces, results or Task objects. There is no agreement, and the API server is a stand-in.`,
         `A new process reads the state in ${seconds(again.startMs)}, not counting the load of the program. It then writes the first task's status and result from the archive alone, and all ${again.checks} checks of \`verify\` that need no chain and no key pass.`,
       ],

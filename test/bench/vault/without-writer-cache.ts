@@ -58,7 +58,7 @@ export const withoutWriterCache = async (
     await sql.rows('SELECT 1 FROM reservations WHERE submitter = $submitter AND nonce = $nonce', { submitter, nonce });
   });
   return {
-    'book.ts: ask the ledger which of 100 subjects have budget': budget,
+    'writer-cache.ts: ask the ledger which of 100 subjects have budget': budget,
     [`bloom-filter.ts: look for task and nonce among ${ENDED.toLocaleString('en-US')} that have ended`]: past,
     'outbox.ts: append its rows to five tables alone': rows,
   };

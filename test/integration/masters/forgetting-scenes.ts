@@ -145,7 +145,7 @@ export const forgettingScenes = ({ group, store, tasks: [name, other], plugin, k
       const { admin } = group();
       await admin.delete({ kind: ConfigMap, namespace, name: `${name}-result` });
       const refusal = await result().catch(String);
-      // A master that is still checking its new folds may have been faster.
+      // A master that is still checking its new archive batches may have been faster.
       if (refusal !== answer) expect(refusal).toContain(`kubectl annotate task ${name} -n ${namespace}`);
       const task = await read(name);
       await admin.replace({

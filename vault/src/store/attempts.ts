@@ -48,15 +48,12 @@ export const WORDS_PER_STEP = 8_192;
 type Asked = Pick<Reservation, 'domain' | 'usage' | 'ask' | 'join'>;
 
 /** Returns who consents to the task's usage and, for a join, to matching as well (C4). */
-const consentingTo = async ({ sql, book: cache }: TaskStepContext, { usage, join }: Asked): Promise<SubjectSet> => {
+const consentingTo = async ({ sql, cache }: TaskStepContext, { usage, join }: Asked): Promise<SubjectSet> => {
   const toUsage = await cache.sets.consenting(sql, usage, cache.consentsAt);
   return join ? intersection(toUsage, await cache.sets.consenting(sql, 'matching', cache.consentsAt)) : toUsage;
 };
 
-export const snapshotFor = (
-  { book: cache, snapshots, prepared }: TaskStepContext,
-  readSet: string,
-): CurrentSnapshot => {
+export const snapshotFor = ({ cache, snapshots, prepared }: TaskStepContext, readSet: string): CurrentSnapshot => {
   const versions = (prepared.versions ??= cache.versions(readSet));
   const current = snapshots.current(readSet, versions);
   if (current) return current;
@@ -73,7 +70,7 @@ const setOf = async (sql: Sql, ids: string, values: Readonly<Record<string, bigi
  * domains together could have brought somebody that far, which depends on no subject (B4).
  */
 const overspent = (
-  { book: cache, prepared, takeLedgerTurn }: TaskStepContext,
+  { cache, prepared, takeLedgerTurn }: TaskStepContext,
   { usage, ask }: Asked,
   limit: bigint,
 ): SubjectSet => {
@@ -99,7 +96,7 @@ export const eligibleFor = async (
   limit: bigint,
   { subjects, basis }: CurrentSnapshot,
 ): Promise<SubjectSet> => {
-  const { sql, book: cache, lastAccount } = step;
+  const { sql, cache, lastAccount } = step;
   const consenting = await consentingTo(step, asked);
   let eligible = intersection(subjects, consenting).without(overspent(step, asked, limit));
   // Somebody who was erased after the cut and is back must not be counted with their old records.
@@ -114,7 +111,7 @@ export const eligibleFor = async (
  * reservation. Returns the reservation's ID and the cohort. A large change takes several runs.
  */
 export const joinCohort = async (
-  { sql, book: cache, out: buffer, journal, wordsPerStep, prepared, takeLedgerTurn }: TaskStepContext,
+  { sql, cache, buffer, journal, wordsPerStep, prepared, takeLedgerTurn }: TaskStepContext,
   asked: Asked,
   eligible: SubjectSet,
 ): Promise<{ readonly id: bigint; readonly cohort: bigint }> => {
@@ -143,7 +140,7 @@ export const joinCohort = async (
 
 /** Builds the consent receipt of one attempt, and keeps its subjects in the writer's cache. */
 export const createAttempt = (
-  { book: cache, vault }: TaskStepContext,
+  { cache, vault }: TaskStepContext,
   of: Pick<Reservation, 'id' | 'task' | 'attempt'>,
   snapshot: Pick<DataSnapshot, 'id' | 'commitment'>,
   eligible: SubjectSet,
@@ -169,7 +166,7 @@ export const lacksSnapshot = ({ snapshot, state }: Reservation): boolean => snap
  * new attempt begins. A snapshot that is there stays.
  */
 export const refreshReservation = async (step: TaskStepContext, known: Reservation): Promise<Reservation> => {
-  const { sql, book: cache, out: buffer, journal } = step;
+  const { sql, cache, buffer, journal } = step;
   if (!lacksSnapshot(known) && known.consentVersion === cache.consentsAt) return known;
   const fresh = lacksSnapshot(known) ? snapshotFor(step, known.domain).snapshot : undefined;
   const charged = cache.sets.charged(known);

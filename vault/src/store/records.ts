@@ -42,27 +42,34 @@ export const insertRecords = async (
   const count = await countOf(
     sql,
     `INSERT INTO ${recordsTable(domain)} (${names}, ${quoteIdentifier(VERSION_COLUMN)})
-       SELECT *, ${nextVersionSql(domain)} FROM (${select}) fresh(${names}) ORDER BY subject`,
+       SELECT *, ${nextVersionSql(domain)} FROM (${select}) new_records(${names}) ORDER BY subject`,
     values,
   );
   if (count > 0n) await raiseVersion(sql, domain);
   return count;
 };
 
-const remove = async (sql: Sql, domain: string, condition: string, values: Values, whole: boolean): Promise<bigint> => {
+/** After a full delete the subject has no record left, so the segments need only a tombstone. */
+const remove = async (
+  sql: Sql,
+  domain: string,
+  condition: string,
+  values: Values,
+  kind: 'partial' | 'full',
+): Promise<bigint> => {
   const rows = `FROM ${recordsTable(domain)} r WHERE ${condition}`;
   const noted = `INSERT INTO record_removals
-    SELECT ${quoteLiteral(domain)}, ${nextVersionSql(domain)}, subject, ${whole} FROM (SELECT DISTINCT r.subject ${rows})`;
+    SELECT ${quoteLiteral(domain)}, ${nextVersionSql(domain)}, subject, ${kind === 'full'} FROM (SELECT DISTINCT r.subject ${rows})`;
   if ((await countOf(sql, noted, values)) === 0n) return 0n;
   await raiseVersion(sql, domain);
   return countOf(sql, `DELETE ${rows}`, values);
 };
 /** Deletes the records `r` for which the SQL condition holds, and returns their number. */
 export const deleteRecords = (sql: Sql, domain: string, condition: string, values: Values = {}): Promise<bigint> =>
-  remove(sql, domain, condition, values, false);
+  remove(sql, domain, condition, values, 'partial');
 
 /** Deletes a subject's records from every domain, offered or not (C4). */
 export const eraseRecords = async (sql: Sql, id: bigint): Promise<void> => {
   for (const domain of (await allRecordVersions(sql)).keys())
-    await remove(sql, domain, 'r.subject = $id::BIGINT', { id }, true);
+    await remove(sql, domain, 'r.subject = $id::BIGINT', { id }, 'full');
 };

@@ -89,11 +89,11 @@ export const commitmentsOf = (
   consent: consentCommitment(reservation.consentNonce, hex(reservation.receipt)),
 });
 
-const logAccess = ({ out: buffer, now }: TaskStepContext, what: AccessKind, { task, submitter }: Reservation): void =>
+const logAccess = ({ buffer, now }: TaskStepContext, what: AccessKind, { task, submitter }: Reservation): void =>
   buffer.add('access', accessRow({ time: now(), what, task, by: submitter }));
 
 const flushingSql =
-  ({ sql, out: buffer }: TaskStepContext): FlushedSql =>
+  ({ sql, buffer }: TaskStepContext): FlushedSql =>
   async () => {
     await buffer.flush();
     return sql;
@@ -104,7 +104,7 @@ const reservationRefusal = async (
   step: TaskStepContext,
   request: ReserveRequest,
 ): Promise<Exclude<ReserveOutcome, { ok: true }> | undefined> => {
-  const { book: cache } = step;
+  const { cache } = step;
   const flushed = flushingSql(step);
   if (await cache.isNonceUsed(flushed, request.submitter, request.nonce)) return { ok: false, code: 'NonceReused' };
   if (cache.lost) return { ok: false, code: 'BudgetExhausted', left: 0n };
@@ -123,7 +123,7 @@ const reservationRefusal = async (
  * budget are left out silently.
  */
 export const reserveTask = async (step: TaskStepContext, request: ReserveRequest): Promise<ReserveOutcome> => {
-  const { book: cache, out: buffer, journal } = step;
+  const { cache, buffer, journal } = step;
   const known = await cache.findReservation(flushingSql(step), request.task);
   if (known) {
     const needsSnapshot = lacksSnapshot(known) && !cache.hasOutput(known.task);
@@ -155,9 +155,9 @@ export const refreshTask = async (
   task: string,
   logged: boolean,
 ): Promise<Reservation | undefined> => {
-  const known = step.book.reservation(task);
+  const known = step.cache.reservation(task);
   if (known?.state !== 'reserved') return undefined;
-  const refreshed = step.book.hasOutput(task) ? known : await refreshReservation(step, known);
+  const refreshed = step.cache.hasOutput(task) ? known : await refreshReservation(step, known);
   if (logged) logAccess(step, 'opened', known);
   return refreshed;
 };
@@ -167,7 +167,7 @@ export const refreshTask = async (
  * consent for the last time (C2).
  */
 export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStore): Promise<StoreOutputOutcome> => {
-  const { book: cache, out: buffer, journal } = step;
+  const { cache, buffer, journal } = step;
   const known = cache.reservation(given.task);
   if (!known) return { ok: false, code: 'NotReserved' };
   const before = await existingOutput(step, given.task);
@@ -198,7 +198,7 @@ export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStor
   return { ok: true, stored, reservation: current };
 };
 const existingOutput = async (
-  { sql, book: cache, out: buffer }: TaskStepContext,
+  { sql, cache, buffer }: TaskStepContext,
   task: string,
 ): Promise<StoredOutput | undefined> => {
   if (!cache.hasOutput(task)) return undefined;
@@ -208,7 +208,7 @@ const existingOutput = async (
 
 /** Stores an output's audience (T1), and returns its part of the journal entry. */
 const storeAudience = async (
-  { sql, book: cache, now }: TaskStepContext,
+  { sql, cache, now }: TaskStepContext,
   of: Reservation,
   { bitmap, expiresSeconds, name }: AudienceToKeep,
 ): Promise<object | undefined> => {
@@ -223,7 +223,7 @@ const storeAudience = async (
  * Stores an output's features. The journal gets their name and expiry, but not their values (C4).
  */
 const storeFeatures = async (
-  { sql, book: cache, now }: TaskStepContext,
+  { sql, cache, now }: TaskStepContext,
   of: Reservation,
   given: FeaturesToKeep,
 ): Promise<object | undefined> => {
@@ -245,7 +245,7 @@ export const commitTask = async (
   used: bigint,
   height: bigint | undefined,
 ): Promise<void> => {
-  const { sql, book: cache, out: buffer, journal } = step;
+  const { sql, cache, buffer, journal } = step;
   const known = cache.reservation(task);
   if (known?.state !== 'reserved') return;
   if (used > known.ask) throw new Error('more is to be committed than was reserved');
@@ -263,7 +263,7 @@ export const commitTask = async (
  * commit.
  */
 export const releaseTask = async (step: TaskStepContext, task: string): Promise<void> => {
-  const { sql, book: cache, out: buffer, journal } = step;
+  const { sql, cache, buffer, journal } = step;
   const known = cache.reservation(task);
   if (known?.state !== 'reserved') return;
   await buffer.flush();
@@ -274,7 +274,7 @@ export const releaseTask = async (step: TaskStepContext, task: string): Promise<
 };
 
 /** Deletes the output of a finished task, and lets go of its snapshot. The charge remains. */
-export const endTask = async ({ sql, book: cache, out: buffer }: TaskStepContext, task: string): Promise<void> => {
+export const endTask = async ({ sql, cache, buffer }: TaskStepContext, task: string): Promise<void> => {
   await buffer.flush();
   cache.end(task);
   await sql.run("UPDATE reservations SET ended = true WHERE task = $task AND state <> 'reserved'", { task });

@@ -40,9 +40,9 @@ const tasks = async (from: number, until: number): Promise<void> => {
 
 test('B2, N5: what ended is not kept in mind, and is known all the same, by a Vault started anew too', async () => {
   await tasks(0, 96);
-  const before = await store.inspectCache((book) => book.size);
+  const before = await store.inspectCache((cache) => cache.size);
   await tasks(96, 320);
-  expect(await store.inspectCache((book) => book.size)).toBeLessThanOrEqual(before);
+  expect(await store.inspectCache((cache) => cache.size)).toBeLessThanOrEqual(before);
   for (const _ of ['as it is', 'started anew']) {
     expect(await store.reserve(ask(3))).toMatchObject({
       ok: true,
@@ -51,7 +51,7 @@ test('B2, N5: what ended is not kept in mind, and is known all the same, by a Va
     expect(await store.reserve({ ...ask(3), task: 'other' })).toEqual({ ok: false, code: 'NonceReused' });
     expect(new Set(await chargesOf(store))).toEqual(new Set([960n]));
     expect(await store.reserve({ ...ask(999), limit: 969n })).toEqual({ ok: false, code: 'BudgetExhausted', left: 9n });
-    expect(await store.inspectCache((book) => book.size)).toBeLessThanOrEqual(before);
+    expect(await store.inspectCache((cache) => cache.size)).toBeLessThanOrEqual(before);
     await store.close();
     store = await openStore(folder);
   }
@@ -62,9 +62,9 @@ test('B5: tidying up between two steps leaves what is in mind as it is', async (
   // The snapshot becomes obsolete, so the cleanup deletes it.
   await fill(store, [bought('eve')], []);
   await store.reserve(ask(20));
-  const before = await store.inspectCache((book) => book);
+  const before = await store.inspectCache((cache) => cache);
   await store.cleanUp();
-  expect(await store.inspectCache((book) => book)).toBe(before);
+  expect(await store.inspectCache((cache) => cache)).toBe(before);
   expect(new Set(await chargesOf(store))).toEqual(new Set([58n]));
   await Promise.all([store.cleanUp(), store.reserve(ask(21)), store.cleanUp(), store.commit('t20', 1n, 1n)]);
   expect(new Set(await chargesOf(store))).toEqual(new Set([59n]));

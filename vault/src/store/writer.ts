@@ -19,14 +19,11 @@ import { AppendBuffer } from './database/append-buffer.ts';
 import { lastAccount } from './subjects/accounts.ts';
 import { Unprepared } from './unprepared.ts';
 
-/**
- * The transaction of a batched step. `book` is the writer's cache and `out` is the append buffer.
- * The step must keep both up to date.
- */
+/** The transaction of a batched step. The step must keep `cache` and `buffer` up to date. */
 export interface WriterTransaction {
   readonly sql: Sql;
-  readonly book: WriterCache;
-  readonly out: AppendBuffer;
+  readonly cache: WriterCache;
+  readonly buffer: AppendBuffer;
   /** Adds an entry to the journal. */
   readonly journal: (kind: JournalKind, content: object) => void;
   /** During an import: the last account that the journal knows. Later ones must not be charged. */
@@ -218,7 +215,7 @@ export class Writer {
 
   /** For tests: inspects the cache between two steps. */
   inspectCache<T>(work: (cache: WriterCache) => Promise<T>): Promise<T> {
-    return this.runBatched('look', ({ book: cache }) => work(cache));
+    return this.runBatched('look', ({ cache }) => work(cache));
   }
 
   /**
@@ -286,7 +283,7 @@ export class Writer {
     };
     for (const waiting of batch) {
       blame(waiting);
-      await waiting.run({ sql, book: cache, out: buffer, journal, lastAccount: this.#import?.lastAccount });
+      await waiting.run({ sql, cache, buffer, journal, lastAccount: this.#import?.lastAccount });
     }
     blame(undefined);
     await buffer.flush();

@@ -58,7 +58,7 @@ beforeAll(async () => {
       log: {} as PeerHandlers,
       about: { register: '', genesis: '' },
       blobs,
-      folds: {} as PeersApi['folds'],
+      archiveBatches: {} as PeersApi['archiveBatches'],
       results: {} as PeersApi['results'],
     },
     context,

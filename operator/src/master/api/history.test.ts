@@ -91,7 +91,7 @@ beforeAll(async () => {
       log: {} as PeerHandlers,
       about: { register: '', genesis: '' },
       blobs: {} as Blobs,
-      folds: {} as PeersApi['folds'],
+      archiveBatches: {} as PeersApi['archiveBatches'],
       results: {} as PeersApi['results'],
     },
     context,

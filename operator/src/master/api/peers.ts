@@ -41,9 +41,9 @@ import {
   type SignRequest,
   type TlsFiles,
 } from '@scs/proto';
-import type { FoldPeer } from '../forgetting/batch-archivist.ts';
-import { MAX_FOLD_BYTES } from '../forgetting/batch-file.ts';
-import type { Folds } from '../forgetting/archive-batches.ts';
+import type { BatchPeer } from '../forgetting/batch-archivist.ts';
+import { MAX_ARCHIVE_BATCH_BYTES } from '../forgetting/batch-file.ts';
+import type { ArchiveBatches } from '../forgetting/archive-batches.ts';
 import { archivedResult } from '../forgetting/forgotten-tasks.ts';
 import type { Archive } from '../log/archive/archive.ts';
 import { endsFile } from '../log/archive/archive-file.ts';
@@ -59,7 +59,7 @@ const QUICK_MS = 2_000;
 /** Validating a block involves calls to an API server and a chain node. */
 const SIGN_MS = 5_000;
 const HISTORY_MS = 30_000;
-const FOLD_PART_BYTES = 4 * 1024 * 1024;
+const BATCH_PART_BYTES = 4 * 1024 * 1024;
 
 const indexOf = (identity: string): number => {
   const index = /^scs:\/\/master\/([0-2])$/.exec(identity)?.[1];
@@ -74,7 +74,7 @@ export interface PeersApi {
   readonly about: { readonly register: string; readonly genesis: string };
   readonly blobs: Blobs;
   readonly archive: Pick<Archive, 'blocks'>;
-  readonly folds: Pick<Folds, 'content' | 'holds'>;
+  readonly archiveBatches: Pick<ArchiveBatches, 'content' | 'holds'>;
   readonly results: ArchiveStore;
 }
 
@@ -131,7 +131,7 @@ export const partFromWire = ({ left, right, entries }: PartReply): MerklePart =>
 export const isPrefix = (prefix: string): boolean => prefix.length <= MAX_PREFIX_BITS && /^[01]*$/.test(prefix);
 
 export const peersService = (
-  { log, about, blobs, archive, folds, results }: PeersApi,
+  { log, about, blobs, archive, archiveBatches, results }: PeersApi,
   context: CallContext,
 ): UntypedServiceImplementation => ({
   bring: unary(BringRequestSchema, BringReplySchema, context, ({ commands }, identity) => {
@@ -174,9 +174,9 @@ export const peersService = (
   history: serverStream(HistoryRequestSchema, HistoryBlockSchema, context, historyOf(archive)),
   fold: unary(FoldRequestSchema, FoldReplySchema, context, async ({ number, offset }, identity) => {
     indexOf(identity);
-    const content = await folds.content(number);
-    if (!content) throw notFound('that fold');
-    return { part: content.subarray(offset, offset + FOLD_PART_BYTES), size: content.length };
+    const content = await archiveBatches.content(number);
+    if (!content) throw notFound('that archive batch');
+    return { part: content.subarray(offset, offset + BATCH_PART_BYTES), size: content.length };
   }),
   storeBlob: unary(PutBlobRequestSchema, PutBlobReplySchema, context, ({ task, name, blob }, identity) => {
     indexOf(identity);
@@ -184,7 +184,8 @@ export const peersService = (
   }),
   fetchBlob: unary(GetBlobRequestSchema, GetBlobReplySchema, context, async ({ task, name }, identity) => {
     indexOf(identity);
-    const blob = blobs.local(task, name) ?? (folds.holds(task) ? await archivedResult(results, task) : undefined);
+    const blob =
+      blobs.local(task, name) ?? (archiveBatches.holds(task) ? await archivedResult(results, task) : undefined);
     if (!blob) throw notFound(name);
     return { blob };
   }),
@@ -206,7 +207,7 @@ const orNone = async <T>(call: Promise<T>): Promise<T | undefined> => {
   }
 };
 
-export interface PeerConnection extends Peer, BlobPeer, FoldPeer {
+export interface PeerConnection extends Peer, BlobPeer, BatchPeer {
   close(): void;
 }
 
@@ -264,13 +265,13 @@ export const connectPeer = (
       const limit = AbortSignal.any([signal, AbortSignal.timeout(HISTORY_MS)]);
       for await (const block of client.history({ fromHeight: from }, { signal: limit })) yield blockFromWire(block);
     },
-    fold: async (number) => {
+    archiveBatch: async (number) => {
       const parts: Uint8Array[] = [];
-      for (let offset = 0; offset < MAX_FOLD_BYTES; offset += FOLD_PART_BYTES) {
+      for (let offset = 0; offset < MAX_ARCHIVE_BATCH_BYTES; offset += BATCH_PART_BYTES) {
         const reply = await orNone(client.fold({ number, offset }, { timeoutMs: HISTORY_MS }));
         if (!reply) return undefined;
-        parts.push(reply.part.subarray(0, FOLD_PART_BYTES));
-        if (offset + FOLD_PART_BYTES >= reply.size) break;
+        parts.push(reply.part.subarray(0, BATCH_PART_BYTES));
+        if (offset + BATCH_PART_BYTES >= reply.size) break;
       }
       return Buffer.concat(parts);
     },

@@ -24,7 +24,7 @@ import { encodeSuccession, piecesToSend, type Command, type Succession } from '@
 import { itemOf } from '@scs/protocol/rules';
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { errorCode } from '@scs/runtime';
-import { viewNow, type CertifiedView, type Folds } from '../forgetting/archive-batches.ts';
+import { viewNow, type CertifiedView, type ArchiveBatches } from '../forgetting/archive-batches.ts';
 import { commandOfBytes } from '../log/command-bytes.ts';
 import type { Log } from '../log/log.ts';
 import { involvesEnterprise, type TaskIndex } from '../task-index.ts';
@@ -85,7 +85,7 @@ const enterprise = (identity: string): string => {
 
 export interface MastersApi {
   readonly log: Log;
-  readonly folds: Pick<Folds, 'recall'>;
+  readonly archiveBatches: Pick<ArchiveBatches, 'recall'>;
   readonly tasks: TaskIndex;
   readonly blobs: Blobs;
   readonly streams: TaskStreams;
@@ -98,12 +98,12 @@ export interface MastersApi {
 }
 
 export const mastersService = (
-  { log, folds, tasks, blobs, streams, index, genesis, links, isAlone }: MastersApi,
+  { log, archiveBatches, tasks, blobs, streams, index, genesis, links, isAlone }: MastersApi,
   context: CallContext,
 ): UntypedServiceImplementation => {
   /** Returns the state with the key's item, from the archive if it is forgotten (T9). */
   const viewWith = (key: string): Promise<CertifiedView> =>
-    folds.recall(viewNow(log), [itemOf(key) ?? key]).catch((error: unknown) => {
+    archiveBatches.recall(viewNow(log), [itemOf(key) ?? key]).catch((error: unknown) => {
       throw unavailableError(`the archive does not give ${key} now: ${errorCode(error)}`);
     });
   const mustSee = (identity: string, key: string, view: CertifiedView): void => {

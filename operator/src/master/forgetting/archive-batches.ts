@@ -1,7 +1,7 @@
 /**
  * The part of a master's archive that holds what the state has forgotten (rule T9, ADR 0085). A
- * fold is stored with its block, and becomes a file afterwards. The file is read back before the
- * stored bytes go, so a crash at any point only repeats a step.
+ * archive batch is stored with its block, and becomes a file afterwards. The file is read back
+ * before the stored bytes go, so a crash at any point only repeats a step.
  */
 import { equalBytes, RecentCache, type Certificate, type CertifiedLeaf, type Committee } from '@scs/protocol/core';
 import type { State } from '@scs/protocol/log';
@@ -14,20 +14,20 @@ import type { SqliteFile } from '../log/storage/sqlite-file.ts';
 import { CheckQueue } from './check-queue.ts';
 import {
   certifiedLeafOf,
-  decodeFold,
-  encodeFold,
-  foldName,
-  foldOf,
-  packFold,
-  unpackFold,
+  decodeArchiveBatch,
+  encodeArchiveBatch,
+  batchFileName,
+  archiveBatchOf,
+  packArchiveBatch,
+  unpackArchiveBatch,
   verifyProofs,
-  type Fold,
-  type FoldEntry,
-  type FoldId,
+  type ArchiveBatch,
+  type ArchivedEntry,
+  type ArchiveBatchId,
 } from './batch-file.ts';
-import { FoldIndex } from './batch-index.ts';
+import { BatchIndex } from './batch-index.ts';
 
-export interface FoldsOptions {
+export interface ArchiveBatchesOptions {
   readonly file: SqliteFile;
   readonly store: ArchiveStore;
   /** The digest of the genesis, in hex. */
@@ -43,63 +43,69 @@ export const viewNow = (log: Pick<Log, 'state' | 'certificate'>): CertifiedView 
   return { state: () => state, leaf: (key) => leafIn(state, certificate, key) };
 };
 
-interface OpenFold {
+interface OpenBatch {
   readonly certificate: Certificate;
-  readonly items: ReadonlyMap<string | undefined, readonly FoldEntry[]>;
+  readonly items: ReadonlyMap<string | undefined, readonly ArchivedEntry[]>;
 }
-/** The tasks of a batch lie in a few neighbouring folds, and are asked for in a row. */
-const RECENT_FOLDS = 2;
+/** Tasks that settled together lie in neighbouring archive batches, and are asked for in a row. */
+const RECENT_BATCHES = 2;
 /** The API server's clock, which dates a Task, may be this far ahead of the log's time. */
 const CLOCK_MARGIN_MS = 600_000;
 
-const tasksOf = ({ entries }: Fold): string[] =>
+const tasksOf = ({ entries }: ArchiveBatch): string[] =>
   entries.flatMap(({ key }) => (key.startsWith('task/') ? [key.slice('task/'.length)] : []));
 
-export class Folds {
+export class ArchiveBatches {
   readonly checks: CheckQueue;
-  readonly #options: FoldsOptions;
-  readonly #index: FoldIndex;
-  readonly #recent = new RecentCache<OpenFold>(RECENT_FOLDS);
+  readonly #options: ArchiveBatchesOptions;
+  readonly #index: BatchIndex;
+  readonly #recent = new RecentCache<OpenBatch>(RECENT_BATCHES);
   /** Files are opened one after the other, so that many callers can't fill the memory. */
   #opening: Promise<unknown> = Promise.resolve();
 
-  constructor(options: FoldsOptions) {
+  constructor(options: ArchiveBatchesOptions) {
     this.#options = options;
-    this.#index = new FoldIndex(options.file);
+    this.#index = new BatchIndex(options.file);
     this.checks = new CheckQueue(options.file);
   }
 
   /** Stores the items of a decided command. The caller's transaction also stores the block. */
   keep(items: readonly string[], before: State, certificate: Certificate): void {
-    const fold = foldOf(items, before, certificate);
-    this.#add(fold, encodeFold(fold));
+    const batch = archiveBatchOf(items, before, certificate);
+    this.#add(batch, encodeArchiveBatch(batch));
   }
-  /** The checks of a newer fold come first, because a new master has all older ones to work off. */
-  #add(fold: Fold, unfiled?: Uint8Array): void {
+  /**
+   * The checks of a newer archive batch come first, because a new master has all older ones to work
+   * off.
+   */
+  #add(batch: ArchiveBatch, unfiled?: Uint8Array): void {
     this.#options.file.transaction(false, () => {
-      this.#index.add(fold, unfiled);
-      this.checks.add(tasksOf(fold), -fold.number);
+      this.#index.add(batch, unfiled);
+      this.checks.add(tasksOf(batch), -batch.number);
     });
   }
 
-  /** Writes the file of one stored fold. Returns false if none waits. Rejects with DiskError. */
+  /**
+   * Writes the file of one stored archive batch. Returns false if none waits. Rejects with
+   * DiskError.
+   */
   async fileNext(): Promise<boolean> {
     const id = this.#index.next('unfiled');
     const plain = id && this.#index.unfiled(id);
     if (!id || !plain) return false;
-    await this.#write(id, await packFold(plain));
+    await this.#write(id, await packArchiveBatch(plain));
     this.#index.mark(id, 'filed');
     return true;
   }
-  async #write(id: FoldId, content: Uint8Array): Promise<void> {
+  async #write(id: ArchiveBatchId, content: Uint8Array): Promise<void> {
     const { store } = this.#options;
-    await store.put(foldName(id), content);
-    const back = await store.get(foldName(id));
+    await store.put(batchFileName(id), content);
+    const back = await store.get(batchFileName(id));
     if (!back || !equalBytes(back, content))
-      throw new ArchiveError('ArchiveDamaged', `${foldName(id)} is another right after it was written`);
+      throw new ArchiveError('ArchiveDamaged', `${batchFileName(id)} is another right after it was written`);
   }
 
-  /** Whether the index has the task, or has yet to learn of some folds. */
+  /** Whether the index has the task, or has yet to learn of some archive batches. */
   mayHold(uid: string, state: State): boolean {
     return this.holds(uid) || this.#unseen(state) > 0;
   }
@@ -108,7 +114,8 @@ export class Folds {
   }
   /**
    * Whether a Task that the state lacks may have been admitted before. A master that is still
-   * fetching folds can rule that out only for a Task that is newer than all forgotten ones.
+   * fetching archive batches can rule that out only for a Task that is newer than all forgotten
+   * ones.
    */
   mayHaveForgotten({ uid = '', creationTimestamp = '' }: { uid?: string; creationTimestamp?: string }, state: State) {
     const isNewer = Date.parse(creationTimestamp) > forgottenIn(state).admittedUntil + CLOCK_MARGIN_MS;
@@ -117,7 +124,7 @@ export class Folds {
   #unseen(state: State): number {
     return this.missing(state) - this.#index.count('lost');
   }
-  /** Returns the number of the state's folds that this master lacks. */
+  /** Returns the number of the state's archive batches that this master lacks. */
   missing(state: State): number {
     return forgottenIn(state).folds - this.#index.count('filed') - this.#index.count('unfiled');
   }
@@ -127,7 +134,7 @@ export class Folds {
    * with ArchiveError if a file is gone or damaged, and with the store's errors.
    */
   async recall(view: CertifiedView, items: Iterable<string>): Promise<CertifiedView> {
-    const found = new Map<string, { readonly entry: FoldEntry; readonly certificate: Certificate }>();
+    const found = new Map<string, { readonly entry: ArchivedEntry; readonly certificate: Certificate }>();
     const live = view.state();
     for (const item of items) {
       const id = live.map.has(item) ? undefined : this.#index.holding(item);
@@ -142,7 +149,7 @@ export class Folds {
     };
     return { state: () => state, leaf };
   }
-  #open(id: FoldId): Promise<OpenFold> {
+  #open(id: ArchiveBatchId): Promise<OpenBatch> {
     const opened = this.#opening.then(async () => {
       const known = this.#recent.get(id.root);
       if (known) return known;
@@ -152,14 +159,14 @@ export class Folds {
     this.#opening = opened.catch(() => undefined);
     return opened;
   }
-  /** On ArchiveError, the fold counts as lost until `fill` has fetched it. */
-  async #read(id: FoldId): Promise<Fold> {
+  /** On ArchiveError, the archive batch counts as lost until `fill` has fetched it. */
+  async #read(id: ArchiveBatchId): Promise<ArchiveBatch> {
     try {
       const plain = this.#index.unfiled(id);
-      if (plain) return decodeFold(id, plain);
-      const content = await this.#options.store.get(foldName(id));
-      if (!content) throw new ArchiveError('ArchiveMissing', `${foldName(id)} is missing`);
-      return await unpackFold(id, content);
+      if (plain) return decodeArchiveBatch(id, plain);
+      const content = await this.#options.store.get(batchFileName(id));
+      if (!content) throw new ArchiveError('ArchiveMissing', `${batchFileName(id)} is missing`);
+      return await unpackArchiveBatch(id, content);
     } catch (error) {
       if (error instanceof ArchiveError) this.#index.mark(id, 'lost');
       throw error;
@@ -176,25 +183,27 @@ export class Folds {
     return id?.number ?? 0;
   }
 
-  /** Returns a fold's file for another master, which checks it. */
+  /** Returns an archive batch's file for another master, which checks it. */
   async content(number: number): Promise<Uint8Array | undefined> {
     const id = this.#index.at(number);
-    return id && this.#options.store.get(foldName(id));
+    return id && this.#options.store.get(batchFileName(id));
   }
   /**
-   * Lists some folds that this master lacks and can check. The state names the last root, and each
-   * fold names the one before, so they are fetched backwards.
+   * Lists some archive batches that this master lacks and can check. The state names the last root,
+   * and each archive batch names the one before, so they are fetched backwards.
    */
-  wanted(state: State): readonly FoldId[] {
+  wanted(state: State): readonly ArchiveBatchId[] {
     const { folds: number, root } = forgottenIn(state);
     this.#index.expect({ number, root });
     return this.#index.wanted();
   }
-  /** Takes in a wanted fold from an untrusted file. Rejects with ArchiveError or DiskError. */
-  async fill(id: FoldId, content: Uint8Array, isStored = false): Promise<void> {
-    const fold = await unpackFold(id, content);
-    verifyProofs(fold, this.#options.genesis, this.#options.committee);
+  /**
+   * Takes in a wanted archive batch from an untrusted file. Rejects with ArchiveError or DiskError.
+   */
+  async fill(id: ArchiveBatchId, content: Uint8Array, isStored = false): Promise<void> {
+    const batch = await unpackArchiveBatch(id, content);
+    verifyProofs(batch, this.#options.genesis, this.#options.committee);
     if (!isStored) await this.#write(id, content);
-    this.#add(fold);
+    this.#add(batch);
   }
 }

@@ -1,21 +1,21 @@
 /**
- * Maintains the folds in the background (rule T9). It writes their files, fetches missing ones and
- * rechecks the others in turns. A failure here never stops the master.
+ * Maintains the archive batches in the background (rule T9). It writes their files, fetches missing
+ * ones and rechecks the others in turns. A failure here never stops the master.
  */
 import type { State } from '@scs/protocol/log';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import { DiskError } from '../log/storage/disk.ts';
-import type { FoldId } from './batch-file.ts';
-import type { Folds } from './archive-batches.ts';
+import type { ArchiveBatchId } from './batch-file.ts';
+import type { ArchiveBatches } from './archive-batches.ts';
 
-export interface FoldPeer {
+export interface BatchPeer {
   readonly index: number;
-  /** Returns the file of a fold, or undefined if the peer lacks it. */
-  fold(number: number): Promise<Uint8Array | undefined>;
+  /** Returns the file of an archive batch, or undefined if the peer lacks it. */
+  archiveBatch(number: number): Promise<Uint8Array | undefined>;
 }
-export interface FoldArchivistOptions {
-  readonly folds: Folds;
-  readonly peers: readonly FoldPeer[];
+export interface BatchArchivistOptions {
+  readonly archiveBatches: ArchiveBatches;
+  readonly peers: readonly BatchPeer[];
   readonly state: () => State;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -25,11 +25,11 @@ const EVERY_MS = 5_000;
 /** One file is rechecked in ten minutes, as each of its tasks costs calls to the API server. */
 const TICKS_PER_CHECK = 120;
 
-export class FoldArchivist {
-  readonly #options: FoldArchivistOptions;
+export class BatchArchivist {
+  readonly #options: BatchArchivistOptions;
   #ticks = 0;
   #checked = 0;
-  constructor(options: FoldArchivistOptions) {
+  constructor(options: BatchArchivistOptions) {
     this.#options = options;
   }
 
@@ -46,31 +46,34 @@ export class FoldArchivist {
 
   /** Runs one maintenance pass. Rejects with the errors of the disk and the store. */
   async tick(signal: AbortSignal): Promise<void> {
-    const { folds } = this.#options;
-    while (!signal.aborted && (await folds.fileNext()));
+    const { archiveBatches } = this.#options;
+    while (!signal.aborted && (await archiveBatches.fileNext()));
     while (!signal.aborted && (await this.#fetchOne()));
     this.#ticks += 1;
-    if (this.#ticks % TICKS_PER_CHECK === 0) this.#checked = await folds.recheck(this.#checked);
+    if (this.#ticks % TICKS_PER_CHECK === 0) this.#checked = await archiveBatches.recheck(this.#checked);
   }
 
   async #fetchOne(): Promise<boolean> {
-    const { folds, peers, state } = this.#options;
-    for (const id of folds.wanted(state())) {
+    const { archiveBatches, peers, state } = this.#options;
+    for (const id of archiveBatches.wanted(state())) {
       // A master with a new volume may find its predecessor's files in the bucket.
-      if (await this.#take(id, () => folds.content(id.number))) return true;
-      for (const peer of peers) if (await this.#take(id, () => peer.fold(id.number), peer.index)) return true;
+      if (await this.#take(id, () => archiveBatches.content(id.number))) return true;
+      for (const peer of peers) if (await this.#take(id, () => peer.archiveBatch(id.number), peer.index)) return true;
     }
     return false;
   }
-  async #take(id: FoldId, ask: () => Promise<Uint8Array | undefined>, from?: number): Promise<boolean> {
-    const { folds, logger } = this.#options;
+  async #take(id: ArchiveBatchId, ask: () => Promise<Uint8Array | undefined>, from?: number): Promise<boolean> {
+    const { archiveBatches, logger } = this.#options;
     try {
       const content = await ask();
-      if (content) await folds.fill(id, content, from === undefined);
+      if (content) await archiveBatches.fill(id, content, from === undefined);
       return content !== undefined;
     } catch (error) {
       if (error instanceof DiskError) throw error;
-      logger.info({ from, fold: id.number, ...errorFields(error) }, 'a fold that is missing here did not come');
+      logger.info(
+        { from, archiveBatch: id.number, ...errorFields(error) },
+        'an archive batch that is missing here did not come',
+      );
       return false;
     }
   }

@@ -1,72 +1,74 @@
 /**
- * Records which folds this master has, and which fold holds an item (rule T9). The index shares the
- * live log's SQLite file, so a fold is stored in one transaction with the block that made it. It is
- * all that grows on a master's volume with a bucket: some 20 bytes for each item.
+ * Records which archive batches this master has, and which of them holds an item (rule T9).
+ * The index shares the live log's SQLite file, so an archive batch is stored in one transaction
+ * with the block that made it. It is all that grows on a master's volume with a bucket: some 20
+ * bytes for each item.
  */
 import { sha3, utf8 } from '@scs/protocol/core';
 import { itemOf } from '@scs/protocol/rules';
 import { bytesOf, integerOf, textOf, type Row, type SqliteFile } from '../log/storage/sqlite-file.ts';
-import type { Fold, FoldId } from './batch-file.ts';
+import type { ArchiveBatch, ArchiveBatchId } from './batch-file.ts';
 
 /**
- * A fold is in one of these states:
- * - unseen: Only its root is known, from the state or from the next fold.
+ * An archive batch is in one of these states:
+ * - unseen: Only its root is known, from the state or from the next archive batch.
  * - unfiled: Its bytes are in the table `unfiled`.
  * - filed: Its file is in the archive.
  * - lost: Its file is gone or damaged. Its items stay in the index.
  */
-type FoldState = 'unseen' | 'unfiled' | 'filed' | 'lost';
+type BatchState = 'unseen' | 'unfiled' | 'filed' | 'lost';
 
+/** Stored names say `fold` for an archive batch. */
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS folds (number INTEGER PRIMARY KEY, root TEXT NOT NULL, state TEXT NOT NULL) STRICT;
   CREATE INDEX IF NOT EXISTS folds_by_state ON folds (state);
   CREATE TABLE IF NOT EXISTS unfiled (number INTEGER PRIMARY KEY, bytes BLOB NOT NULL) STRICT;
   CREATE TABLE IF NOT EXISTS folded (item INTEGER NOT NULL, fold INTEGER NOT NULL, PRIMARY KEY (item, fold)) STRICT, WITHOUT ROWID;
 `;
-const idOf = (row: Row): FoldId => ({ number: Number(integerOf(row, 'number')), root: textOf(row, 'root') });
+const idOf = (row: Row): ArchiveBatchId => ({ number: Number(integerOf(row, 'number')), root: textOf(row, 'root') });
 /** Nobody chooses the name of an item, so 64 bits tell them apart. */
 const hashOf = (item: string): bigint => new DataView(sha3(utf8(item)).buffer).getBigInt64(0);
 
-export class FoldIndex {
+export class BatchIndex {
   readonly #file: SqliteFile;
   constructor(file: SqliteFile) {
     this.#file = file;
     file.schema(SCHEMA);
   }
 
-  /** Adds a fold, with its bytes if its file is still to be written. */
-  add(fold: Fold, unfiled?: Uint8Array): void {
-    const { number, root, previous, entries } = fold;
+  /** Adds an archive batch, with its bytes if its file is still to be written. */
+  add(batch: ArchiveBatch, unfiled?: Uint8Array): void {
+    const { number, root, previous, entries } = batch;
     this.#file.run('INSERT OR REPLACE INTO folds VALUES (?, ?, ?)', number, root, unfiled ? 'unfiled' : 'filed');
     if (unfiled) this.#file.run('INSERT OR REPLACE INTO unfiled VALUES (?, ?)', number, unfiled);
     for (const { key } of entries)
       if (itemOf(key) === key) this.#file.run('INSERT OR IGNORE INTO folded VALUES (?, ?)', hashOf(key), number);
     this.expect({ number: number - 1, root: previous });
   }
-  /** Notes the root of a fold, so that the fold can be fetched if it is not here. */
-  expect({ number, root }: FoldId): void {
+  /** Notes the root of an archive batch, so that it can be fetched if it is not here. */
+  expect({ number, root }: ArchiveBatchId): void {
     if (number > 0 && !this.at(number)) this.#file.run("INSERT INTO folds VALUES (?, ?, 'unseen')", number, root);
   }
-  mark({ number }: FoldId, state: 'filed' | 'lost'): void {
+  mark({ number }: ArchiveBatchId, state: 'filed' | 'lost'): void {
     this.#file.transaction(true, () => {
       this.#file.run('UPDATE folds SET state = ? WHERE number = ?', state, number);
       this.#file.run('DELETE FROM unfiled WHERE number = ?', number);
     });
   }
 
-  at(number: number): FoldId | undefined {
+  at(number: number): ArchiveBatchId | undefined {
     const row = this.#file.get('SELECT * FROM folds WHERE number = ?', number);
     return row && idOf(row);
   }
-  holding(item: string): FoldId | undefined {
+  holding(item: string): ArchiveBatchId | undefined {
     const row = this.#file.get(
       'SELECT number, root FROM folded JOIN folds ON number = fold WHERE item = ? ORDER BY fold LIMIT 1',
       hashOf(item),
     );
     return row && idOf(row);
   }
-  /** Returns the oldest fold in that state with a number above `after`. */
-  next(state: FoldState, after = 0): FoldId | undefined {
+  /** Returns the oldest archive batch in that state with a number above `after`. */
+  next(state: BatchState, after = 0): ArchiveBatchId | undefined {
     const row = this.#file.get(
       'SELECT * FROM folds WHERE state = ? AND number > ? ORDER BY number LIMIT 1',
       state,
@@ -74,16 +76,16 @@ export class FoldIndex {
     );
     return row && idOf(row);
   }
-  /** Lists some folds that are to be fetched, the newest first. */
-  wanted(): readonly FoldId[] {
+  /** Lists some archive batches that are to be fetched, the newest first. */
+  wanted(): readonly ArchiveBatchId[] {
     return this.#file
       .all("SELECT * FROM folds WHERE state IN ('unseen', 'lost') ORDER BY number DESC LIMIT 16")
       .map(idOf);
   }
-  count(state: FoldState): number {
+  count(state: BatchState): number {
     return Number(integerOf(this.#file.get('SELECT count(*) AS n FROM folds WHERE state = ?', state) ?? {}, 'n'));
   }
-  unfiled({ number }: FoldId): Uint8Array | undefined {
+  unfiled({ number }: ArchiveBatchId): Uint8Array | undefined {
     const row = this.#file.get('SELECT bytes FROM unfiled WHERE number = ?', number);
     return row && bytesOf(row, 'bytes');
   }

@@ -5,12 +5,12 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { retentionMs, type Genesis } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
-import { epochOfFinished, has, isEpochPastRetention, nextFold, policyInForce } from '@scs/protocol/rules';
+import { epochOfFinished, has, isEpochPastRetention, nextArchiveBatch, policyInForce } from '@scs/protocol/rules';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Log } from '../log/log.ts';
 import { isSettlementShown } from '../projection/settlement-object.ts';
 
-export interface FoldProposerOptions {
+export interface BatchProposerOptions {
   readonly log: Pick<Log, 'state' | 'onDecided' | 'propose' | 'isPrimary'>;
   readonly genesis: Genesis;
   readonly clock: Clock;
@@ -35,11 +35,11 @@ const rankOf = (state: State, item: string): number => {
   return training ? -1 : Number(batch ?? 0n);
 };
 
-export class FoldProposer {
-  readonly #options: FoldProposerOptions;
+export class BatchProposer {
+  readonly #options: BatchProposerOptions;
   readonly #byEpoch = new Map<number, FinishedItems>();
 
-  constructor(options: FoldProposerOptions) {
+  constructor(options: BatchProposerOptions) {
     this.#options = options;
     options.log.onDecided(({ touched }) => touched.forEach((key) => this.#note(key)));
   }
@@ -75,7 +75,7 @@ export class FoldProposer {
     this.#byEpoch.set(epoch, items);
   }
 
-  /** Proposes one fold after the other, until nothing is due or a proposal fails. */
+  /** Proposes one archive batch after the other, until nothing is due or a proposal fails. */
   async proposeDue(signal: AbortSignal): Promise<void> {
     const { log, genesis, clock } = this.#options;
     if (!has(log.state(), 'forgetting')) return;
@@ -84,7 +84,7 @@ export class FoldProposer {
       const time = clock.now() - (log.isPrimary() ? 0 : PATIENCE_MS);
       if (clock.now() < items.notBefore || !isEpochPastRetention(epoch, { genesis, state: log.state(), time }))
         continue;
-      if (!(await this.#foldAll(items, time, signal))) return;
+      if (!(await this.#forgetAll(items, time, signal))) return;
       for (const item of items.ranks.keys()) if (!log.state().map.has(item)) items.ranks.delete(item);
       items.notBefore = clock.now() + patienceMs;
       if (items.ranks.size === 0) this.#byEpoch.delete(epoch);
@@ -92,14 +92,14 @@ export class FoldProposer {
   }
 
   /** Returns false if a proposal failed. Settlements stay while they have an object. */
-  async #foldAll({ ranks }: FinishedItems, time: number, signal: AbortSignal): Promise<boolean> {
+  async #forgetAll({ ranks }: FinishedItems, time: number, signal: AbortSignal): Promise<boolean> {
     const { log, genesis } = this.#options;
     let left = [...ranks]
       .toSorted(([, a], [, b]) => a - b)
       .map(([item]) => item)
       .filter((item) => !isSettlementShown(log.state(), item));
     while (!signal.aborted) {
-      const command = nextFold(left, { genesis, state: log.state(), time });
+      const command = nextArchiveBatch(left, { genesis, state: log.state(), time });
       if (!command) return true;
       if (!(await log.propose(command)).ok) break;
       left = left.slice(left.indexOf(command.items.at(-1)!) + 1);

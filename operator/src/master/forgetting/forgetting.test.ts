@@ -1,4 +1,4 @@
-/** T9: a master folds, archives and recalls, through crashes, losses and lying peers. */
+/** T9: a master forgets, archives and recalls, through crashes, losses and lying peers. */
 import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,16 +28,16 @@ import type { ResultConfigMap } from '../projection/result-files.ts';
 import { openStorage } from '../storage.ts';
 import { sweep } from '../sweep.ts';
 import type { TaskObject } from '../task-objects.ts';
-import { FoldArchivist, type FoldPeer } from './batch-archivist.ts';
-import { decodeFold, encodeFold, unpackFold } from './batch-file.ts';
-import { Folds, viewNow } from './archive-batches.ts';
+import { BatchArchivist, type BatchPeer } from './batch-archivist.ts';
+import { decodeArchiveBatch, encodeArchiveBatch, unpackArchiveBatch } from './batch-file.ts';
+import { ArchiveBatches, viewNow } from './archive-batches.ts';
 import { loneMaster, type LoneMaster } from './testing/lone-master.ts';
 import { memoryCluster } from './testing/memory-cluster.ts';
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
 const world = World.ready(aGenesis({ policy: { ...aPolicy(), epoch: { lengthMs: DAY, retentionMs: HOUR } } }));
 const [genesis, committee] = [world.genesisDigest, committeeOf(world.genesis)];
-// Two tasks of one batch, in two epochs, so that each is in a fold of its own.
+// Two tasks of one settlement, in two epochs, so that each is in an archive batch of its own.
 const kept = world.runTo(world.submit(aTask().named('kept')), 'dispatched').uid;
 closeEpoch(world);
 const brief = world.submit(
@@ -97,21 +97,30 @@ const start = (site: Site, { step = (): void => {}, now = world.time + HOUR } = 
   const storeOf = (part: string): BucketStore =>
     new BucketStore(stepping(folderStore(join(site.folder, part)), step), bucketIn(site.bucket, `${part}/`, step));
   const [store, results] = [storeOf('folds'), storeOf('results')];
-  const folds = new (class extends Folds {
-    override keep(...command: Parameters<Folds['keep']>): void {
+  const archiveBatches = new (class extends ArchiveBatches {
+    override keep(...command: Parameters<ArchiveBatches['keep']>): void {
       super.keep(...command);
       step();
     }
   })({ file, store, genesis, committee });
   const archive = new Archive({ file, disk, store: storeOf('archive'), genesis, committee });
   const [cluster, clock] = [memoryCluster(site.objects, step), fakeClock(now)];
-  const master = loneMaster({ world, disk, archive, folds, results, buckets: [store, results], cluster, clock });
+  const master = loneMaster({
+    world,
+    disk,
+    archive,
+    archiveBatches,
+    results,
+    buckets: [store, results],
+    cluster,
+    clock,
+  });
   master.log.onDecided(step);
   running.push(master);
   return { ...master, clock, site };
 };
-const archivistOf = (master: LoneMaster, peers: readonly FoldPeer[] = []): FoldArchivist =>
-  new FoldArchivist({ ...master, peers, state: () => master.log.state() });
+const archivistOf = (master: LoneMaster, peers: readonly BatchPeer[] = []): BatchArchivist =>
+  new BatchArchivist({ ...master, peers, state: () => master.log.state() });
 const work = async (master: LoneMaster): Promise<void> => {
   await master.proposer.readState(signal);
   await master.proposer.proposeDue(signal);
@@ -120,7 +129,7 @@ const work = async (master: LoneMaster): Promise<void> => {
   for (const bucket of master.buckets) await bucket.send(signal);
 };
 const recalled = async (master: LoneMaster) => {
-  const view = await master.folds.recall(viewNow(master.log), keys);
+  const view = await master.archiveBatches.recall(viewNow(master.log), keys);
   return keys.map((key) => view.leaf(key)).map((leaf) => leaf && [leaf.value, leafFault(leaf, genesis, committee)]);
 };
 const CERTIFIED = keys.map((key) => [hex(world.state.map.get(key)!), undefined]);
@@ -195,7 +204,7 @@ describe('the Task of a forgotten record', () => {
     const master = await afterwards();
     const result = resultIn(master.site, 'kept');
     master.site.objects.delete('ConfigMap/kept-result');
-    await master.folds.recheck(0);
+    await master.archiveBatches.recheck(0);
     await master.check();
     expect(resultIn(master.site, 'kept')).toEqual(result);
   });
@@ -212,15 +221,15 @@ describe('the Task of a forgotten record', () => {
     await master.check();
     expect([taskIn(master.site, 'brief'), results()]).toEqual([undefined, [`results/${kept}.sealed`]]);
     master.site.objects.delete('Task/kept');
-    await master.folds.recheck(0);
+    await master.archiveBatches.recheck(0);
     await master.check();
     expect(results()).toEqual([]);
   });
 
   test('is told from a new Task of the same age', async () => {
-    const { folds, log } = await afterwards();
+    const { archiveBatches, log } = await afterwards();
     const creationTimestamp = new Date(world.genesis.time).toISOString();
-    const ask = (uid: string): boolean => folds.mayHaveForgotten({ uid, creationTimestamp }, log.state());
+    const ask = (uid: string): boolean => archiveBatches.mayHaveForgotten({ uid, creationTimestamp }, log.state());
     expect([kept, 'ab'].map(ask)).toEqual([true, false]);
   });
 });
@@ -245,50 +254,62 @@ test('N6: a Task that a lying master marks as forgotten keeps its result, and is
   expect([master.disk.blobTasks(), status?.state, status?.forgotten]).toEqual([[kept], 'completed', undefined]);
 });
 
-describe('a master that lacks folds', () => {
-  /** A master that began with a snapshot has the state, and none of the folds that led to it. */
+describe('a master that lacks archive batches', () => {
+  /**
+   * A master that began with a snapshot has the state, and none of the archive batches that led to
+   * it.
+   */
   const fromSnapshot = async (bucket: Site['bucket'] = new Map()) => {
     const source = await afterwards();
     const site = { ...emptySite(), bucket, objects: new Map(source.site.objects) };
     const { disk } = openMasterFile({ file: join(site.folder, 'log.db'), genesis, master: 0 });
     disk.append(source.disk.last()!, source.log.state().map.entries());
     disk.close();
-    const peer: FoldPeer = { index: 2, fold: (number) => source.folds.content(number) };
+    const peer: BatchPeer = { index: 2, archiveBatch: (number) => source.archiveBatches.content(number) };
     return { master: start(site), source, peer };
   };
 
   test('admits only Tasks that are newer than all forgotten ones', async () => {
-    const { folds, log } = (await fromSnapshot()).master;
+    const { archiveBatches, log } = (await fromSnapshot()).master;
     const ask = (time: number): boolean =>
-      folds.mayHaveForgotten({ uid: 'ab', creationTimestamp: new Date(time).toISOString() }, log.state());
-    expect([folds.missing(log.state()), ask(world.genesis.time), ask(world.time + HOUR)]).toEqual([2, true, false]);
+      archiveBatches.mayHaveForgotten({ uid: 'ab', creationTimestamp: new Date(time).toISOString() }, log.state());
+    expect([archiveBatches.missing(log.state()), ask(world.genesis.time), ask(world.time + HOUR)]).toEqual([
+      2,
+      true,
+      false,
+    ]);
   });
 
   test.each<[string, (content: Uint8Array, other: Uint8Array) => Uint8Array]>([
-    ['another fold', (_, other) => other],
+    ['another archive batch', (_, other) => other],
     ['a file that is cut off', (content) => content.subarray(0, -20)],
   ])('fetches them from its peers, and does not take %s', async (_, lie) => {
     const { master, peer } = await fromSnapshot();
-    const liar: FoldPeer = { index: 1, fold: async (n) => lie((await peer.fold(n))!, (await peer.fold(3 - n))!) };
+    const liar: BatchPeer = {
+      index: 1,
+      archiveBatch: async (n) => lie((await peer.archiveBatch(n))!, (await peer.archiveBatch(3 - n))!),
+    };
     await archivistOf(master, [liar]).tick(signal);
-    expect(master.folds.missing(master.log.state())).toBe(2);
+    expect(master.archiveBatches.missing(master.log.state())).toBe(2);
     await archivistOf(master, [liar, peer]).tick(signal);
-    expect([master.folds.missing(master.log.state()), await recalled(master)]).toEqual([0, CERTIFIED]);
+    expect([master.archiveBatches.missing(master.log.state()), await recalled(master)]).toEqual([0, CERTIFIED]);
   });
 
-  test('takes no fold whose proofs are false, and no other bytes either', async () => {
+  test('takes no archive batch whose proofs are false, and no other bytes either', async () => {
     const { master, peer } = await fromSnapshot();
-    const id = master.folds.wanted(master.log.state())[0]!;
-    const fold = await unpackFold(id, (await peer.fold(id.number))!);
-    const entries = fold.entries.map((entry) => ({ ...entry, path: entry.path.subarray(32) }));
-    const certificate = { ...fold.certificate, votes: fold.certificate.votes.slice(1) };
+    const id = master.archiveBatches.wanted(master.log.state())[0]!;
+    const batch = await unpackArchiveBatch(id, (await peer.archiveBatch(id.number))!);
+    const entries = batch.entries.map((entry) => ({ ...entry, path: entry.path.subarray(32) }));
+    const certificate = { ...batch.certificate, votes: batch.certificate.votes.slice(1) };
     for (const forged of [{ entries }, { certificate }])
-      await expect(master.folds.fill(id, gzipSync(encodeFold({ ...fold, ...forged })))).rejects.toThrow(ArchiveError);
-    const plain = encodeFold(fold);
+      await expect(
+        master.archiveBatches.fill(id, gzipSync(encodeArchiveBatch({ ...batch, ...forged }))),
+      ).rejects.toThrow(ArchiveError);
+    const plain = encodeArchiveBatch(batch);
     fc.assert(
       fc.property(fc.nat(plain.length - 1), fc.uint8Array({ maxLength: 8 }), (at, tail) => {
         const cut = Buffer.concat([plain.subarray(0, Math.min(at, plain.length - 9)), tail]);
-        expect(() => decodeFold(id, cut)).toThrow(ArchiveError);
+        expect(() => decodeArchiveBatch(id, cut)).toThrow(ArchiveError);
       }),
     );
   });
@@ -348,7 +369,7 @@ test('a wide task leaves memory and the state with all its pieces, and comes bac
   for (const master of [first, again]) expect(new Set(entries(master))).toEqual(new Set([true]));
   await work(again);
   expect(entries(again)).toEqual([]);
-  const view = await again.folds.recall(viewNow(again.log), [`task/${record.uid}`]);
+  const view = await again.archiveBatches.recall(viewNow(again.log), [`task/${record.uid}`]);
   expect(view.state().get('task', record.uid)).toEqual(record);
 });
 

@@ -24,13 +24,13 @@ import { expiryOf } from '../projection/resync-queue.ts';
 import { TaskReconciler } from '../projection/task-reconciler.ts';
 import { resultName } from '../projection/task-status.ts';
 import type { TaskObject } from '../task-objects.ts';
-import { viewNow, type CertifiedView, type Folds } from './archive-batches.ts';
+import { viewNow, type CertifiedView, type ArchiveBatches } from './archive-batches.ts';
 
 export interface ForgottenTasksOptions {
   readonly log: Pick<Log, 'state' | 'certificate'>;
   /** False while this master may lack blocks, so that it writes no outdated status. */
   readonly isLevel: () => boolean;
-  readonly folds: Folds;
+  readonly archiveBatches: ArchiveBatches;
   /** The sealed results of forgotten tasks. */
   readonly results: ArchiveStore;
   readonly disk: Pick<Disk, 'dropBlobs'>;
@@ -47,7 +47,9 @@ export interface ForgottenTasksOptions {
 
 /** The pause between two checks leaves the API server to the running tasks. */
 const PAUSE_MS = { busy: 25, idle: 1_000 } as const;
-/** A check that waits for a fold, or for the time of an idle log, is repeated this often. */
+/**
+ * A check that waits for an archive batch, or for the time of an idle log, is repeated this often.
+ */
 const LATER_MS = 60_000;
 
 const resultFile = (uid: string): string => `${uid}.sealed`;
@@ -79,24 +81,24 @@ export class ForgottenTasks {
 
   /** Returns false if no check is due. A check that rejects stays in the queue. */
   async checkNext(): Promise<boolean> {
-    const { folds, clock } = this.#options;
-    const check = folds.checks.take(clock.now());
+    const { archiveBatches, clock } = this.#options;
+    const check = archiveBatches.checks.take(clock.now());
     if (!check) return false;
     const again = await this.#check(check.uid);
     check.done();
-    if (again !== undefined) folds.checks.add([check.uid], again);
+    if (again !== undefined) archiveBatches.checks.add([check.uid], again);
     return true;
   }
 
   /** Returns the time of the next check, if one is needed. */
   async #check(uid: string): Promise<number | undefined> {
-    const { folds, results, disk, namespaces, genesis, clock } = this.#options;
+    const { archiveBatches, results, disk, namespaces, genesis, clock } = this.#options;
     const [log, item] = [viewNow(this.#options.log), `task/${uid}`];
     const isForgotten = !log.state().map.has(item);
-    // Another master may have applied the fold a moment earlier.
+    // Another master may have applied the archive batch a moment earlier.
     if (has(log.state(), 'forgetting') && isForgettable(item, { genesis, state: log.state(), time: clock.now() }))
       return clock.now() + LATER_MS;
-    const view = await folds.recall(log, [item]);
+    const view = await archiveBatches.recall(log, [item]);
     const record = view.state().get('task', uid);
     if (!record || !namespaces.includes(record.namespace)) return undefined;
     const [own, parent] = await Promise.all([
@@ -154,14 +156,14 @@ export class ForgottenTasks {
 
   /** A task's proof needs its batch, all tasks of that batch, and the installments before it. */
   async #withBatch(view: CertifiedView, { batch, parts }: TaskRecord): Promise<CertifiedView> {
-    const { folds } = this.#options;
+    const { archiveBatches } = this.#options;
     if (batch === undefined) return view;
     const earlier =
       parts.length < BATCH_LIMITS.credits - MASTERS ? 0 : Math.ceil(parts.length / BATCH_LIMITS.credits) + 1;
     const batches = Array.from({ length: 1 + earlier }, (_, back) => `settlement/${batch - BigInt(back)}`);
-    const withRecord = await folds.recall(view, batches);
+    const withRecord = await archiveBatches.recall(view, batches);
     const { tasks } = withRecord.state().must('settlement', String(batch));
-    return folds.recall(
+    return archiveBatches.recall(
       withRecord,
       tasks.map((uid) => `task/${uid}`),
     );

@@ -6,11 +6,11 @@ import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
 import { isApiError } from '../../kube/errors.ts';
 import { scpKind } from '../../kube/kinds.ts';
-import type { Folds } from './archive-batches.ts';
+import type { ArchiveBatches } from './archive-batches.ts';
 
 export interface WatchForgottenOptions {
   readonly cluster: Cluster;
-  readonly folds: Pick<Folds, 'holds' | 'checks'>;
+  readonly archiveBatches: Pick<ArchiveBatches, 'holds' | 'checks'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -22,7 +22,7 @@ const CHECK_AFTER_MS = 1_000;
 
 /** Runs until the signal aborts. */
 export const watchForgotten = async (
-  { cluster, folds, clock, logger }: WatchForgottenOptions,
+  { cluster, archiveBatches, clock, logger }: WatchForgottenOptions,
   namespace: string,
   signal: AbortSignal,
 ): Promise<void> => {
@@ -45,8 +45,8 @@ export const watchForgotten = async (
           event.type === 'BOOKMARK' ? { ...event, uid: undefined } : event.object.metadata;
         version = resourceVersion ?? version;
         // A Task is added to this watch when a master marks it, and that needs no further check.
-        if (uid !== undefined && !(event.type === 'ADDED' && folds.holds(uid)))
-          folds.checks.add([uid], clock.now() + CHECK_AFTER_MS);
+        if (uid !== undefined && !(event.type === 'ADDED' && archiveBatches.holds(uid)))
+          archiveBatches.checks.add([uid], clock.now() + CHECK_AFTER_MS);
       }
     } catch (error) {
       if (isApiError(error, 'Gone')) version = undefined;

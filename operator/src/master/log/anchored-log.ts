@@ -39,7 +39,7 @@ import { voteFor } from './voting.ts';
 import { VotePool } from './vote-pool.ts';
 import { WaitingCommands } from './waiting-commands.ts';
 
-export interface AnchoredLogOptions extends Pick<ReplicaOptions, 'folds' | 'stored'> {
+export interface AnchoredLogOptions extends Pick<ReplicaOptions, 'archiveBatches' | 'stored'> {
   readonly genesis: Genesis;
   readonly genesisDigest: string;
   readonly index: number;

@@ -27,7 +27,7 @@ const sizeOf = (command: Command): number | undefined => {
   }
 };
 
-const isFold = ({ type }: Command): boolean => type === 'records.forget';
+const forgets = ({ type }: Command): boolean => type === 'records.forget';
 
 /**
  * Resolving a join builds its circuit, which can take a second even where the task is then rejected
@@ -75,9 +75,10 @@ export const buildBlock = ({ rules, state, base, commands, refused }: BuildInput
   const due = rules.next(state, base.time);
   // Evidence goes first, because no master signs a tick that expires a task with evidence (T5).
   const first = due.some(({ type }) => type === 'tick') ? commands.filter(evidenceFor) : [];
-  // Only the first command of a block may forget (T9), so other folds wait for a later block.
-  const fold = commands.filter(isFold).slice(0, 1);
-  let goesOn = addAll([...fold, ...first, ...due, ...commands.filter((command) => !isFold(command))]);
+  // Only the first command of a block may forget (T9), so other archive batches wait for a later
+  // block.
+  const forgetting = commands.filter(forgets).slice(0, 1);
+  let goesOn = addAll([...forgetting, ...first, ...due, ...commands.filter((command) => !forgets(command))]);
   while (goesOn) goesOn = addAll(rules.next(at, base.time));
   return chosen.length === 0 ? undefined : { ...base, commands: chosen };
 };

@@ -49,7 +49,7 @@ test('X1: the stored state is the one that the archived and the live blocks give
 test('T9: forgotten tasks come back with their proofs, before and after their file is written', async () => {
   const keys = [FILED, UNFILED].map((uid) => `task/${uid}`);
   const expectRecalled = async (): Promise<void> => {
-    const view = await storage.folds.recall(viewNow(log), keys);
+    const view = await storage.archiveBatches.recall(viewNow(log), keys);
     expect(keys.map((key) => leafFault(view.leaf(key)!, world.genesisDigest, committee))).toEqual([
       undefined,
       undefined,
@@ -62,7 +62,7 @@ test('T9: forgotten tasks come back with their proofs, before and after their fi
   };
   expect(keys.filter((key) => log.state().map.has(key))).toEqual([]);
   await expectRecalled();
-  expect(await storage.folds.fileNext()).toBe(true);
+  expect(await storage.archiveBatches.fileNext()).toBe(true);
   expect(readdirSync(join(folder, 'folds'))).toHaveLength(2);
   await expectRecalled();
 });

@@ -31,7 +31,7 @@ export interface ReplicaOptions {
   readonly committee: Committee;
   readonly logger: Logger;
   /** Stores the items that a block forgets, given the certified state before it (T9). */
-  readonly folds?: { keep(items: readonly string[], before: State, certificate: Certificate): void };
+  readonly archiveBatches?: { keep(items: readonly string[], before: State, certificate: Certificate): void };
   /** The state on the disk, if the caller has loaded it. */
   readonly stored?: State | undefined;
 }
@@ -207,10 +207,11 @@ export class Replica {
     // A jump to a snapshot may forget more than fits into memory.
     for (const key of touched) if (isNext || map.has(key)) this.#state.map.reload(key);
     const changes = touched.values().map((key): StateChange => [key, map.get(key)]);
-    const { disk, folds } = this.#options;
+    const { disk, archiveBatches } = this.#options;
     const [first] = block.commands;
     disk.transaction(false, () => {
-      if (isNext && first?.type === 'records.forget') folds?.keep(first.items, this.#state, this.#certificate!);
+      if (isNext && first?.type === 'records.forget')
+        archiveBatches?.keep(first.items, this.#state, this.#certificate!);
       // The disk holds no state at height 0, so the first block writes every entry.
       disk.append({ height: block.height, bytes, certificate }, this.#last ? changes : map.entries());
     });

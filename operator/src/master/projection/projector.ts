@@ -14,7 +14,7 @@ import { startInformer, type Change, type Informer } from '../../kube/informer.t
 import { scpKind } from '../../kube/kinds.ts';
 import { createWorkQueue, type QueueObserver, type Requeue, type WorkQueue } from '../../kube/work-queue.ts';
 import type { Blobs } from '../api/blobs.ts';
-import type { Folds } from '../forgetting/archive-batches.ts';
+import type { ArchiveBatches } from '../forgetting/archive-batches.ts';
 import type { Log } from '../log/log.ts';
 import type { TaskObject, TaskObjects } from '../task-objects.ts';
 import {
@@ -49,7 +49,7 @@ export interface ProjectorOptions {
   readonly random?: () => number;
   readonly notAdmitting: () => ConditionReason | undefined;
   readonly observer?: QueueObserver;
-  readonly folds: Pick<Folds, 'mayHaveForgotten' | 'checks'>;
+  readonly archiveBatches: Pick<ArchiveBatches, 'mayHaveForgotten' | 'checks'>;
   /** How long a follower waits before it checks an object. */
   readonly followMs?: number;
 }
@@ -202,11 +202,12 @@ export class Projector {
   }
 
   async #reconcileTask(uid: string): Promise<Requeue | void> {
-    const { log, tasks, folds, clock } = this.#options;
+    const { log, tasks, archiveBatches, clock } = this.#options;
     const key = `task/${uid}` as const;
     this.#resync.delete(key);
     const object = log.state().map.has(key) ? undefined : tasks().byUid(uid);
-    if (object && folds.mayHaveForgotten(object.metadata, log.state())) return folds.checks.add([uid], clock.now());
+    if (object && archiveBatches.mayHaveForgotten(object.metadata, log.state()))
+      return archiveBatches.checks.add([uid], clock.now());
     const again = await this.#taskReconciler.reconcile(uid);
     const finished = log.state().map.isEvicted(key) && tasks().byUid(uid) && log.state().get('task', uid);
     if (!finished || expiryOf(finished) <= clock.now()) return again;

@@ -6,7 +6,7 @@ import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/round
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { entriesOfItem, itemOf } from './finished.ts';
-import { foldRoot, forgottenIn, nextFold } from './forget.ts';
+import { archiveBatchRoot, forgottenIn, nextArchiveBatch } from './forget.ts';
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
 const RETENTION = 2 * HOUR;
@@ -50,7 +50,7 @@ describe('T9: an item is forgotten', () => {
     expect(forgottenIn(world.state)).toMatchObject({
       folds: 1,
       tasks: 1,
-      root: foldRoot(forgottenIn(before).root, entries),
+      root: archiveBatchRoot(forgottenIn(before).root, entries),
     });
   });
 
@@ -69,7 +69,9 @@ describe('T9: an item is forgotten', () => {
       ['meta/'],
     ])
       expect([items, world.faultOf(forgetting(...items))]).toEqual([items, 'NotDue']);
-    expect(nextFold(['settlement/2', item, 'meta/', 'settlement/1'], world)).toEqual(forgetting(item, 'settlement/1'));
+    expect(nextArchiveBatch(['settlement/2', item, 'meta/', 'settlement/1'], world)).toEqual(
+      forgetting(item, 'settlement/1'),
+    );
   });
 
   test('with its training: the parent after its last round is paid, and the rounds after it', () => {
@@ -80,7 +82,7 @@ describe('T9: an item is forgotten', () => {
     world.block({ type: 'task.cancel', uid });
     closeEpoch(world);
     world.advance(2 * RETENTION);
-    expect(nextFold([parent, round], world)).toBeUndefined();
+    expect(nextArchiveBatch([parent, round], world)).toBeUndefined();
     world.observe();
     world.advance(RETENTION);
     expect(world.faultOf(forgetting(round))).toBe('NotDue');

@@ -1,11 +1,11 @@
 /**
  * Applies `records.forget`, which takes finished items out of the state (rule T9, ADR 0085). Each
- * command makes one fold. The state keeps only the root of the last fold, which covers that fold's
- * entries and the root before it. The masters keep the entries in their archives.
+ * command makes one archive batch. The state keeps only the root of the last one, which covers
+ * its entries and the root before it. The masters keep the entries in their archives.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';
-import { MAX_FOLD_ITEMS, type Command } from '../../log/commands.ts';
+import { MAX_ARCHIVE_BATCH_ITEMS, type Command } from '../../log/commands.ts';
 import type { ForgottenRecord } from '../../log/state.ts';
 import { fault, type Fault, type RuleContext } from '../common/context.ts';
 import { Draft, type ReadableState } from '../common/draft.ts';
@@ -14,22 +14,25 @@ import { entriesOfItem, isForgettable, type RetentionContext } from './finished.
 
 type Forget = Extract<Command, { type: 'records.forget' }>;
 /** An entry's key, and the hex SHA3-256 of its value. */
-export type FoldedEntry = readonly [key: string, digest: string];
+export type EntryDigest = readonly [key: string, digest: string];
 
-/** A fold takes no further item once its values have this many bytes. */
+/** An archive batch takes no further item once its values have this many bytes. */
 const FULL_BYTES = 2 * 1024 * 1024;
 const NOTHING: ForgottenRecord = { folds: 0, root: '0'.repeat(64), tasks: 0, admittedUntil: 0 };
 
 export const forgottenIn = (state: ReadableState): ForgottenRecord => state.get('forgotten') ?? NOTHING;
 
-export const foldRoot = (previous: string, entries: readonly FoldedEntry[]): string =>
+export const archiveBatchRoot = (previous: string, entries: readonly EntryDigest[]): string =>
   digest('fold', encodeCanonical({ previous, entries }));
 
-/** Drops the items that may go, in order, until the fold is full. Returns those that it dropped. */
-const fold = (draft: Draft, items: Iterable<string>, ctx: Omit<RetentionContext, 'state'>): string[] => {
+/**
+ * Drops the items that may go, in order, until the archive batch is full. Returns those that it
+ * dropped.
+ */
+const dropItems = (draft: Draft, items: Iterable<string>, ctx: Omit<RetentionContext, 'state'>): string[] => {
   const before = forgottenIn(draft);
   const taken: string[] = [];
-  const entries: FoldedEntry[] = [];
+  const entries: EntryDigest[] = [];
   let { tasks, admittedUntil } = before;
   let bytes = 0;
   for (const item of items) {
@@ -44,21 +47,29 @@ const fold = (draft: Draft, items: Iterable<string>, ctx: Omit<RetentionContext,
       bytes += state.map.get(key)!.length;
       draft.dropRaw(key);
     }
-    if (taken.push(item) === MAX_FOLD_ITEMS || bytes >= FULL_BYTES) break;
+    if (taken.push(item) === MAX_ARCHIVE_BATCH_ITEMS || bytes >= FULL_BYTES) break;
   }
-  draft.put('forgotten', '', { folds: before.folds + 1, root: foldRoot(before.root, entries), tasks, admittedUntil });
+  draft.put('forgotten', '', {
+    folds: before.folds + 1,
+    root: archiveBatchRoot(before.root, entries),
+    tasks,
+    admittedUntil,
+  });
   return taken;
 };
 
-/** Returns the command that forgets as many of these items as one fold can, if there are any. */
-export const nextFold = (candidates: Iterable<string>, ctx: RetentionContext): Forget | undefined => {
-  const items = has(ctx.state, 'forgetting') ? fold(new Draft(ctx.state), candidates, ctx) : [];
+/**
+ * Returns the command that forgets as many of these items as one archive batch can, if there are
+ * any.
+ */
+export const nextArchiveBatch = (candidates: Iterable<string>, ctx: RetentionContext): Forget | undefined => {
+  const items = has(ctx.state, 'forgetting') ? dropItems(new Draft(ctx.state), candidates, ctx) : [];
   return items.length > 0 ? { type: 'records.forget', items } : undefined;
 };
 
 export const forget = (draft: Draft, { items }: Forget, ctx: RuleContext): Fault | undefined => {
   if (!has(draft, 'forgetting')) return featureInactiveFault('records.forget', 'forgetting');
-  const taken = fold(draft, items, ctx);
+  const taken = dropItems(draft, items, ctx);
   const kept = items.find((item, i) => item !== taken[i]);
   return kept === undefined ? undefined : fault('NotDue', `${kept} can't be forgotten with this fold`);
 };

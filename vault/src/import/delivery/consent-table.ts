@@ -1,6 +1,11 @@
 /**
  * Reads an export of consents through its mapping: as a table with a row for each decision, and the
  * columns that `consent-columns.ts` checks.
+ *
+ * 1. Copy the mapped columns, as tidy text, into the table `exported`.
+ * 2. Select each usage's decisions into the table `decisions`. One row of the file may decide
+ *    several usages, or none.
+ * 3. Stage that table as if it were the file. Messages name the file's own columns and rows.
  */
 import type { ConsentMapping } from '@scs/protocol/resources';
 import {
@@ -53,42 +58,76 @@ const isoTimeOf = (text: string, format: string): string => {
   return `coalesce(${time}, ${text})`;
 };
 
-/** Selects one usage's decisions. `cells` gives a column's name in the table `exported`. */
-const decisionsSql = (
-  { mapping, now, offsets }: ConsentReading,
-  { usage, purposes, state, time }: UsageReading,
-  cells: ReadonlyMap<string | undefined, { readonly name: string; readonly type: string }>,
-): string => {
-  const firstTime = (columns: readonly string[] = []): string => {
-    const times = columns
-      .flatMap((column) => cells.get(column) ?? [])
-      .map(({ name, type }) =>
-        mapping.timeFormat === undefined || isTime(type) ? name : isoTimeOf(name, mapping.timeFormat),
-      );
-    return `coalesce(${[...times, 'NULL::VARCHAR'].join(', ')})`;
-  };
+/** Maps the name of a column in the file to its name and type in the table `exported`. */
+type Cells = ReadonlyMap<string | undefined, { readonly name: string; readonly type: string }>;
+
+/** Gives the first of these columns that a row has filled, as text. */
+const firstTimeSql = ({ timeFormat }: ConsentMapping, cells: Cells, columns: readonly string[] = []): string => {
+  const times = columns
+    .flatMap((column) => cells.get(column) ?? [])
+    .map(({ name, type }) => (timeFormat === undefined || isTime(type) ? name : isoTimeOf(name, timeFormat)));
+  return `coalesce(${[...times, 'NULL::VARCHAR'].join(', ')})`;
+};
+
+/** Gives `granted`, `revoked`, `unknown` for a word that the mapping lacks, or NULL for silence. */
+const statedSql = (mapping: ConsentMapping, cells: Cells, column: string | undefined): string => {
+  if (column === undefined) return `nullif('${mapping.defaultState ?? ''}', '')`;
   const { granted, revoked, ignored } = statesOf(mapping);
-  const cell = `coalesce(lower(${cells.get(state)?.name}), '')`;
-  const said =
-    state === undefined
-      ? `nullif('${mapping.defaultState ?? ''}', '')`
-      : `CASE WHEN ${among(cell, granted)} THEN 'granted' WHEN ${among(cell, revoked)} THEN 'revoked' WHEN ${cell} <> '' AND NOT ${among(cell, ignored)} THEN 'unknown' END`;
-  const rows = `SELECT number, subject, ${said} AS said, ${firstTime(time)} AS began, ${firstTime(mapping.revokedAt)} AS ends FROM exported
-    ${purposes ? `WHERE ${among(`lower(${cells.get(mapping.purpose)!.name})`, purposes)}` : ''}`;
-  const [began, ends] = ['began', 'ends'].map((column) =>
-    mapping.revokedAt ? earliestSql(column, offsets) : 'NULL::BIGINT',
-  );
+  const word = `coalesce(lower(${cells.get(column)?.name}), '')`;
+  return `CASE
+    WHEN ${among(word, granted)} THEN 'granted'
+    WHEN ${among(word, revoked)} THEN 'revoked'
+    WHEN ${word} <> '' AND NOT ${among(word, ignored)} THEN 'unknown' END`;
+};
+
+/**
+ * Selects one usage's decisions. A row may have a state, a start (`mapping.time`) and an end
+ * (`mapping.revokedAt`). If it is June now, rows become these decisions:
+ *
+ *   stated   start  end       state    time
+ *   granted  March            granted  March
+ *   granted  March  May       revoked  May     the end has passed
+ *   granted  March  December  granted  March   with `ends_later`, which the import's notes count
+ *   granted  May    March     revoked  May     an end before the start counts from the start
+ *   revoked                   revoked  June    a revocation without a time counts from now
+ *            March                             no decision
+ */
+const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageReading, cells: Cells): string => {
+  const { usage, purposes } = reading;
+  const isOfUsage = purposes ? among(`lower(${cells.get(mapping.purpose)!.name})`, purposes) : 'true';
+  const texts = `SELECT number, subject,
+      ${statedSql(mapping, cells, reading.state)} AS stated,
+      ${firstTimeSql(mapping, cells, reading.time)} AS start_text,
+      ${firstTimeSql(mapping, cells, mapping.revokedAt)} AS end_text
+    FROM exported WHERE ${isOfUsage}`;
+
+  // The instants serve only to judge an end. Staging parses and checks the text that is chosen.
+  const instantOf = (text: string): string => (mapping.revokedAt ? earliestSql(text, offsets) : 'NULL::BIGINT');
+  const instants = `SELECT *, ${instantOf('start_text')} AS start_ms, ${instantOf('end_text')} AS end_ms FROM (${texts})`;
+
   // An end that is no time counts as past, so that its row is refused and does not grant.
-  return `SELECT number, subject, '${usage}' AS usage, if(ended, 'revoked', said) AS state, NOT ended AND ends IS NOT NULL AS ending,
-      coalesce(if(ended AND NOT coalesce(began_at > ends_at, false), ends, began), if(said = 'revoked', '${new Date(now).toISOString()}', NULL)) AS time
-    FROM (SELECT *, ${began} AS began_at, ${ends} AS ends_at, ends IS NOT NULL AND coalesce(ends_at <= ${now}, true) AS ended FROM (${rows}))
-    WHERE ended OR said IS NOT NULL`;
+  const judged = `SELECT *,
+      end_text IS NOT NULL AND coalesce(end_ms <= ${now}, true) AS has_ended,
+      coalesce(end_ms < start_ms, false) AS ends_before_start
+    FROM (${instants})`;
+
+  const time = `CASE
+    WHEN has_ended AND NOT ends_before_start THEN end_text
+    WHEN start_text IS NOT NULL THEN start_text
+    WHEN stated = 'revoked' THEN '${new Date(now).toISOString()}' END`;
+  return `SELECT number, subject, '${usage}' AS usage,
+      if(has_ended, 'revoked', stated) AS state,
+      ${time} AS time,
+      end_text IS NOT NULL AND NOT has_ended AS ends_later
+    FROM (${judged}) WHERE has_ended OR stated IS NOT NULL`;
 };
 
 /** Like `stage`, for an export of consents. Throws ImportError. */
 export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReading): Promise<StagedFile> =>
   withFormatErrors(table, async () => {
     const { mapping, now, offsets } = reading;
+
+    // Step 1.
     const fields = consentFieldsOf(mapping);
     const [subject, ...others] = matchColumns(fields, table.columns, table.shape);
     const present = others.flatMap((column, i) =>
@@ -100,13 +139,16 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
       ...present.map(({ column, name }) => `${textOf(column)} AS ${name}`),
     ];
     await sql.run(`CREATE OR REPLACE TEMP TABLE exported AS SELECT ${selected.join(', ')} FROM ${table.source}`);
+
+    // Step 2.
     const cells = new Map(present.map(({ from, name, column }) => [from, { name, type: column.type }]));
     const decisions = usageReadings(mapping).map((usage) => decisionsSql(reading, usage, cells));
     await sql.run(`CREATE OR REPLACE TEMP TABLE decisions AS ${decisions.join(' UNION ALL ')}`);
     const silent = await countRows(sql, 'exported WHERE number NOT IN (SELECT number FROM decisions)');
-    const ending = await countRows(sql, "decisions WHERE ending AND state = 'granted'");
+    const ending = await countRows(sql, "decisions WHERE ends_later AND state = 'granted'");
     await dropTables(sql, 'exported');
 
+    // Step 3.
     const names = {
       subject: mapping.subject,
       usage: '(usage)',

@@ -27,11 +27,11 @@ const findRepeats = async (
 ): Promise<number | undefined> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE repeats AS
-       SELECT number, NOT deleted AND NOT voided AND content <> first_value(content) OVER same AS differs FROM (
-         SELECT *, coalesce(number < max(number) FILTER (deleted) OVER (PARTITION BY ${key}), false) AS voided, hash(${values}) AS content
+       SELECT number, NOT deleted AND NOT deleted_later AND content <> first_value(content) OVER same AS differs FROM (
+         SELECT *, coalesce(number < max(number) FILTER (deleted) OVER (PARTITION BY ${key}), false) AS deleted_later, hash(${values}) AS content
          FROM ${rows} SEMI JOIN (SELECT ${key} FROM ${rows} GROUP BY ALL HAVING count(*) > 1) USING (${key}))
-       WINDOW same AS (PARTITION BY ${key}, deleted, voided ${rule === 'add' ? ', content' : ''} ORDER BY number ${rule === 'replace' ? 'DESC' : ''})
-       QUALIFY row_number() OVER same > 1 OR voided`,
+       WINDOW same AS (PARTITION BY ${key}, deleted, deleted_later ${rule === 'add' ? ', content' : ''} ORDER BY number ${rule === 'replace' ? 'DESC' : ''})
+       QUALIFY row_number() OVER same > 1 OR deleted_later`,
   );
   const [row] = await sql.rows('SELECT min(number) AS first FROM repeats WHERE differs');
   return row!['first'] === null ? undefined : Number(row!['first']);

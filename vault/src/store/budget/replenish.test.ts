@@ -69,9 +69,9 @@ test('B5: once for each that the masters certified; older counts and other usage
 test('B2: once replenished, to hear of it again with each task leaves what the writer has in mind as it is', async () => {
   await to(1);
   await ask('t1');
-  const before = await store.inspectCache((book) => book);
+  const before = await store.inspectCache((cache) => cache);
   await to(1);
-  expect(await store.inspectCache((book) => book)).toBe(before);
+  expect(await store.inspectCache((cache) => cache)).toBe(before);
 });
 
 test('B5, C4: three years after, a task is forgotten once its charge counts no more', async () => {

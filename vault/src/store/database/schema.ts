@@ -65,7 +65,7 @@ import { quoteIdentifier, type Database, type Row, type Sql } from './database.t
  * - parse_tasks: the evidence of each parse, the masters' verdict, and its reward (K4).
  * - receipt_files: keyed hashes of the files already parsed from the enterprise's folders.
  * - record_removals: the subjects who lost records at a version of the domain, until the segments
- *   have followed. `whole` means that they lost all of them.
+ *   have followed. `whole` marks a full delete, as against a partial one.
  * - later_records: the subjects whose records in a file were imported after the rest, and at which
  *   sequence (0 while pending).
  */

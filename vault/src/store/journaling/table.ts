@@ -3,7 +3,15 @@
  * its change.
  */
 import { encodeCanonical } from '@scs/protocol/core';
-import { blindedHead, chained, EMPTY_JOURNAL_HEAD, nextHead, type JournalEntry, type JournalHead, type JournalKind } from '../../journal/chain.ts';
+import {
+  blindedHead,
+  chained,
+  EMPTY_JOURNAL_HEAD,
+  nextHead,
+  type JournalEntry,
+  type JournalHead,
+  type JournalKind,
+} from '../../journal/chain.ts';
 import type { SqlCell } from '../database/columns.ts';
 import type { Sql } from '../database/database.ts';
 import { importEntries, storeImportEntries } from './import-entries.ts';

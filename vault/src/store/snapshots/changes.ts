@@ -1,7 +1,31 @@
 /**
- * Brings a read set's ranges up to the records in the database. New records become a small segment
- * in each range that they touch. A subject who lost records, or whose values from another domain
- * may differ, is listed in a segment of removals, and their remaining records are written again.
+ * Brings a read set's ranges up to the records in the database, without changing a sealed file.
+ *
+ * Inputs:
+ * - the ranges of the last snapshot, each with its segments, oldest first;
+ * - the version of each domain when that snapshot was cut;
+ * - the records, each with the version that added it;
+ * - the table `record_removals`, which says who lost records at which version.
+ *
+ * A tombstone names a subject, and hides all their rows in earlier segments. After a full delete,
+ * such as an erasure, that is enough. After a partial delete, the subject's remaining records must
+ * be written again behind the tombstone. A change in another domain of the read set counts as a
+ * partial delete, because the subject's rows hold values from there.
+ *
+ * Steps:
+ * 1. Count each range's new records, tombstones and partial deletes. Most ranges have none.
+ * 2. If a range has tombstones, append a segment of them.
+ * 3. If it has new records or partial deletes, append a segment with the new records and the
+ *    remaining ones.
+ * 4. If that would make the range too large, cut it anew from the database, into as many ranges as
+ *    it needs.
+ *
+ * For example, Ann's jam is deleted, Bob is erased, and Cem buys rum:
+ *
+ *   before  [Ann tea, Ann jam, Bob ale]
+ *   after   [Ann tea, Ann jam, Bob ale] [tombstones: Ann, Bob] [Ann tea, Cem rum]
+ *
+ * `compaction.ts` later merges the segments, and drops the hidden rows.
  */
 import { SUBJECT_ID_LIMIT } from '@scs/protocol/task';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
@@ -11,7 +35,7 @@ import type { Basis, StoredRange } from './segment-rows.ts';
 import {
   withinSql,
   writeRanges,
-  writeRemovals,
+  writeTombstones,
   writeSegment,
   type Bounds,
   type CutContext,
@@ -29,22 +53,44 @@ const allRows =
 export const cutReadSet = (context: CutContext, readSet: string, basis: Basis): Promise<readonly StoredRange[]> =>
   writeRanges(context, allRows(readSet, basis), EVERYBODY);
 
-/** Selects the subjects whose rows are void. `whole` means that none of their records is left. */
-const voidedSql = (readSet: string, { versions }: Basis, bounds: Bounds): string =>
-  domainsOfReadSet(readSet)
-    .flatMap((domain, i) => [
-      `SELECT subject, whole AND ${i === 0} AS whole FROM record_removals
-         WHERE domain = ${quoteLiteral(domain)} AND version > ${versions[i]} AND ${withinSql(bounds)}`,
-      ...(i === 0
-        ? []
-        : [
-            `SELECT subject, false FROM ${recordsTable(domain)} WHERE ${VERSION} > ${versions[i]} AND ${withinSql(bounds)}`,
-          ]),
-    ])
-    .join(' UNION ALL ');
+/** The queries for what has changed in a read set since a snapshot. */
+interface Changes {
+  readonly newRecords: string;
+  /** Selects the subjects who need a tombstone. */
+  readonly tombstones: (bounds: Bounds) => string;
+  /** Selects those among them who may have records left. */
+  readonly partialDeletes: (bounds: Bounds) => string;
+  /** Selects the records that those subjects had in the snapshot and still have. */
+  readonly remainingRecords: (bounds: Bounds) => string;
+}
+const changesSince = (readSet: string, { versions }: Basis): Changes => {
+  const [home = '', ...otherDomains] = domainsOfReadSet(readSet);
+  const [homeVersion, ...otherVersions] = versions;
+
+  const tombstones = (bounds: Bounds): string => {
+    const within = withinSql(bounds);
+    const deletes = (domain: string, version: bigint | undefined): string =>
+      `FROM record_removals WHERE domain = ${quoteLiteral(domain)} AND version > ${version} AND ${within}`;
+    const inHomeDomain = `SELECT subject, whole AS is_full_delete ${deletes(home, homeVersion)}`;
+    const inOtherDomains = otherDomains.flatMap((domain, i) => [
+      `SELECT subject, false ${deletes(domain, otherVersions[i])}`,
+      `SELECT subject, false FROM ${recordsTable(domain)} WHERE ${VERSION} > ${otherVersions[i]} AND ${within}`,
+    ]);
+    return [inHomeDomain, ...inOtherDomains].join(' UNION ALL ');
+  };
+  const partialDeletes = (bounds: Bounds): string =>
+    `SELECT subject FROM (${tombstones(bounds)}) WHERE NOT is_full_delete`;
+  // Records of earlier releases have no version.
+  const remainingRecords = (bounds: Bounds): string =>
+    `FROM ${recordsTable(home)} SEMI JOIN (${partialDeletes(bounds)}) USING (subject)
+       WHERE coalesce(${VERSION}, 0) <= ${homeVersion}`;
+  const newRecords = `FROM ${recordsTable(home)} WHERE ${VERSION} > ${homeVersion}`;
+  return { newRecords, tombstones, partialDeletes, remainingRecords };
+};
 
 /** Counts the rows of a query in each range. */
 const countByRange = async (sql: Sql, rows: string, ranges: readonly Bounds[]): Promise<readonly number[]> => {
+  // A binary search in SQL finds the index of a subject's range.
   const place = (first: number, end: number): string => {
     if (end - first === 1) return String(first);
     const middle = (first + end) >>> 1;
@@ -61,6 +107,28 @@ const countByRange = async (sql: Sql, rows: string, ranges: readonly Bounds[]): 
   return counts;
 };
 
+interface ChangeCounts {
+  readonly newRecords: number;
+  readonly tombstones: number;
+  readonly partialDeletes: number;
+}
+/** Step 1. Each query runs once for all ranges. */
+const countChanges = async (
+  sql: Sql,
+  changes: Changes,
+  ranges: readonly Bounds[],
+): Promise<readonly ChangeCounts[]> => {
+  const newRecords = await countByRange(sql, changes.newRecords, ranges);
+  const tombstones = await countByRange(sql, changes.tombstones(EVERYBODY), ranges);
+  const hasTombstones = tombstones.some((count) => count > 0);
+  const partialDeletes = hasTombstones ? await countByRange(sql, changes.partialDeletes(EVERYBODY), ranges) : [];
+  return ranges.map((_, i) => ({
+    newRecords: newRecords[i] ?? 0,
+    tombstones: tombstones[i] ?? 0,
+    partialDeletes: partialDeletes[i] ?? 0,
+  }));
+};
+
 export const rowsOf = (segments: StoredRange['segments']): number => segments.reduce((sum, { rows }) => sum + rows, 0);
 
 /** `ranges` reflect `before`, and the result reflects the transaction of `context`. */
@@ -71,29 +139,31 @@ export const addChanges = async (
   ranges: readonly StoredRange[],
 ): Promise<readonly StoredRange[]> => {
   const { sql, limits } = context;
-  const [table, version] = [recordsTable(domainsOfReadSet(readSet)[0]!), before.versions[0]!];
-  const voided = (bounds: Bounds): string => voidedSql(readSet, before, bounds);
-  const thinned = (bounds: Bounds): string => `SELECT subject FROM (${voided(bounds)}) WHERE NOT whole`;
-  const fresh = `FROM ${table} WHERE ${VERSION} > ${version}`;
-  const freshCounts = await countByRange(sql, fresh, ranges);
-  const voidedCounts = await countByRange(sql, voided(EVERYBODY), ranges);
-  const thinnedCounts = voidedCounts.some(Boolean) ? await countByRange(sql, thinned(EVERYBODY), ranges) : voidedCounts;
+  const changes = changesSince(readSet, before);
+  const counts = await countChanges(sql, changes, ranges);
 
-  /** Returns undefined if the range would grow too large. */
-  const extend = async (range: StoredRange, i: number): Promise<StoredRange | undefined> => {
+  /** Steps 2 and 3. Returns undefined if the range would grow too large. */
+  const appendSegments = async (range: StoredRange, count: ChangeCounts): Promise<StoredRange | undefined> => {
     const segments = [...range.segments];
-    if (freshCounts[i] && rowsOf(segments) + freshCounts[i] > 2 * limits.rows) return undefined;
-    if (voidedCounts[i]) segments.push(await writeRemovals(context, voided(range)));
-    if (!freshCounts[i] && !thinnedCounts[i]) return { ...range, segments };
-    const remaining = `FROM ${table} SEMI JOIN (${thinned(range)}) USING (subject) WHERE coalesce(${VERSION}, 0) <= ${version}`;
-    const records = thinnedCounts[i] ? `(${fresh} UNION ALL ${remaining})` : `(${fresh})`;
-    const added = await writeSegment(context, readSetRowsSql(readSet, before.columns, range, records), limits.bytes);
-    return added && { ...range, segments: added.rows === 0 ? segments : [...segments, added] };
+    if (count.newRecords > 0 && rowsOf(segments) + count.newRecords > 2 * limits.rows) return undefined;
+
+    if (count.tombstones > 0) segments.push(await writeTombstones(context, changes.tombstones(range)));
+    if (count.newRecords === 0 && count.partialDeletes === 0) return { ...range, segments };
+
+    const records = [changes.newRecords];
+    if (count.partialDeletes > 0) records.push(changes.remainingRecords(range));
+    const rows = readSetRowsSql(readSet, before.columns, range, `(${records.join(' UNION ALL ')})`);
+    const segment = await writeSegment(context, rows, limits.bytes);
+    if (!segment) return undefined;
+    if (segment.rows > 0) segments.push(segment);
+    return { ...range, segments };
   };
-  const changed: StoredRange[] = [];
+
+  const updated: StoredRange[] = [];
   for (const [i, range] of ranges.entries()) {
-    const extended = await extend(range, i);
-    changed.push(...(extended ? [extended] : await writeRanges(context, allRows(readSet, before), range)));
+    const appended = await appendSegments(range, counts[i]!);
+    if (appended) updated.push(appended);
+    else updated.push(...(await writeRanges(context, allRows(readSet, before), range))); // Step 4.
   }
-  return changed;
+  return updated;
 };

@@ -13,7 +13,7 @@ import type { StoredRange, StoredSegment } from './segment-rows.ts';
 import {
   withinSql,
   writeRanges,
-  writeRemovals,
+  writeTombstones,
   writeSegment,
   type CutContext,
   type RangeLimits,
@@ -38,7 +38,7 @@ export const mergeStart = ({ segments }: StoredRange, limits: RangeLimits): numb
   if (rows >= 2 * segments[0]!.rows || rows > 1.5 * limits.rows || bytes > 1.5 * limits.bytes) return 0;
   if (segments.length <= MAX_SEGMENTS) return undefined;
   // A segment is merged once the later ones are half as large, so each row is rewritten only a
-  // logarithmic number of times. Removals and records make two segments, so three are the least.
+  // logarithmic number of times. Tombstones and records make two segments, so three is the least.
   const outgrown = segments.findIndex((of, i) => i > 0 && !of.removes && of.rows <= 2 * rowsOf(segments.slice(i + 1)));
   let start = Math.min(outgrown < 0 ? Infinity : outgrown, MAX_SEGMENTS - 2);
   while (segments[start - 1]!.removes) start--;
@@ -73,9 +73,11 @@ export const mergeSegments = async (
     const live = liveRowsSql(merging, path);
     if (start === 0) return await writeRanges(context, (bounds) => `FROM (${live}) WHERE ${withinSql(bounds)}`, range);
     const segments = range.segments.slice(0, start);
-    const removals = merging.filter(({ removes }) => removes);
-    if (removals[0])
-      segments.push(await writeRemovals({ ...context, time: removals[0].time }, `FROM ${readSql(removals.map(path))}`));
+    const tombstones = merging.filter(({ removes }) => removes);
+    if (tombstones[0])
+      segments.push(
+        await writeTombstones({ ...context, time: tombstones[0].time }, `FROM ${readSql(tombstones.map(path))}`),
+      );
     if (live !== '') segments.push((await writeSegment(context, live))!);
     return [{ ...range, segments }];
   } finally {

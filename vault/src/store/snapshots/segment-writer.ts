@@ -96,8 +96,8 @@ export const writeSegment = async (
   }
 };
 
-/** Writes a segment that voids the earlier rows of the subjects that `subjects` selects. */
-export const writeRemovals = async (context: CutContext, subjects: string): Promise<NewSegment> => {
+/** Writes a segment of tombstones, which hide all earlier rows of the selected subjects. */
+export const writeTombstones = async (context: CutContext, subjects: string): Promise<NewSegment> => {
   const segment = await writeSegment({ ...context, kept: [] }, `SELECT DISTINCT subject FROM (${subjects})`);
   return { ...segment!, removes: true };
 };

@@ -44,7 +44,7 @@ const historyOf = async (sql: Sql, id: bigint, usage: string): Promise<History> 
  * the decision.
  */
 const write = async (
-  { sql, out, journal, book }: WriterTransaction,
+  { sql, buffer, journal, cache }: WriterTransaction,
   { id, latest, wasErased, hasRevoked }: History,
   accounts: NewAccounts,
   { usage, state, time: said }: ConsentEntry,
@@ -53,11 +53,11 @@ const write = async (
   const granted = state === 'granted';
   if (wasErased) await forgetImportedObjects(sql);
   if (granted && hasRevoked) await forgetOwnRevocation(sql, id, usage);
-  if (!granted && !hasRevoked) out.add('own_revocations', [id, usage]);
-  out.add('consents', [id, usage, granted, time]);
+  if (!granted && !hasRevoked) buffer.add('own_revocations', [id, usage]);
+  buffer.add('consents', [id, usage, granted, time]);
   journal('consent', { accounts, account: id, usage, granted, time });
-  book.noteConsent();
-  await out.flush();
+  cache.noteConsent();
+  await buffer.flush();
 };
 
 /**

@@ -12,7 +12,7 @@ import type { Rules } from '../../log/rules-port.ts';
 import { rulesOf } from '../../rules.ts';
 import type { MasterStorage } from '../../storage.ts';
 import { TaskIndex } from '../../task-index.ts';
-import { FoldProposer } from '../batch-proposer.ts';
+import { BatchProposer } from '../batch-proposer.ts';
 import { ForgottenTasks } from '../forgotten-tasks.ts';
 
 export interface LoneOptions extends MasterStorage {
@@ -72,6 +72,6 @@ export const loneMaster = ({ stored, ...o }: LoneOptions) => {
   const check = async (): Promise<void> => {
     while (await forgotten.checkNext());
   };
-  return { ...shared, tasks, blobs, check, proposer: new FoldProposer(shared) };
+  return { ...shared, tasks, blobs, check, proposer: new BatchProposer(shared) };
 };
 export type LoneMaster = ReturnType<typeof loneMaster>;

@@ -480,7 +480,7 @@ export const Peers: GenService<{
     output: typeof HistoryBlockSchema;
   },
   /**
-   * A part of the file of a fold: records that the state has forgotten.
+   * A part of the file of an archive batch: records that the state has forgotten.
    *
    * @generated from rpc scs.v1.Peers.Fold
    */
