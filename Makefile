@@ -22,6 +22,10 @@ node_modules: package.json package-lock.json
 demo: node_modules ## The main job: a query over three Vaults on a real cluster, settled on chain
 	@node test/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
 
+.PHONY: quick
+quick: node_modules ## The checks, and the unit tests nearest to what is not pushed yet (or changed SINCE=commit)
+	@SCS_TEST_SINCE="$(SINCE)" node scripts/test.ts quick
+
 .PHONY: test
 test: node_modules ## Everything CI runs: checks, unit, contracts, integration, e2e
 	@node scripts/test.ts
@@ -31,7 +35,7 @@ test-long: node_modules ## The same, with soak tests at full length, runbooks an
 	@SCS_TEST_LONG=1 node scripts/test.ts
 
 .PHONY: verify
-verify: node_modules ## Regenerate what is generated, then format, types, lint, imports, rule map
+verify: node_modules ## The checks alone: format, types, lint, imports, generated files, rule map
 	@node scripts/test.ts checks
 
 .PHONY: unit contracts integration e2e
@@ -68,8 +72,8 @@ devnet: node_modules ## The embedded Aptos-compatible devnet alone, on 127.0.0.1
 	@node contracts/devnet/main.ts --indexer
 
 .PHONY: format
-format: node_modules ## Format the sources
-	@prettier --write --log-level warn .
+format: node_modules ## Format the sources, and wrap the manual's long lines
+	@npm run --silent format
 
 .PHONY: generate
 generate: node_modules ## Regenerate protobuf code, CRDs, the page of rules, references, chart docs, vectors

@@ -1,23 +1,35 @@
 import { defineConfig } from 'vitest/config';
 import { LONG_RUN } from './protocol/src/testing/long-run.ts';
 import { isolateEnvironment } from './scripts/test-environment.ts';
+import { LongestFirst } from './scripts/testing/longest-first.ts';
+import { FILES, LONG_FILES } from './scripts/testing/projects.ts';
 
 // The workers of every project inherit this process' environment.
 isolateEnvironment(process.env);
+
+const PROCESSOR_TIME = 'scripts/testing/processor-time.ts';
+/** Node imports the sources itself, as in the programs. Vite's copies load and run more slowly. */
+const NATIVE_IMPORTS = { experimental: { viteModuleRunner: false, nodeLoader: false } };
+const SHARED_WORKERS = {
+  ...NATIVE_IMPORTS,
+  isolate: false,
+  setupFiles: [PROCESSOR_TIME, 'scripts/testing/shared-worker.ts', 'scripts/seed.ts'],
+};
 
 /**
  * One project a kind of test, so that `make` can run them apart and count them together. Times are
  * for what hangs, on the slowest machine.
  */
-const project = (name: string, include: string[], timeoutMs: number, more: object = {}) => ({
+const project = (name: keyof typeof FILES, timeoutMs: number, more: object = {}) => ({
   test: {
     name,
-    include,
-    exclude: ['**/node_modules/**', ...(LONG_RUN ? [] : ['**/*.long.test.ts'])],
+    include: [FILES[name]],
+    exclude: ['**/node_modules/**', ...(LONG_RUN ? [] : [LONG_FILES])],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     expect: { poll: { timeout: 60_000 } },
     pool: 'forks' as const,
+    setupFiles: [PROCESSOR_TIME],
     ...more,
   },
 });
@@ -26,22 +38,12 @@ export default defineConfig({
   test: {
     // by default one core is left idle: of two, that is half
     maxWorkers: '100%',
+    sequence: { sequencer: LongestFirst },
     projects: [
-      project(
-        'unit',
-        [
-          '{protocol,proto,runtime,ingest,images,operator,vault,enclave-sidecar,executor,client,trial,cli,test/bench,test/cluster,test/kata,test/privacy,test/simulation,test/sql,charts,scripts}/**/*.test.ts',
-        ],
-        600_000,
-        { testTimeout: 10_000, setupFiles: ['scripts/time-limits.ts', 'scripts/seed.ts'] },
-      ),
-      project('contracts', ['contracts/**/*.test.ts'], 600_000, { setupFiles: ['scripts/seed.ts'] }),
-      project('integration', ['test/integration/**/*.test.ts'], 600_000),
-      project('e2e', ['test/e2e/**/*.test.ts'], 900_000, {
-        fileParallelism: false,
-        maxConcurrency: 12,
-        experimental: { viteModuleRunner: false, nodeLoader: false },
-      }),
+      project('unit', 600_000, SHARED_WORKERS),
+      project('contracts', 600_000, SHARED_WORKERS),
+      project('integration', 600_000),
+      project('e2e', 900_000, { ...NATIVE_IMPORTS, fileParallelism: false, maxConcurrency: 12 }),
     ],
   },
 });

@@ -78,11 +78,6 @@ describe.each(pages)('%s', (file) => {
     });
     expect(broken.map(([link]) => link)).toEqual([]);
   });
-  test('prose is wrapped, at about 100 columns', () => {
-    const prose = text.replaceAll(/^ *```[\s\S]*?^ *```/gm, '').split('\n');
-    const tooLong = prose.filter((line) => line.length > 120 && !/^(\||#| {4}|\s*[[`]\S.*[)`]\S*$)/.test(line));
-    expect(tooLong).toEqual([]);
-  });
   test('files that are named exist', () => {
     const named = [...text.matchAll(/`([\w./-]+)`/g)].map(([, name = '']) => name);
     const ofSources = named.filter(

@@ -11,12 +11,12 @@ import { encodeSqlPlan } from '../sql/encoding.ts';
 import type { JoinMember, JoinPlan } from '../sql/join/plan.ts';
 import type { SqlPlan } from '../sql/plan.ts';
 import { actorKey, digestOf, testKey } from './keys.ts';
+import { nextTaskName } from './task-names.ts';
 
 export type AdmitCommand = Extract<Command, { type: 'task.admit' }>;
-let made = 0;
 
 export class TaskBuilder {
-  #name = `task-${++made}`;
+  #name = nextTaskName();
   #submitter = 'roastery';
   #user: string | undefined;
   #expiry = '2026-01-10T00:00:00Z';

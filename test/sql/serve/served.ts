@@ -72,6 +72,7 @@ const sessionOf = (vaults: LocalRunner, caps: Caps): AskingSession => {
 export const serveSimulated = async (ending: AsyncDisposableStack, people: number, limits: Partial<Limits> = {}) => {
   // The plugin sets these too. Optimizing PGlite would take longer than the tests.
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
+  ending.defer(() => setFlagsFromString('--wasm-dynamic-tiering --wasm-tier-up'));
   const engines = ending.use(new EnginePool());
   const purchases = somePurchases(people);
   const snapshot = ending.use(await snapshotOf(rules.catalogue, purchases));

@@ -1,16 +1,15 @@
-/**
- * Raises the timeout of slow test files above the default of ten seconds (`vitest.config.ts`).
- * Vitest runs this module before each file.
- */
-import { matchesGlob, relative, resolve } from 'node:path';
-import { expect, vi } from 'vitest';
+/** The time after which a unit or contract test fails. It also hints at its file's length. */
+import { matchesGlob } from 'node:path';
+
+export const DEFAULT_LIMIT_SECONDS = 10;
 
 const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   // These run hundreds of crashes, races or random steps on a real database.
   ['vault/src/{crash,main,store/subjects/revocation-race,store/budget/budget-walk,store/budget/ledger}.test.ts', 600],
   ['vault/src/store/snapshots/{snapshots,compaction-crash}.test.ts', 600],
+  ['test/privacy/neighbours.test.ts', 600],
   // These use real databases, processes and servers, which a fresh machine must download first.
-  ['{vault,executor,trial,test,charts,images,scripts/host}/**', 180],
+  ['{vault,executor,contracts,trial,test,charts,images,scripts/host}/**', 180],
   ['cli/build.test.ts', 180],
   ['enclave-sidecar/src/{enclave,aggregator/masked-sum,join/**/*,slice/review,slice/kept-features}.test.ts', 60],
   ['proto/src/{connection,masters-*}.test.ts', 60],
@@ -33,6 +32,6 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ],
 ];
 
-const file = relative(resolve(import.meta.dirname, '..'), expect.getState().testPath ?? '');
-const seconds = LIMITS.find(([files]) => matchesGlob(file, files))?.[1];
-if (seconds !== undefined) vi.setConfig({ testTimeout: seconds * 1000 });
+/** `file` is relative to the repository. */
+export const limitSecondsOf = (file: string): number =>
+  LIMITS.find(([files]) => matchesGlob(file, files))?.[1] ?? DEFAULT_LIMIT_SECONDS;

@@ -1,0 +1,44 @@
+/**
+ * `make format`: formats the sources and wraps the manual. `--check` only lists the files that it
+ * would change, and then exits with 1.
+ */
+import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { wrapProse } from './wrap-prose.ts';
+
+const root = resolve(import.meta.dirname, '..');
+const check = process.argv.includes('--check');
+const PAGES = ['*.md', 'docs/**/*.md', '{charts,contracts,test}/*/README.md'];
+
+/**
+ * Prettier takes a minute for all files, and oxfmt two seconds. They agree except on a few union
+ * types, so Prettier gets only the files that oxfmt would change.
+ */
+const formatSources = (): boolean => {
+  const { status, stdout, stderr, error } = spawnSync('oxfmt', ['--list-different'], { cwd: root, encoding: 'utf8' });
+  if (error) throw error;
+  if (status === 0) return true;
+  const files = stdout.split('\n').filter((file) => file !== '');
+  if (status !== 1 || files.length === 0) {
+    console.error(stderr);
+    return false;
+  }
+  const args = [check ? '--check' : '--write', '--ignore-unknown', '--log-level=warn', ...files];
+  return spawnSync('prettier', args, { cwd: root, stdio: 'inherit' }).status === 0;
+};
+
+const formatPage = async (file: string): Promise<boolean> => {
+  const page = readFileSync(join(root, file), 'utf8');
+  const wrapped = await wrapProse(page);
+  if (wrapped === page) return true;
+  if (check) console.error(`${file} has a line that is too long.`);
+  else writeFileSync(join(root, file), wrapped);
+  return !check;
+};
+
+const results = [formatSources(), ...(await Promise.all(globSync(PAGES, { cwd: root }).map(formatPage)))];
+if (results.includes(false)) {
+  if (check) console.error('Run: make format');
+  process.exitCode = 1;
+}
