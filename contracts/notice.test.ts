@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import * as z from 'zod';
 import { imageNames, imageSpec } from '../images/specs.ts';
 import { bundleProgram, packageEntries } from '../images/oci/build-image.ts';
@@ -32,8 +33,11 @@ const Lock = z.object({
 const lock = Lock.parse(JSON.parse(read('package-lock.json'))).packages;
 
 describe('NOTICE', () => {
-  test.each(imageNames.filter((name) => name !== 'scs-devnet'))('no BUSL code in %s', async (name) =>
-    expect(await tracesOf(name)).toEqual([]),
+  // Bundling all programs is slow. Each run of the checks also refuses their imports of this code.
+  const shipped = imageNames.filter((name) => name !== 'scs-devnet');
+  test.each(soak({ short: shipped.filter((name) => name === 'scs-executor'), long: shipped }))(
+    'no BUSL code in %s',
+    async (name) => expect(await tracesOf(name)).toEqual([]),
   );
 
   test('the devnet image is the one that holds the VM, not the compiler; it says so', async () => {

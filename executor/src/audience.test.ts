@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Plan } from '@scs/protocol/plan';
 import { runPlan } from './run-plan.ts';
 import { temporaryFolder, writeQuery } from './testing/parquet.ts';
@@ -60,5 +61,5 @@ test('T1: as many as are counted', () =>
         expect(BigInt(members(bitmap, eligible).length)).toBe(cells[0]);
       },
     ),
-    { numRuns: 15, seed: 6 },
+    { numRuns: soak({ short: 8, long: 15 }), seed: 6 },
   ));

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { outputLength, outputParts, type Plan, type PlanMeasure } from '@scs/protocol/plan';
 import { compile } from './sql/query.ts';
 import { runPlan } from './run-plan.ts';
@@ -152,7 +153,7 @@ test('X3: equals the plain reading of the plan, in any order of rows and by any 
         expect(await run(p, rows.toReversed(), ['a', 'b', "o'neil"], 1)).toEqual(expected);
       },
     ),
-    { numRuns: 20, seed: 6 },
+    { numRuns: soak({ short: 10, long: 20 }), seed: 6 },
   );
 });
 

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { hashGroup, semanticHashKey } from '@scs/protocol/catalogue';
 import { MAX_CELLS, type Plan, type PlanPredicate } from '@scs/protocol/plan';
 import { compile } from './sql/query.ts';
@@ -198,7 +199,7 @@ describe('counting', () => {
           expect(await cells(p, rows, eligible)).toEqual(naive(p, rows, eligible));
         },
       ),
-      { numRuns: 60 },
+      { numRuns: soak({ short: 25, long: 60 }) },
     );
   });
 });

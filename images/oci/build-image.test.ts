@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { bundleProgram } from './build-image.ts';
 import { librariesIn } from './libraries.ts';
 
@@ -39,7 +40,9 @@ test('a bundle runs modules that use require and __dirname, and those that decla
 
 test('A2: the sidecar is the same bytes each time, as its measurement rests on them', async () => {
   const bundles = await Promise.all(
-    [1, 2, 3, 4].map(() => bundleProgram({ name: 'sidecar', entry: 'enclave-sidecar/src/main.ts' })),
+    soak({ short: [1, 2], long: [1, 2, 3, 4] }).map(() =>
+      bundleProgram({ name: 'sidecar', entry: 'enclave-sidecar/src/main.ts' }),
+    ),
   );
   expect(new Set(bundles.map(String)).size).toBe(1);
 });

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import {
   MAX_EXPRESSION_DEPTH,
   MAX_RELATION_DEPTH,
@@ -31,7 +32,7 @@ import { generatedRecords } from './testing/records.ts';
 import { referenceVectors } from './testing/reference.ts';
 import { answerOnRows, resolvedPlan, snapshotOfRows, type TestSnapshot } from './testing/run-on-rows.ts';
 
-const PLANS = Number(process.env['SCS_TEST_SQL_PLANS'] ?? 40);
+const PLANS = Number(process.env['SCS_TEST_SQL_PLANS'] ?? soak({ short: 20, long: 40 }));
 const catalogue = sqlCatalogue();
 const table = tableOf(catalogue, DOMAIN)!;
 const records = generatedRecords(1, 80);

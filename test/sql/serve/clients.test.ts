@@ -3,6 +3,7 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { repository } from '../../demo/folders.ts';
 import type { Purchase } from '../purchases.ts';
 import { jdbc, psql, python } from './clients/programs.ts';
@@ -90,30 +91,32 @@ test('psycopg, SQLAlchemy, pandas and the notebook', { timeout: INSTALL_MS }, as
   expect(answersSince(before)).toBe(3);
 });
 
-test('JDBC', { timeout: INSTALL_MS }, async () => {
-  const before = served.requests.length;
-  const lines = (await jdbc(served.url)).trim().split('\n');
-  expect(lines.filter((line) => !line.startsWith('row|'))).toEqual([
-    'session|true|scs|retail',
-    'catalog|scs',
-    'table|campaign|Campaigns sent to households.',
-    'table|purchase|Purchases of households.',
-    'column|spend|int8|The spend. Unit: cents.',
-    expect.stringMatching(/^warning\|Asking 3 Vaults/),
-    'refusal|42501',
-  ]);
-  const rows = lines.filter((line) => line.startsWith('row|'));
-  const distinct = [...new Set(rows)].map((line) => line.split('|'));
-  expect([rows.length, distinct.map(([, start]) => start)]).toEqual([
-    14,
-    ['2016-01-01 00:00:00.0', '2017-01-01 00:00:00.0'],
-  ]);
-  for (const [, start, people, items] of distinct) {
-    expectNear(
-      people,
-      peopleWho((one) => isIn(one, start!.slice(0, 4)) && one['brand'] === 'Private' && one['quantity']),
-    );
-    expectNear(items, 3);
-  }
-  expect(answersSince(before)).toBe(1);
-});
+// It fetches a JDK, Maven and the driver.
+if (LONG_RUN)
+  test('JDBC', { timeout: INSTALL_MS }, async () => {
+    const before = served.requests.length;
+    const lines = (await jdbc(served.url)).trim().split('\n');
+    expect(lines.filter((line) => !line.startsWith('row|'))).toEqual([
+      'session|true|scs|retail',
+      'catalog|scs',
+      'table|campaign|Campaigns sent to households.',
+      'table|purchase|Purchases of households.',
+      'column|spend|int8|The spend. Unit: cents.',
+      expect.stringMatching(/^warning\|Asking 3 Vaults/),
+      'refusal|42501',
+    ]);
+    const rows = lines.filter((line) => line.startsWith('row|'));
+    const distinct = [...new Set(rows)].map((line) => line.split('|'));
+    expect([rows.length, distinct.map(([, start]) => start)]).toEqual([
+      14,
+      ['2016-01-01 00:00:00.0', '2017-01-01 00:00:00.0'],
+    ]);
+    for (const [, start, people, items] of distinct) {
+      expectNear(
+        people,
+        peopleWho((one) => isIn(one, start!.slice(0, 4)) && one['brand'] === 'Private' && one['quantity']),
+      );
+      expectNear(items, 3);
+    }
+    expect(answersSince(before)).toBe(1);
+  });

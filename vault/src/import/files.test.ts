@@ -3,6 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { csvLayout, csvRows, ImportError, readTextChunks } from '@scs/ingest';
 import { addDocument, listDocuments } from '../store/subjects/documents.ts';
 import { DOMAIN, parquetOf, PRODUCER } from '../testing/a-store.ts';
@@ -71,7 +72,7 @@ test('whatever the text, the database gets the rows that the parser finds, or th
     .map(([a, b, end]) => `${a},${b}${end}`);
   const refusal = (error: unknown) =>
     error instanceof ImportError ? error.message : expect.unreachable(String(error));
-  for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 2, numRuns: 100 })) {
+  for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 2, numRuns: soak({ short: 30, long: 100 }) })) {
     const path = await put('a.csv', `who,what\n${rows.join('')}`);
     const parse = async () => {
       const found: unknown[] = [];
@@ -122,7 +123,7 @@ test.each([
 
 test('whatever the JSON, its rows are stored or refused by a code', async () => {
   const row = fc.dictionary(fc.constantFrom('who', 'what', 'who.id', ''), fc.jsonValue({ maxDepth: 1 }));
-  for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 3, numRuns: 25 })) {
+  for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 3, numRuns: soak({ short: 10, long: 25 }) })) {
     const text = [{ who: 'ann', what: 'tea' }, ...rows].map((one) => JSON.stringify(one)).join('\n');
     const outcome: unknown = await load(text, { unmatched: 'skip' }, 'jsonl').catch((thrown: unknown) => thrown);
     if (outcome instanceof Error) expect(outcome.message, text).toMatch(/^column \w+ has lists/);

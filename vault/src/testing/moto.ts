@@ -17,7 +17,7 @@ const MOTO = 'moto[server,s3,kms]==5.2.1';
 const run = promisify(execFile);
 
 /** PYTHONPATH that has moto; undefined when Python has it anyway. */
-const motoPath = async (): Promise<string | undefined> => {
+const findMoto = async (): Promise<string | undefined> => {
   if (
     await run('python3', ['-c', 'import moto.server, moto.kms, moto.s3']).then(
       () => true,
@@ -40,6 +40,7 @@ const motoPath = async (): Promise<string | undefined> => {
   });
   return folder;
 };
+let motoPath: Promise<string | undefined> | undefined;
 
 export const REGION = 'eu-central-1';
 /** Tries again at once. */
@@ -57,7 +58,7 @@ export class Moto {
   }
 
   static async start(): Promise<Moto> {
-    const [path, port] = await Promise.all([motoPath(), freePort()]);
+    const [path, port] = await Promise.all([(motoPath ??= findMoto()), freePort()]);
     const child = spawn('python3', ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], {
       env: {
         ...process.env,

@@ -1,6 +1,7 @@
 /** Each refusal has a code, a place and advice. The tests of meaning are in test/sql. */
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { termsOf } from '../asking/budget-request.ts';
 import { loadPostgres, type Postgres } from '../postgres.ts';
 import { aSqlCatalogue, LISTS } from '../testing/catalogue.ts';
@@ -260,7 +261,7 @@ test('a statement with any word changed is planned or refused, and never crashes
         expect(error).toBeInstanceOf(SqlError);
       }
     }),
-    { numRuns: Number(process.env['SCS_TEST_STATEMENTS'] ?? 500) },
+    { numRuns: Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 200, long: 500 })) },
   );
 });
 

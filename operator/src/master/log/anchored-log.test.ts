@@ -1,5 +1,6 @@
 /** Runs three real logs on a simulated network and chain (N1, N2, N7). */
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { SimulatedMasters } from './testing/simulated-masters.ts';
 import { runFaultSimulation } from './testing/fault-simulation.ts';
 import { appliedIn, toyCommand, toyRules } from './testing/toy-rules.ts';
@@ -168,7 +169,7 @@ describe('three masters', () => {
 });
 
 /** `make simulate` runs as many as you like. */
-const SEEDS = 40;
+const SEEDS = soak({ short: 20, long: 40 });
 test.each(Array.from({ length: SEEDS }, (_, i) => i))(
   'seed %i: nothing forks, nothing untrue is decided, and all goes on once it heals',
   async (seed) => {

@@ -1,6 +1,7 @@
 /** Deliveries that correct, replace and delete records, and imports that are taken back. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { parsePeriod } from '@scs/ingest';
 import { keysTable, removedTable } from '../../store/database/schema.ts';
 import { countRows } from '../../store/database/tables.ts';
@@ -81,7 +82,10 @@ test('whatever files of changes come, the records are those of a map, and taking
   );
   const model = new Map<string, string>();
   const states: string[][] = [[]];
-  for (const changes of fc.sample(fc.array(change, { minLength: 1, maxLength: 6 }), { seed: 4, numRuns: 10 })) {
+  for (const changes of fc.sample(fc.array(change, { minLength: 1, maxLength: 6 }), {
+    seed: 4,
+    numRuns: soak({ short: 5, long: 10 }),
+  })) {
     for (const [who, what, key, op] of changes)
       if (op === 'D') model.delete(who + key);
       else model.set(who + key, `${who}:${what}`);

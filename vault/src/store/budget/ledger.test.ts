@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { usages } from '@scs/protocol/governance';
 import { consentStates, hasConsented, type ConsentEntry } from '@scs/protocol/rules';
 import {
@@ -113,7 +114,9 @@ const accounts = (): Promise<ReadonlyMap<string, Account>> =>
 
 test('B5: the SQL ledger and the model agree after every step, and nobody is overspent', async () => {
   await fill(store, ['ann', 'bob', 'cem'].map(bought), ['ann', 'bob'].map(granted));
-  await fc.assert(fc.asyncProperty(fc.array(operation, { maxLength: 12 }), run), { numRuns: 25 });
+  await fc.assert(fc.asyncProperty(fc.array(operation, { maxLength: 12 }), run), {
+    numRuns: soak({ short: 8, long: 25 }),
+  });
   expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
 });
 
@@ -161,7 +164,7 @@ test('C4: consent in SQL is the rule', async () => {
         ['ann', 'bob'].flatMap((subject) => usages.map((usage) => hasConsented(history, subject, usage))),
       );
     }),
-    { numRuns: 40 },
+    { numRuns: soak({ short: 20, long: 40 }) },
   );
 });
 
