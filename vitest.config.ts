@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { LONG_RUN } from './protocol/src/testing/long-run.ts';
 import { isolateEnvironment } from './scripts/test-environment.ts';
@@ -42,7 +43,13 @@ export default defineConfig({
     projects: [
       project('unit', 600_000, SHARED_WORKERS),
       project('contracts', 600_000, SHARED_WORKERS),
-      project('integration', 600_000),
+      // Its files wait for challenge windows and epochs for much of their time.
+      project('integration', 600_000, {
+        ...NATIVE_IMPORTS,
+        maxWorkers: availableParallelism() + 2,
+        sequence: { groupOrder: 1 },
+      }),
+      // More questions at once would only make the line of tasks longer.
       project('e2e', 900_000, { ...NATIVE_IMPORTS, fileParallelism: false, maxConcurrency: 12 }),
     ],
   },

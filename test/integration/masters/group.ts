@@ -58,7 +58,7 @@ const fastPolicy = (clockBoundMs: number, epochMs: number): Genesis['policy'] =>
     windows: { ...policy.windows, challengeMs: 20 * clockBoundMs, clockBoundMs, graceMs: policy.windows.executionMs },
     // The simulated chain's clock stands still, so one reading of the escrows must last for a whole
     // file.
-    settlement: { ...policy.settlement, maxDelayMs: 3_000, maxEscrowAgeMs: 3_000_000 },
+    settlement: { ...policy.settlement, maxDelayMs: 1_000, maxEscrowAgeMs: 3_000_000 },
   };
 };
 
