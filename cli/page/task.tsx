@@ -5,7 +5,7 @@ import { Challenges } from './challenge.tsx';
 import { draftOfSpec } from './form/draft.ts';
 import { openInForm } from './form/form-page.tsx';
 import { Card, FactList, Heading, PrintButton, StatusLine, StateBadge, LoadedView, Yaml } from './parts.tsx';
-import { ResultPanel } from './answer/result.tsx';
+import { ResultPanel } from './answer/result-panel.tsx';
 import { useApi, type Around } from './server.ts';
 import { openInEditor } from './sql/draft.ts';
 import { ProblemNotice } from './trouble.tsx';

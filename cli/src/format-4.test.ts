@@ -141,6 +141,15 @@ test.each(ofQueries)('%s keeps its JSON and CSV, byte for byte', async (name) =>
   expect(await printed(name, 'csv')).toBe(released(`${name}.csv`));
 });
 
+test.each(ofQueries)('%s opens in the library, with the released counts', async (name) => {
+  const opened = await library.open({ file: at(`${name}.saved`) });
+  const { cells } = JSON.parse(released(`${name}.json`)) as { cells: { count?: number }[] };
+  expect(opened.statements.at(-1)?.rows).toMatchObject(
+    cells.flatMap(({ count }) => (count === undefined ? [] : [{ count: { value: count } }])),
+  );
+  expect(opened.csv()).toBe(released(`${name}.csv`));
+});
+
 test.each(results)('correctable: %s has the current table', async (name) => {
   await expect(await printed(name, 'text')).toMatchFileSnapshot(at(`current/${name}.txt`));
 });

@@ -91,7 +91,7 @@ export type Row = Readonly<Record<string, Key | Estimate>>;
 export interface Statement<R = Row> {
   /** The comment above the statement. */
   readonly title: string | undefined;
-  /** The text that was signed, with a date in the place of current_date. */
+  /** The text that was signed, with a date in the place of current_date. Empty without SQL. */
   readonly sql: string;
   readonly columns: readonly {
     readonly name: string;
@@ -278,7 +278,7 @@ export interface Client {
   ask<R = Row>(sql: string, options?: AskOptions): Promise<Answer<R>>;
   /** Pays nothing, and gives the stored answer if there is one. */
   stored<R = Row>(sql: string, options?: AskOptions): Promise<Answer<R> | undefined>;
-  /** Waits for a Task that asks in SQL, and opens its result. */
+  /** Waits for a Task, and opens its result. A model is opened by the plugin alone. */
   open<R = Row>(task: TaskReference, options?: WaitOptions): Promise<Answer<R>>;
   /** Checks the proof of any Task on this machine. */
   verify(task: TaskReference, options?: Pick<WaitOptions, 'signal'>): Promise<Verification>;

@@ -7,10 +7,10 @@ import { UsageError } from './errors.ts';
 import { readPublicFile } from './keys/key-folder.ts';
 import { Session, type Quote, type QuoteOptions } from './session.ts';
 import { keysIfGiven, type SettingName, type Settings } from './settings.ts';
-import type { ReportAnswer } from './sql/asking/ask.ts';
 import { answerCsv } from './sql/output/csv.ts';
 import { explanationOf } from './sql/output/explain.ts';
 import { answerOf } from './sql/output/json.ts';
+import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { tableJson } from './sql/output/tables.ts';
 import { answerLines } from './sql/output/text.ts';
 import { failedChecks } from './verify/check.ts';
@@ -78,7 +78,7 @@ const settingsOf = ({ systemNamespace, chainUrl, onWarning, ...options }: Connec
   };
 };
 
-const answerFrom = <R>(answer: ReportAnswer): Answer<R> => {
+const answerFrom = <R>(answer: PrintableAnswer): Answer<R> => {
   const plain = answerOf(answer, new Date());
   const rows = plain.statements[0]?.rows ?? [];
   const [csv, text] = [() => `${answerCsv(answer)}\n`, () => answerLines(answer, new Date()).join('\n')];

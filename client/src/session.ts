@@ -13,18 +13,12 @@ import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName } from './kube/client.ts';
 import { kubeConfig } from './kube/kubeconfig.ts';
 import { tryCluster } from './kube/optional-cluster.ts';
+import { queryAnswer } from './query/answer.ts';
 import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
-import {
-  ask,
-  plannedRequests,
-  prepare,
-  type PostProcessor,
-  type Preparation,
-  type ReportAnswer,
-} from './sql/asking/ask.ts';
+import { ask, plannedRequests, prepare, type PostProcessor, type Preparation } from './sql/asking/ask.ts';
 import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
 import { forecast } from './sql/asking/forecast.ts';
@@ -32,8 +26,10 @@ import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
 import { costOf, domainObject, leftOutWarnings, obstacleTo, populationOf } from './sql/asking/quote-context.ts';
 import type { Cost, QuoteContext } from './sql/asking/quote-context.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
+import type { ReportAnswer } from './sql/asking/report-answer.ts';
 import { Turns } from './sql/asking/turns.ts';
 import { termsOf, budgetRequestOf } from './sql/asking/budget-request.ts';
+import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
 import { distinctAggregates } from './sql/planner/assemble/sums-statements.ts';
 import type { Report } from './sql/planner/model.ts';
@@ -254,8 +250,8 @@ export class Session {
       : decodeSavedResult(await readSavedResult(task.file));
   }
 
-  /** Waits for a Task that asks in SQL, and opens its result. */
-  async open(task: TaskReference, scope: Scope = {}): Promise<ReportAnswer> {
+  /** Waits for a Task whose result is a table, and opens that. */
+  async open(task: TaskReference, scope: Scope = {}): Promise<PrintableAnswer> {
     const settings = this.#settingsIn(scope);
     const [keys, kube] = [keysOf(settings), connect(settings)];
     if (typeof task === 'string')
@@ -263,11 +259,16 @@ export class Session {
     const proof = await this.#proof(task, settings);
     const { record, result } = await openProof(proof, keys);
     const { metadata, spec } = proof.task;
-    const release = spec.sql === undefined ? undefined : releaseOf(proof.task, record, result);
-    if (!release || foundBoundsOnly(release))
-      throw new ScsError('NoResult', `task/${metadata.name} holds no answer to SQL. kubectl symphony result shows it.`);
+    const noTable = (holds: string): ScsError =>
+      new ScsError('NoResult', `task/${metadata.name} holds ${holds}. kubectl symphony result shows it.`);
+    const findCatalogue = async () => catalogueOf(proof.bundle, (await this.rules()).genesis);
+    if (spec.train) throw noTable('a model');
+    if (spec.sql === undefined)
+      return queryAnswer(proof.task, record, result, result.measures && (await findCatalogue()));
+    const release = releaseOf(proof.task, record, result);
+    if (foundBoundsOnly(release)) throw noTable('only the bounds for another Task');
     const presentation = await presentationOfTask(proof.task, async () => {
-      const catalogue = catalogueOf(proof.bundle, (await this.rules()).genesis);
+      const catalogue = await findCatalogue();
       if (catalogue) return catalogue;
       throw new ScsError(
         'ResultMalformed',

@@ -4,7 +4,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { resultView } from '@scs/cli/internal/console/answers.ts';
+import { answerView } from '@scs/cli/internal/console/sql-view.ts';
+import { answerTo, aResult } from '@scs/client/testing/query-answer.ts';
+import { aCatalogue } from '@scs/protocol/testing/genesis.ts';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { certifiedLeaf, settledTask } from '@scs/client/testing/settled-task.ts';
@@ -69,10 +71,12 @@ export const consolePage = async (quick: boolean): Promise<BenchReport> => {
   const view = await cost(() => page.reload(), '.task');
   const filters: number[] = [];
   for (const n of [1, 2, 3, 4, 5]) filters.push(await cost(() => page.locator('input').fill(`copy-${n}`), '.task'));
-  const values = Array.from({ length: 4096 }, (_, i) => Math.round(500 * Math.sin(i / 300) + 90 * Math.sin(i * i)));
-  const value = resultView(
-    JSON.stringify({ halfWidth95: 9, cells: [{ label: 'all', count: 900 }], vector: { values, halfWidth95: 90 } }),
+  const values = Array.from({ length: 4096 }, (_, i) =>
+    BigInt(Math.round(500 * Math.sin(i / 300) + 90 * Math.sin(i * i))),
   );
+  const vector = { kind: 'vector' as const, length: values.length, bound: 1, microRho: 700n, values };
+  const answer = answerTo(aResult([{ label: 'all', count: 900n }], { vector }));
+  const value = { warnings: [], answer: answerView(answer, aCatalogue(), new Date()) };
   await page.route('**/api/result', (route) => route.fulfill({ json: { value } }));
   const draw = await cost(() => page.evaluate("location.hash = '#/tasks/roastery/copy-0'"), '[aria-label=line]');
   const bare = await cost(() => page.goto(new URL('icon.svg', link).href), 'svg');

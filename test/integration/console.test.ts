@@ -6,7 +6,9 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { resultView } from '@scs/cli/internal/console/answers.ts';
+import { answerView } from '@scs/cli/internal/console/sql-view.ts';
+import { answerTo, aResult } from '@scs/client/testing/query-answer.ts';
+import { aCatalogue } from '@scs/protocol/testing/genesis.ts';
 import type { TaskChanges } from '@scs/cli/internal/console/api.ts';
 import { formatSym, fromHex, parseSym } from '@scs/protocol/core';
 import { testKey } from '@scs/protocol/testing/keys.ts';
@@ -223,15 +225,14 @@ test('T6: a refusal has its reason and runbook, and what a user wrote stays text
 
 test('a result is a chart, a table, a CSV and a PNG, with the numbers of the command line', async () => {
   const name = await openTask('mean-');
-  await card('Subjects').locator('svg').waitFor();
+  const counts = card(/^Count, mean/);
+  await counts.locator('svg').waitFor();
   const csv = await system.command(['result', name, '-o', 'csv']);
   const [, count, low, high] = /^under_45,count,subjects,(\d+),(\d+),(\d+)/m.exec(csv)!;
-  expect(await card('Subjects').locator('svg text').allTextContents()).toEqual(
-    expect.arrayContaining(['under 45', count]),
-  );
+  expect(await counts.locator('svg text').allTextContents()).toEqual(expect.arrayContaining(['under_45', count]));
   await expectUsable('result');
-  await activate(button('Table', card('Subjects')));
-  await expectText(card('Subjects'), `under 45\t${count}\t${low} to ${high}`);
+  await activate(button('Table', counts));
+  await expectText(counts, `under_45\t${count}\t${low} to ${high}`);
   expect((await downloaded(button('CSV').first())).toString()).toBe(`${csv}\n`);
   expect((await downloaded(button('PNG').first())).subarray(1, 4).toString()).toBe('PNG');
 });
@@ -242,7 +243,7 @@ test('M4, B7: a result without a Vault says so first everywhere, and its median 
   await system.submit('partial', aTask().usage('personal').asking({ where, measures, groupBy: undefined }));
   const warning = 'Incomplete: 2 of 3 Vaults answered. Missing: cedar/shoppers (does not offer this kind of task).';
   await openTask('partial');
-  await expectText(card('Subjects'), '95 %');
+  await expectText(card(/^Count, p50/), '95 %');
   await expectText(page, warning);
   await expectUsable('incomplete');
   for (const command of ['result', 'status'])
@@ -263,11 +264,10 @@ test('of a result of 4,096 numbers, the only one that is shown is drawn, and so 
   await expectText(card('Sums'), 'Suppressed');
   await expectUsable('wide');
 
-  const values = Array.from({ length: 4096 }, (_, i) => (i === 1000 ? null : i % 97));
-  const intervals = values.map((value) => (value === null ? null : { from: value - 9, to: value + 9 }));
-  const value = resultView(
-    JSON.stringify({ halfWidth95: 9, cells: [], vector: { values, intervals, halfWidth95: 9 } }),
-  );
+  const values = Array.from({ length: 4096 }, (_, i) => (i === 1000 ? null : BigInt(i % 97)));
+  const vector = { kind: 'vector' as const, length: values.length, bound: 1, microRho: 31_250n, values };
+  const answer = answerTo(aResult([{ label: 'all', count: 900n }], { vector }));
+  const value = { warnings: [], answer: answerView(answer, aCatalogue(), new Date()) };
   await page.route('**/api/result', (route) => route.fulfill({ json: { value } }));
   await page.reload();
   await card('Sums').locator('svg').waitFor();

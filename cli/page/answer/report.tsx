@@ -1,4 +1,4 @@
-/** The answer to SQL: its warnings, a card for each statement, and where the numbers come from. */
+/** An answer: its warnings, a card for each table, and where the numbers come from. */
 import type { AnswerTable, AnswerView } from '../../src/console/api-sql.ts';
 import { download } from '../download.ts';
 import { capitalizeFirst, humanize } from '../format.ts';

@@ -2,7 +2,7 @@
  * The API between the console's page and its server. Both compile this file, so it imports no code.
  * Amounts are decimal strings in SYM.
  */
-import type { AnswerView, SqlApi, Unit } from './api-sql.ts';
+import type { AnswerTable, AnswerView, SqlApi } from './api-sql.ts';
 
 export interface ApiProblem {
   readonly code: string;
@@ -124,32 +124,18 @@ export interface ConsoleChallenge extends TaskName, Readonly<Record<'id' | 'reas
   readonly disclose: boolean;
 }
 
-/** A suppressed cell has no value. */
-export interface ChartPoint {
-  readonly label: string;
-  readonly value?: number | undefined;
-  readonly from?: number | undefined;
-  readonly to?: number | undefined;
-}
-export interface ChartSeries extends Unit {
-  readonly title: string;
-  readonly note: string;
-  /** A label that explains `from` and `to`. */
-  readonly range?: string;
-  readonly points: readonly ChartPoint[];
-}
 export type ModelFormat = 'onnx' | 'json' | 'model';
 export interface ResultView {
   /** They are shown above the numbers and in each saved picture. */
   readonly warnings: readonly string[];
-  readonly privacyLoss?: string | undefined;
-  readonly series: readonly ChartSeries[];
   readonly answer?: AnswerView;
   /** The first row of each table is its header. */
   readonly card?: {
     readonly formats: readonly ModelFormat[];
     readonly facts: TableRows;
     readonly warnings: readonly string[];
+    /** Those of a logistic model. */
+    readonly weights?: AnswerTable;
     readonly tables: readonly { readonly title: string; readonly table: TableRows }[];
   };
 }
@@ -189,6 +175,7 @@ export interface ConsoleApi extends SqlApi {
   tasks(after: { readonly since: number }): TaskChanges;
   task(named: TaskName): TaskView;
   result(named: TaskName): ResultView;
+  /** As `result -o csv` prints it. The page has the same text in `AnswerTable.csv`. */
   csv(named: TaskName): string;
   /** The file, in base64. */
   model(named: TaskName & { readonly format: ModelFormat }): string;

@@ -1,13 +1,13 @@
-/** Presents tables, quotes and answers of SQL to the page. */
+/** Presents tables, quotes of SQL, and answers to the page. */
 import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
-import { isJoin, type Constant } from '@scs/protocol/sql';
+import type { Constant } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/core';
 import {
   answerCsv,
   figuresOf,
   forecast,
   granularityText,
-  isMostlyNoise,
+  isMarked,
   JOIN_QUESTIONS,
   JOIN_STARTERS,
   joinStarter,
@@ -16,15 +16,12 @@ import {
   percentOfEpoch,
   plainText,
   populationOf,
-  releasesOf,
   SQL_TYPES,
-  statementNotes,
   taskNotes,
   typeName,
-  warningsOf,
-  type AnsweredStatement,
+  type PrintableAnswer,
+  type PrintableTable,
   type Quote,
-  type ReportAnswer,
   type ResultColumn,
   type ResultValue,
   type ShownTable,
@@ -39,7 +36,7 @@ const CURRENCIES = [
 const isCents = (unit = ''): boolean => /\bcents$/i.test(unit);
 const signsIn = (text: string): string[] => CURRENCIES.flatMap(([sign, words]) => (words.test(text) ? [sign] : []));
 
-export type UnitReader = (unit: string | undefined) => Unit;
+type UnitReader = (unit: string | undefined) => Unit;
 /**
  * Cents are money. The currency is the one in the unit, as in "EUR cents", or else the only one
  * that the descriptions of the domain's amounts name.
@@ -132,12 +129,13 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
   };
 };
 
-const valueOf = (column: ResultColumn, { text, interval }: ResultValue): AnswerValue => {
+const valueOf = (column: ResultColumn, shown: ResultValue): AnswerValue => {
+  const { text, interval } = shown;
   if (text === null) return null;
   if (interval) {
     const { low, high, ...figures } = figuresOf(text, interval);
     const end = (number: number): number | null => (Number.isFinite(number) ? number : null);
-    return { ...figures, low: end(low), high: end(high), mostlyNoise: isMostlyNoise(interval) };
+    return { ...figures, low: end(low), high: end(high), mostlyNoise: isMarked(shown) };
   }
   const type = typeName(column);
   return type === 'number' ? Number(text) : type === 'boolean' ? text.startsWith('t') : plainText(column, text);
@@ -147,13 +145,12 @@ const valueOf = (column: ResultColumn, { text, interval }: ResultValue): AnswerV
  * Where the rows are the statement's cells, the suppressed cells join them: at their places if the
  * rows are in the order of the cells, and otherwise at the end.
  */
-const rowsOf = ({ statement, result: { columns, rows, suppressed, cells } }: AnsweredStatement): AnswerRow[] => {
+const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: PrintableTable): AnswerRow[] => {
   const shown = rows.map((row) => ({ values: row.map((value, i) => valueOf(columns[i]!, value)) }));
   if (cells === 1 && suppressed.length === 1) return shown.map((row) => ({ ...row, suppressed: true }));
-  const { keys = [], dimensions = [] } = statement.aggregates[0] ?? {};
-  const showing = keys.map((key) => columns.findIndex((column) => column.key === key));
-  if (statement.aggregates.length > 1 || showing.includes(-1) || rows.length + suppressed.length !== cells)
-    return shown;
+  if (!groupBy || rows.length + suppressed.length !== cells) return shown;
+  const showing = groupBy.map(({ key }) => columns.findIndex((column) => column.key === key));
+  if (showing.includes(-1)) return shown;
 
   const keyOf = (column: ResultColumn, key: Constant = null) =>
     valueOf(column, { text: key === null ? null : String(key) });
@@ -162,7 +159,7 @@ const rowsOf = ({ statement, result: { columns, rows, suppressed, cells } }: Ans
     suppressed: true,
   }));
   const ranks = showing.map(
-    (at, i) => new Map(dimensions[i]!.cells.map((key, rank) => [keyOf(columns[at]!, key), rank])),
+    (at, i) => new Map(groupBy[i]!.values.map((key, rank) => [keyOf(columns[at]!, key), rank])),
   );
   const cellOf = ({ values }: AnswerRow): number =>
     showing.reduce((cell, at, i) => cell * ranks[i]!.size + (ranks[i]!.get(values[at]!) ?? NaN), 0);
@@ -170,36 +167,33 @@ const rowsOf = ({ statement, result: { columns, rows, suppressed, cells } }: Ans
   return isInOrder ? [...shown, ...gaps].toSorted((a, b) => cellOf(a) - cellOf(b)) : [...shown, ...gaps];
 };
 
-export const answerView = (answer: ReportAnswer, catalogue: Catalogue, now: Date): AnswerView => {
-  const releases = releasesOf(answer.statements);
-  const unitOf = unitsIn(
-    catalogue,
-    ...releases.flatMap(({ plan }) => (isJoin(plan) ? plan.sides : [plan]).map(({ domain }) => domain)),
-  );
+export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): AnswerView => {
+  const answering = answer.tables.flatMap(({ tasks }) => tasks);
+  const unitOf = unitsIn(catalogue, ...answering.flatMap(({ domains }) => domains));
   return {
-    warnings: warningsOf(answer),
-    tables: answer.statements.map((answered) => {
-      const { statement, result } = answered;
+    warnings: answer.warnings,
+    tables: answer.tables.map((table) => {
+      const { title, sql, result, notes } = table;
       const loose = result.columns.filter((column) => column.noised && typeName(column) !== 'number');
       const names = loose.map(({ name }) => name).join(', ');
       return {
-        title: statement.title,
-        sql: statement.text,
-        csv: answerCsv({ ...answer, statements: [answered] }),
+        title,
+        sql,
+        csv: answerCsv({ ...answer, tables: [table] }),
         columns: result.columns.map((column) => ({
           name: column.name,
           type: typeName(column),
           noised: column.noised,
           ...unitOf(column.unit),
         })),
-        rows: rowsOf(answered),
+        rows: rowsOf(table),
         notes: [
           ...(names ? [`These columns follow from noised numbers and have no interval: ${names}.`] : []),
-          ...statementNotes(answered),
+          ...notes,
         ],
       };
     }),
     origin: taskNotes(answer, now).map((line) => line.replace('; --fresh asks anew', '')),
-    tasks: releases.map(({ task }) => task),
+    tasks: [...new Set(answering.map(({ task }) => task))],
   };
 };

@@ -8,9 +8,7 @@ import { ScsError } from '@scs/client/core';
 import {
   explainLines,
   explanationOf,
-  statementNotes,
   taskNotes,
-  warningsOf,
   type PostProcessor,
   type QuoteOptions,
   type ReportAnswer,
@@ -165,13 +163,9 @@ export class Answerer {
   }
 
   #noticesOf(answer: ReportAnswer, display: Display): Notice[] {
-    const answered = answer.statements[0]!;
-    const notes = [
-      ...statementNotes(answered),
-      ...errorNotes(answered.result, display),
-      ...taskNotes(answer, this.#terminal.now()),
-    ];
-    return [...warningsOf(answer).map(inSettings).map(warning), ...notes.map(inSettings).map(notice)];
+    const table = answer.tables[0]!;
+    const notes = [...table.notes, ...errorNotes(table.result, display), ...taskNotes(answer, this.#terminal.now())];
+    return [...answer.warnings.map(inSettings).map(warning), ...notes.map(inSettings).map(notice)];
   }
 
   /**

@@ -1,13 +1,5 @@
 /** Prints an answer in the format that `-o` names. */
-import {
-  answerCsv,
-  answerJson,
-  answerLines,
-  statementNotes,
-  taskNotes,
-  warningsOf,
-  type ReportAnswer,
-} from '@scs/client/sql';
+import { answerCsv, answerJson, answerLines, taskNotes, type PrintableAnswer } from '@scs/client/sql';
 import type { Invocation } from '../shell/command.ts';
 
 export const FORMATS = ['text', 'csv', 'json'] as const;
@@ -15,12 +7,12 @@ export const FORMATS = ['text', 'csv', 'json'] as const;
 export const printAnswer = (
   { out, err, now }: Invocation,
   format: (typeof FORMATS)[number],
-  answer: ReportAnswer,
+  answer: PrintableAnswer,
 ): void => {
   if (format === 'json') return out(answerJson(answer, now()));
   if (format === 'text') return out(answerLines(answer, now()).join('\n'));
   // A sentence above the header would break the programs that read CSV.
-  for (const line of [...warningsOf(answer), ...answer.statements.flatMap(statementNotes), ...taskNotes(answer, now())])
+  for (const line of [...answer.warnings, ...answer.tables.flatMap(({ notes }) => notes), ...taskNotes(answer, now())])
     err(line);
   out(answerCsv(answer));
 };

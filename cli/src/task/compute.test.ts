@@ -11,8 +11,8 @@ import { encodeTaskResult, type TaskResult } from '@scs/protocol/task';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
+import { resultJson } from '@scs/client/internal/query/json.ts';
 import { expectedError } from './expected-error.ts';
-import { resultJson, resultLines } from '../result/table.ts';
 import { symphony } from '../testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-compute-'));
@@ -92,28 +92,11 @@ const suppressed: TaskResult = {
   cellsPerSubject: 1,
   vector,
 };
-test('a vector is shown with its noise', () => {
-  const result = { ...suppressed, cells: [{ label: 'all', count: 900n }], vector: { ...vector, values: [-3n, 412n] } };
-  // Four Vaults with a deviation of 4 each.
-  expect(resultLines(result).slice(-4, -1)).toEqual([
-    'number    sum  95 % interval',
-    'switched   -3        -19..13  mostly noise',
-    'stayed    412       396..428',
-  ]);
-  expect(resultLines(result)[3]).toContain('epsilon 0.25');
-  expect(JSON.parse(resultJson(result))).toMatchObject({ vector: { values: [-3, 412], halfWidth95: 16 } });
-  expect(JSON.parse(resultJson(suppressed))).toMatchObject({ vector: { suppressed: true } });
-});
 test('B4: the size of a sealed result does not tell whether its vector is suppressed', () => {
   const long = { ...vector, length: 500 };
   const values = Array.from({ length: 500 }, () => 123_456n);
   expect(encodeTaskResult({ ...suppressed, vector: long })).toHaveLength(
     encodeTaskResult({ ...suppressed, vector: { ...long, values } }).length,
-  );
-});
-test('a vector whose sums are all suppressed does not blame its count', () => {
-  expect(resultLines({ ...suppressed, cells: [{ label: 'all', count: 900n }] }).join('\n')).toContain(
-    'fewer people than the minimum could make up each of its sums',
   );
 });
 

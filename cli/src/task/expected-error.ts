@@ -9,14 +9,15 @@ import {
   type PlanVector,
 } from '@scs/protocol/plan';
 import {
+  clippingNote,
   countHalfWidth,
+  featureBounds,
+  measureName,
   rankHalfWidth,
   sumHalfWidth,
   vectorHalfWidth,
   type NoiseParameters,
-} from '../result/interval.ts';
-import { measureName } from '../result/measures.ts';
-import { clippingNote, featureBounds } from '../result/vector.ts';
+} from '@scs/client/query';
 
 export interface ExpectedError {
   /** The half width of the 95 % interval, such as "±10". */

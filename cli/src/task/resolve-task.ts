@@ -41,6 +41,7 @@ import {
 } from '@scs/protocol/rules';
 import { termsOf } from '@scs/protocol/task';
 import { ScsError } from '@scs/client/core';
+import { measureName, suppressionOf, type Suppression } from '@scs/client/query';
 import {
   availabilityWarnings,
   expectedShares,
@@ -51,10 +52,8 @@ import {
   type VaultAvailability,
 } from '@scs/client/tasks';
 import { expectedError, type ExpectedError } from './expected-error.ts';
-import { suppressionOf, type Suppression } from '../result/suppression.ts';
 import { forecastOf, forecastText, forecastWarnings, type Forecast } from '../model/forecast.ts';
 import { checkModule, computeLines } from './resolve-compute.ts';
-import { measureName } from '../result/measures.ts';
 
 export interface PriceQuote {
   /** A description of the Vaults that the price assumes. */

@@ -4,7 +4,7 @@
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom, coverageWarning, type Coverage } from '@scs/protocol/task';
 import type { TaskEvent } from '@scs/client/cluster';
-import { suppressionOf, type Suppression } from '../result/suppression.ts';
+import { suppressionOf, type Suppression } from '@scs/client/query';
 import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
 
 /**

@@ -18,10 +18,8 @@ export {
   prepare,
   requestFor,
   rhoFor,
-  type AnsweredStatement,
   type PostProcessor,
   type Preparation,
-  type ReportAnswer,
 } from '../sql/asking/ask.ts';
 export { agreedChoice, DEFAULT_BUDGET_PERCENT, vaultsOption } from '../sql/asking/budget-request.ts';
 export type { Setting } from '../sql/asking/budget.ts';
@@ -39,12 +37,14 @@ export {
   type QuoteContext,
   type Terms,
 } from '../sql/asking/quote-context.ts';
+export type { ReportAnswer } from '../sql/asking/report-answer.ts';
 export { histogramsByIndex } from '../sql/asking/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
 export { answerCsv } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { answerJson } from '../sql/output/json.ts';
-export { guessedWarning, releasesOf, statementNotes, taskNotes, warningsOf } from '../sql/output/notes.ts';
+export { guessedWarning, PROVISIONAL, taskNotes } from '../sql/output/notes.ts';
+export type { PrintableAnswer, PrintableTable } from '../sql/output/printable-answer.ts';
 export {
   describeLines,
   granularityText,
@@ -56,6 +56,14 @@ export {
   type ShownTable,
 } from '../sql/output/tables.ts';
 export { answerLines, tableLines } from '../sql/output/text.ts';
-export { figuresOf, formatNumber, formatRoughly, isMostlyNoise, plainText, typeName } from '../sql/output/values.ts';
+export {
+  figuresOf,
+  formatNumber,
+  formatRoughly,
+  isMarked,
+  isMostlyNoise,
+  plainText,
+  typeName,
+} from '../sql/output/values.ts';
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
 export { answerOfTask, foundBoundsOnly, presentationOfTask } from '../sql/task-answer.ts';

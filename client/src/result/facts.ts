@@ -1,7 +1,7 @@
 /** The context of a result's numbers: its plan, the Vaults that it covers, and its privacy loss. */
 import { spendingOf, type Plan } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
-import { vaultChoiceText } from '@scs/protocol/resources';
+import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, unansweredWarning, type Coverage, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 
 export interface ResultFacts {
@@ -24,5 +24,43 @@ export const factsOf = (record: TaskRecord | undefined, result: TaskResult): Res
     coverage: coverageOf(record),
     unconfirmed: unansweredWarning(record.reviews),
     privacyLoss: { ...privacyLoss(spendingOf(record.plan, vaults)), vaults },
+  };
+};
+
+/** An answer gives these facts about each Task behind it. */
+export interface TaskFacts {
+  readonly task: string;
+  readonly createdAt: Date;
+  /** In millionths. */
+  readonly epsilon: bigint;
+  readonly vaults: number;
+  /** The text of the Task's choice of Vaults, if it made one. */
+  readonly chosen?: string | undefined;
+  readonly coverage?: Coverage | undefined;
+  readonly privacyLoss?: ResultFacts['privacyLoss'];
+  /** In SYM. */
+  readonly price?: string | undefined;
+  /** True while the result can still be challenged. */
+  readonly provisional?: boolean | undefined;
+  readonly warning?: string | undefined;
+}
+
+export const taskFactsOf = (
+  { metadata, status }: Pick<Task, 'metadata' | 'status'>,
+  record: TaskRecord | undefined,
+  result: TaskResult,
+): TaskFacts => {
+  const { plan, chosen, coverage, privacyLoss: loss, unconfirmed } = factsOf(record, result);
+  return {
+    task: metadata.name,
+    createdAt: new Date((record ?? status)?.history?.[0]?.time ?? 0),
+    epsilon: plan?.epsilon ?? result.epsilon,
+    vaults: result.vaults,
+    chosen,
+    coverage,
+    privacyLoss: loss,
+    price: status?.fee?.charged ?? status?.fee?.quoted,
+    provisional: status?.result?.provisional,
+    warning: unconfirmed,
   };
 };

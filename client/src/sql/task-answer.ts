@@ -8,7 +8,7 @@ import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import type { Presentation } from './answer/presentation.ts';
 import { itemAt, printableStatement } from './answer/printable.ts';
 import { statementResult } from './answer/result.ts';
-import type { ReportAnswer } from './asking/ask.ts';
+import { reportAnswer, type ReportAnswer } from './asking/report-answer.ts';
 import { answersByIndex } from './asking/reuse.ts';
 import type { ReleasedTask } from './asking/runner.ts';
 import { replanAsRelease4 } from './legacy/release-4.ts';
@@ -68,5 +68,5 @@ export const answerOfTask = async (presentation: Presentation, release: Released
     const statement = printableStatement(presented, answers);
     return { statement, answers, result: statementResult(statement, answers, postgres) };
   });
-  return { statements, paid: [release] };
+  return reportAnswer(statements, [release]);
 };

@@ -14,7 +14,7 @@ import { disclosureOf } from '../../challenge/disclose.ts';
 import { submitChallenge } from '../../challenge/objects.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
-import { proofLoader } from '../../result/proof-option.ts';
+import { proofLoader } from '../../task/proof-option.ts';
 
 const ChallengeRequest = ChallengeSpec.pick({ target: true, vault: true, round: true, reason: true, maxBond: true });
 const USAGE: Readonly<Record<string, string>> = {

@@ -83,7 +83,7 @@ test('M4: a result that lacks a Vault says so first, in every format', async () 
     /^Incomplete: 2 of 3 Vaults answered\. Missing: cedar\/shoppers \(delivered no usable output in time\)/;
   const text = (await opened('text')).out;
   expect(text).toMatch(warning);
-  expect(text).toContain('Privacy loss: at most epsilon 1.5 at delta 0 for a person in all 3 Vaults.');
+  expect(text).toContain('at most epsilon 1.5 at delta 0 for a person in all 3 Vaults.');
   expect(Object.entries(JSON.parse((await opened('json')).out))[0]).toEqual([
     'coverage',
     { complete: false, answered: 2, total: 3, missing: [{ vault: 'cedar/shoppers', reason: 'NoOutput' }] },

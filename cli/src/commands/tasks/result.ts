@@ -1,12 +1,12 @@
 /** `result` decrypts a result with the submitter's key, and can save it to a file. */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import { coverageOf, coverageWarning, type TaskResult } from '@scs/protocol/task';
+import { coverageOf, coverageWarning } from '@scs/protocol/task';
 import { UsageError } from '@scs/client/core';
 import { connect, hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
-import { factsOf, openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
-import { releaseOf } from '@scs/client/sql';
+import { openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
+import { queryAnswer } from '@scs/client/query';
+import { PROVISIONAL, releaseOf } from '@scs/client/sql';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { suppressionOf } from '../../result/suppression.ts';
 import { showModel } from '../../model/show.ts';
 import {
   formatOf,
@@ -18,10 +18,9 @@ import {
   KUBE_HELP,
   kubeOptions,
 } from '../../shell/options.ts';
-import { proofLoader, savedOption, SAVED_HELP } from '../../result/proof-option.ts';
-import { resultCsv } from '../../result/csv.ts';
-import { resultJson, resultLines, resultWarnings } from '../../result/table.ts';
+import { printAnswer } from '../../sql/print.ts';
 import { printSqlResult } from '../../sql/task-result.ts';
+import { proofLoader, savedOption, SAVED_HELP } from '../../task/proof-option.ts';
 
 /** Messages go to standard error, because standard output carries the result. */
 const save = async (invocation: Invocation, path: string, proof: TaskProof): Promise<void> => {
@@ -31,13 +30,6 @@ const save = async (invocation: Invocation, path: string, proof: TaskProof): Pro
     invocation.err(
       'The task is not settled yet. Save again once it is completed: the file lacks the proof of settlement.',
     );
-};
-
-/** Explains why cells are suppressed although they reach the task's own minimum. */
-const suppressionNote = ({ task, bundle }: TaskProof, { cells }: TaskResult): readonly string[] => {
-  const plan = tryDecodeTaskRecord(bundle.task)?.plan;
-  const why = plan && cells.some(({ count }) => count === undefined) ? suppressionOf(task.spec, plan).why : undefined;
-  return why === undefined ? [] : [why];
 };
 
 /**
@@ -99,19 +91,12 @@ ${KUBE_HELP}`,
       const release = releaseOf(task, record, opened);
       return printSqlResult(invocation, format, task, release, () => catalogueFor(invocation, proof));
     }
-    if (task.spec.train && format === 'csv')
-      throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
-    const catalogue = opened.measures && (await catalogueFor(invocation, proof));
-    const facts = factsOf(record, opened);
-    // A sentence above the header would break the programs that read CSV.
-    if (format === 'csv') for (const warning of resultWarnings(opened, facts)) invocation.err(warning);
-    if (format === 'csv') invocation.out(resultCsv(opened, catalogue, facts));
-    else if (task.spec.train || format === 'model' || format === 'onnx') showModel(invocation, format, proof, opened);
-    else if (format === 'json') invocation.out(resultJson(opened, catalogue, facts));
-    else
-      for (const line of [...resultLines(opened, catalogue, facts), ...suppressionNote(proof, opened)])
-        invocation.out(line);
-    if (format === 'text' && task.status?.result?.provisional)
-      invocation.out('Provisional: the challenge window is still open.');
+    if (!task.spec.train && format !== 'model' && format !== 'onnx') {
+      const catalogue = opened.measures && (await catalogueFor(invocation, proof));
+      return printAnswer(invocation, format, queryAnswer(task, record, opened, catalogue));
+    }
+    if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
+    showModel(invocation, format, proof, opened);
+    if (format === 'text' && task.status?.result?.provisional) invocation.out(PROVISIONAL);
   },
 };

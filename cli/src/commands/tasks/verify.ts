@@ -2,7 +2,7 @@
 import { ScsError, UsageError } from '@scs/client/core';
 import { connect, generationOf, type FoundGenesis } from '@scs/client/cluster';
 import { failedChecks, passedChecks, SOURCE, verifyProof, type ProofCheck } from '@scs/client/tasks';
-import { proofLoader, SAVED_HELP, savedOption } from '../../result/proof-option.ts';
+import { proofLoader, SAVED_HELP, savedOption } from '../../task/proof-option.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 

@@ -27,6 +27,8 @@ export interface ResultValue {
   readonly text: string | null;
   /** The 95 % interval of a noised number. */
   readonly interval?: Interval;
+  /** Set where the interval alone would mislead, as one that was cut to the possible values. */
+  readonly mostlyNoise?: boolean;
 }
 
 /** A noised number of people. */

@@ -16,6 +16,7 @@ import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planne
 import type { Report } from '../planner/model.ts';
 import type { Postgres } from '../postgres.ts';
 import { checkPresentation } from '../presentation-annotation.ts';
+import type { AnsweredStatement } from './answered-statement.ts';
 import {
   BOUNDS_SHARE,
   budgetForAccuracy,
@@ -31,6 +32,7 @@ import {
   type Setting,
 } from './budget.ts';
 import { presentationOf, printableWith } from './present.ts';
+import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import { answersIn, histogramsIn, storedAnswers, storedHistograms, type ReleasedAnswer } from './reuse.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 
@@ -59,19 +61,6 @@ export interface Preparation {
   readonly budgets: readonly AggregateBudget[];
   /** The Task that must come first, if any bound is missing. */
   readonly bounds: TaskRequest | undefined;
-}
-
-export interface AnsweredStatement {
-  readonly statement: PrintableStatement;
-  /** One for each of its aggregates. */
-  readonly answers: readonly ReleasedAnswer[];
-  readonly result: StatementResult;
-}
-
-export interface ReportAnswer {
-  readonly statements: readonly AnsweredStatement[];
-  /** The Tasks that were run for this answer. All others that it names are stored ones. */
-  readonly paid: readonly ReleasedTask[];
 }
 
 const MILLION = 1_000_000;
@@ -320,5 +309,5 @@ export const ask = async (
       typeof engine === 'function' ? await engine(statement, answers) : statementResult(statement, answers, engine);
     statements.push({ statement, answers, result });
   }
-  return { statements, paid: release ? [...paid, release] : paid };
+  return reportAnswer(statements, release ? [...paid, release] : paid);
 };

@@ -14,7 +14,7 @@ import type { WaitOptions } from '../../api.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube/api-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import { factsOf } from '../../result/facts.ts';
+import { taskFactsOf } from '../../result/facts.ts';
 import { openProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
@@ -72,29 +72,20 @@ const MAX_NAME_LENGTH = 200;
 const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 
 export const releaseOf = (task: Task, record: TaskRecord | undefined, result: TaskResult): ReleasedTask => {
-  const { metadata, spec, status } = task;
-  const { plan, chosen, coverage, privacyLoss, unconfirmed } = factsOf(record, result);
+  const { metadata, spec } = task;
+  const plan = record?.plan;
   if (!plan || !result.numbers || spec.sqlPlan === undefined)
     throw new ScsError(
       'ResultMalformed',
       `The result of task/${metadata.name} holds no answer to SQL. See kubectl symphony verify.`,
     );
   return {
-    task: metadata.name,
-    createdAt: new Date(record!.history[0]!.time),
+    ...taskFactsOf(task, record, result),
     plan: decodeReportPlan(spec.sqlPlan),
-    epsilon: plan.epsilon,
-    vaults: result.vaults,
     joined: plan.join?.vaults.map(({ vault }) => vault),
     noiseShares: result.noiseShares,
     numbers: result.numbers,
     threshold: plan.minimumResultCardinality * plan.overlapBound,
-    chosen,
-    coverage,
-    privacyLoss,
-    price: status?.fee?.charged ?? status?.fee?.quoted,
-    provisional: status?.result?.provisional,
-    warning: unconfirmed,
   };
 };
 

@@ -3,8 +3,7 @@
  */
 import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
-import type { Coverage } from '@scs/protocol/task';
-import type { PrivacyLoss } from '@scs/protocol/privacy';
+import type { TaskFacts } from '../../result/facts.ts';
 import type { Presentation } from '../answer/presentation.ts';
 
 export interface TaskRequest {
@@ -18,25 +17,13 @@ export interface TaskRequest {
 }
 
 /** The opened result of a Task. */
-export interface ReleasedTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
-  readonly task: string;
-  readonly createdAt: Date;
-  readonly vaults: number;
+export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan'> {
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;
   readonly noiseShares?: NoiseShares | undefined;
   readonly numbers: readonly (bigint | null)[];
   /** Cells with a noised count of people below this are suppressed. */
   readonly threshold: number;
-  /** The text of the Task's choice of Vaults, if it made one. */
-  readonly chosen?: string | undefined;
-  readonly coverage?: Coverage | undefined;
-  readonly privacyLoss?: PrivacyLoss | undefined;
-  /** In SYM. */
-  readonly price?: string | undefined;
-  /** True while the result can still be challenged. */
-  readonly provisional?: boolean | undefined;
-  readonly warning?: string | undefined;
 }
 
 export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {

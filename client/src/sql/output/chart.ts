@@ -1,6 +1,6 @@
 /** Draws a series in the terminal. Suppressed cells are gaps. */
 import { isNumberColumn } from '../answer/result.ts';
-import type { AnsweredStatement } from '../asking/ask.ts';
+import type { PrintableTable } from './printable-answer.ts';
 import { formatRoughly, plainText, seriesColumn } from './values.ts';
 
 const EIGHTHS = ' ▁▂▃▄▅▆▇█';
@@ -29,13 +29,14 @@ const bars = (series: Series, [low, high]: readonly [number, number], height: nu
  * The first noised column over time: as bars, or as one line for each group. Empty if the result is
  * no series.
  */
-export const chartLines = (answered: AnsweredStatement): string[] => {
-  const { columns, rows } = answered.result;
-  const day = seriesColumn(answered);
+export const chartLines = (table: PrintableTable): string[] => {
+  const { groupBy = [], result } = table;
+  const { columns, rows } = result;
+  const day = seriesColumn(table);
   const measure = columns.findIndex((column) => column.noised && isNumberColumn(column));
   if (day === undefined || measure < 0) return [];
-  const { dimensions, keys } = answered.statement.aggregates[0]!;
-  const periods = dimensions[keys.indexOf(columns[day]!.key!)]!.cells.filter((cell) => cell !== null).map(String);
+  const days = groupBy.find(({ key }) => key === columns[day]!.key)?.values ?? [];
+  const periods = days.filter((cell) => cell !== null).map(String);
   const groups = Map.groupBy(rows, (row) =>
     columns
       .flatMap((column, i) =>
@@ -58,7 +59,7 @@ export const chartLines = (answered: AnsweredStatement): string[] => {
   const range = [Math.min(0, ...values), Math.max(0, ...values)] as const;
   const width = Math.max(1, Math.min(6, Math.floor(WIDTH / periods.length)));
   const [bottom, top] = range.map(formatRoughly);
-  const isSingle = keys.length === 1;
+  const isSingle = groupBy.length === 1;
   const drawn = isSingle
     ? bars(lines[0]!.series, range, HEIGHT, width).map(
         (line, i) => [i === 0 ? top! : i === HEIGHT - 1 ? bottom! : '', line] as const,

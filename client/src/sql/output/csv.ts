@@ -3,8 +3,7 @@
  * so wherever it goes. An empty line separates the statements of a report.
  */
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
-import type { AnsweredStatement, ReportAnswer } from '../asking/ask.ts';
-import { matchedBy, releasesOf } from './notes.ts';
+import type { PrintableAnswer, PrintableTable } from './printable-answer.ts';
 import { distinctNames, figuresOf, plainText, shownRows } from './values.ts';
 
 /** Texts come from other people, and a spreadsheet runs one that begins like a formula. */
@@ -27,21 +26,22 @@ const fieldsOf = (column: ResultColumn, { text, interval }: ResultValue): string
 const FACTS = ['suppressed', 'cells_suppressed', 'people_scaled_down', 'vaults_answered', 'vaults_total'];
 const JOIN_FACTS = ['people_clipped', 'matched_by'];
 
-const statementCsv = (answered: AnsweredStatement): string => {
-  const { columns, suppressed: hidden, scaledDown, clipped } = answered.result;
-  const [fewest] = releasesOf([answered]).toSorted((a, b) => a.vaults - b.vaults);
+const tableCsv = (table: PrintableTable): string => {
+  const { columns, suppressed: hidden, scaledDown, clipped } = table.result;
+  const [fewest] = table.tasks.toSorted((a, b) => a.vaults - b.vaults);
   const heads = distinctNames(columns).flatMap((name, i) =>
     hasInterval(columns[i]!)
       ? [name, `${name}_low`, `${name}_high`, ...(columns[i]!.unit === undefined ? [] : [`${name}_unit`])]
       : [name],
   );
   const facts = [hidden.length, scaledDown?.value ?? 0, fewest?.vaults, fewest?.coverage?.total ?? fewest?.vaults];
-  const identifier = fewest && matchedBy(fewest);
+  const identifier = fewest?.join?.identifier;
   const ofJoin = identifier ? [clipped?.value ?? 0, textField(identifier)] : [];
-  const lines = shownRows(answered).map(({ values, suppressed }) =>
+  const lines = shownRows(table).map(({ values, suppressed }) =>
     [...values.flatMap((value, i) => fieldsOf(columns[i]!, value)), suppressed, ...facts, ...ofJoin].join(','),
   );
   return [[...heads.map(textField), ...FACTS, ...(identifier ? JOIN_FACTS : [])].join(','), ...lines].join('\n');
 };
 
-export const answerCsv = ({ statements }: ReportAnswer): string => statements.map(statementCsv).join('\n\n');
+export const answerCsv = ({ files, tables }: PrintableAnswer): string =>
+  files?.csv() ?? tables.map(tableCsv).join('\n\n');

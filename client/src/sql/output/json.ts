@@ -2,27 +2,27 @@
 import { formatEpsilon } from '@scs/protocol/core';
 import type { AnsweringTask, PlainAnswer, Row, Statement } from '../../api.ts';
 import type { ResultColumn, ResultValue } from '../answer/result.ts';
-import type { AnsweredStatement, ReportAnswer } from '../asking/ask.ts';
-import { ageSeconds, isStored, matchedBy, releasesOf, statementNotes, warningsOf } from './notes.ts';
-import { distinctNames, figuresOf, isMostlyNoise, plainText, typeName } from './values.ts';
+import { ageSeconds } from './notes.ts';
+import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
+import { distinctNames, figuresOf, isMarked, plainText, typeName } from './values.ts';
 
-const valueJson = (column: ResultColumn, { text, interval }: ResultValue): Row[string] => {
+const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
+  const { text, interval } = shown;
   if (text === null) return null;
   if (interval) {
     const { value, low, high } = figuresOf(text, interval);
-    return { value, low, high, ...(isMostlyNoise(interval) && { mostlyNoise: true }) };
+    return { value, low, high, ...(isMarked(shown) && { mostlyNoise: true }) };
   }
   const type = typeName(column);
   return type === 'number' ? Number(text) : type === 'boolean' ? text === 't' : plainText(column, text);
 };
 
-const statementJson = (answered: AnsweredStatement): Statement => {
-  const { statement, answers, result } = answered;
+const statementJson = ({ title, sql, result, bounds, tasks, notes }: PrintableTable): Statement => {
   const { columns, rows, cells, suppressed, scaledDown, clipped } = result;
   const names = distinctNames(columns);
   return {
-    title: statement.title,
-    sql: statement.text,
+    title,
+    sql,
     columns: columns.map((column, i) => ({
       name: names[i]!,
       type: typeName(column),
@@ -34,34 +34,35 @@ const statementJson = (answered: AnsweredStatement): Statement => {
     suppressed,
     scaledDown: scaledDown ? { value: scaledDown.value, ...scaledDown.interval } : null,
     ...(clipped && { clipped: { value: clipped.value, ...clipped.interval } }),
-    bounds: statement.aggregates.flatMap(({ sums }, i) =>
-      sums.map(({ label }, j) => ({ sum: label, bound: answers[i]!.bounds[j]! })),
-    ),
-    tasks: releasesOf([answered]).map(({ task }) => task),
-    notes: statementNotes(answered),
+    bounds,
+    tasks: tasks.map(({ task }) => task),
+    notes,
   };
 };
 
-export const answerOf = (answer: ReportAnswer, now: Date): PlainAnswer => {
-  const releases = [...answer.paid, ...releasesOf(answer.statements).filter((release) => isStored(answer, release))];
-  const tasks = releases.map((release): AnsweringTask => {
-    const { task, plan, epsilon, vaults, chosen, coverage, privacyLoss, price, provisional = false } = release;
-    return {
-      name: task,
-      purpose: plan.statements[0]!.kind === 'lengths' ? 'bounds' : 'answer',
-      stored: isStored(answer, release),
-      ageSeconds: ageSeconds(release, now),
-      epsilon: formatEpsilon(epsilon),
-      vaults,
-      chosen,
-      ...(release.joined && { join: { identifier: matchedBy(release)!, vaults: release.joined } }),
-      coverage,
-      privacyLoss,
-      price,
-      provisional,
-    };
-  });
-  return { warnings: warningsOf(answer), statements: answer.statements.map(statementJson), tasks };
+const taskJson = (printable: PrintableTask, now: Date): AnsweringTask => {
+  const { task, purpose, stored, epsilon, vaults, chosen, join, coverage, privacyLoss, price } = printable;
+  return {
+    name: task,
+    purpose,
+    stored,
+    ageSeconds: ageSeconds(printable, now),
+    epsilon: formatEpsilon(epsilon),
+    vaults,
+    chosen,
+    ...(join?.vaults && { join: { identifier: join.identifier, vaults: join.vaults } }),
+    coverage,
+    privacyLoss,
+    price,
+    provisional: printable.provisional ?? false,
+  };
 };
 
-export const answerJson = (answer: ReportAnswer, now: Date): string => JSON.stringify(answerOf(answer, now), null, 2);
+export const answerOf = ({ warnings, tables, tasks }: PrintableAnswer, now: Date): PlainAnswer => ({
+  warnings,
+  statements: tables.map(statementJson),
+  tasks: tasks.map((task) => taskJson(task, now)),
+});
+
+export const answerJson = (answer: PrintableAnswer, now: Date): string =>
+  answer.files?.json() ?? JSON.stringify(answerOf(answer, now), null, 2);

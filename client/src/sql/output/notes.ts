@@ -3,10 +3,11 @@ import { identifierName } from '@scs/protocol/catalogue';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
-import type { People } from '../answer/result.ts';
-import type { AnsweredStatement, ReportAnswer } from '../asking/ask.ts';
+import type { People, StatementResult } from '../answer/result.ts';
+import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
+import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
 import { formatNumber } from './values.ts';
 
 const MAX_NAMED_CELLS = 6;
@@ -17,16 +18,19 @@ export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTa
   ).values(),
 ];
 
-const suppressionNote = ({ answers, result: { suppressed, cells } }: AnsweredStatement): string[] => {
-  if (suppressed.length === 0) return [];
-  const threshold = Math.max(...answers.map(({ release }) => release.threshold));
+export const suppressedCellsNote = ({ suppressed, cells }: StatementResult, threshold: number | string): string => {
   const why = `the noised count of people is below ${threshold}`;
-  if (cells === 1) return [`The answer is suppressed, because ${why}.`];
+  if (cells === 1) return `The answer is suppressed, because ${why}.`;
   const names = suppressed.map((keys) => keys.map((key) => String(key ?? 'NULL')).join(' / ') || 'the total');
   const which = names.length <= MAX_NAMED_CELLS ? ` (${names.join('; ')})` : '';
-  return [
-    `${suppressed.length} of ${cells} cells ${suppressed.length === 1 ? 'is' : 'are'} suppressed${which}, because ${why}. Totals and ranks leave them out. Noise can also lift a nearly empty cell into view.`,
-  ];
+  return `${suppressed.length} of ${cells} cells ${suppressed.length === 1 ? 'is' : 'are'} suppressed${which}, because ${why}.`;
+};
+
+const suppressionNote = ({ answers, result }: AnsweredStatement): string[] => {
+  if (result.suppressed.length === 0) return [];
+  const note = suppressedCellsNote(result, Math.max(...answers.map(({ release }) => release.threshold)));
+  if (result.cells === 1) return [note];
+  return [`${note} Totals and ranks leave them out. Noise can also lift a nearly empty cell into view.`];
 };
 
 const peopleText = ({ value, interval }: People): string =>
@@ -92,7 +96,7 @@ const guessedIn = ({ statement }: AnsweredStatement): string[] =>
   statement.aggregates.flatMap(({ sums }) => sums.filter(({ isGuessed }) => isGuessed).map(({ label }) => label));
 
 /** A reader must see these before any number. */
-export const warningsOf = ({ statements }: ReportAnswer): string[] => [
+export const warningsOf = ({ statements }: { readonly statements: readonly AnsweredStatement[] }): string[] => [
   ...new Set(
     releasesOf(statements).flatMap(({ coverage, warning }) => [coverageWarning(coverage) ?? [], warning ?? []].flat()),
   ),
@@ -106,7 +110,7 @@ const AGES = [
   ['second', 1],
 ] as const;
 
-export const ageSeconds = ({ createdAt }: ReleasedTask, now: Date): number =>
+export const ageSeconds = ({ createdAt }: PrintableTask, now: Date): number =>
   Math.max(0, Math.round((now.getTime() - createdAt.getTime()) / 1000));
 
 const ageText = (seconds: number): string => {
@@ -114,26 +118,22 @@ const ageText = (seconds: number): string => {
   return `${Math.floor(seconds / size)} ${unit}${seconds === 1 ? '' : 's'}`;
 };
 
-export const isStored = ({ paid }: ReportAnswer, { task }: ReleasedTask): boolean =>
-  !paid.some((release) => release.task === task);
+const taskNote = (printable: PrintableTask, now: Date): string => {
+  const { task, purpose, stored, vaults, chosen, coverage, privacyLoss, price } = printable;
+  const covered = `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
+  if (stored)
+    return `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${covered}. It cost nothing; --fresh asks anew.`;
+  const costs = [
+    ...(price === undefined ? [] : [`${price} SYM`]),
+    ...(privacyLoss ? [personLossText(privacyLoss, privacyLoss.vaults)] : []),
+  ];
+  return `task/${task} ${purpose === 'bounds' ? 'found the bounds in' : 'was answered by'} ${[covered, ...costs].join(', ')}.`;
+};
+
+export const PROVISIONAL = 'Provisional: the challenge window is still open.';
 
 /** One line for each Task behind the answer. */
-export const taskNotes = (answer: ReportAnswer, now: Date): string[] => {
-  const answering = releasesOf(answer.statements);
-  const releases = [...answer.paid, ...answering.filter((release) => isStored(answer, release))];
-  const lines = releases.map((release) => {
-    const { task, vaults, chosen, coverage, privacyLoss, price, plan } = release;
-    const covered = `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
-    if (isStored(answer, release))
-      return `Stored result of task/${task}, ${ageText(ageSeconds(release, now))} old, from ${covered}. It cost nothing; --fresh asks anew.`;
-    const costs = [
-      ...(price === undefined ? [] : [`${price} SYM`]),
-      ...(privacyLoss ? [personLossText(privacyLoss, vaults)] : []),
-    ];
-    return `task/${task} ${plan.statements[0]!.kind === 'lengths' ? 'found the bounds in' : 'was answered by'} ${[covered, ...costs].join(', ')}.`;
-  });
-  return [
-    ...lines,
-    ...(answering.some(({ provisional }) => provisional) ? ['Provisional: the challenge window is still open.'] : []),
-  ];
-};
+export const taskNotes = ({ tasks }: PrintableAnswer, now: Date): string[] => [
+  ...tasks.map((task) => taskNote(task, now)),
+  ...(tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
+];

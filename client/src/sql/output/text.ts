@@ -1,9 +1,9 @@
 /** An answer for the terminal. */
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
-import type { AnsweredStatement, ReportAnswer } from '../asking/ask.ts';
 import { chartLines } from './chart.ts';
-import { statementNotes, taskNotes, warningsOf } from './notes.ts';
-import { figuresOf, formatNumber, isMostlyNoise, plainText, shownRows, type Figures, type ShownRow } from './values.ts';
+import { taskNotes } from './notes.ts';
+import type { PrintableAnswer, PrintableTable } from './printable-answer.ts';
+import { figuresOf, formatNumber, isMarked, plainText, shownRows, type Figures, type ShownRow } from './values.ts';
 
 export interface TextColumn {
   readonly cells: readonly string[];
@@ -48,9 +48,7 @@ const textColumns = (column: ResultColumn, index: number, rows: readonly ShownRo
   };
   if (!noised || !isNumberColumn(column)) return [main];
   const intervals = rows.map(({ values: { [index]: value } }) =>
-    value!.interval
-      ? `${intervalText(figuresOf(value!.text!, value!.interval))}${isMostlyNoise(value!.interval) ? ' *' : ''}`
-      : '',
+    value!.interval ? `${intervalText(figuresOf(value!.text!, value!.interval))}${isMarked(value!) ? ' *' : ''}` : '',
   );
   return [main, { cells: ['95 %', ...intervals] }];
 };
@@ -60,18 +58,18 @@ export const headingOf = ({ title, text }: { readonly title: string | undefined;
   return `-- ${line.length > 100 ? `${line.slice(0, 97)}...` : line}`;
 };
 
-const statementLines = (answered: AnsweredStatement): string[] => {
-  const { columns } = answered.result;
-  const rows = shownRows(answered);
-  const chart = chartLines(answered);
-  const isMarked = rows.some(({ values }) => values.some(({ interval }) => interval && isMostlyNoise(interval)));
+const linesOf = (table: PrintableTable): string[] => {
+  const { columns } = table.result;
+  const rows = shownRows(table);
+  const chart = chartLines(table);
+  const hasMarks = rows.some(({ values }) => values.some(isMarked));
   const unbounded = columns.filter((column) => column.noised && !isNumberColumn(column)).map(({ name }) => name);
   const notes = [
-    ...(isMarked ? ["* Mostly noise: the interval can't tell this number from zero."] : []),
+    ...(hasMarks ? ["* Mostly noise: the interval can't tell this number from zero."] : []),
     ...(unbounded.length > 0
       ? [`These columns follow from noised numbers and have no interval: ${unbounded.join(', ')}.`]
       : []),
-    ...statementNotes(answered),
+    ...table.notes,
   ];
   return [
     ...tableLines(columns.flatMap((column, i) => textColumns(column, i, rows))),
@@ -81,13 +79,13 @@ const statementLines = (answered: AnsweredStatement): string[] => {
   ];
 };
 
-export const answerLines = (answer: ReportAnswer, now: Date): string[] => {
-  const { statements } = answer;
+export const answerLines = (answer: PrintableAnswer, now: Date): string[] => {
+  const { warnings, tables } = answer;
   const sections = [
-    warningsOf(answer),
-    ...statements.map((answered) => [
-      ...(statements.length > 1 ? [headingOf(answered.statement)] : []),
-      ...statementLines(answered),
+    warnings,
+    ...tables.map((table) => [
+      ...(tables.length > 1 ? [headingOf({ title: table.title, text: table.sql })] : []),
+      ...linesOf(table),
     ]),
     taskNotes(answer, now),
   ];

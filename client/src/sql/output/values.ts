@@ -2,7 +2,7 @@
 import type { Constant } from '@scs/protocol/sql';
 import type { Interval } from '../answer/gaussian.ts';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
-import type { AnsweredStatement } from '../asking/ask.ts';
+import type { PrintableTable } from './printable-answer.ts';
 
 const BOOLEAN_OID = 16;
 const DAY_OIDS = new Set([1082, 1114, 1184]);
@@ -23,6 +23,10 @@ export const typeName = (column: ResultColumn): 'boolean' | 'date' | 'number' | 
 /** Whether the interval can't tell the number from zero. */
 export const isMostlyNoise = ({ low, high }: Interval): boolean =>
   low < high && ((low <= 0 && high >= 0) || !Number.isFinite(high - low));
+
+/** Whether the value is shown with the mark of a number that is mostly noise. */
+export const isMarked = ({ interval, mostlyNoise }: ResultValue): boolean =>
+  mostlyNoise ?? (interval !== undefined && isMostlyNoise(interval));
 
 export interface Figures extends Interval {
   readonly value: number;
@@ -64,26 +68,19 @@ export interface ShownRow {
 }
 
 /** The index of the column of days, if the result is a series whose rows are its cells. */
-export const seriesColumn = ({ statement, result: { columns } }: AnsweredStatement): number | undefined => {
-  const keys = statement.aggregates[0]?.keys ?? [];
-  const showsAllKeys =
-    statement.aggregates.length === 1 && keys.every((key) => columns.some((column) => column.key === key));
+export const seriesColumn = ({ groupBy, result: { columns } }: PrintableTable): number | undefined => {
+  const showsAllKeys = groupBy?.every(({ key }) => columns.some((column) => column.key === key));
   const days = [...columns.keys()].filter((i) => columns[i]!.key !== undefined && isDayColumn(columns[i]!));
   return showsAllKeys ? days.at(-1) : undefined;
 };
 
 /** The rows of a result. A series in order of time also shows its suppressed cells, as gaps. */
-export const shownRows = (answered: AnsweredStatement): ShownRow[] => {
-  const { columns, rows, suppressed, cells } = answered.result;
+export const shownRows = (table: PrintableTable): ShownRow[] => {
+  const { columns, rows, suppressed, cells } = table.result;
   const shown = rows.map((values) => ({ values, suppressed: false }));
   if (cells === 1 && suppressed.length === 1) return rows.map((values) => ({ values, suppressed: true }));
-  const day = seriesColumn(answered);
-  if (
-    day === undefined ||
-    answered.statement.aggregates[0]!.keys.length > 1 ||
-    rows.length + suppressed.length !== cells
-  )
-    return shown;
+  const day = seriesColumn(table);
+  if (day === undefined || table.groupBy?.length !== 1 || rows.length + suppressed.length !== cells) return shown;
   const dayOf = ({ values }: ShownRow): string => values[day]!.text?.slice(0, 10) ?? '~';
   const inOrder = (list: readonly ShownRow[]): ShownRow[] => list.toSorted((a, b) => (dayOf(a) < dayOf(b) ? -1 : 1));
   const gap = ([key = null]: readonly Constant[]): ShownRow => ({

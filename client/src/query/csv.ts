@@ -1,14 +1,13 @@
 /**
- * A result as CSV (RFC 4180): one row for each number, with the ends of its 95 % interval. Each row
- * also says which Vaults it covers, so that the rows of an incomplete result say so wherever they
- * go.
+ * The result of `spec.query` or `spec.compute` as CSV (RFC 4180), in the form that programs rely
+ * on: one row for each number, with the ends of its 95 % interval. Each row also says which Vaults
+ * it covers, so that the rows of an incomplete result say so wherever they go.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Plan } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
-import type { ResultFacts } from '@scs/client/tasks';
-import { countHalfWidth, MOSTLY_NOISE } from './interval.ts';
-import { measureName, measureWords, displayMeasure } from './measures.ts';
+import type { ResultFacts } from '../result/facts.ts';
+import { displayCount, displayMeasure, measureName, measureWords, type MeasureDisplay } from './measures.ts';
 import { clippingNote, vectorSums } from './vector.ts';
 
 const HEAD = 'cell,measure,unit,value,low,high,suppressed,vaults_answered,vaults_total,missing_vaults,note';
@@ -26,27 +25,26 @@ const textField = (text: string): string => {
   const inert = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
   return /[",\r\n]/.test(inert) ? `"${inert.replaceAll('"', '""')}"` : inert;
 };
-const atLeastZero = (value: bigint): bigint => (value < 0n ? 0n : value);
 
-const cellRows = (result: TaskResult, catalogue: Catalogue | undefined): Row[] => {
-  const width = BigInt(countHalfWidth(result));
-  return result.cells.flatMap((cell): Row[] => {
+const rowOf = (names: Row['names'], shown: MeasureDisplay | undefined): Row => {
+  if (!shown) return { names, figures: [] };
+  const { value, from, to, below, mostlyNoise, note } = shown;
+  return { names, figures: [value, from, to ?? below], mostlyNoise, note };
+};
+
+const cellRows = (result: TaskResult, catalogue: Catalogue | undefined): Row[] =>
+  result.cells.flatMap((cell): Row[] => {
     const { label, count } = cell;
     return [
-      {
-        names: [label, 'count', 'subjects'],
-        figures: count === undefined ? [] : [count, atLeastZero(count - width), atLeastZero(count + width)],
-        mostlyNoise: count !== undefined && count <= width,
-      },
-      ...(result.measures ?? []).map((measure, measureIndex): Row => {
-        const names = [label, measureName(measure), measureWords(measure, catalogue)?.unit ?? ''] as const;
-        if (count === undefined) return { names, figures: [] };
-        const { value, from, to, below, mostlyNoise, note } = displayMeasure(result, cell, measureIndex);
-        return { names, figures: [value, from, to ?? below], mostlyNoise, note };
-      }),
+      rowOf([label, 'count', 'subjects'], count === undefined ? undefined : displayCount(result, count)),
+      ...(result.measures ?? []).map((measure, measureIndex) =>
+        rowOf(
+          [label, measureName(measure), measureWords(measure, catalogue)?.unit ?? ''],
+          count === undefined ? undefined : displayMeasure(result, cell, measureIndex),
+        ),
+      ),
     ];
   });
-};
 
 const vectorRows = (result: TaskResult, plan: Plan | undefined): Row[] => {
   const note = result.vector && clippingNote(result.vector.bound, plan);
@@ -65,7 +63,7 @@ export const resultCsv = (result: TaskResult, catalogue?: Catalogue, { plan, cov
     textField(coverage?.missing.map(({ vault }) => vault).join(' ') ?? ''),
   ];
   const lineOf = ({ names, figures: [value, low, high], mostlyNoise, note }: Row): string => {
-    const notes = [mostlyNoise && MOSTLY_NOISE, note].filter(Boolean).join('; ');
+    const notes = [mostlyNoise && 'mostly noise', note].filter(Boolean).join('; ');
     return [...names.map(textField), value, low, high, value === undefined, ...covered, textField(notes)].join(',');
   };
   return [HEAD, ...[...cellRows(result, catalogue), ...vectorRows(result, plan)].map(lineOf)].join('\n');

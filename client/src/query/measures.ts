@@ -1,8 +1,8 @@
-/** Formats the sums, means and quantiles of a result for the terminal. */
+/** Gives the counts, sums, means and quantiles of `spec.query` their intervals. */
 import { attributeLabelOf, type AttributeLabel, type Catalogue } from '@scs/protocol/catalogue';
 import type { PlanMeasure } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
-import { countHalfWidth, clampInterval, MOSTLY_NOISE, rankHalfWidth, sumHalfWidth } from './interval.ts';
+import { countHalfWidth, clampInterval, rankHalfWidth, sumHalfWidth } from './interval.ts';
 import type { AdditiveMeasure, QuantileMeasure } from './interval.ts';
 
 /** Formats a / b with two decimals, rounded half up, such as "38.13". b must be positive. */
@@ -40,12 +40,20 @@ export interface MeasureDisplay {
   /** Says how the totals were clipped, or why a quantile has no interval. */
   readonly note?: string;
 }
-const rangeOf = ({ from, to, below }: MeasureDisplay): string => {
-  if (to !== undefined) return `${from}..${to}`;
-  if (below !== undefined) return from === undefined ? `below ${below}` : `${from} to below ${below}`;
-  return from === undefined ? '' : `${from} or more`;
+
+/** A noisy count may be negative. Its interval ends at zero, as a number of people does. */
+export const displayCount = (result: TaskResult, count: bigint): MeasureDisplay => {
+  const width = BigInt(countHalfWidth(result));
+  const atLeastZero = (end: bigint): string => String(end < 0n ? 0n : end);
+  return {
+    value: String(count),
+    from: atLeastZero(count - width),
+    to: atLeastZero(count + width),
+    ...(count <= width && { mostlyNoise: true }),
+  };
 };
-const clippingOf = ({ low, high }: AdditiveMeasure): string => `each subject's total clipped to ${low}..${high}`;
+
+export const clippingOf = ({ low, high }: AdditiveMeasure): string => `each subject's total clipped to ${low}..${high}`;
 const sumMarks = (
   sum: bigint,
   width: bigint,
@@ -135,30 +143,3 @@ export const displayMeasure = (
   }
   return measure.kind === 'mean' ? displayMean(value, cell.count, measure, result) : displaySum(value, measure, result);
 };
-
-const headingOf = (measure: PlanMeasure): string =>
-  measure.kind === 'quantile'
-    ? `each subject's total counted by the grid ${measure.grid.join(', ')}`
-    : clippingOf(measure);
-
-export const measureLines = (result: TaskResult, catalogue?: Catalogue): string[] =>
-  (result.measures ?? []).flatMap((measure, measureIndex) => {
-    const words = measureWords(measure, catalogue);
-    const rows = result.cells.map((cell) => {
-      if (cell.count === undefined) return [cell.label, 'suppressed', ''];
-      const shown = displayMeasure(result, cell, measureIndex);
-      const beside = [rangeOf(shown), shown.mostlyNoise && MOSTLY_NOISE, measure.kind === 'quantile' && shown.note];
-      return [
-        cell.label,
-        words?.unit ? `${shown.value} ${words.unit}` : shown.value,
-        beside.filter(Boolean).join('  '),
-      ];
-    });
-    const widths = [0, 1].map((i) => Math.max(5, ...rows.map((row) => row[i]!.length)));
-    return [
-      `${words ? `${words.label}, ` : ''}${measureName(measure)}: ${headingOf(measure)}`,
-      ...rows.map(([label, value, range]) =>
-        `${label!.padEnd(widths[0]!)}  ${value!.padStart(widths[1]!)}  ${range!}`.trimEnd(),
-      ),
-    ];
-  });

@@ -1,13 +1,11 @@
-/** Shows a task's opened result as charts, tables and files, or as a model card. */
-import { useMemo, useState } from 'preact/hooks';
+/** Shows a task's opened result as a report, or as a model card. */
+import { useState } from 'preact/hooks';
 import type { ApiProblem, ModelFormat, ResultView, TaskName } from '../../src/console/api.ts';
 import { download } from '../download.ts';
-import { capitalizeFirst } from '../format.ts';
 import { Card, FactList, Grid, LoadedView } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { Report, Warnings } from './report.tsx';
-import { tableOfSeries } from './series-table.ts';
 import { TableCard } from './table-card.tsx';
 
 const MODEL_FILES: Readonly<Record<ModelFormat, readonly [label: string, ending: string]>> = {
@@ -49,29 +47,14 @@ const ModelCard = ({ card, named }: { readonly card: NonNullable<ResultView['car
 };
 
 const OpenedResult = ({ result, named }: { readonly result: ResultView; readonly named: TaskName }) => {
-  const { warnings, privacyLoss, series, card, answer } = result;
-  const [problem, setProblem] = useState<ApiProblem>();
-  const tables = useMemo(() => series.map(tableOfSeries), [series]);
-  const saveCsv = async () => {
-    const reply = await callApi('csv', named);
-    setProblem('problem' in reply ? reply.problem : undefined);
-    if ('value' in reply) download(`${named.name}.csv`, `${reply.value}\n`);
-  };
+  const { warnings, card, answer } = result;
   return (
     <>
-      <ProblemNotice problem={problem} />
       {answer && <Report answer={answer} />}
       {card && <ModelCard card={card} named={named} />}
-      {series.map(({ title }, i) => (
-        <TableCard
-          table={tables[i]!}
-          title={capitalizeFirst(title)}
-          file={named.name}
-          warnings={warnings}
-          saveCsv={card ? undefined : () => void saveCsv()}
-        />
-      ))}
-      {privacyLoss && <p class="quiet">Privacy loss: {privacyLoss}.</p>}
+      {card?.weights && (
+        <TableCard table={card.weights} title="What speaks for a yes" file={named.name} warnings={warnings} />
+      )}
       {card?.tables.map(({ title, table }) => (
         <Card title={title}>
           <Grid table={table} />

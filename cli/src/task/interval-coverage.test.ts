@@ -6,10 +6,10 @@ import { decodeTaskResult, encodeTaskResult, withQuantileRanges, type TaskResult
 import { computing } from '@scs/protocol/testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
-import { resolveTask } from '../task/resolve-task.ts';
-import { displayMeasure } from './measures.ts';
-import { resultLines } from './table.ts';
-import { vectorSums } from './vector.ts';
+import { displayMeasure } from '@scs/client/internal/query/measures.ts';
+import { vectorSums } from '@scs/client/internal/query/vector.ts';
+import { resultWarnings } from '@scs/client/internal/query/warnings.ts';
+import { resolveTask } from './resolve-task.ts';
 
 const RUNS = 200;
 /** Correct intervals contain the truth in fewer runs than this for 2 of 1,000 choices of seeds. */
@@ -130,7 +130,7 @@ test('features of different sizes: the small one is announced as noise, marked, 
     LEAST_HITS,
   );
   const negative = results.find(({ vector }) => vector.values[0]! < 0n)!;
-  expect(resultLines(negative, undefined, { plan: small })[0]).toMatch(/^Mostly noise: records\. /);
+  expect(resultWarnings(negative, { plan: small })[0]).toMatch(/^Mostly noise: records\. /);
 });
 
 test.each([

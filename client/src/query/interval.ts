@@ -122,6 +122,3 @@ export const clampInterval = <T extends number | bigint>(
   [low, high]: readonly [T, T],
   [least, most]: readonly [T, T],
 ): [T, T] => (high < least || low > most ? [least, most] : [low < least ? least : low, high > most ? most : high]);
-
-/** The label of a number that is no larger than the half width of its noise. */
-export const MOSTLY_NOISE = 'mostly noise';

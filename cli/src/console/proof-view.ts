@@ -1,0 +1,25 @@
+/** Checks a Task's proof for the page, as `verify` does. */
+import { withTexts } from '@scs/client/core';
+import { Session } from '@scs/client/sql';
+import type { ProofView, TaskName } from './api.ts';
+import { problemOf, valueOf, type ConsoleSources } from './sources.ts';
+
+/** If the chain is unreachable, all other checks still run. */
+export const proofView = async (sources: ConsoleSources, named: TaskName): Promise<ProofView> => {
+  const whole = await sources.toReply(() => sources.session.verify(named.name, named));
+  const withoutChain = () => new Session(withTexts(sources.invocation, { 'chain-url': '' })).verify(named.name, named);
+  const { found, genesis, checks } = valueOf(whole) ?? (await withoutChain());
+  const away = problemOf(whole);
+  return {
+    pinned: found.pinned,
+    simulated: genesis.enclave.kind === 'simulated',
+    problem: away,
+    checks: checks.map(({ name, basis, round, proves, problem, skipped }) => ({
+      name,
+      basis,
+      round,
+      mood: problem !== undefined ? 'bad' : skipped !== undefined ? 'idle' : 'good',
+      message: problem ?? (away && skipped && basis === 'chain' ? 'the chain could not be asked' : (skipped ?? proves)),
+    })),
+  };
+};

@@ -1,0 +1,71 @@
+/** Opens a Task's result for the page: its answer, or the card of its model. */
+import type { TaskSpec } from '@scs/protocol/resources';
+import { decodeReportPlan } from '@scs/protocol/sql';
+import { coverageWarning } from '@scs/protocol/task';
+import { ScsError } from '@scs/client/core';
+import { foundBoundsOnly } from '@scs/client/sql';
+import { result } from '../commands/tasks/result.ts';
+import { factRows, modelRows, reachRows } from '../model/card-lines.ts';
+import type { ModelCard } from '../model/card.ts';
+import type { AnswerTable } from './api-sql.ts';
+import type { ModelFormat, ResultView, TaskName } from './api.ts';
+import { valueOf, type ConsoleSources } from './sources.ts';
+import { answerView } from './sql-view.ts';
+
+const weightsTable = ({ features }: ModelCard, weights: readonly number[]): AnswerTable => ({
+  columns: [
+    { name: 'feature', type: 'text', noised: false },
+    { name: 'weight', type: 'number', noised: true },
+  ],
+  rows: features.map(({ name }, i) => ({ values: [name, { value: weights[i]! }] })),
+  notes: ['How much the log-odds change as a feature goes from 0 to its bound.'],
+});
+
+const cardView = (card: ModelCard): NonNullable<ResultView['card']> => {
+  const { model } = card;
+  const facts = factRows({ ...card, warnings: [] });
+  const warnings = card.warnings.map(({ message }) => message);
+  // A file for scoring is for one item, which only the command can name.
+  const formats: ModelFormat[] = model.kind === 'items' ? ['onnx', 'json'] : ['onnx', 'json', 'model'];
+  const reach = card.quality?.reach ? [{ title: 'Whom it would reach', table: reachRows(card) }] : [];
+  if (model.kind === 'logistic')
+    return { formats, facts, warnings, weights: weightsTable(card, model.weights), tables: reach };
+  return { formats, facts, warnings, tables: [{ title: 'What it learned', table: modelRows(card) }, ...reach] };
+};
+
+/** Throws ScsError if this console lacks the key to the task's result. */
+const ownSpec = async (sources: ConsoleSources, { name, namespace }: TaskName): Promise<TaskSpec> => {
+  const [{ spec }, actor] = await Promise.all([
+    sources.kube.task(name, namespace),
+    sources.toReply(() => sources.actor()),
+  ]);
+  if (spec.resultKey === valueOf(actor)?.resultKey) return spec;
+  throw new ScsError(
+    'ResultKeyElsewhere',
+    `The result is sealed to the key ${spec.resultKey.slice(0, 12)}…, which this console lacks. Start it on the machine that has the submitter's key folder, with --keys FOLDER.`,
+  );
+};
+
+export const resultFile = async (
+  sources: ConsoleSources,
+  named: TaskName,
+  output: ModelFormat | 'csv',
+): Promise<Buffer> => {
+  await ownSpec(sources, named);
+  return sources.commandOutput(result, named, { output });
+};
+
+const FOUND_BOUNDS = 'This task only found the bounds for a question in SQL. Another task has the answer.';
+export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
+  const { session, invocation } = sources;
+  const [{ train, sqlPlan }, { catalogue }] = await Promise.all([ownSpec(sources, named), session.rules()]);
+  if (train) {
+    const json = await sources.commandOutput(result, named, { output: 'json' });
+    const card = JSON.parse(json.toString()) as ModelCard;
+    return { warnings: [coverageWarning(card.coverage) ?? []].flat(), card: cardView(card) };
+  }
+  if (sqlPlan !== undefined && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
+    return { warnings: [FOUND_BOUNDS] };
+  const answer = answerView(await session.open(named.name, named), catalogue, invocation.now());
+  return { warnings: answer.warnings, answer };
+};

@@ -1,0 +1,11 @@
+/** A statement with the noised cells that feed it, and the rows that follow from them. */
+import type { PrintableStatement } from '../answer/printable.ts';
+import type { StatementResult } from '../answer/result.ts';
+import type { ReleasedAnswer } from './reuse.ts';
+
+export interface AnsweredStatement {
+  readonly statement: PrintableStatement;
+  /** One for each of its aggregates. */
+  readonly answers: readonly ReleasedAnswer[];
+  readonly result: StatementResult;
+}

@@ -1,0 +1,59 @@
+/** Gathers answered statements and their Tasks into the form that is printed. */
+import { isJoin } from '@scs/protocol/sql';
+import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
+import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
+import type { AnsweredStatement } from './answered-statement.ts';
+import type { ReleasedTask } from './runner.ts';
+
+export interface ReportAnswer extends PrintableAnswer {
+  readonly statements: readonly AnsweredStatement[];
+  /** The Tasks that were run for this answer. All others that it names are stored ones. */
+  readonly paid: readonly ReleasedTask[];
+}
+
+const isAmong = ({ task }: ReleasedTask, releases: readonly ReleasedTask[]): boolean =>
+  releases.some((release) => release.task === task);
+
+const printableTask = (release: ReleasedTask, paid: readonly ReleasedTask[]): PrintableTask => {
+  const { plan, joined } = release;
+  const identifier = matchedBy(release);
+  return {
+    ...release,
+    purpose: plan.statements[0]?.kind === 'lengths' ? 'bounds' : 'answer',
+    stored: !isAmong(release, paid),
+    domains: (isJoin(plan) ? plan.sides : [plan]).map(({ domain }) => domain),
+    join: identifier === undefined ? undefined : { identifier, vaults: joined },
+  };
+};
+
+const groupByOf = ({ statement: { aggregates } }: AnsweredStatement): GroupKey[] | undefined => {
+  const [only, ...others] = aggregates;
+  if (!only || others.length > 0) return undefined;
+  return only.keys.map((key, i) => ({ key, values: only.dimensions[i]!.cells }));
+};
+
+const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask[]): PrintableTable => {
+  const { statement, answers, result } = answered;
+  return {
+    title: statement.title,
+    sql: statement.text,
+    result,
+    groupBy: groupByOf(answered),
+    bounds: statement.aggregates.flatMap(({ sums }, i) =>
+      sums.map(({ label }, j) => ({ sum: label, bound: answers[i]!.bounds[j]! })),
+    ),
+    notes: statementNotes(answered),
+    tasks: releasesOf([answered]).map((release) => printableTask(release, paid)),
+  };
+};
+
+export const reportAnswer = (statements: readonly AnsweredStatement[], paid: readonly ReleasedTask[]): ReportAnswer => {
+  const stored = releasesOf(statements).filter((release) => !isAmong(release, paid));
+  return {
+    statements,
+    paid,
+    warnings: warningsOf({ statements }),
+    tables: statements.map((answered) => printableTable(answered, paid)),
+    tasks: [...paid, ...stored].map((release) => printableTask(release, paid)),
+  };
+};

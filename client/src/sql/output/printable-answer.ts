@@ -1,0 +1,46 @@
+/**
+ * The one form in which results reach the terminal, the console and the library. The answer to SQL
+ * (`asking/report-answer.ts`) and the result of `spec.query` (`query/answer.ts`) both take it.
+ */
+import type { Constant } from '@scs/protocol/sql';
+import type { TaskFacts } from '../../result/facts.ts';
+import type { StatementResult } from '../answer/result.ts';
+
+export interface PrintableTask extends TaskFacts {
+  readonly purpose: 'bounds' | 'answer';
+  /** True if an earlier question paid for it. */
+  readonly stored: boolean;
+  readonly domains: readonly string[];
+  /** Present if it matched people across these Vaults. */
+  readonly join?: { readonly identifier: string; readonly vaults: readonly string[] | undefined } | undefined;
+}
+
+/** One expression that cells are grouped by. */
+export interface GroupKey {
+  /** The index by which a column refers to it. */
+  readonly key: number;
+  readonly values: readonly Constant[];
+}
+
+export interface PrintableTable {
+  readonly title: string | undefined;
+  /** Empty if the Task did not ask in SQL. */
+  readonly sql: string;
+  readonly result: StatementResult;
+  /** Undefined unless all cells come from one grouping. */
+  readonly groupBy: readonly GroupKey[] | undefined;
+  readonly bounds: readonly { readonly sum: string; readonly bound: number }[];
+  readonly notes: readonly string[];
+  /** The Tasks that hold its numbers. */
+  readonly tasks: readonly PrintableTask[];
+}
+
+export interface PrintableAnswer {
+  /** A reader must see these before any number. */
+  readonly warnings: readonly string[];
+  readonly tables: readonly PrintableTable[];
+  /** Those that were paid for come first. */
+  readonly tasks: readonly PrintableTask[];
+  /** A result of `spec.query` or `spec.compute` has files of its own form, which programs read. */
+  readonly files?: { readonly json: () => string; readonly csv: () => string };
+}
