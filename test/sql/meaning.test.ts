@@ -4,7 +4,9 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { presentationJson, PresentedStatement } from '@scs/client/internal/sql/answer/presentation.ts';
 import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
+import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
@@ -30,6 +32,11 @@ afterAll(async () => {
 const exactResult = async (text: string, catalogue: Catalogue) => {
   const postgres = await loadPostgres();
   const report = planReport({ text, name: 'statement' }, catalogue, postgres);
+  // A Task is refused unless the presentation of each statement can be read back.
+  for (const statement of report.statements) {
+    const presented = presentedStatement(statement, []);
+    expect(PresentedStatement.parse(JSON.parse(presentationJson(presented))), text).toEqual(presented);
+  }
   return (await groupOf(catalogue, snapshot).truth(report, postgres))[0]!;
 };
 

@@ -18,9 +18,10 @@ import {
 import { batchKey, decodeBatch, encodeSettlementLeaf, listPath } from '@scs/protocol/economy';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { headOf } from '@scs/protocol/log';
-import { outputLength } from '@scs/protocol/plan';
+import { outputLength, type Plan } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { settlementLeafOf } from '@scs/protocol/rules';
+import { suppressCells } from '@scs/protocol/sql';
 import {
   addBlinded,
   commitTo,
@@ -72,6 +73,13 @@ const newResultKey = (): SettledTask['resultKey'] => {
   };
 };
 
+const sumOf = (record: TaskRecord) => {
+  const { numbers, blinding } = record.survivors!.map((vault) => openingOf(outputOf(record, vault))).reduce(addBlinded);
+  return { numbers: Array.from({ length: outputLength(record.plan!) }, (_, i) => numbers[i] ?? 0n), blinding };
+};
+
+const leastShown = (plan: Plan): bigint => BigInt(plan.minimumResultCardinality * plan.overlapBound);
+
 /** Counts of the result's cells; undefined is suppressed. */
 const COUNTS = [412n, 388n, undefined];
 const resultOf = (record: TaskRecord): TaskResult => ({
@@ -80,7 +88,9 @@ const resultOf = (record: TaskRecord): TaskResult => ({
     label,
     ...(COUNTS[i] !== undefined && !record.plan!.sql && { count: COUNTS[i] }),
   })),
-  ...(record.plan!.sql && { numbers: COUNTS.slice(0, outputLength(record.plan!)).map((count) => count ?? null) }),
+  ...(record.plan!.sql && {
+    numbers: suppressCells(record.plan!.sql, sumOf(record).numbers, leastShown(record.plan!)),
+  }),
   ...(record.plan!.compute?.output.kind === 'vector' && {
     vector: { ...record.plan!.compute.output, values: [388n, 3n] },
   }),
@@ -91,8 +101,7 @@ const resultOf = (record: TaskRecord): TaskResult => ({
 
 const proven = (record: TaskRecord, result: TaskResult): TaskResult => {
   if (!record.masked) return result;
-  const { numbers, blinding } = record.survivors!.map((vault) => openingOf(outputOf(record, vault))).reduce(addBlinded);
-  const sum = { numbers: Array.from({ length: outputLength(record.plan!) }, (_, i) => numbers[i] ?? 0n), blinding };
+  const sum = sumOf(record);
   return withOpening(result, record.plan!, commitTo(sum), sum);
 };
 

@@ -24,6 +24,7 @@ import { IDENTITY_POINT } from '../task/masked-sums/curve.ts';
 import { releasedSum, setDigest } from '../task/masked-sums/public-check.ts';
 import type { MaskSet, SetReport, SumProof } from '../task/masked-sums/statements.ts';
 import { chipOf, enterprises, MEASUREMENT } from './genesis.ts';
+import { unitsOf } from '../sql/mechanism.ts';
 import { actorKey, digestOf, knownSeed, testKey, vaultKey } from './keys.ts';
 
 type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
@@ -164,8 +165,11 @@ const startOf = (task: string, subject: string, signKey: string): number => {
  * omitted.
  */
 export const outputOf = ({ uid, parts, plan, masked }: TaskRecord, vault: string): SliceOutput => {
+  // A report counts in fractions of a person.
+  const unit = plan!.sql ? 1n << BigInt(unitsOf('1').shift) : 1n;
   const cells = [412n, 388n, 3n, 123_456n, 123_456n]
     .slice(0, outputLength(plan!))
+    .map((count) => count * unit)
     .map((sum) => (vault === parts[0]!.vault ? sum - BigInt(parts.length - 1) : 1n));
   return { cells, nonce: digestOf(`output ${uid} ${vault}`), ...(masked && { additive: true }) };
 };

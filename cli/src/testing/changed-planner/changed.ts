@@ -1,4 +1,4 @@
-/** Stands in for the planner's version and its last phase. Each count of people gets a filter. */
+/** Stands in for the planner's version and its last phase. Sums get a filter that always holds. */
 import { assemble as assembleAsToday } from '@scs/client/internal/sql/planner/assemble/assemble.ts';
 import { PLANNER_VERSION as TODAY } from '@scs/client/internal/sql/planner/version.ts';
 import type { Expression, ReportPlan, Sum } from '@scs/protocol/sql';
@@ -7,7 +7,7 @@ export * from '@scs/client/internal/sql/planner/assemble/assemble.ts';
 export const PLANNER_VERSION = TODAY + 1;
 
 const ALWAYS: Expression = { op: 'constant', type: 'boolean', value: true };
-const filtered = (sum: Sum): Sum => (sum.of.fn === 'people' ? { ...sum, of: { filter: ALWAYS, ...sum.of } } : sum);
+const filtered = (sum: Sum): Sum => (sum.of.fn === 'people' ? sum : { ...sum, of: { filter: ALWAYS, ...sum.of } });
 
 export const assemble = (...args: Parameters<typeof assembleAsToday>): ReportPlan => {
   const plan = assembleAsToday(...args);
