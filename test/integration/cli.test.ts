@@ -15,6 +15,7 @@ import type { Task } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { generateSealKey } from '@scs/proto';
+import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 import { createCluster, type Cluster } from '@scs/operator/internal/kube/client.ts';
 import { ConfigMap, scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
@@ -24,7 +25,7 @@ import { resultFiles, resultConfigMap } from '@scs/operator/internal/master/proj
 import { taskStatus } from '@scs/operator/internal/master/projection/task-status.ts';
 import { writeStatus } from '@scs/operator/internal/master/projection/write-object.ts';
 import { aptosChain } from '@scs/operator/internal/master/settlement/aptos-chain.ts';
-import { certifiedLeaf, settledTask, submitterFolder, type SettledTask } from '@scs/client/testing/settled-task.ts';
+import { settledTask, submitterFolder, type SettledTask } from '@scs/client/testing/settled-task.ts';
 import { NOW, symphony, type CliRun } from '../../cli/src/testing/cli.ts';
 import { startDevnet, type TestDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';

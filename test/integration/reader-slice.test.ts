@@ -5,17 +5,16 @@
 import { spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { pictureOf } from '@scs/executor/testing/receipt-pictures.ts';
 import { utf8 } from '@scs/protocol/core';
-import { encodeGenesis } from '@scs/protocol/governance';
-import { chipOf } from '@scs/protocol/testing/genesis.ts';
 import { aReadingGenesis } from '@scs/protocol/testing/parse.ts';
+import { certify, writeEnclaveFiles } from '@scs/proto/testing/parties.ts';
 import { ENTERPRISE, OURS } from '@scs/vault/testing/a-group.ts';
 import { aReadingVault } from '@scs/vault/testing/a-reading-vault.ts';
-import { serveVault, withTls } from '@scs/vault/testing/a-server.ts';
+import { serveVault } from '@scs/vault/testing/a-server.ts';
 import { readerModels } from '../../executor/scripts/fetch-models.ts';
 
 const sidecar = resolve(import.meta.dirname, '../../enclave-sidecar/src/main.ts');
@@ -32,33 +31,21 @@ const ROWS = [
 test('T1, A3, K4: one enclave reads many pictures, outlives its reader, and the log takes them in one command', async () => {
   const plain = aReadingGenesis();
   const enclave = { ...plain.policy.enclave, measurements: [hash('sha384', readFileSync(sidecar), 'hex')] };
-  const group = await withTls({ ...plain, policy: { ...plain.policy, enclave } });
+  const group = await certify({ ...plain, policy: { ...plain.policy, enclave } });
   const vault = await aReadingVault(group.genesis);
   const { receipts, folder, masters, world } = vault;
   const context = { ...vault, desk: receipts.desk };
-  const server = await serveVault(context, group, () => undefined);
+  const server = await serveVault(group, context);
   onTestFinished(() => server.close());
-  const { certificatePem, keyPem } = group.identities.get('alder')!;
-  const files = {
-    genesis: encodeGenesis(group.genesis),
-    'tls.crt': certificatePem,
-    'tls.key': keyPem,
-    chip: JSON.stringify(chipOf('alder')),
-  };
-  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
   const env = {
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
     SCS_ROLE: 'slice',
     SCS_PARSE: 'true',
     SCS_SUBJECT: OURS,
-    SCS_VAULT_ADDRESS: `127.0.0.1:${server.port}`,
-    SCS_MASTERS: Array.from({ length: 3 }, () => `127.0.0.1:${server.port}`).join(','),
-    SCS_GENESIS: join(folder, 'genesis'),
-    SCS_TLS: folder,
-    SCS_CHIP: join(folder, 'chip'),
+    SCS_VAULT_ADDRESS: server.address,
+    SCS_MASTERS: Array.from({ length: 3 }, () => server.address).join(','),
+    ...writeEnclaveFiles(group, 'alder', folder),
     SCS_SOCKET: join(folder, 'reader.sock'),
-    SCS_TERMINATION_LOG: join(folder, 'termination'),
-    SCS_HEALTH_LISTEN: '127.0.0.1:0',
     SCS_MODELS: await readerModels(),
   };
   let logs = '';

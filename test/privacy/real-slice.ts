@@ -13,6 +13,7 @@ import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { enclaveKey } from '@scs/protocol/testing/statements.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
 import { Enclave, grpcClient, openContext, type SealedChunk } from '@scs/proto';
+import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { simulatedTee } from '@scs/enclave-sidecar/internal/attestation/tee.ts';
 import { EnclaveFault } from '@scs/enclave-sidecar/internal/fault.ts';
@@ -30,7 +31,7 @@ import { openSlice, type OpenedSlice, type SealedPart } from '@scs/vault/interna
 import { readRange } from '@scs/vault/internal/tasks/ranges/read-range.ts';
 import { readSubjects } from '@scs/vault/internal/tasks/ranges/read-subjects.ts';
 import { storeAndRelease, type ReleaseContext } from '@scs/vault/internal/tasks/release.ts';
-import { OURS, WorldMasters } from '@scs/vault/testing/a-group.ts';
+import { OURS } from '@scs/vault/testing/a-group.ts';
 import type { ObserverView } from './observer-view.ts';
 
 export interface SliceSetting {

@@ -14,7 +14,8 @@ import {
   type Account,
 } from '@scs/protocol/testing/ledger.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { aGroup, OTHERS, OURS, type WorldMasters } from './testing/a-group.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { aGroup, OTHERS, OURS } from './testing/a-group.ts';
 import { SliceEnclave } from './testing/a-slice.ts';
 import { aFolder, bought, fill, granted, openStore } from './testing/a-store.ts';
 import { Died, VaultProcess } from './testing/crash-parent.ts';

@@ -10,10 +10,11 @@ import type { Mapping, Source } from '@scs/protocol/resources';
 import { MastersUnavailable } from '@scs/proto';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { Catalogues } from './tasks/catalogues.ts';
 import { hasImports, SourceLoader } from './loading.ts';
 import type { VaultStore } from './store/vault-store.ts';
-import { aGroup, OURS, type WorldMasters } from './testing/a-group.ts';
+import { aGroup, OURS } from './testing/a-group.ts';
 import { aFolder, DOMAIN, openStore, PRODUCER } from './testing/a-store.ts';
 
 let store: VaultStore;

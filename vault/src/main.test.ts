@@ -12,17 +12,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import {
-  authoritiesOf,
-  clientCredentials,
-  createAuthority,
-  enterpriseIdentity,
-  grpcClient,
-  issueCertificate,
-  VaultNode,
-  type GrpcClient,
-  type TlsIdentity,
-} from '@scs/proto';
+import { authoritiesOf, clientCredentials, enterpriseIdentity, grpcClient, VaultNode, type GrpcClient } from '@scs/proto';
+import { certify, type Parties } from '@scs/proto/testing/parties.ts';
 import { freePort } from '@scs/runtime/testing/ports.ts';
 import { httpfsExtension } from '../scripts/fetch-extensions.ts';
 import { Moto, REGION } from './testing/moto.ts';
@@ -31,38 +22,17 @@ import { PAGE, send, writeCertificate } from './testing/a-rights.ts';
 import { aFolder, openStore, parquetOf, PRODUCER } from './testing/a-store.ts';
 
 const MAIN = new URL('./main.ts', import.meta.url).pathname;
-const notBefore = new Date(Date.now() - 3_600_000);
 let folder: string;
 let remove: () => Promise<void>;
 let genesis: Genesis;
-let tls: Record<string, TlsIdentity>;
+let parties: Parties;
 let environment: Record<string, string>;
 const running: ChildProcess[] = [];
 
-const identitiesOf = async (names: readonly string[]) => {
-  const made: Record<string, TlsIdentity> = {};
-  const authorities: Record<string, string> = {};
-  for (const name of names) {
-    const identity = enterpriseIdentity(actorKey(name).address);
-    const authority = await createAuthority(actorKey(name).seed, identity, notBefore, 1);
-    authorities[name] = authority.certificatePem;
-    made[name] = await issueCertificate(authority, actorKey(name).seed, identity, notBefore, 1);
-  }
-  return { made, authorities };
-};
-
 beforeEach(async () => {
   ({ folder, remove } = await aFolder());
-  const { made, authorities } = await identitiesOf(['alder', 'birch', 'cedar']);
-  tls = made;
-  const plain = aGenesis();
-  genesis = {
-    ...plain,
-    masters: plain.masters.map((m) => ({ ...m, tlsAuthority: authorities['alder']! })),
-    actors: plain.actors.map((a) =>
-      a.enterprise ? { ...a, enterprise: { ...a.enterprise, tlsAuthority: authorities[a.name]! } } : a,
-    ),
-  };
+  parties = await certify(aGenesis());
+  ({ genesis } = parties);
   await mkdir(join(folder, 'tls'));
   await mkdir(join(folder, 'data'));
   await writeFile(join(folder, 'genesis.bin'), encodeGenesis(genesis));
@@ -71,8 +41,8 @@ beforeEach(async () => {
     JSON.stringify(manifestOf({ rights: { tlsSecret: 'cert', subjectKeys: true } })),
   );
   await writeFile(join(folder, 'key'), `${'ab'.repeat(32)}\n`);
-  await writeFile(join(folder, 'tls', 'tls.crt'), tls['alder']!.certificatePem);
-  await writeFile(join(folder, 'tls', 'tls.key'), tls['alder']!.keyPem);
+  await writeFile(join(folder, 'tls', 'tls.crt'), parties.tlsOf('alder').certificatePem);
+  await writeFile(join(folder, 'tls', 'tls.key'), parties.tlsOf('alder').keyPem);
   environment = {
     PATH: process.env['PATH'] ?? '',
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '',
@@ -116,7 +86,7 @@ const clientOf = (name: string): GrpcClient<typeof VaultNode> =>
   grpcClient(
     VaultNode,
     environment['SCS_LISTEN']!,
-    clientCredentials(tls[name]!, authoritiesOf(genesis), enterpriseIdentity(actorKey('alder').address)),
+    clientCredentials(parties.tlsOf(name), authoritiesOf(genesis), enterpriseIdentity(actorKey('alder').address)),
   );
 
 test('serves its enterprise only, takes records and consents, tells a subject, and stops cleanly', async () => {

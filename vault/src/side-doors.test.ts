@@ -6,13 +6,15 @@ import { expect, onTestFinished, test } from 'vitest';
 import { encodeCommand } from '@scs/protocol/log';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { GrpcClient, VaultNode } from '@scs/proto';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { certify, vaultClient, type Parties } from '@scs/proto/testing/parties.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './tasks/follower.ts';
 import { startHealth, type VaultProbes } from './health.ts';
 import type { SealedPart } from './tasks/open-slice.ts';
 import type { ReleaseContext } from './tasks/release.ts';
-import { aGroup, genesisFor, OTHERS, OURS, type WorldMasters } from './testing/a-group.ts';
-import { callerOf, serveVault, withTls, type TlsGroup } from './testing/a-server.ts';
+import { aGroup, genesisFor, OTHERS, OURS } from './testing/a-group.ts';
+import { serveVault } from './testing/a-server.ts';
 import { SliceEnclave } from './testing/a-slice.ts';
 import { bought, fill, granted } from './testing/a-store.ts';
 import { aStore } from './testing/store-for-test.ts';
@@ -34,7 +36,7 @@ interface Vault {
   readonly probes: VaultProbes;
 }
 /** Store, service and follower report to /metrics as in serve.ts. */
-const aVault = async (tls: TlsGroup, subjects: readonly string[], consenting: readonly string[]): Promise<Vault> => {
+const aVault = async (tls: Parties, subjects: readonly string[], consenting: readonly string[]): Promise<Vault> => {
   const probes = await startHealth({
     host: '127.0.0.1',
     port: 0,
@@ -45,9 +47,9 @@ const aVault = async (tls: TlsGroup, subjects: readonly string[], consenting: re
   const { store } = await aStore({ vault: OURS, onDuration: probes.timeStep });
   await fill(store, subjects.map(bought), consenting.map(granted));
   const { masters, context } = aGroup(store, tls.genesis);
-  const server = await serveVault(context, tls, probes.countCall);
+  const server = await serveVault(tls, context, { onCall: probes.countCall });
   onTestFinished(() => server.close());
-  const client = callerOf(server.port, tls, 'alder');
+  const client = vaultClient(tls, server);
   onTestFinished(() => client.close());
   return {
     masters,
@@ -97,7 +99,7 @@ const cancelled = async ({ masters, follower }: Vault): Promise<void> => {
 };
 
 /** A task that is released and one that is cancelled, as everybody outside sees them. */
-const seenOf = async (tls: TlsGroup, subjects: readonly string[], consenting: readonly string[]): Promise<object> => {
+const seenOf = async (tls: Parties, subjects: readonly string[], consenting: readonly string[]): Promise<object> => {
   const vault = await aVault(tls, subjects, consenting);
   const task = await released(vault, [BigInt(consenting.length), 0n, 0n]);
   await cancelled(vault);
@@ -110,7 +112,7 @@ const seenOf = async (tls: TlsGroup, subjects: readonly string[], consenting: re
 };
 
 test('B4, K1: answers, refusals, prices, sizes, journal and metrics are equal for neighbouring data', async () => {
-  const tls = await withTls(genesisFor(4));
+  const tls = await certify(genesisFor(4));
   const all = await seenOf(tls, ['ann', 'bob'], ['ann', 'bob']);
   expect(all).toMatchObject({ first: { code: '' }, again: { code: '' }, tooEarly: { code: 'TaskUnknown' } });
   expect(all).toHaveProperty(

@@ -13,8 +13,9 @@ import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
 import { World } from '@scs/protocol/testing/world.ts';
+import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 import { notFound, testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
-import { certifiedLeaf, submitterFolder } from '@scs/client/testing/settled-task.ts';
+import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { pageFiles } from '../../page-files.ts';
 import { symphony } from '../testing/cli.ts';
 

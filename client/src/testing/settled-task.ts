@@ -5,19 +5,9 @@
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { ownName, type CatalogueChange, type OwnAttribute } from '@scs/protocol/catalogue';
-import {
-  decideMessage,
-  encodeCanonical,
-  explain,
-  formatSym,
-  fromHex,
-  hex,
-  sign,
-  type CertifiedLeaf,
-} from '@scs/protocol/core';
+import { encodeCanonical, explain, formatSym, fromHex, hex, type CertifiedLeaf } from '@scs/protocol/core';
 import { batchKey, decodeBatch, encodeSettlementLeaf, listPath } from '@scs/protocol/economy';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
-import { headOf } from '@scs/protocol/log';
 import { outputLength, type Plan } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { settlementLeafOf } from '@scs/protocol/rules';
@@ -36,7 +26,7 @@ import {
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
 import { offerCompute } from '@scs/protocol/testing/compute.ts';
-import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
 import {
   aggregateCommand,
   anOffer,
@@ -47,6 +37,7 @@ import {
 import { aTask, type AdmitCommand, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { packSealed, seal } from '@scs/proto';
+import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 import { writeKeyFolder } from '../keys/key-folder.ts';
 import type { ProofFiles } from '../result/bundle.ts';
 import type { ChainFacts } from '../verify/context.ts';
@@ -117,21 +108,6 @@ const work = (world: World, task: TaskBuilder | AdmitCommand): string => {
   world.release(uid);
   world.aggregatorReady(uid);
   return uid;
-};
-
-/** The leaf as masters 0 and 2 certify it at the world's height. */
-export const certifiedLeaf = (world: World, key: string, masters: readonly number[] = [0, 2]): CertifiedLeaf => {
-  const head = headOf(world.blocks.at(-1)!, world.genesisDigest, hex(world.state.root()));
-  const path = world.state.map.prove(key);
-  return {
-    key,
-    value: hex(world.state.map.get(key)!),
-    siblings: path!.siblings.map(hex),
-    certificate: {
-      head,
-      votes: masters.map((master) => ({ master, signature: sign(masterKey(master).seed, decideMessage(head)) })),
-    },
-  };
 };
 
 const settlementFile = (world: World, record: TaskRecord): Uint8Array => {

@@ -1,6 +1,6 @@
 /** Converts a world's blocks to the log that masters exchange, for tests. */
 import { headOf, type Block } from '../log/block.ts';
-import { decideMessage, type Certificate } from '../core/certificate.ts';
+import { decideMessage, type Certificate, type CertifiedLeaf, type Head } from '../core/certificate.ts';
 import { hex } from '../core/encoding/bytes.ts';
 import { sign } from '../core/keys.ts';
 import { applyBlock } from '../rules/apply.ts';
@@ -19,10 +19,21 @@ export const logOf = (world: World): LoggedBlock[] => {
     return { block, certificate: certified(world, block, hex(state.root())) };
   });
 };
-export const certified = (world: World, block: Block, stateRoot: string): Certificate => {
-  const head = headOf(block, world.genesisDigest, stateRoot);
+
+const certificateOf = (head: Head): Certificate => ({
+  head,
+  votes: [0, 2].map((master) => ({ master, signature: sign(masterKey(master).seed, decideMessage(head)) })),
+});
+export const certified = (world: World, block: Block, stateRoot: string): Certificate =>
+  certificateOf(headOf(block, world.genesisDigest, stateRoot));
+
+/** A leaf of the state as it is certified at the world's height. The leaf must exist. */
+export const certifiedLeaf = ({ state, genesisDigest: genesis }: World, key: string): CertifiedLeaf => {
+  const { height, block } = state.must('meta');
   return {
-    head,
-    votes: [0, 2].map((master) => ({ master, signature: sign(masterKey(master).seed, decideMessage(head)) })),
+    key,
+    value: hex(state.map.get(key)!),
+    siblings: state.map.prove(key)!.siblings.map(hex),
+    certificate: certificateOf({ genesis, generation: 0n, height, stateRoot: hex(state.root()), block }),
   };
 };

@@ -5,11 +5,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseSym } from '@scs/protocol/core';
-import { encodeGenesis, genesisDigest, type Actor, type Genesis } from '@scs/protocol/governance';
-import { createAuthority, enterpriseIdentity, issueCertificate, masterIdentity, type TlsFiles } from '@scs/proto';
+import { encodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { enterpriseIdentity, masterIdentity, type TlsFiles } from '@scs/proto';
 import { aGenesis, aPolicy, enterprises } from '@scs/protocol/testing/genesis.ts';
 import { shopNames, withPlaces, withShops } from '@scs/protocol/testing/many-vaults.ts';
 import { actorKey, digestOf, masterKey } from '@scs/protocol/testing/keys.ts';
+import { certify } from '@scs/proto/testing/parties.ts';
 
 export const SUBMITTER = 'roastery';
 export const EPSILON = '0.01';
@@ -45,18 +46,6 @@ const policy = (graceMs: number) => ({
   epoch: { lengthMs: 24 * HOUR },
 });
 
-type Issue = (seed: string, identity: string) => Promise<{ readonly authority: string; readonly tls: TlsFiles }>;
-const issuer = (): Issue => {
-  const notBefore = new Date(Date.now() - HOUR);
-  return async (seed, identity) => {
-    const authority = await createAuthority(seed, identity, notBefore, 1);
-    return {
-      authority: authority.certificatePem,
-      tls: await issueCertificate(authority, seed, identity, notBefore, 1),
-    };
-  };
-};
-
 const writeKeys = (folder: string, tls: TlsFiles, keys: Readonly<Record<string, string>>): void => {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const files = { ...keys, 'tls.crt': tls.certificatePem, 'tls.key': tls.keyPem };
@@ -73,7 +62,6 @@ export const shopsOf = ({ vaults = enterprises.length }: GroupShape): readonly s
 
 /** `folder` gets genesis.bin and one key folder an identity. */
 export const makeBenchGroup = async (folder: string, shape: GroupShape = {}): Promise<BenchGroup> => {
-  const certify = issuer();
   const { length } = shopsOf(shape);
   const founded = aGenesis({ name: 'bench', time: Date.now(), policy: policy(shape.graceMs ?? HOUR) });
   const tested = withPlaces(withShops(founded, length), enterprises.length + length);
@@ -81,24 +69,8 @@ export const makeBenchGroup = async (folder: string, shape: GroupShape = {}): Pr
     ...tested,
     chain: { ...tested.chain, escrowDelaySeconds: 5n * 3_600n, escrowWindowSeconds: 24n * 3_600n },
   };
-  const tls = new Map<string, TlsFiles>();
-  const authorityOf = async (seed: string, identity: string): Promise<string> => {
-    const made = await certify(seed, identity);
-    tls.set(identity, made.tls);
-    return made.authority;
-  };
-  const masters = await Promise.all(
-    bare.masters.map(async (master, i) => ({
-      ...master,
-      tlsAuthority: await authorityOf(masterKey(i).seed, masterIdentity(i)),
-    })),
-  );
-  const withAuthority = async (actor: Actor): Promise<Actor> => {
-    if (!actor.enterprise) return { ...actor, allocation: parseSym('100000') };
-    const tlsAuthority = await authorityOf(actorKey(actor.name).seed, enterpriseIdentity(actor.address));
-    return { ...actor, enterprise: { ...actor.enterprise, tlsAuthority } };
-  };
-  const genesis: Genesis = { ...bare, masters, actors: await Promise.all(bare.actors.map(withAuthority)) };
+  const actors = bare.actors.map((actor) => (actor.enterprise ? actor : { ...actor, allocation: parseSym('100000') }));
+  const { genesis, identities: tls } = await certify({ ...bare, actors });
   const genesisFile = join(folder, 'genesis.bin');
   writeFileSync(genesisFile, encodeGenesis(genesis));
   const [masterKeys, enterpriseKeys] = [

@@ -8,7 +8,6 @@ import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { configMapFiles, taskFrom } from '@scs/client/internal/kube/objects.ts';
 import { readProof } from '@scs/client/internal/result/proof.ts';
 import { saveResult } from '@scs/client/internal/result/saved-result.ts';
-import { certifiedLeaf } from '@scs/client/testing/settled-task.ts';
 import type { ResultConfigMap } from '@scs/operator/internal/master/projection/result-files.ts';
 import {
   TaskReconciler,
@@ -19,6 +18,7 @@ import { encodeGenesis } from '@scs/protocol/governance';
 import { committeeOf } from '@scs/protocol/log';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import type { World } from '@scs/protocol/testing/world.ts';
+import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 
 const MAX_CONFIG_MAP_BYTES = 1024 * 1024;
 const HOUR = 3_600_000;

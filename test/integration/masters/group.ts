@@ -25,8 +25,9 @@ import { NEWEST_PROTOCOL, parseSym } from '@scs/protocol/core';
 import { encodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { applySuccession, committeeOf, successionOf, type Succession } from '@scs/protocol/log';
 import { customResourceDefinition, definitions } from '@scs/protocol/resources';
-import { aGenesis, aPolicy, enterprises } from '@scs/protocol/testing/genesis.ts';
+import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
+import { certify } from '@scs/proto/testing/parties.ts';
 import { type Cluster, createCluster } from '@scs/operator/internal/kube/client.ts';
 import { createRegistry } from '@scs/operator/internal/kube/health.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
@@ -60,38 +61,6 @@ const fastPolicy = (clockBoundMs: number, epochMs: number): Genesis['policy'] =>
     // file.
     settlement: { ...policy.settlement, maxDelayMs: 1_000, maxEscrowAgeMs: 3_000_000 },
   };
-};
-
-/** A genesis with real TLS authorities, and a certificate for everybody in it. */
-const makeGenesis = async (
-  now: number,
-  clockBoundMs: number,
-  epochMs: number,
-  more: Partial<Genesis>,
-): Promise<{ genesis: Genesis; tls: Map<string, TlsIdentity> }> => {
-  const notBefore = new Date(now - 60_000);
-  const base = aGenesis({ time: now - 1_000, policy: fastPolicy(clockBoundMs, epochMs), ...more });
-  const authorities = new Map<string, string>();
-  const tls = new Map<string, TlsIdentity>();
-  const certify = async (identity: string, seed: string): Promise<void> => {
-    const authority = await createAuthority(seed, identity, notBefore, YEARS);
-    authorities.set(identity, authority.certificatePem);
-    tls.set(identity, await issueCertificate(authority, seed, identity, notBefore, YEARS));
-  };
-  await Promise.all([0, 1, 2].map((i) => certify(masterIdentity(i), masterKey(i).seed)));
-  await Promise.all(
-    enterprises.map((name) => certify(enterpriseIdentity(actorKey(name).address), actorKey(name).seed)),
-  );
-  const genesis: Genesis = {
-    ...base,
-    masters: base.masters.map((m, i) => ({ ...m, tlsAuthority: authorities.get(masterIdentity(i))! })),
-    actors: base.actors.map((a) =>
-      a.enterprise
-        ? { ...a, enterprise: { ...a.enterprise, tlsAuthority: authorities.get(enterpriseIdentity(a.address))! } }
-        : a,
-    ),
-  };
-  return { genesis, tls };
 };
 
 export class InProcessGroup {
@@ -138,7 +107,8 @@ export class InProcessGroup {
     more: Partial<Genesis> = {},
   ): Promise<InProcessGroup> {
     const [plane, ports] = await Promise.all([startControlPlane({ name }), freePorts(6)]);
-    const { genesis, tls } = await makeGenesis(Date.now(), CLOCK_BOUND_MS, epochMs, { protocolVersion, ...more });
+    const plain = aGenesis({ time: Date.now() - 1_000, policy: fastPolicy(CLOCK_BOUND_MS, epochMs), protocolVersion, ...more });
+    const { genesis, identities: tls } = await certify(plain);
     const group = new InProcessGroup(plane, genesis, tls, ports);
     for (const definition of definitions) await group.admin.apply(customResourceDefinition(definition) as KubeObject);
     for (const namespace of ['scs-system', 'roastery'])

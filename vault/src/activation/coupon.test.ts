@@ -5,12 +5,13 @@
 import { beforeEach, expect, test } from 'vitest';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { audienceNonce, type KeptAudience, type SnapshotInput } from '@scs/protocol/task';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from '../tasks/follower.ts';
 import { openSlice } from '../tasks/open-slice.ts';
 import { storeAndRelease, type ReleaseContext } from '../tasks/release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { aGroup, OTHERS, OURS, type WorldMasters } from '../testing/a-group.ts';
+import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { bought, fill, granted } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';

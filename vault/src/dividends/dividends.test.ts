@@ -27,7 +27,7 @@ import { quoteLiteral } from '../store/database/database.ts';
 import { firstBrokenSequence } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, copiedIn, DOMAIN, openStore, parquetOf } from '../testing/a-store.ts';
-import { manifestOf, OURS, WorldMasters } from '../testing/a-group.ts';
+import { manifestOf, OURS, mastersOf } from '../testing/a-group.ts';
 import { Issuer, openRights, rightsManifest, send, signed } from '../testing/a-rights.ts';
 import { Dividends } from './dividends.ts';
 import { LEAVES_PER_PART, savePart } from '../store/dividends/leaves.ts';
@@ -110,7 +110,7 @@ const scene = async (people: People, open = false, onStep?: (step: string) => vo
     ),
   );
   if (!open) world.advance(LENGTH);
-  const masters = new WorldMasters(world);
+  const masters = mastersOf(world);
   const options = { store, masters, genesis, genesisDigest: world.genesisDigest, manifest: manifestOf(), log: silent };
   const dividends = new Dividends(options);
   const again = (other: VaultStore = store): Dividends => new Dividends({ ...options, store: other });

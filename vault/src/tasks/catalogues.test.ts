@@ -6,13 +6,14 @@ import { beforeEach, expect, test } from 'vitest';
 import { semanticVersion, type CatalogueChange } from '@scs/protocol/catalogue';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { Catalogues } from './catalogues.ts';
 import { TaskFollower } from './follower.ts';
 import type { ReleaseContext } from './release.ts';
 import { columnsOf } from '../store/database/schema.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { aGroup, OURS, type WorldMasters } from '../testing/a-group.ts';
+import { aGroup, OURS } from '../testing/a-group.ts';
 import { bought, DOMAIN, fill, granted } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
 

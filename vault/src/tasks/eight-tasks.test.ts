@@ -15,13 +15,14 @@ import {
   type LedgerStep,
 } from '@scs/protocol/testing/ledger.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease, type ReleaseContext } from './release.ts';
 import { journalAfter, firstBrokenSequence } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { aGroup, genesisFor, OTHERS, OURS, type WorldMasters } from '../testing/a-group.ts';
+import { aGroup, genesisFor, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { bought, fill, granted } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';

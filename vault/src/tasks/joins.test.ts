@@ -10,7 +10,7 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importRecords } from '../import/import.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
 import { readSubjectUses } from '../store/subjects/subject-view.ts';
-import { manifestOf, WorldMasters } from '../testing/a-group.ts';
+import { manifestOf, mastersOf } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
@@ -108,7 +108,7 @@ test('J4, J5, B6: all who consent pay, a restarted slice gets the same inputs, a
   const { genesis, genesisDigest } = world;
   const context = {
     store,
-    masters: new WorldMasters(world),
+    masters: mastersOf(world),
     genesis,
     genesisDigest,
     manifest: manifestFor(BRAND, matchingOf()),

@@ -10,6 +10,7 @@ import { fromHex } from '@scs/protocol/core';
 import type { SliceOutput, SnapshotInput } from '@scs/protocol/task';
 import { noiseCells } from '@scs/protocol/testing/noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
 import { EntrySeal } from '../journal/copy.ts';
@@ -17,7 +18,7 @@ import { FolderCopy } from '../journal/folder-copy.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease, type ReleaseContext } from './release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { aGroup, OTHERS, OURS, type WorldMasters } from '../testing/a-group.ts';
+import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { aFolder, bought, fill, granted, openStore } from '../testing/a-store.ts';
 

@@ -7,15 +7,17 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { certify, vaultClient } from '@scs/proto/testing/parties.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
 import { markJournalLost } from '../store/journaling/replay.ts';
 import { openSlice } from './open-slice.ts';
 import type { ReleaseContext } from './release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { aGroup, OTHERS, OURS, type WorldMasters } from '../testing/a-group.ts';
+import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
-import { callerOf, serveVault, withTls } from '../testing/a-server.ts';
+import { serveVault } from '../testing/a-server.ts';
 import { aFolder, bought, fill, granted, openStore } from '../testing/a-store.ts';
 
 let store: VaultStore;
@@ -94,9 +96,9 @@ test('B8: once its journal is declared lost, its budgets count as spent', async 
 
 test('B8: its health says so, and it is not registered anew', async () => {
   await olderCopyAfter(asked);
-  const tls = await withTls(context.genesis);
-  const server = await serveVault(context, tls, () => undefined);
-  const caller = callerOf(server.port, tls, 'alder');
+  const tls = await certify(context.genesis);
+  const server = await serveVault(tls, context);
+  const caller = vaultClient(tls, server);
   try {
     expect(await caller.health({})).toMatchObject({ ready: false, reason: 'JournalBehind' });
   } finally {
@@ -106,9 +108,9 @@ test('B8: its health says so, and it is not registered anew', async () => {
 });
 
 test('B8: a running Vault is registered again and again, while its journal grows', async () => {
-  const tls = await withTls(context.genesis);
-  const server = await serveVault(context, tls, () => undefined);
-  const caller = callerOf(server.port, tls, 'alder');
+  const tls = await certify(context.genesis);
+  const server = await serveVault(tls, context);
+  const caller = vaultClient(tls, server);
   try {
     for (const subject of ['ann', 'bob']) {
       await store.consent({ subject, usage: 'marketing', state: 'revoked', time: Date.now() });

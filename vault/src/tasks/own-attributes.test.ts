@@ -4,11 +4,12 @@ import { OwnAttribute } from '@scs/protocol/catalogue';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
 import type { ReleaseContext } from './release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { aGroup, manifestOf, OURS, type WorldMasters } from '../testing/a-group.ts';
+import { aGroup, manifestOf, OURS } from '../testing/a-group.ts';
 import { bought, fill, granted } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
 

@@ -16,7 +16,7 @@ import { generateSealKey, openContext, packSealed, seal } from '@scs/proto';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { Receipts } from '../receipts/receipts.ts';
 import { readSubjectRecords } from '../store/subjects/subject-view.ts';
-import { manifestOf, OURS, WorldMasters } from './a-group.ts';
+import { manifestOf, OURS, mastersOf } from './a-group.ts';
 import { aFolder, openStore } from './a-store.ts';
 
 export const aReadingVault = async (genesis: Genesis, more: object = {}) => {
@@ -35,7 +35,7 @@ export const aReadingVault = async (genesis: Genesis, more: object = {}) => {
   });
   const context = {
     store,
-    masters: new WorldMasters(world),
+    masters: mastersOf(world),
     genesis,
     genesisDigest: world.genesisDigest,
     manifest,

@@ -4,7 +4,8 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { manifestOf, OURS, type WorldMasters } from './a-group.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { manifestOf, OURS } from './a-group.ts';
 import type { Ask, Reply, Start, Told } from './crash-child.ts';
 
 type Done = Extract<Told, { kind: 'done' }>;
