@@ -38,7 +38,7 @@ const withoutMasks = () => TestGroup.start(undefined, (genesis) => ({ ...genesis
 
 const resultOf = async (group: TestGroup): Promise<TaskResult> => {
   const { sealedResult, envelope } = group.world.task(group.uid);
-  const blob = group.server.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
+  const blob = group.masters.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
   return decodeTaskResult(
     await open(group.resultKey.privateKey, 'task-result', unpackSealed(blob), envelopeAad(envelope!)),
   );
@@ -161,7 +161,7 @@ describe('a query, enclave by enclave', () => {
     expect(evidence.audienceCommitment).toMatch(/^[0-9a-f]{64}$/);
     expect(group.vaults.get(birch)!.stored!.evidence.evidence.audienceCommitment).not.toBe(evidence.audienceCommitment);
     expect((await resultOf(group)).cells[0]).toEqual({ label: 'under_45', count: expectedSums(group)[0] });
-    const passed = [...group.server.blobs.values()].map((blob) => Buffer.from(blob).toString('latin1')).join('\n');
+    const passed = [...group.masters.blobs.values()].map((blob) => Buffer.from(blob).toString('latin1')).join('\n');
     expect(passed + group.logs.join('\n')).not.toContain('a503');
     expect(group.world.task(group.uid).state).toBe('awaiting_settlement');
   });
@@ -180,13 +180,13 @@ describe('a query, enclave by enclave', () => {
     ];
     const logs = group.logs.join('\n');
     expect(group.logs.length).toBeGreaterThan(8);
-    const passed = [...group.server.blobs.values()].map((blob) => Buffer.from(blob).toString('latin1')).join('\n');
+    const passed = [...group.masters.blobs.values()].map((blob) => Buffer.from(blob).toString('latin1')).join('\n');
     for (const secret of secrets) {
       expect(logs).not.toContain(secret);
       expect(passed).not.toContain(secret);
     }
     expect(logs).not.toMatch(/"(cells|count|nonce|output)"/);
-    expect(JSON.stringify(group.server.decided, (_k, v: unknown) => (typeof v === 'bigint' ? `#${v}` : v))).not.toMatch(
+    expect(JSON.stringify(group.masters.decided, (_k, v: unknown) => (typeof v === 'bigint' ? `#${v}` : v))).not.toMatch(
       /"cells"/,
     );
   });
@@ -227,13 +227,13 @@ describe('a query, enclave by enclave', () => {
     await startSlices(group, [alder, birch]);
     const first = await group.aggregator();
     await group.until(() =>
-      [alder, birch].every((vault) => group.server.put.includes(sliceBlobName(vault, first.keys.sealKey))),
+      [alder, birch].every((vault) => group.masters.put.includes(sliceBlobName(vault, first.keys.sealKey))),
     );
     await first.stop();
     const second = await group.aggregator();
     await startSlices(group, [cedar]);
     expect(await second.ended).toBe('TaskEnded');
-    for (const vault of vaultNames) expect(group.server.put).toContain(sliceBlobName(vault, second.keys.sealKey));
+    for (const vault of vaultNames) expect(group.masters.put).toContain(sliceBlobName(vault, second.keys.sealKey));
     expect((await resultOf(group)).cells[0]).toEqual({ label: 'under_45', count: expectedSums(group)[0] });
   });
 
@@ -243,11 +243,11 @@ describe('a query, enclave by enclave', () => {
     await group.until(() => first.phases.includes('waiting'));
     await startSlices(group);
     // The first aggregator is kept from finishing, so the rules replace its enterprise.
-    group.server.tamper = (_, blob) =>
+    group.masters.tamper = (_, blob) =>
       group.world.task(group.uid).aggregator === 0 ? new Promise(() => undefined) : Promise.resolve(blob);
     await group.until(() => group.world.task(group.uid).survivors !== undefined);
     group.world.advance(group.world.genesis.policy.windows.aggregatorReplaceMs + 1);
-    group.server.notifyWatchers();
+    group.masters.changed();
     expect(await first.ended).toBe('Replaced');
     const second = await group.aggregator();
     expect(await second.ended).toBe('TaskEnded');
@@ -260,7 +260,7 @@ describe('a query, enclave by enclave', () => {
     await startSlices(group);
     await group.until(() => group.world.task(group.uid).survivors !== undefined);
     group.world.advance(group.world.genesis.policy.windows.aggregatorReplaceMs + 1);
-    group.server.notifyWatchers();
+    group.masters.changed();
     expect(group.world.aggregator(group.uid)).not.toEqual(slow);
     expect(await (await group.aggregator({}, slow)).ended).toBe('TaskEnded');
     expect(group.world.aggregator(group.uid)).toEqual(slow);
@@ -276,7 +276,7 @@ describe('a query, enclave by enclave', () => {
     const aggregator = await group.aggregator();
     await group.until(() => aggregator.phases.includes('waiting'));
     group.world.advance(group.world.task(group.uid).deadline - group.world.time + 1);
-    group.server.notifyWatchers();
+    group.masters.changed();
     await aggregator.ended;
     expect(await lazy.ended).toBe('TaskEnded');
     expect(await resultOf(group)).toMatchObject({
@@ -323,10 +323,10 @@ describe('what a Vault may do', () => {
     const aggregator = await group.aggregator();
     const slice = await group.slice(alder, { cells: () => cellsOf[alder]! });
     await group.until(() => slice.phases.includes('waiting') && aggregator.phases.includes('waiting'));
-    expect(group.server.put).toEqual([]);
+    expect(group.masters.put).toEqual([]);
     vault.release(group.uid);
-    await group.until(() => group.server.put.length > 0);
-    expect(group.server.put).toEqual([sliceBlobName(alder, aggregator.keys.sealKey)]);
+    await group.until(() => group.masters.put.length > 0);
+    expect(group.masters.put).toEqual([sliceBlobName(alder, aggregator.keys.sealKey)]);
   });
 
   test('a Vault that is away, restarts or is busy is asked again; nothing is counted twice for it', async () => {
@@ -441,7 +441,7 @@ describe('refusals', () => {
     await startSlices(group);
     const { envelope } = group.world.task(group.uid);
     let wrongKey = '';
-    group.server.tamper = async (name, blob) => {
+    group.masters.tamper = async (name, blob) => {
       if (!name.startsWith(`slice/${birch}/`)) return blob;
       const { output, evidence } = group.vaults.get(birch)!.stored!;
       const payload = encodeSlicePayload({ output: { ...output, cells: output.cells.map((c) => c + 1n) }, evidence });
@@ -459,11 +459,11 @@ describe('refusals', () => {
   test("M3: another Vault's sealed output does not open in this Vault's place", async () => {
     await using group = await withoutMasks();
     await startSlices(group);
-    group.server.tamper = async (name, blob) => {
+    group.masters.tamper = async (name, blob) => {
       if (!name.startsWith(`slice/${birch}/`)) return blob;
       const other = sliceBlobName(cedar, name.split('/')[3]!);
-      await group.until(() => group.server.blobs.has(other));
-      return group.server.blobs.get(other)!;
+      await group.until(() => group.masters.blobs.has(other));
+      return group.masters.blobs.get(other)!;
     };
     const aggregator = await group.aggregator();
     await expect(aggregator.ended).rejects.toMatchObject({
@@ -477,7 +477,7 @@ describe('refusals', () => {
     const slice = await group.slice(alder, { idle: true });
     const aggregator = await group.aggregator();
     await group.until(() => slice.phases.includes('running') && aggregator.phases.includes('waiting'));
-    expect(group.server.decide({ type: 'task.cancel', uid: group.uid })).toBeUndefined();
+    expect(group.masters.decide({ type: 'task.cancel', uid: group.uid })).toBeUndefined();
     expect(await slice.ended).toBe('TaskEnded');
     expect(await aggregator.ended).toBe('TaskEnded');
   });
@@ -485,7 +485,7 @@ describe('refusals', () => {
   test('N1: a master that says "decided" and drops the statement costs a moment, no enclave', async () => {
     await using group = await TestGroup.start();
     const dropped = new Set<string>();
-    group.server.swallows = ({ type }) => !dropped.has(type) && dropped.add(type).has(type);
+    group.masters.swallows = ({ type }) => !dropped.has(type) && dropped.add(type).has(type);
     const slices = await startSlices(group);
     const aggregator = await group.aggregator();
     expect(await aggregator.ended).toBe('TaskEnded');

@@ -118,7 +118,7 @@ test('A2, B7, M5: sidecar and executor count, noise, release; an aggregator seal
 
   const { sealedResult, envelope, plan, state } = group.world.task(group.uid);
   expect(state).toBe('awaiting_settlement');
-  const blob = group.server.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
+  const blob = group.masters.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
   const result = decodeTaskResult(
     await open(group.resultKey.privateKey, 'task-result', unpackSealed(blob), envelopeAad(envelope!)),
   );
@@ -233,7 +233,7 @@ test("T1, B7, X3: a submitter's module comes by its digest; what it returns is c
   const aggregator = await group.aggregator();
   await aggregator.ended;
   const { sealedResult, envelope, plan } = group.world.task(group.uid);
-  const blob = group.server.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
+  const blob = group.masters.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!;
   const result = decodeTaskResult(
     await open(group.resultKey.privateKey, 'task-result', unpackSealed(blob), envelopeAad(envelope!)),
   );

@@ -18,17 +18,18 @@ import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { open, packSealed, seal, unpackSealed } from '@scs/proto';
 import { generateKeys, type EnclaveKeys } from '../keys.ts';
 import { buildAggregatorMessage } from '../slice/aggregator-message.ts';
-import { TestGroup, type Running } from '../testing/group.ts';
+import type { TestEnclave } from '../testing/enclave.ts';
+import { TestGroup } from '../testing/group.ts';
 
 const [alder, birch, cedar] = vaultNames as [string, string, string];
 const recordOf = (group: TestGroup) => group.world.task(group.uid);
 const findings = (group: TestGroup) =>
-  group.server.decided.flatMap((c) => (c.type === 'set.report' ? [c.statement.finding] : []));
+  group.masters.decided.flatMap((c) => (c.type === 'set.report' ? [c.statement.finding] : []));
 const dropped = (code: string) => ({ kind: 'drop', code, vaults: [birch] });
 const never = new Promise<never>(() => undefined);
 
 /** Waits until all three slices have released, and returns birch's. */
-const released = async (group: TestGroup): Promise<Running> => {
+const released = async (group: TestGroup): Promise<TestEnclave> => {
   const slices = await Promise.all(vaultNames.map((vault) => group.slice(vault)));
   await group.until(() => recordOf(group).survivors !== undefined);
   return slices[1]!;
@@ -37,7 +38,7 @@ const expectSumOf = async (group: TestGroup, vaults: readonly string[]): Promise
   await group.until(() => recordOf(group).state !== 'dispatched');
   const record = recordOf(group);
   expect(record).toMatchObject({ state: 'awaiting_settlement', survivors: vaults });
-  const blob = unpackSealed(group.server.blobs.get(`result/${record.sealedResult}`)!);
+  const blob = unpackSealed(group.masters.blobs.get(`result/${record.sealedResult}`)!);
   const result = decodeTaskResult(
     await open(group.resultKey.privateKey, 'task-result', blob, envelopeAad(record.envelope!)),
   );
@@ -50,7 +51,7 @@ const expectSumOf = async (group: TestGroup, vaults: readonly string[]): Promise
 const forge = (group: TestGroup, keys: EnclaveKeys, more: bigint): void => {
   const { output, evidence } = group.vaults.get(birch)!.stored!;
   const payload = { evidence, output: { ...output, cells: output.cells.map((n) => n + more) } };
-  group.server.tamper = async (name, blob) => {
+  group.masters.tamper = async (name, blob) => {
     const record = recordOf(group);
     const letter =
       name.includes(birch) &&
@@ -67,9 +68,9 @@ const forge = (group: TestGroup, keys: EnclaveKeys, more: bigint): void => {
       : blob;
   };
 };
-const outOfPatience = async (group: TestGroup): Promise<Running> => {
+const outOfPatience = async (group: TestGroup): Promise<TestEnclave> => {
   const aggregator = await group.aggregator();
-  const hasSent = (vault: string): boolean => group.server.blobs.has(sliceBlobName(vault, mailboxOf(recordOf(group))!));
+  const hasSent = (vault: string): boolean => group.masters.blobs.has(sliceBlobName(vault, mailboxOf(recordOf(group))!));
   await group.until(() => aggregator.phases.includes('collecting') && hasSent(alder) && hasSent(cedar));
   group.world.advance(maskingMs(group.world.genesis.policy));
   return aggregator;
@@ -93,7 +94,7 @@ test('M3: a slice that is gone after its release is dropped, and no key of its s
   await expectSumOf(group, [alder, cedar]);
   expect(findings(group)).toEqual([dropped('OutputMissing')]);
   const aad = sliceOutputAad(recordOf(group).envelope!, alder);
-  const blobs = [...group.server.blobs].filter(([name]) => name.includes(alder));
+  const blobs = [...group.masters.blobs].filter(([name]) => name.includes(alder));
   const letters = await Promise.all(
     blobs.map(([, blob]) => open(keys.sealPrivateKey(), 'slice-output', unpackSealed(blob), aad)),
   );
@@ -107,7 +108,7 @@ test('M3, B6: a slice that restarts while the aggregator waits joins a new set w
   await using group = await TestGroup.start();
   await (await released(group)).stop();
   await group.aggregator();
-  await group.until(() => group.server.blobs.size === 2);
+  await group.until(() => group.masters.blobs.size === 2);
   await group.slice(birch, { idle: true });
   await expectSumOf(group, vaultNames);
 });
@@ -115,7 +116,7 @@ test('M3, B6: a slice that restarts while the aggregator waits joins a new set w
 test('M3: a slice that withholds its keys stays in the sum', async () => {
   await using group = await TestGroup.start();
   await released(group);
-  group.server.tamper = async (name, blob) => (name.includes(birch) && findings(group).length > 0 ? never : blob);
+  group.masters.tamper = async (name, blob) => (name.includes(birch) && findings(group).length > 0 ? never : blob);
   await group.aggregator();
   await expectSumOf(group, vaultNames);
 });
@@ -123,7 +124,7 @@ test('M3: a slice that withholds its keys stays in the sum', async () => {
 test('M3: an aggregator that is lost after the closing is followed by one that adds the same Vaults', async () => {
   await using group = await TestGroup.start();
   await released(group);
-  group.server.tamper = async (_, blob) => (recordOf(group).maskSet?.stage === 'closed' ? never : blob);
+  group.masters.tamper = async (_, blob) => (recordOf(group).maskSet?.stage === 'closed' ? never : blob);
   const first = await group.aggregator();
   await group.until(() => findings(group).length > 0);
   await first.stop();
@@ -152,9 +153,9 @@ test('M3, N1: a letter that a master has forged puts no blame on the slice', asy
   await using group = await TestGroup.start();
   const stranger = await generateKeys();
   forge(group, { ...stranger, sealKey: (await released(group)).keys.sealKey }, 1n);
-  const lie = group.server.tamper;
+  const lie = group.masters.tamper;
   let lies = 0;
-  group.server.tamper = async (name, blob) => (name.includes(birch) && lies++ < 8 ? lie(name, blob) : blob);
+  group.masters.tamper = async (name, blob) => (name.includes(birch) && lies++ < 8 ? lie(name, blob) : blob);
   await group.aggregator();
   await expectSumOf(group, vaultNames);
 });
@@ -162,18 +163,18 @@ test('M3, N1: a letter that a master has forged puts no blame on the slice', asy
 test('M3, A5: a slice masks with no key that lacks an attestation, though the masters certify it', async () => {
   await using group = await TestGroup.start();
   await (await released(group)).stop();
-  const { world, uid, server, logs } = group;
+  const { world, uid, masters, logs } = group;
   const { sealKey } = await generateKeys();
   const parts = recordOf(group).parts.map((part) =>
     part.vault === birch ? { ...part, enclave: { ...part.enclave!, sealKey } } : part,
   );
   world.state = world.state.put('task', uid, { ...recordOf(group), parts });
   world.aggregatorReady(uid);
-  server.notifyWatchers();
+  masters.changed();
   await group.until(
-    () => server.put.length > 0 || logs.filter((line) => line.includes('AttestationInvalid')).length === 2,
+    () => masters.put.length > 0 || logs.filter((line) => line.includes('AttestationInvalid')).length === 2,
   );
-  expect(server.put).toEqual([]);
+  expect(masters.put).toEqual([]);
 });
 
 test('M3: two enclaves agree on a secret that a third has not, and a key of small order stops nobody', async () => {
@@ -193,7 +194,7 @@ test('M3, N1: the enclaves of a wide task add up their outputs, although a maste
     (genesis) => withPlaces(genesis, 9),
   );
   let reads = 0;
-  group.server.tamperPieces = (pieces) => (reads++ % 5 === 0 ? pieces.slice(0, -1) : pieces);
+  group.masters.tamperPieces = (pieces) => (reads++ % 5 === 0 ? pieces.slice(0, -1) : pieces);
   const vaults = [...group.vaults.keys()];
   await Promise.all([group.aggregator(), ...vaults.map((vault) => group.slice(vault))]);
   await expectSumOf(group, vaults);

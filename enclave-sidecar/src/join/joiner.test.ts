@@ -14,12 +14,12 @@ const taskOf = (group: TestGroup) => group.world.task(group.uid);
 const startSides = (group: TestGroup, all = liftSubjects, role?: 'review') =>
   Promise.all(all.map((own, member) => startSide(group, plan, member, own, role)));
 const hasHead = (group: TestGroup, vault: string): boolean =>
-  group.server.blobs.has(`slice/${vault}/${joinSetOf(taskOf(group))?.mailbox}/0`);
+  group.masters.blobs.has(`slice/${vault}/${joinSetOf(taskOf(group))?.mailbox}/0`);
 
 /** Challenges the result, and returns the finding of each step. */
 const replayed = async (group: TestGroup, all = liftSubjects): Promise<Record<string, string | undefined>> => {
   challenge(group.world, group.uid);
-  group.server.notifyWatchers();
+  group.masters.changed();
   const address = runningReview(taskOf(group), JOIN)!.host!;
   const name = enterprises.find((each) => group.world.address(each) === address)!;
   const reviewers = [
@@ -43,9 +43,9 @@ test('J3, J4, C2: a join leaves out who revoked meanwhile, and its replay under 
   expect(group.vaults.get(alder)!.reads).toBe(1);
 
   const left = liftSubjects.with(0, liftSubjects[0]!.slice(0, -2));
-  const sent = group.server.put.length;
+  const sent = group.masters.put.length;
   expect(Object.values(await replayed(group, left))).toEqual(Array.from({ length: 4 }, () => 'ReplayMatches'));
-  expect(group.server.put.slice(sent).filter((name) => name.startsWith('result/'))).toEqual([]);
+  expect(group.masters.put.slice(sent).filter((name) => name.startsWith('result/'))).toEqual([]);
 });
 
 test('J4: a replay finds out a joiner that committed to another result', async () => {
@@ -61,14 +61,14 @@ test('J4: a replay finds out a joiner that committed to another result', async (
 test('J3, B6: a slice and a joiner that die are replaced, and neither a master nor a Vault can alter rows', async () => {
   await using group = await startJoin(plan);
   const [first] = await startSides(group);
-  group.server.tamper = (name, blob) => Promise.resolve(name.endsWith('/1') ? blob.with(9, blob[9]! ^ 1) : blob);
+  group.masters.tamper = (name, blob) => Promise.resolve(name.endsWith('/1') ? blob.with(9, blob[9]! ^ 1) : blob);
   const joiner = await group.aggregator();
   await group.until(() => vaultNames.every((vault) => hasHead(group, vault)));
   const { stored } = group.vaults.get(alder)!;
   await Promise.all([first!.stop(), joiner.stop()]);
   expect(taskOf(group).state).toBe('dispatched');
 
-  group.server.tamper = (_, blob) => Promise.resolve(blob);
+  group.masters.tamper = (_, blob) => Promise.resolve(blob);
   const altered = await startSide(group, plan, 0, liftSubjects[0]!.toReversed());
   await expect(altered.ended).rejects.toMatchObject({ code: 'VaultFaulty' });
   await startSide(group, plan, 0, liftSubjects[0]!);
@@ -85,5 +85,5 @@ test("C5: a joiner gets no rows unless its measurement is in the Vault's own lis
   await group.aggregator();
   await expect(second!.ended).rejects.toMatchObject({ code: 'AttestationInvalid' });
   await group.until(() => hasHead(group, alder));
-  expect(group.server.put.filter((name) => name.startsWith(`slice/${birch}/`))).toEqual([]);
+  expect(group.masters.put.filter((name) => name.startsWith(`slice/${birch}/`))).toEqual([]);
 });

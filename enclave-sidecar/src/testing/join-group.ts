@@ -55,7 +55,7 @@ export const startSide = (
 /** The submitter's result, and its numbers without the noise that the Vaults have stored. */
 export const openJoin = async (group: TestGroup): Promise<{ result: TaskResult; exact: (bigint | null)[] }> => {
   const { sealedResult, envelope } = group.world.task(group.uid);
-  const sealed = unpackSealed(group.server.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!);
+  const sealed = unpackSealed(group.masters.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!);
   const result = decodeTaskResult(
     await open(group.resultKey.privateKey, 'task-result', sealed, envelopeAad(envelope!)),
   );

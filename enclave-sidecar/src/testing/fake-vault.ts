@@ -33,29 +33,10 @@ import {
   type SnapshotInput,
 } from '@scs/protocol/task';
 import { digestOf, vaultKey } from '@scs/protocol/testing/keys.ts';
-import {
-  generateSealKey,
-  open,
-  RangeChunkSchema,
-  ReleaseReplySchema,
-  sealContext,
-  SealedChunkSchema,
-  serviceDefinition,
-  SignRowUrlsReplySchema,
-  VaultNode,
-  type OpenSliceRequest,
-  type RangeChunk,
-  type ReadRangeRequest,
-  type ReadSubjectsRequest,
-  type ReleaseReply,
-  type ReleaseRequest,
-  type SealedChunk,
-  type SealKeyPair,
-  type SignRowUrlsReply,
-  type SignRowUrlsRequest,
-  type TlsFiles,
-} from '@scs/proto';
-import { bind, type MastersServer } from './masters-server.ts';
+import { generateSealKey, open, RangeChunkSchema, ReleaseReplySchema, sealContext, SealedChunkSchema, serviceDefinition, SignRowUrlsReplySchema, VaultNode, type OpenSliceRequest, type RangeChunk, type ReadRangeRequest, type ReadSubjectsRequest, type ReleaseRequest, type SealedChunk, type SealKeyPair, type SignRowUrlsReply, type SignRowUrlsRequest } from '@scs/proto';
+import { listen, unary } from '@scs/proto/testing/group.ts';
+import { enterpriseOf, type ListeningVault, type Parties } from '@scs/proto/testing/parties.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 
 const CHUNK = 7_000;
 const chunksOf = (bytes: Uint8Array): Uint8Array[] => {
@@ -65,9 +46,10 @@ const chunksOf = (bytes: Uint8Array): Uint8Array[] => {
   );
 };
 
-export class VaultServer {
+export class FakeVault implements ListeningVault, Disposable {
   readonly vault: string;
-  readonly masters: MastersServer;
+  readonly masters: WorldMasters;
+  address = '';
   /** The snapshot's content. Changing it gives a different snapshot, with different noise. */
   snapshot = 'first snapshot';
   /** A real segment to send in place of the fake text, and the subjects of its one range. */
@@ -102,7 +84,7 @@ export class VaultServer {
   #seal: SealKeyPair | undefined;
   readonly #server = new Server();
 
-  constructor(vault: string, masters: MastersServer) {
+  constructor(vault: string, masters: WorldMasters) {
     this.vault = vault;
     this.masters = masters;
   }
@@ -258,28 +240,18 @@ export class VaultServer {
     if (fault) throw new Error(`${fault.code}: ${fault.message}`);
   }
 
-  readonly #release: handleUnaryCall<ReleaseRequest, ReleaseReply> = (call, reply) => {
-    const answer = async (): Promise<void> => {
-      try {
-        reply(null, create(ReleaseReplySchema, await this.#accept(call.request)));
-      } catch {
-        reply({ code: status.INTERNAL, details: 'no' });
-      }
-    };
-    void answer();
-  };
-
-  async listen(tls: TlsFiles): Promise<string> {
+  async serve(parties: Parties): Promise<this> {
     this.#server.addService(serviceDefinition(VaultNode), {
       openSlice: this.#openSlice,
       readRange: this.#readRange,
       readSubjects: this.#readSubjects,
-      release: this.#release,
+      release: unary(async (request: ReleaseRequest) => create(ReleaseReplySchema, await this.#accept(request))),
       signRowUrls: this.#signRowUrls,
     });
-    return `127.0.0.1:${await bind(this.#server, '127.0.0.1:0', tls, this.masters.world)}`;
+    this.address = await listen(this.#server, parties.tlsOf(enterpriseOf(this.vault)), parties.genesis);
+    return this;
   }
-  close(): void {
+  [Symbol.dispose](): void {
     this.#server.forceShutdown();
   }
 }
