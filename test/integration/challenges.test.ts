@@ -21,7 +21,7 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import { runSlice } from '../e2e/challenges/liar-slice.ts';
 import { InProcessGroup, until } from './masters/group.ts';
-import { serveEnterprise } from './masters/serving-enterprise.ts';
+import { serveEnterprise } from '../group/enterprise.ts';
 
 type Shown = KubeObject & Pick<Challenge, 'spec' | 'status'>;
 const HOUSEHOLDS = Array.from({ length: 200 }, (_, i) => `h${i}`);
@@ -85,7 +85,7 @@ beforeAll(async () => {
     const store = await openStore(at(name), { vault: `${name}/shoppers` });
     await fill(store, purchases, consents);
     stores.set(name, store);
-    stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject, runSlice));
+    stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject, { slice: runSlice }));
   }
 });
 afterAll(async () => {

@@ -26,7 +26,7 @@ import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { forgettingScenes } from './masters/forgetting-scenes.ts';
 import { InProcessGroup, until } from './masters/group.ts';
-import { serveEnterprise } from './masters/serving-enterprise.ts';
+import { serveEnterprise } from '../group/enterprise.ts';
 
 const [NEXT_IMAGE, COMMIT] = ['ab'.repeat(48), 'c'.repeat(40)];
 
@@ -99,7 +99,7 @@ beforeAll(async () => {
     stores.push(store);
     stops.push(
       () => store.close(),
-      await serveEnterprise(group, store, anOffer(store.vault).domains, fault.reject, undefined, NEXT_IMAGE),
+      await serveEnterprise(group, store, anOffer(store.vault).domains, fault.reject, { measurement: NEXT_IMAGE }),
     );
   }
   await until('all have announced', () =>

@@ -23,7 +23,7 @@ import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';
 import { witnessRegistration } from '@scs/operator/internal/master/registrations.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import { InProcessGroup, until } from './masters/group.ts';
-import { serveEnterprise } from './masters/serving-enterprise.ts';
+import { serveEnterprise } from '../group/enterprise.ts';
 
 let group: InProcessGroup;
 let folder: string;

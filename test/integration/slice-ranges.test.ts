@@ -14,6 +14,9 @@ import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
 import { roundCommand } from '@scs/protocol/testing/rounds.ts';
 import { enclaveKey } from '@scs/protocol/testing/statements.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { startEnclave, type SliceOptions, type TestEnclave } from '@scs/enclave-sidecar/testing/enclave.ts';
+import { withoutWaiting } from '@scs/executor/testing/compute-plans.ts';
+import { realExecutor } from '@scs/executor/testing/real-executor.ts';
 import { runPlan } from '@scs/executor/internal/run-plan.ts';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
 import { RANGE_LIMITS } from '@scs/vault/internal/store/snapshots/segment-writer.ts';
@@ -28,9 +31,15 @@ import { SliceEnclave } from '@scs/vault/testing/a-slice.ts';
 import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { access, Moto, REGION } from '@scs/vault/testing/moto.ts';
 import { asking, written } from '../privacy/questions.ts';
-import { startPod, type PodInProcess, type PodOptions } from './slices/pod-in-process.ts';
-import { allowing, PodOfProcesses } from './slices/pod-of-processes.ts';
-import { serveVault, type ServingVault } from './slices/serving-vault.ts';
+import { allowing, PodOfProcesses } from '../group/pod-of-processes.ts';
+import { aServingVault, type ServingVault } from '../group/serving-vault.ts';
+
+interface PodOptions extends Pick<SliceOptions, 'measurement' | 'signer'> {
+  /** Runs before each round of the executor, with the number of rounds so far. */
+  readonly beforeRun?: (runs: number) => Promise<unknown> | undefined;
+}
+/** `runs` counts the rounds that its executor has finished. */
+type PodInProcess = TestEnclave & { readonly runs: () => number };
 
 const PEOPLE = 300;
 /** The second program that the policy allows. */
@@ -84,7 +93,7 @@ beforeAll(async () => {
   const urlsOf: SegmentBucket['urlsOf'] = async (segments) => bucket?.urlsOf(segments);
   const rowUrls: SegmentBucket['rowUrls'] = (...request) => bucket!.rowUrls(...request);
   vault = cleanup.use(
-    await serveVault(store, { ...plain, policy: { ...plain.policy, enclave } }, { bucket: { urlsOf, rowUrls } }),
+    await aServingVault(store, { ...plain, policy: { ...plain.policy, enclave } }, { bucket: { urlsOf, rowUrls } }),
   );
   // The first snapshot cuts the ranges. Later changes become further segments of them.
   await dispatched(coffeeDrinkers);
@@ -103,9 +112,18 @@ const dispatched = (task = coffeeDrinkers): Promise<string> => {
   const uid = world.submit(task.named(`task-${++tasks}`).maxFee('100'));
   return vault.dispatch(world.task(uid).spec.train ? world.submit(roundCommand(world, uid)) : uid);
 };
-const pod = async (uid: string, role: 'slice' | 'helper' | 'review', options?: PodOptions): Promise<PodInProcess> =>
-  pods[pods.push(await startPod(vault, uid, role, options)) - 1]!;
-const killAll = (): Promise<unknown> => Promise.all(pods.splice(0).map(({ kill }) => kill()));
+const pod = async (task: string, role: SliceOptions['role'], { beforeRun, ...options }: PodOptions = {}): Promise<PodInProcess> => {
+  let runs = 0;
+  const executor = realExecutor(async (plan, files, limits) => {
+    await beforeRun?.(runs);
+    return runPlan(plan, files, { ...limits, threads: 1 }, withoutWaiting()).finally(() => runs++);
+  });
+  const enclave = await startEnclave(vault.group, { ...options, task, role, vault: vault.listening, executor });
+  const started = { ...enclave, runs: () => runs };
+  pods.push(started);
+  return started;
+};
+const killAll = (): Promise<unknown> => Promise.all(pods.splice(0).map(({ stop }) => stop()));
 const unlessFailed = <T>(waiting: Promise<T>): Promise<T> =>
   Promise.race([waiting, ...pods.map(({ failed }) => failed)]);
 const snapshotOf = async (uid: string) => store.snapshot((await store.reservation(uid))!.snapshot);
@@ -137,7 +155,7 @@ const reviewOf = async (uid: string, start: () => Promise<unknown>): Promise<str
   await vault.aggregate(uid);
   challenge(world, uid, { target: 'slice', vault: OURS });
   await start();
-  await unlessFailed(vault.until(() => world.task(uid).reviews?.[0]?.finding !== undefined));
+  await unlessFailed(vault.group.until(() => world.task(uid).reviews?.[0]?.finding !== undefined));
   return world.task(uid).reviews![0]!.finding;
 };
 
@@ -196,7 +214,7 @@ test('M1: when the leading pod dies, its helper seals its sums again, and only t
   const helper = await pod(uid, 'helper');
   // The first pod has the range that it counts, and the next.
   await helper.says(HANDED_IN, ranges - 2);
-  await first.kill();
+  await first.stop();
   const second = await pod(uid, 'slice', { beforeRun: () => helper.says('sealed again') });
   await unlessFailed(vault.released(uid));
   expect(second.runs()).toBeLessThan(ranges);

@@ -25,7 +25,7 @@ import { ConfigMap, scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { TaskObject } from '@scs/operator/internal/master/task-objects.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import { InProcessGroup, until } from './masters/group.ts';
-import { serveEnterprise } from './masters/serving-enterprise.ts';
+import { serveEnterprise } from '../group/enterprise.ts';
 
 const HOUSEHOLDS = Array.from({ length: 300 }, (_, i) => i);
 /** Most who buy coffee often buy tea, too. Bread says nothing. */

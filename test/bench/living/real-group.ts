@@ -8,8 +8,8 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { genesisFor } from '@scs/vault/testing/a-group.ts';
 import { bundleProgram } from '../../../images/oci/build-image.ts';
 import { imageSpec } from '../../../images/specs.ts';
-import { allowing, PodOfProcesses, type Programs } from '../../integration/slices/pod-of-processes.ts';
-import { serveVault } from '../../integration/slices/serving-vault.ts';
+import { allowing, PodOfProcesses, type Programs } from '../../group/pod-of-processes.ts';
+import { aServingVault } from '../../group/serving-vault.ts';
 import { usageOf } from '../processes.ts';
 import { THREADS } from './shop.ts';
 
@@ -47,7 +47,7 @@ export interface RealGroup extends AsyncDisposable {
 }
 export const startRealGroup = async (store: VaultStore, folder: string): Promise<RealGroup> => {
   const programs = await writePrograms(folder);
-  const vault = await serveVault(store, allowing(genesisFor(1000), programs));
+  const vault = await aServingVault(store, allowing(genesisFor(1000), programs));
   const environment = { ...vault.environment, SCS_THREADS: String(THREADS) };
 
   const ask = async (): Promise<Asked> => {

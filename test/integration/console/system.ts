@@ -28,7 +28,7 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { buildPlugin } from '../../../cli/build.ts';
 import { InProcessGroup, until } from '../masters/group.ts';
-import { serveEnterprise, type ServingOptions } from '../masters/serving-enterprise.ts';
+import { serveEnterprise, type ServingOptions } from '../../group/enterprise.ts';
 
 /** The simulated chain's clock stands still, so one reading of the escrows must last. */
 const policy = {
@@ -127,7 +127,7 @@ export const startSystem = async (
     stores.push(store);
     await fill(store, purchases);
     vaults.defer(
-      await serveEnterprise(group, store, offerOf(name), console.error, undefined, undefined, {
+      await serveEnterprise(group, store, offerOf(name), console.error, {
         ...statedBy(name),
         ...serving,
       }),

@@ -30,7 +30,7 @@ import { DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-sto
 import { connectTo } from '../../sql/serve/served.ts';
 import type { ConsoleSystem, SystemOptions } from '../console/system.ts';
 import { until } from '../masters/group.ts';
-import { serveEnterprise } from '../masters/serving-enterprise.ts';
+import { serveEnterprise } from '../../group/enterprise.ts';
 import { servePlugin } from './served-plugin.ts';
 
 const [BRAND, CLUB] = ['brand.contact', 'alder/club'];
@@ -101,7 +101,7 @@ const addPeople = async ({ stores, group, at }: ConsoleSystem, ending: AsyncDisp
   const offer = [{ name: BRAND, usages: [USAGE], classes: ['query'] }] satisfies Parameters<typeof serveEnterprise>[2];
   const { matching, tamper: tampering } = forJoins;
   const options = { matching, tamper: tampering, onlySlices: true };
-  ending.defer(await serveEnterprise(group, club, offer, console.error, undefined, undefined, options));
+  ending.defer(await serveEnterprise(group, club, offer, console.error, options));
 };
 
 const pooledRows = async (ending: AsyncDisposableStack): Promise<DuckDBConnection> => {

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import type { Genesis } from '@scs/protocol/governance';
 import type { ServingVault } from './serving-vault.ts';
 
-const repository = resolve(import.meta.dirname, '..', '..', '..');
+const repository = resolve(import.meta.dirname, '..', '..');
 export interface Programs {
   readonly sidecar: string;
   readonly executor: string;
