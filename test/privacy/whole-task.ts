@@ -15,13 +15,12 @@ import {
   type ModelState,
   type Plan,
 } from '@scs/protocol/plan';
-import type { VaultSpec } from '@scs/protocol/resources';
 import { decodeSliceOutput, type SnapshotInput } from '@scs/protocol/task';
 import type { Candidates } from '@scs/protocol/privacy';
 import { nextRound } from '@scs/protocol/rules';
 import { aCatalogueOfNumbers, aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { roundCommand } from '@scs/protocol/testing/rounds.ts';
-import { aggregateCommand, anOffer, enclaveKey, registerCommand } from '@scs/protocol/testing/statements.ts';
+import { aggregateCommand, enclaveKey } from '@scs/protocol/testing/statements.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { sealModel } from '@scs/enclave-sidecar/internal/sealed-model.ts';
 import { withBestPart } from '@scs/enclave-sidecar/internal/slice/output.ts';
@@ -37,7 +36,7 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { ReplyDelay } from '@scs/vault/internal/tasks/reply-timing.ts';
 import type { ReleaseContext } from '@scs/vault/internal/tasks/release.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
-import { aGroup, manifestOf, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
+import { aGroupForAllClasses, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, copiedIn, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { ANN, type Purchase, type AnnStanding } from './people.ts';
 import type { SubjectEvent, AuditQuestion } from './questions.ts';
@@ -49,7 +48,6 @@ const DOMAIN = 'retail.purchase';
 const DATA_KEY = 'ab'.repeat(32);
 const LIMITS = { memoryBytes: 256 * 1024 * 1024, threads: 1, timeoutMs: 60_000 };
 const USAGES = ['marketing', 'training'] as const;
-const OFFER: VaultSpec['domains'] = [{ name: DOMAIN, usages: [...USAGES], classes: ['query', 'compute', 'train'] }];
 /** The policy's limit and the Vault's own, in micro-rho. No run reaches either. */
 const PLENTY = 10n ** 12n;
 const VAULT_LIMIT = 10n ** 9n;
@@ -194,17 +192,7 @@ export class WholeTasks {
     const left = shared.standing === 'has budget for one task' ? ONE_TASK : VAULT_LIMIT;
     this.#budget = new Map(consentsOf(ANN, shared.standing).map((usage) => [usage, left]));
     const limits = USAGES.map((usage) => ({ usage, microRho: `${VAULT_LIMIT}` }));
-    const { masters, context } = aGroup(
-      store,
-      genesis(),
-      manifestOf({ domains: OFFER, programs: { allow: 'all' }, limits }),
-    );
-    for (const vault of vaultNames) {
-      const { publicKey, noiseKeyCommitment } = masters.world.state.must('vault', vault);
-      masters.world.block(
-        registerCommand(masters.world, anOffer(vault, { publicKey, noiseKeyCommitment, revision: 1, domains: OFFER })),
-      );
-    }
+    const { masters, context } = aGroupForAllClasses(store, genesis(), { limits });
     this.#masters = masters;
     this.#context = { ...context, pace: new ReplyDelay(this.work) };
     masters.before = (call) => void this.times.push(`${call} after work of ${this.work.now()}`);
@@ -305,7 +293,6 @@ export class WholeTasks {
       uid,
       world: this.#masters.world,
       vault: this.#context,
-      folder: this.#folder,
       seen: this.seen,
       run,
     });
