@@ -186,9 +186,9 @@ describe('a query, enclave by enclave', () => {
       expect(passed).not.toContain(secret);
     }
     expect(logs).not.toMatch(/"(cells|count|nonce|output)"/);
-    expect(JSON.stringify(group.masters.decided, (_k, v: unknown) => (typeof v === 'bigint' ? `#${v}` : v))).not.toMatch(
-      /"cells"/,
-    );
+    expect(
+      JSON.stringify(group.masters.decided, (_k, v: unknown) => (typeof v === 'bigint' ? `#${v}` : v)),
+    ).not.toMatch(/"cells"/);
   });
 
   test('B6, X1: the same snapshot gives the same output, whichever enclave counts', async () => {

@@ -47,20 +47,29 @@ export const serveEnterprise = async (
   const offer = anOffer(store.vault, { publicKey, noiseKeyCommitment, domains, ...stated });
   await masters.submit(registerCommand(group, offer));
   const manifest = manifestOf({ enterprise: address, domains, programs: { allow: 'all' }, ...stated });
-  const context = { store, masters, genesis, genesisDigest, log, manifest, policies: new PolicyCache(genesis, masters) };
+  const context = {
+    store,
+    masters,
+    genesis,
+    genesisDigest,
+    log,
+    manifest,
+    policies: new PolicyCache(genesis, masters),
+  };
   const vault = await serveVault(group, context);
   const stop = new AbortController();
   const stopped = new Promise((resolve) => stop.signal.addEventListener('abort', resolve));
 
   const keepRunning = async (options: SliceOptions | AggregatorOptions): Promise<void> => {
-    for (let hasCrashed = true; hasCrashed && !stop.signal.aborted; ) {
+    for (let hasCrashed = true; hasCrashed && !stop.signal.aborted;) {
       const crash = new AbortController();
       const signal = AbortSignal.any([crash.signal, stop.signal]);
       await using enclave = await startEnclave(group, {
         ...options,
         masters,
         measurement,
-        tamper: (session) => tamper({ ...session, signal: AbortSignal.any([session.signal, signal]) }, () => crash.abort()),
+        tamper: (session) =>
+          tamper({ ...session, signal: AbortSignal.any([session.signal, signal]) }, () => crash.abort()),
       });
       await Promise.race([enclave.ended.catch((fault: unknown) => signal.aborted || failed(fault)), stopped]);
       hasCrashed = crash.signal.aborted;

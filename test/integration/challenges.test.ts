@@ -85,7 +85,10 @@ beforeAll(async () => {
     const store = await openStore(at(name), { vault: `${name}/shoppers` });
     await fill(store, purchases, consents);
     stores.set(name, store);
-    stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject, { slice: runSlice }));
+    stops.push(
+      () => store.close(),
+      await serveEnterprise(group, store, FOR_TRAINING, fault.reject, { slice: runSlice }),
+    );
   }
 });
 afterAll(async () => {

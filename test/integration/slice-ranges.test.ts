@@ -112,7 +112,11 @@ const dispatched = (task = coffeeDrinkers): Promise<string> => {
   const uid = world.submit(task.named(`task-${++tasks}`).maxFee('100'));
   return vault.dispatch(world.task(uid).spec.train ? world.submit(roundCommand(world, uid)) : uid);
 };
-const pod = async (task: string, role: SliceOptions['role'], { beforeRun, ...options }: PodOptions = {}): Promise<PodInProcess> => {
+const pod = async (
+  task: string,
+  role: SliceOptions['role'],
+  { beforeRun, ...options }: PodOptions = {},
+): Promise<PodInProcess> => {
   let runs = 0;
   const executor = realExecutor(async (plan, files, limits) => {
     await beforeRun?.(runs);

@@ -12,7 +12,14 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { authoritiesOf, clientCredentials, enterpriseIdentity, grpcClient, VaultNode, type GrpcClient } from '@scs/proto';
+import {
+  authoritiesOf,
+  clientCredentials,
+  enterpriseIdentity,
+  grpcClient,
+  VaultNode,
+  type GrpcClient,
+} from '@scs/proto';
 import { certify, type Parties } from '@scs/proto/testing/parties.ts';
 import { freePort } from '@scs/runtime/testing/ports.ts';
 import { httpfsExtension } from '../scripts/fetch-extensions.ts';

@@ -70,7 +70,8 @@ const forge = (group: TestGroup, keys: EnclaveKeys, more: bigint): void => {
 };
 const outOfPatience = async (group: TestGroup): Promise<TestEnclave> => {
   const aggregator = await group.aggregator();
-  const hasSent = (vault: string): boolean => group.masters.blobs.has(sliceBlobName(vault, mailboxOf(recordOf(group))!));
+  const hasSent = (vault: string): boolean =>
+    group.masters.blobs.has(sliceBlobName(vault, mailboxOf(recordOf(group))!));
   await group.until(() => aggregator.phases.includes('collecting') && hasSent(alder) && hasSent(cedar));
   group.world.advance(maskingMs(group.world.genesis.policy));
   return aggregator;

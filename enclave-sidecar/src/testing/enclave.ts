@@ -1,4 +1,4 @@
-/** A real sidecar in the test's process, in any role and any group (`proto/src/testing/group.ts`). */
+/** A real sidecar in the test's process, in any role and any test group. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -198,7 +198,10 @@ export const startEnclave = async (group: Group, options: SliceOptions | Aggrega
     'vault' in options
       ? await startSlice(group, session, options, scratch, ending)
       : {
-          ended: (role === 'review' ? runJoinReview : runAggregator)({ joinBuckets: options.joinBuckets ?? [], ...session }),
+          ended: (role === 'review' ? runJoinReview : runAggregator)({
+            joinBuckets: options.joinBuckets ?? [],
+            ...session,
+          }),
           executor: Promise.resolve('none'),
         };
   const failed = ended.then(() => new Promise<never>(() => undefined));

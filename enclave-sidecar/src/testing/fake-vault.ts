@@ -33,7 +33,26 @@ import {
   type SnapshotInput,
 } from '@scs/protocol/task';
 import { digestOf, vaultKey } from '@scs/protocol/testing/keys.ts';
-import { generateSealKey, open, RangeChunkSchema, ReleaseReplySchema, sealContext, SealedChunkSchema, serviceDefinition, SignRowUrlsReplySchema, VaultNode, type OpenSliceRequest, type RangeChunk, type ReadRangeRequest, type ReadSubjectsRequest, type ReleaseRequest, type SealedChunk, type SealKeyPair, type SignRowUrlsReply, type SignRowUrlsRequest } from '@scs/proto';
+import {
+  generateSealKey,
+  open,
+  RangeChunkSchema,
+  ReleaseReplySchema,
+  sealContext,
+  SealedChunkSchema,
+  serviceDefinition,
+  SignRowUrlsReplySchema,
+  VaultNode,
+  type OpenSliceRequest,
+  type RangeChunk,
+  type ReadRangeRequest,
+  type ReadSubjectsRequest,
+  type ReleaseRequest,
+  type SealedChunk,
+  type SealKeyPair,
+  type SignRowUrlsReply,
+  type SignRowUrlsRequest,
+} from '@scs/proto';
 import { listen, unary } from '@scs/proto/testing/group.ts';
 import { enterpriseOf, type ListeningVault, type Parties } from '@scs/proto/testing/parties.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';

@@ -45,7 +45,13 @@ import {
   type TlsIdentity,
   type WatchTasksRequest,
 } from '../index.ts';
-import { enterpriseOf, writeEnclaveFiles, type CertifiedParties, type ListeningVault, type Parties } from './parties.ts';
+import {
+  enterpriseOf,
+  writeEnclaveFiles,
+  type CertifiedParties,
+  type ListeningVault,
+  type Parties,
+} from './parties.ts';
 import type { WorldMasters } from './world-masters.ts';
 
 /** All that a Vault or an enclave needs of its group, whether the masters are real or fake. */
@@ -84,7 +90,10 @@ const streamTasks = async (masters: WorldMasters, call: ServerWritableStream<Wat
 const publicService = (masters: WorldMasters) => ({
   submit: unary(async ({ command }: SubmitRequest) => {
     const result = await masters.submit(decodeCommand(command));
-    return create(SubmitReplySchema, result.ok ? { height: result.height } : { code: result.code, message: result.message });
+    return create(
+      SubmitReplySchema,
+      result.ok ? { height: result.height } : { code: result.code, message: result.message },
+    );
   }),
   getLeaf: unary(async ({ key, reading, known }: GetLeafRequest) => {
     const leaf = masters.leaf(key, reading ?? {}, known);
@@ -135,10 +144,16 @@ export class WorldGroup implements Group, AsyncDisposable {
 
   mastersFor(enterprise: string): MastersPort {
     const { genesis, genesisDigest } = this;
-    return createMasters({ addresses: this.#addresses, tls: this.tlsOf(enterprise), genesis, genesisDigest, backoffMs: 1 });
+    return createMasters({
+      addresses: this.#addresses,
+      tls: this.tlsOf(enterprise),
+      genesis,
+      genesisDigest,
+      backoffMs: 1,
+    });
   }
 
-  /** The variables of a sidecar as a process: of a Vault's slice, or of an enterprise's aggregator. */
+  /** The variables of a sidecar's process: a Vault's slice, or an enterprise's aggregator. */
   environmentOf(of: ListeningVault | string, folder: string): Record<string, string> {
     return {
       ...writeEnclaveFiles(this, typeof of === 'string' ? of : enterpriseOf(of.vault), folder),

@@ -1,4 +1,4 @@
-/** The parties of a test group: a genesis with real TLS authorities, and everybody's certificate. */
+/** The parties of a test group: a genesis with real TLS authorities, and their certificates. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeGenesis, genesisDigest, type Actor, type Genesis } from '@scs/protocol/governance';
@@ -72,7 +72,7 @@ export const vaultClient = (
   return grpcClient(VaultNode, address, clientCredentials(tls, authoritiesFor(parties.genesis, tls), owner));
 };
 
-/** Writes the files of a sidecar's process to `folder`, and returns the variables that name them. */
+/** Writes a sidecar's files to `folder`, and returns the variables that name them. */
 export const writeEnclaveFiles = (parties: Parties, enterprise: string, folder: string): Record<string, string> => {
   const tls = parties.tlsOf(enterprise);
   const files = {

@@ -78,7 +78,11 @@ export class WorldMasters implements MastersPort {
     return this.leaf(key, options?.reading);
   }
 
-  async *watchTasks({ uid, reading, signal }: Parameters<MastersPort['watchTasks']>[0]): AsyncGenerator<CertifiedLeaf, void> {
+  async *watchTasks({
+    uid,
+    reading,
+    signal,
+  }: Parameters<MastersPort['watchTasks']>[0]): AsyncGenerator<CertifiedLeaf, void> {
     const seen = new Map<string, string>();
     signal.addEventListener('abort', () => this.changed(), { once: true });
     while (!signal.aborted) {

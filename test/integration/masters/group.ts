@@ -107,7 +107,12 @@ export class InProcessGroup {
     more: Partial<Genesis> = {},
   ): Promise<InProcessGroup> {
     const [plane, ports] = await Promise.all([startControlPlane({ name }), freePorts(6)]);
-    const plain = aGenesis({ time: Date.now() - 1_000, policy: fastPolicy(CLOCK_BOUND_MS, epochMs), protocolVersion, ...more });
+    const plain = aGenesis({
+      time: Date.now() - 1_000,
+      policy: fastPolicy(CLOCK_BOUND_MS, epochMs),
+      protocolVersion,
+      ...more,
+    });
     const { genesis, identities: tls } = await certify(plain);
     const group = new InProcessGroup(plane, genesis, tls, ports);
     for (const definition of definitions) await group.admin.apply(customResourceDefinition(definition) as KubeObject);

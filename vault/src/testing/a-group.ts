@@ -1,4 +1,4 @@
-/** The Vault's tests begin here: fake masters, alder's real store, and two Vaults of the builders. */
+/** The Vault's tests begin here: fake masters, alder's real store, and two made-up Vaults. */
 import type { Genesis } from '@scs/protocol/governance';
 import { VaultSpec } from '@scs/protocol/resources';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
@@ -64,7 +64,11 @@ export const aGroup = (
 };
 
 /** The same, after all three Vaults have offered queries, programs and training. */
-export const aGroupForAllClasses = (store: VaultStore, genesis: Genesis, more: object = {}): ReturnType<typeof aGroup> => {
+export const aGroupForAllClasses = (
+  store: VaultStore,
+  genesis: Genesis,
+  more: object = {},
+): ReturnType<typeof aGroup> => {
   const domains: VaultSpec['domains'] = [
     { name: 'retail.purchase', usages: ['marketing', 'training'], classes: ['query', 'compute', 'train'] },
   ];
