@@ -55,7 +55,7 @@ const vaultsOf = (domains: readonly string[], vaults: readonly LocalVault[]): Lo
 };
 
 /** Throws ScsError with the code that the masters would reject the Task with. */
-export const resolveTask = (request: Omit<TaskRequest, 'purpose'>, terms: LocalTerms): LocalTask => {
+export const resolveTask = (request: Pick<TaskRequest, 'text' | 'plan' | 'epsilon'>, terms: LocalTerms): LocalTask => {
   const { catalogue, policy, usage = 'analytics', minimum = 1 } = terms;
   const sides = isJoin(request.plan) ? request.plan.sides : [request.plan];
   const vaults = vaultsOf(
