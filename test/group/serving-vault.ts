@@ -39,7 +39,7 @@ export const aServingVault = async (store: VaultStore, plain: Genesis, options: 
     /** The variables that every sidecar of this Vault needs. */
     environment: group.environmentOf(listening, memory),
     /** Runs before the Vault stores an output. If it throws, nothing is stored. */
-    beforeOutput: (_: OutputToStore): Promise<unknown> => Promise.resolve(),
+    beforeOutput: (_given: OutputToStore): Promise<unknown> => Promise.resolve(),
     /** Lets all Vaults answer the task. */
     dispatch: async (uid: string): Promise<string> => {
       await reconcile(uid);
