@@ -231,10 +231,10 @@ test('a result is a chart, a table, a CSV and a PNG, with the numbers of the com
   const [, count, low, high] = /^under_45,count,subjects,(\d+),(\d+),(\d+)/m.exec(csv)!;
   expect(await counts.locator('svg text').allTextContents()).toEqual(expect.arrayContaining(['under_45', count]));
   await expectUsable('result');
+  expect((await downloaded(button('PNG').first())).subarray(1, 4).toString()).toBe('PNG');
   await activate(button('Table', counts));
   await expectText(counts, `under_45\t${count}\t${low} to ${high}`);
   expect((await downloaded(button('CSV').first())).toString()).toBe(`${csv}\n`);
-  expect((await downloaded(button('PNG').first())).subarray(1, 4).toString()).toBe('PNG');
 });
 
 test('M4, B7: a result without a Vault says so first everywhere, and its median has an interval that holds the truth', async () => {
