@@ -1,50 +1,37 @@
 import { expect, test } from 'vitest';
-import type { Command } from '@scs/protocol/log';
-import { digestOf, vaultKey } from '@scs/protocol/testing/keys.ts';
-import { releaseCommand } from '@scs/protocol/testing/statements.ts';
 import { signStatement } from '@scs/protocol/core';
+import type { Command } from '@scs/protocol/log';
+import { slashesOf } from '@scs/protocol/testing/challenges.ts';
+import { aggregateCommand, enclaveKey } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import type { CommandOutcome } from '../log/log.ts';
 import { proposeOrAccuse } from './accuse.ts';
 
-const VAULT = 'alder/shoppers';
-/** A log that decides by the rules. */
-const logOf = (world: World) => ({
-  propose: async (command: Command): Promise<CommandOutcome> => {
-    const applied = world.try(command);
-    if (!applied.ok) return { ok: false, ...applied.fault };
-    world.block(command);
-    return { ok: true, height: world.height };
-  },
-});
-const scene = () => {
+test('G3: an aggregator that signs other parts than were released is refused, and penalized once', async () => {
   const world = World.ready();
-  const uid = world.submit(aTask());
-  world.answer(uid);
+  const { uid } = world.runTo(world.submit(aTask()), 'dispatched');
   world.ready(uid);
-  const honest = releaseCommand(world, world.task(uid), VAULT, 5n);
-  const receipt = { ...honest.receipt, outputCommitment: digestOf('another output') };
-  const second = {
-    ...honest,
-    receipt,
-    signature: signStatement(vaultKey(VAULT).seed, 'slice.release', world.genesisDigest, receipt),
+  world.release(uid);
+  world.aggregatorReady(uid);
+  const { address } = world.aggregator(uid);
+  const honest = aggregateCommand(world, world.task(uid), address);
+  const evidence = { ...honest.aggregate.evidence, inputs: honest.aggregate.evidence.inputs.slice(1) };
+  const signature = signStatement(
+    enclaveKey(uid, address, 0).seed,
+    'aggregate.evidence',
+    world.genesisDigest,
+    evidence,
+  );
+  const lie = { ...honest, aggregate: { evidence, signature } };
+  const propose = (command: Command): Promise<CommandOutcome> => {
+    const [code] = world.propose(command);
+    return Promise.resolve(
+      code === undefined ? { ok: true, height: world.height } : { ok: false, code, message: code },
+    );
   };
-  return { world, honest, second };
-};
 
-test('G3: a Vault that hands in a second output is answered, and its penalty decided', async () => {
-  const { world, honest, second } = scene();
-  expect(await proposeOrAccuse(logOf(world), honest)).toMatchObject({ ok: true });
-  expect(await proposeOrAccuse(logOf(world), second)).toMatchObject({ ok: false, code: 'Conflicts' });
-  expect(world.state.get('settlement', 'slash-1')).toMatchObject({ leaf: 'slash' });
-});
-test('the same receipt again, and refusals that prove nothing, accuse nobody', async () => {
-  const { world, honest, second } = scene();
-  expect(await proposeOrAccuse(logOf(world), honest)).toMatchObject({ ok: true });
-  expect(await proposeOrAccuse(logOf(world), honest)).toMatchObject({ code: 'AlreadyDecided' });
-  expect(await proposeOrAccuse(logOf(world), { ...second, signature: honest.signature })).toMatchObject({
-    code: 'SignatureInvalid',
-  });
-  expect(world.state.get('settlement', 'slash-1')).toBeUndefined();
+  expect(await proposeOrAccuse({ propose }, lie)).toMatchObject({ ok: false, code: 'EvidenceInvalid' });
+  await proposeOrAccuse({ propose }, lie);
+  expect(slashesOf(world)).toMatchObject([{ offender: address, offence: 'invalid_evidence' }]);
 });
