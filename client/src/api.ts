@@ -75,13 +75,15 @@ export interface AskOptions extends WaitOptions {
   readonly name?: string | undefined;
 }
 
-/** A number with its 95 % interval. An open end is infinite. */
+/** A number with the 95 % interval of its true value. An open end is infinite. */
 export interface Estimate {
   readonly value: number;
   readonly low: number;
   readonly high: number;
   /** Present if the interval can't tell the number from zero. */
   readonly mostlyNoise?: true;
+  /** Present if the interval leaves out a bias that can't be estimated. The notes say which. */
+  readonly noiseOnly?: true;
 }
 
 /** A day is a text such as '2017-01-31'. */
@@ -104,10 +106,12 @@ export interface Statement<R = Row> {
   readonly cells: number;
   /** The keys of each cell that is missing from `rows`, because too few people are in it. */
   readonly suppressed: readonly (readonly Key[])[];
-  /** The people who added more than a bound. The intervals leave out that bias. */
+  /** A noised count of the people who added more than a bound. */
   readonly scaledDown: Estimate | null;
   /** In a join, the people who had more events than a row carries. Absent if nobody can. */
   readonly clipped?: Estimate;
+  /** The sums that notably include an estimate for such people: its share, from 0 to 1. */
+  readonly addedBack: readonly { readonly sum: string; readonly share: number; readonly people: number }[];
   readonly bounds: readonly { readonly sum: string; readonly bound: number }[];
   /** The names of the Tasks that hold its numbers. */
   readonly tasks: readonly string[];

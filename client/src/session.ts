@@ -257,7 +257,8 @@ export class Session {
     if (typeof task === 'string')
       await waitForResult(await kube.task(taskName(task)), { ...settings, kube, onProgress: scope.onProgress });
     const proof = await this.#proof(task, settings);
-    const { record, result } = await openProof(proof, keys);
+    const opened = await openProof(proof, keys);
+    const { record, result } = opened;
     const { metadata, spec } = proof.task;
     const noTable = (holds: string): ScsError =>
       new ScsError('NoResult', `task/${metadata.name} holds ${holds}. kubectl symphony result shows it.`);
@@ -265,7 +266,7 @@ export class Session {
     if (spec.train) throw noTable('a model');
     if (spec.sql === undefined)
       return queryAnswer(proof.task, record, result, result.measures && (await findCatalogue()));
-    const release = releaseOf(proof.task, record, result);
+    const release = releaseOf(proof.task, opened);
     if (foundBoundsOnly(release)) throw noTable('only the bounds for another Task');
     const presentation = await presentationOfTask(proof.task, async () => {
       const catalogue = await findCatalogue();

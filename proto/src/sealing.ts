@@ -29,6 +29,7 @@ export type SealPurpose =
   | 'slice-output'
   | 'join-head'
   | 'task-result'
+  | 'task-histograms'
   | 'parse-order'
   | 'parse-answer'
   | 'disclosure';

@@ -27,6 +27,7 @@ import type { BenchReport } from './report.ts';
 import { serve } from './serve.ts';
 import { sources } from './sources.ts';
 import { sqlAccuracy } from './sql/accuracy.ts';
+import { sqlCoverage } from './sql/coverage/benchmark.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
 import { sums } from './sums/benchmark.ts';
@@ -56,6 +57,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   living       a Vault that changes: questions with real enclaves beside bare DuckDB, revocations, memory, the volume
   size         a Vault that grows: processor time and memory of its imports and of a question, beside bare DuckDB
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
+  sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
@@ -84,7 +86,7 @@ Without names: all, in this order. The figures go into docs/reference/benchmarks
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed: only these recipes; writes nothing
-  --runs N     sql-speed: runs of each recipe instead of 3
+  --runs N     sql-speed: runs of each recipe instead of 3; sql-coverage: draws for each category instead of 200
   --no-write   print only; this also works on a busy machine
 `;
 const options = {
@@ -136,6 +138,8 @@ const main = async (): Promise<void> => {
       ),
     size: () => size(counts('--records', values.records ?? (values.quick ? '100000,200000' : '1000000,10000000'), 10)),
     'sql-accuracy': () => sqlAccuracy(values.quick),
+    'sql-coverage': () =>
+      values.quick ? sqlCoverage(4, 5, 5) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!, 200),
     'sql-speed': () =>
       sqlSpeed({
         records: counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 9).at(-1)!,
@@ -167,7 +171,7 @@ const main = async (): Promise<void> => {
     throw new Error(`there is no benchmark ${unknown}; there are ${Object.keys(benchmarks).join(', ')}`);
   const writes = !values.quick && !values['no-write'] && values.questions === undefined;
   for (const name of names) {
-    const write = name === 'sql-accuracy' || name === 'noise' ? recordUntimed : record;
+    const write = ['sql-accuracy', 'sql-coverage', 'noise'].includes(name) ? recordUntimed : record;
     await (writes ? write : printOnly)(benchmarks[name]!);
   }
 };

@@ -91,6 +91,11 @@ const HEADLINES: readonly Headline[] = [
     baseline: ['PipelineDP with the best bound', 'spend by week', 'PipelineDP, vector'],
   },
   {
+    benchmark: 'sql-coverage',
+    label: 'Intervals of SQL that hold the true value, over 40 categories of purchases',
+    figure: ['40 categories', 'coverage'],
+  },
+  {
     benchmark: 'sql-speed',
     label: 'Processor time of the 16 SQL recipes together',
     figure: ['all together', 'executor'],

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { tableLines } from '@scs/client/internal/sql/output/text.ts';
 import { repository } from './folders.ts';
 import type { DemoScene } from './scenario.ts';
-import { compareWithTruth, type SqlAnswer, type TruthTables } from './truth.ts';
+import { compareWithTruth, type ComparedNumber, type SqlAnswer, type TruthTables } from './truth.ts';
 
 export const REPORT_FILE = join(repository, 'examples/sql/report.sql');
 export const REPORT_TASK = 'coffee-report';
@@ -24,10 +24,14 @@ export const sqlAnswersOf = async (scene: DemoScene, task: string): Promise<read
 
 const formatted = (number: number | null | undefined): string => number?.toLocaleString('en-US') ?? 'none';
 
-/** Returns one table for each statement of the report. */
+const holds = ({ low, high, truth = 0 }: ComparedNumber): boolean =>
+  (low ?? -Infinity) <= truth && truth <= (high ?? Infinity);
+
+/** Returns one table for each statement of the report, and how many intervals hold the truth. */
 export const besideTruth = async (scene: DemoScene, task: string, from?: TruthTables): Promise<string> => {
   const answers = await sqlAnswersOf(scene, task);
-  const tables = (await compareWithTruth(scene.data, answers, from)).map((numbers, i) => [
+  const compared = await compareWithTruth(scene.data, answers, from);
+  const tables = compared.map((numbers, i) => [
     `-- ${answers[i]!.title}`,
     ...tableLines([
       { cells: ['', ...numbers.map(({ cell }) => cell)] },
@@ -38,7 +42,10 @@ export const besideTruth = async (scene: DemoScene, task: string, from?: TruthTa
         alignRight: true,
       },
       { cells: ['truth', ...numbers.map(({ truth }) => formatted(truth))], alignRight: true },
+      { cells: ['', ...numbers.map((number) => (holds(number) ? '' : 'missed'))] },
     ]),
   ]);
-  return tables.map((lines) => lines.join('\n')).join('\n\n');
+  const all = compared.flat();
+  const verdict = `${all.filter(holds).length} of ${all.length} intervals hold the truth. In the long run, 95 of 100 should.`;
+  return [...tables.map((lines) => lines.join('\n')), verdict].join('\n\n');
 };

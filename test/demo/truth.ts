@@ -9,6 +9,8 @@ export interface NoisedNumber {
   /** An open end of the 95 % interval is null. */
   readonly low: number | null;
   readonly high: number | null;
+  /** Present if the interval leaves out a bias. */
+  readonly noiseOnly?: true;
 }
 /** A statement's answer, as `-o json` prints it. */
 export interface SqlAnswer {
@@ -33,7 +35,7 @@ const consentingSql = (files: readonly string[], usage: string): string =>
 /** Builds the SQL that creates the tables which a statement reads. */
 export type TruthTables = (data: DemoData) => string;
 
-const purchases: TruthTables = ({ raw, consents }) => `
+export const purchaseTable: TruthTables = ({ raw, consents }) => `
   CREATE SCHEMA retail;
   CREATE TABLE retail.purchase AS
   SELECT household_id AS subject, transaction_timestamp::DATE AS purchase_day, basket_id AS basket, department,
@@ -53,7 +55,7 @@ export const joinedTables: TruthTables = (data) => {
     (name) =>
       `SELECT DISTINCT subject, '${name}/shoppers' AS vault, sha256(lower("person.email")) AS email FROM '${records[name]}'`,
   );
-  return `${purchases(data)};
+  return `${purchaseTable(data)};
     CREATE OR REPLACE TABLE retail.purchase AS
     SELECT p.* EXCLUDE (subject), vault, email FROM retail.purchase p JOIN (${accounts.join(' UNION ALL ')}) a ON a.subject = 'household-' || p.subject
     WHERE email IS NOT NULL AND a.subject IN ${consentingSql(Object.values(consents), 'matching')};
@@ -74,7 +76,7 @@ const cellName = (values: readonly unknown[]): string =>
 export const compareWithTruth = (
   data: DemoData,
   answers: readonly SqlAnswer[],
-  tables = purchases,
+  tables = purchaseTable,
 ): Promise<ComparedNumber[][]> =>
   withDuckDb(async (db) => {
     await db.run(tables(data));

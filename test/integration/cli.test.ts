@@ -367,7 +367,7 @@ describe('a task from submission to the chain', () => {
   test('result, with the key and only with it', async () => {
     const { code, out } = await scs(['result', `task/${NAME}`, '-n', 'roastery']);
     expect(code).toBe(0);
-    expect(out).toMatch(/^under_45\s+412 .*\n45_and_over\s+388 .*\n\n1 of 3 cells is suppressed \(unknown\)/m);
+    expect(out).toMatch(/^under_45\s+412 .*\n45_and_over\s+388 .*\n\n- 1 of 3 cells is suppressed \(unknown\)/m);
     expect(out).not.toContain('Provisional');
     expect((await scs(['result', `task/${NAME}`, '-n', 'roastery', '--save', join(folder, 'saved.json')])).out).toBe(
       out,

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { choicesOf } from '@scs/cli/internal/console/choices.ts';
 import { sqlOfQuestion } from '@scs/cli/internal/console/form-sql.ts';
 import { answerView, unitsIn } from '@scs/cli/internal/console/sql-view.ts';
+import { Z95 } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { ask, prepare, rhoFor, type BudgetRequest } from '@scs/client/internal/sql/asking/ask.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
@@ -99,7 +100,7 @@ describe('Tasks and budget', () => {
     expect(purposes(vaults)).toEqual(['bounds', 'answer']);
     await asked(vaults, BY_BRAND, { fresh: true });
     await asked(vaults, BY_BRAND, { rho: 0.4 });
-    expect(purposes(vaults)).toEqual(['bounds', 'answer', 'answer', 'answer']);
+    expect(purposes(vaults)).toEqual(['bounds', 'answer', 'bounds', 'answer', 'answer']);
   });
 
   test('a report pays only the share of the statements that are new', async () => {
@@ -110,20 +111,21 @@ describe('Tasks and budget', () => {
     expect(rhoFor(vaults.requests.at(-1)!.epsilon)).toBeCloseTo(0.125, 5);
   });
 
-  test('--within buys that accuracy and no more, or says what is in reach', async () => {
+  test('--within buys that much noise and no less, or says what is in reach', async () => {
     const vaults = newVaults();
     const halfWidth = async (text: string, within: number) => {
-      const { low, high } = (await asked(vaults, text, { within })).statements[0]!.result.rows[0]!.at(-1)!.interval!;
-      return (high - low) / 2;
+      const [answer] = (await asked(vaults, text, { within })).statements[0]!.answers;
+      return Z95 * answer!.sums.at(-1)!.deviation;
     };
     expect(await halfWidth(HOUSEHOLDS, 100)).toBeCloseTo(100, -0.5);
     expect(spent(vaults)).toBeLessThan(0.001);
-    expect(await halfWidth(BY_BRAND, 200_000)).toBeCloseTo(200_000, -3);
-    expect(await halfWidth(BY_BRAND, 300_000)).toBeCloseTo(200_000, -3);
+    const bought = await halfWidth(BY_BRAND, 200_000);
+    expect(bought).toSatisfy((width: number) => width > 180_000 && width <= 200_000);
+    expect(await halfWidth(BY_BRAND, 300_000)).toBe(bought);
     const reachable = await halfWidth(BY_BRAND, 10).catch((error: Error) =>
       Number(/--within (\d+) is in reach/.exec(error.message)![1]),
     );
-    expect(await halfWidth(BY_BRAND, reachable)).toBeCloseTo(reachable, -3);
+    expect((await halfWidth(BY_BRAND, reachable)) / reachable).toSatisfy((share: number) => share > 0.9 && share <= 1);
   });
 
   test('the forecast is a multiple of the bound until that is found, and then the error itself', async () => {
@@ -131,10 +133,9 @@ describe('Tasks and budget', () => {
     const [before] = forecast(await prepared(vaults, BY_BRAND));
     const { statements } = await asked(vaults, BY_BRAND);
     const [after] = forecast(await prepared(vaults, BY_BRAND));
-    const { low, high } = statements[0]!.result.rows[0]![1]!.interval!;
     const [unknown, known] = [before!.columns[0]!.sums[0]!, after!.columns[0]!.sums[0]!];
     expect(unknown.halfWidth).toBeUndefined();
-    expect(known.halfWidth).toBeCloseTo((high - low) / 2, -1);
+    expect(known.halfWidth).toBeCloseTo(Z95 * statements[0]!.answers[0]!.sums[1]!.deviation, -1);
     expect((unknown.timesBound * known.bound!) / known.halfWidth!).toBeCloseTo(1, 3);
     expect(before!.warnings).toEqual([]);
     const [drowned] = forecast(
@@ -272,27 +273,27 @@ describe('output', () => {
     const answer = await asked(newVaults(), SERIES, { rho: 0.5, bounds: new Map([['sum', 2000]]) });
     const text = answerLines(answer, NOW).join('\n');
     expect(text).toMatch(
-      /^month +sum \(cents\) +95 %\n2017-01-01 +[\d,]+ +±[\d,]+\n2017-02-01 .*\n2017-03-01 +suppressed\n2017-04-01 /,
+      /^month +sum \(cents\) +95 %\n2017-01-01 +[\d,]+ +±[\d,]+ noise only\n2017-02-01 .*\n2017-03-01 +suppressed\n2017-04-01 /,
     );
     expect(text).toContain('0 │█████ █████       █████ █████ █████\n');
     expect(text).toContain('1 of 6 cells is suppressed (2017-03-01)');
     const [{ rows, suppressed, scaledDown, columns }] = JSON.parse(answerJson(answer, NOW)).statements;
-    expect(text).toContain(`About ${scaledDown.value} people`);
+    expect(text).toContain(`- Noise only: about ${scaledDown.value} people`);
     expect([rows.length, suppressed, columns[1].unit]).toEqual([5, [['2017-03-01']], 'cents']);
     const { value, low, high } = rows[0].sum;
     const [drawn] = answerView(answer, catalogue, NOW).tables;
     expect(drawn!.columns[1]).toMatchObject({ unit: 'cents', currency: '' });
     expect(drawn!.rows.slice(0, 3)).toMatchObject([
-      { values: ['2017-01-01', { value, low, high }] },
+      { values: ['2017-01-01', { value, low, high, noiseOnly: true }] },
       {},
       { values: ['2017-03-01', null], suppressed: true },
     ]);
-    expect([drawn!.notes[0], drawn!.csv]).toEqual([expect.stringContaining('1 of 6 cells'), answerCsv(answer)]);
+    expect([drawn!.notes[1], drawn!.csv]).toEqual([expect.stringContaining('1 of 6 cells'), answerCsv(answer)]);
     expect(answerCsv(answer).split('\n').slice(0, 4)).toEqual([
-      'month,sum,sum_low,sum_high,sum_unit,suppressed,cells_suppressed,people_scaled_down,vaults_answered,vaults_total',
-      `2017-01-01,${value},${low},${high},cents,false,1,${scaledDown.value},3,3`,
+      'month,sum,sum_low,sum_high,sum_unit,suppressed,cells_suppressed,people_scaled_down,vaults_answered,vaults_total,noise_only',
+      `2017-01-01,${value},${low},${high},cents,false,1,${scaledDown.value},3,3,sum`,
       expect.stringMatching(/^2017-02-01,/),
-      `2017-03-01,,,,cents,true,1,${scaledDown.value},3,3`,
+      `2017-03-01,,,,cents,true,1,${scaledDown.value},3,3,sum`,
     ]);
   });
 

@@ -93,8 +93,7 @@ test("release 4's planner refuses a text that does not fit the plan", async () =
 
 test('an answer of release 4 is reused while its plan is the same', async () => {
   const { proof, spec, catalogue } = await saved('sql-shared-noise.saved');
-  const { record, result } = await openProof(proof, inRelease4('keys'));
-  const release = releaseOf(proof.task, record, result);
+  const release = releaseOf(proof.task, await openProof(proof, inRelease4('keys')));
   const report = planReport({ text: spec.sql!, name: 'report' }, catalogue, await loadPostgres());
   const runner = { stored: async () => [{ ...release, open: async () => release }] };
   const setting = { draws: release.vaults, threshold: release.threshold };

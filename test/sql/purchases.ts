@@ -85,12 +85,19 @@ export const snapshotOf = (catalogue: Catalogue, purchases: readonly Purchase[])
     ),
   );
 
-/** Three Vaults add their noise, and one has all records. A cell needs three times `minimum`. */
+/**
+ * Three Vaults of the catalogue's first table add their noise, and one has all records. A cell
+ * needs three times `minimum`.
+ */
 export const groupOf = (catalogue: Catalogue, snapshot: LocalSnapshot, minimum = 10): LocalGroup =>
   new LocalGroup({
     catalogue,
     policy: { ...aPolicy(), privacy: { ...aPolicy().privacy, minimumResultCardinality: minimum } },
-    vaults: vaultNames.map((vault, i) => ({ vault, domain: 'retail.purchase', ...(i === 0 && { snapshot }) })),
+    vaults: vaultNames.map((vault, i) => ({
+      vault,
+      domain: catalogue.queryAttributes[0]!.domain,
+      ...(i === 0 && { snapshot }),
+    })),
   });
 
 export interface Reference extends AsyncDisposable {

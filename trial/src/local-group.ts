@@ -100,6 +100,7 @@ export class LocalGroup {
         createdAt: now(),
         plan: request.plan,
         epsilon: request.epsilon,
+        histograms: request.histograms,
         joined: task.plan.join?.vaults.map(({ vault }) => vault),
         numbers,
         ...noiseFactsOf(task),

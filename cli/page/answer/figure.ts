@@ -151,7 +151,7 @@ const readingOf = (kind: ChartKind, measure: AnswerColumn, points: readonly Poin
     kind === 'Heat map'
       ? errors.length > 0 && `The 95 % intervals reach up to ${errorText(Math.max(...errors), measure)}.`
       : numbers.some(({ low }) => low !== undefined) &&
-        `${kind === 'Line' ? 'The band is' : 'The lines span'} the 95 % interval.`;
+        `${kind === 'Line' ? 'The band is' : 'The lines span'} the 95 % interval${numbers.some(({ noiseOnly }) => noiseOnly) ? ' of the noise only' : ''}.`;
   return [
     intervals,
     kind !== 'Heat map' &&

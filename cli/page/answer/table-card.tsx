@@ -168,7 +168,13 @@ export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardPr
         {table.rows.length > 1 && <Rows table={table} title={title} />}
         {hasNoise && <p class="quiet">{NOISE_NOTE}</p>}
       </div>
-      {table.notes.length > 0 && <p class="quiet">{table.notes.join(' ')}</p>}
+      {table.notes.length > 0 && (
+        <ul class="notes quiet" aria-label="Notes">
+          {table.notes.map((note) => (
+            <li class={note.startsWith('Noise only') ? 'grave' : ''}>{note}</li>
+          ))}
+        </ul>
+      )}
       {table.sql && <pre class="print-only">{table.sql}</pre>}
     </Card>
   );

@@ -56,15 +56,16 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
       roundingMode: rounding,
     });
   };
+  const ends = (number: NoisedNumber): string => {
+    const { low, high } = number;
+    if (low === undefined || high === undefined) return '';
+    if (low === null) return high === null ? 'unbounded' : `at most ${write(high, number, 'ceil')}`;
+    const from = write(low, number, 'floor');
+    return high === null ? `at least ${from}` : `${from} to ${write(high, number, 'ceil')}`;
+  };
   return {
     value: (number) => write(number.value, number, 'halfExpand'),
-    interval: (number) => {
-      const { low, high } = number;
-      if (low === undefined || high === undefined) return '';
-      if (low === null) return high === null ? 'unbounded' : `at most ${write(high, number, 'ceil')}`;
-      const from = write(low, number, 'floor');
-      return high === null ? `at least ${from}` : `${from} to ${write(high, number, 'ceil')}`;
-    },
+    interval: (number) => (number.noiseOnly ? `${ends(number)}, noise only` : ends(number)),
   };
 };
 

@@ -77,6 +77,8 @@ export interface NoisedNumber {
   readonly high?: number | null | undefined;
   readonly decimals?: number;
   readonly mostlyNoise?: boolean;
+  /** Whether the interval leaves out a bias. */
+  readonly noiseOnly?: boolean;
 }
 export type AnswerValue = string | number | boolean | null | NoisedNumber;
 export interface AnswerColumn extends Unit {

@@ -135,7 +135,13 @@ const valueOf = (column: ResultColumn, shown: ResultValue): AnswerValue => {
   if (interval) {
     const { low, high, ...figures } = figuresOf(text, interval);
     const end = (number: number): number | null => (Number.isFinite(number) ? number : null);
-    return { ...figures, low: end(low), high: end(high), mostlyNoise: isMarked(shown) };
+    return {
+      ...figures,
+      low: end(low),
+      high: end(high),
+      mostlyNoise: isMarked(shown),
+      noiseOnly: column.noiseOnly === true,
+    };
   }
   const type = typeName(column);
   return type === 'number' ? Number(text) : type === 'boolean' ? text.startsWith('t') : plainText(column, text);

@@ -130,7 +130,13 @@ export class Answerer {
   #postProcessor(signal: AbortSignal): PostProcessor {
     return async (statement, answers) => {
       const key = JSON.stringify([statement.text, answers.map(({ release }) => [release.task, release.createdAt])]);
-      const cells = answers.map(({ sums, scaledDown, clipped }) => ({ sums, scaledDown, clipped }));
+      const cells = answers.map(({ sums, scaledDown, clipped, bounds, histograms }) => ({
+        sums,
+        scaledDown,
+        clipped,
+        bounds,
+        histograms,
+      }));
       const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement, cells));
       return this.#results.obtain(key, () => result);
     };
@@ -165,7 +171,8 @@ export class Answerer {
   #noticesOf(answer: ReportAnswer, display: Display): Notice[] {
     const table = answer.tables[0]!;
     const notes = [...table.notes, ...errorNotes(table.result, display), ...taskNotes(answer, this.#terminal.now())];
-    return [...answer.warnings.map(inSettings).map(warning), ...notes.map(inSettings).map(notice)];
+    const withSeverity = (note: string): Notice => (note.startsWith('Noise only') ? warning(note) : notice(note));
+    return [...answer.warnings.map(inSettings).map(warning), ...notes.map(inSettings).map(withSeverity)];
   }
 
   /**

@@ -12,7 +12,7 @@ import {
   type StatementResult,
 } from '@scs/client/sql';
 import type { Row } from '@scs/client/postgres';
-import type { IntervalEnd, Question } from './engine/calls.ts';
+import type { Question } from './engine/calls.ts';
 import { QUESTION_OPTIONS } from './settings.ts';
 import { sqlError, type SQLSTATE, type SqlStateError } from './wire/errors.ts';
 
@@ -50,15 +50,19 @@ export interface Display {
   readonly hidesNoise: boolean;
 }
 
+const farthestEnd = ({ text, interval }: ResultValue): number =>
+  interval ? Math.max(interval.high - Number(text), Number(text) - interval.low) : 0;
+
 /** One sentence for each noised column that shows its value. */
 export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): string[] =>
-  columns.flatMap(({ name, unit }, i) => {
-    const intervals = ends[i] ? [] : rows.flatMap((row) => row[i]!.interval ?? []);
+  columns.flatMap(({ name, unit, noiseOnly }, i) => {
+    const values = ends[i] ? [] : rows.map((row) => row[i]!);
+    const intervals = values.flatMap(({ interval }) => interval ?? []);
     if (intervals.length === 0) return [];
-    const widest = intervals.reduce((most, { low, high }) => Math.max(most, (high - low) / 2), 0);
-    const error = Number.isFinite(widest)
-      ? `is noised by up to ±${formatRoughly(widest)}${unit === undefined ? '' : ` ${unit}`}, in 95 of 100 cases`
-      : 'is noised, and has no bounded interval in some rows';
+    const widest = values.reduce((most, value) => Math.max(most, farthestEnd(value)), 0);
+    const size = `±${formatRoughly(widest)}${unit === undefined ? '' : ` ${unit}`}`;
+    const bounded = `is noised by up to ${size}, in 95 of 100 cases${noiseOnly ? ' (noise only)' : ''}`;
+    const error = Number.isFinite(widest) ? bounded : 'is noised, and has no bounded interval in some rows';
     const drowned = intervals.filter(isMostlyNoise).length;
     const hiding = hidesNoise ? ', and is NULL there' : ', which scs.hide_noise = on would make NULL';
     const noise = drowned > 0 ? ` In ${drowned} of ${rows.length} rows it may be all noise${hiding}.` : '';
@@ -66,7 +70,7 @@ export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNois
   });
 
 /** As in CSV, digits that are all noise are dropped, and an open end is NULL. */
-const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: IntervalEnd | undefined): string | null => {
+const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: 'low' | 'high' | undefined): string | null => {
   if (text === null || !interval || (isWhole && !end)) return text;
   const figures = figuresOf(text, interval);
   const number = figures[end ?? 'value'];
@@ -76,8 +80,11 @@ const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: Interval
 export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): Row[] =>
   rows.map((row) =>
     row.map((value, i) => {
-      if (!isNumberColumn(columns[i]!)) return value.text;
-      if (hidesNoise && !ends[i] && value.interval && isMostlyNoise(value.interval)) return null;
-      return cellOf(value, WHOLE_TYPES.has(columns[i]!.type), ends[i]);
+      const column = columns[i]!;
+      const end = ends[i];
+      if (end === 'noise_only') return column.noiseOnly ? 't' : 'f';
+      if (!isNumberColumn(column)) return value.text;
+      if (hidesNoise && !end && value.interval && isMostlyNoise(value.interval)) return null;
+      return cellOf(value, WHOLE_TYPES.has(column.type), end);
     }),
   );

@@ -72,14 +72,14 @@ const withBoundsFound = async (
   quoteContext: QuoteContext,
   runner: TaskRunner | undefined,
   missingBounds: MissingBounds,
-): Promise<TaskSpec> => {
+): Promise<CompletedSpec> => {
   const { price } = costOf([preparation.bounds!], quoteContext);
   if (!runner || missingBounds === 'refuse') {
     const labels = preparation.budgets.flatMap(({ sums }) =>
       sums.filter(({ source }) => source === 'unknown').map(({ sum }) => sum.label),
     );
     const way = runner
-      ? `Add --find-bounds to pay ${formatSym(price)} SYM and a tenth of the budget for a Task that finds them`
+      ? `Add --find-bounds to pay ${formatSym(price)} SYM and a fifth of the budget for a Task that finds them`
       : `No cluster shows the Vaults, so no Task can find them. Name the cluster with --context${missingBounds === 'refuse' ? ' and add --find-bounds' : ''}`;
     throw new ScsError(
       'BoundsUnknown',
@@ -93,14 +93,15 @@ const withBoundsFound = async (
   );
   const { bounded } = await findBounds(preparation, runner);
   for (const warning of guessedWarning(guessedSums(bounded))) invocation.err(warning);
-  const { plan, epsilon } = requestFor(bounded)!;
+  const { plan, epsilon, histograms } = requestFor(bounded)!;
   const maxFee = formatSym(parseSym(spec.maxFee) - price);
-  return {
-    ...spec,
-    sqlPlan: encodeSqlPlan(plan),
-    privacy: { ...spec.privacy, epsilon: formatEpsilon(epsilon) },
-    maxFee,
-  };
+  const privacy = { ...spec.privacy, epsilon: formatEpsilon(epsilon) };
+  return { spec: { ...spec, sqlPlan: encodeSqlPlan(plan), privacy, maxFee }, histograms };
+};
+
+const withBoundsKnown = (spec: TaskSpec, preparation: Preparation): CompletedSpec => {
+  const { plan, histograms } = requestFor(preparation)!;
+  return { spec: { ...spec, sqlPlan: encodeSqlPlan(plan) }, histograms };
 };
 
 /** The masters take a join's Vaults by name, and all of them must answer. */
@@ -175,7 +176,7 @@ export const planManifest = async (
         maximum: policy.privacy.maxEpsilonPerTask,
       }),
     );
-  const budgetRequest = { rho, maxRho: rho, fresh: true, bounds: boundsOption(invocation) };
+  const budgetRequest = { rho, maxRho: rho, fresh: true, keepsBounds: true, bounds: boundsOption(invocation) };
   const preparation = await prepare(
     report,
     budgetRequest,
@@ -185,6 +186,6 @@ export const planManifest = async (
   const planned =
     signs && preparation.bounds
       ? await withBoundsFound(invocation, spec, preparation, quoteContext, runner, missingBounds)
-      : { ...spec, sqlPlan: encodeSqlPlan(requestFor(preparation)!.plan) };
-  return { ...presented(planned), sql: { preparation, quoteContext } };
+      : withBoundsKnown(spec, preparation);
+  return { ...presented(planned.spec), histograms: planned.histograms, sql: { preparation, quoteContext } };
 };

@@ -19,9 +19,9 @@ test('S5: counts have intervals, and a suppressed cell has no row', () => {
     under_45              1,412  ±10
     45_and_over              97  ±10
 
-    1 of 3 cells is suppressed (unknown), because the noised count of people is below the minimum.
-    Noise: 3 Vaults, each with discrete Laplace at epsilon 0.5. It moves a count by at most ±10 in 95 of 100 cases.
-    Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
+    - 1 of 3 cells is suppressed (unknown), because the noised count of people is below the minimum.
+    - Noise: 3 Vaults, each with discrete Laplace at epsilon 0.5. It moves a count by at most ±10 in 95 of 100 cases.
+    - Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
 
     task/coffee was answered by 3 of 3 Vaults."
   `);
@@ -32,7 +32,7 @@ test('a negative noisy count is shown as it is, and marked', () => {
   );
 });
 test('the only cell is suppressed', () => {
-  expect(textOf(result([{ label: 'all' }]))).toMatch(/^count.*\n +suppressed\n\nThe answer is suppressed/);
+  expect(textOf(result([{ label: 'all' }]))).toMatch(/^count.*\n +suppressed\n\n- The answer is suppressed/);
 });
 test('JSON for scripts', () => {
   expect(JSON.parse(resultJson(result([{ label: 'a', count: -1n }, { label: 'b' }])))).toEqual({
@@ -82,12 +82,12 @@ test('B7: sums, means and quantiles stand beside the counts', () => {
     over                  200  ±25          -3  0 to 124,216 *           1  0 to 711 *          0  at most 1,000
 
     * Mostly noise: the interval can't tell this number from zero.
-    1 of 3 cells is suppressed (rest), because the noised count of people is below the minimum.
-    sum_spend is the sum of purchase.cents, with each subject's total clipped to 0..5000.
-    mean_spend is the mean of purchase.cents, with each subject's total clipped to 0..5000.
-    p50_spend is the quantile 0.5 of purchase.cents, with each subject's total rounded down to the grid 0, 1000, 2500.
-    Noise: 3 Vaults, each with discrete Laplace at epsilon 0.2. It moves a count by at most ±25 in 95 of 100 cases.
-    Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
+    - 1 of 3 cells is suppressed (rest), because the noised count of people is below the minimum.
+    - sum_spend is the sum of purchase.cents, with each subject's total clipped to 0..5000.
+    - mean_spend is the mean of purchase.cents, with each subject's total clipped to 0..5000.
+    - p50_spend is the quantile 0.5 of purchase.cents, with each subject's total rounded down to the grid 0, 1000, 2500.
+    - Noise: 3 Vaults, each with discrete Laplace at epsilon 0.2. It moves a count by at most ±25 in 95 of 100 cases.
+    - Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
 
     task/coffee was answered by 3 of 3 Vaults."
   `);
@@ -223,17 +223,17 @@ test('a vector is a table of its own, and its intervals are not said to hold tog
     stayed    412  ±16
 
     * Mostly noise: the interval can't tell this number from zero.
-    A sum is suppressed where fewer people than the minimum could make it up: rare.
-    Noise: discrete Gaussian. It moves a sum by at most ±16 in 95 of 100 cases.
-    Each interval holds by itself, so among 20 sums, expect one that misses.
-    Note that each subject's numbers are scaled down to length 1 if they are longer, and the interval is of those scaled numbers.
+    - A sum is suppressed where fewer people than the minimum could make it up: rare.
+    - Noise: discrete Gaussian. It moves a sum by at most ±16 in 95 of 100 cases.
+    - Each interval holds by itself, so among 20 sums, expect one that misses.
+    - Note that each subject's numbers are scaled down to length 1 if they are longer, and the interval is of those scaled numbers.
 
     -- Subjects
     count (people)  95 %
                900  ±23
 
-    Noise: 4 Vaults, each with discrete Laplace at epsilon 0.25. It moves a count by at most ±23 in 95 of 100 cases.
-    Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
+    - Noise: 4 Vaults, each with discrete Laplace at epsilon 0.25. It moves a count by at most ±23 in 95 of 100 cases.
+    - Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
 
     task/coffee was answered by 4 of 4 Vaults."
   `);

@@ -6,17 +6,22 @@ import { explain } from '@scs/protocol/core';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import { readSeed } from '../keys/key-folder.ts';
 import { ScsError } from '../errors.ts';
+import { openHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
 import { numbersProblem } from '../verify/sum.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import { shapeProblem } from '../verify/execution.ts';
 import { openResult } from './open-result.ts';
 import type { TaskProof } from './proof.ts';
 
+export interface OpenedProof {
+  readonly record: TaskRecord | undefined;
+  readonly result: TaskResult;
+  /** Set for an answer to SQL whose bounds came from histograms. */
+  readonly histograms?: PlanHistograms | undefined;
+}
+
 /** `keys` is the submitter's key folder. Throws ScsError. */
-export const openProof = async (
-  { task, bundle }: TaskProof,
-  keys: string,
-): Promise<{ record: TaskRecord | undefined; result: TaskResult }> => {
+export const openProof = async ({ task, bundle }: TaskProof, keys: string): Promise<OpenedProof> => {
   const record = tryDecodeTaskRecord(bundle.task);
   const { result: handed, envelopeDigest } = task.status ?? {};
   if (!envelopeDigest || blobDigest(bundle.sealed) !== handed?.digest)
@@ -24,7 +29,8 @@ export const openProof = async (
       'ResultMismatch',
       'The sealed result is not the one that the status names. See kubectl symphony verify.',
     );
-  const result = await openResult(bundle.sealed, await readSeed(keys, 'result.key'), envelopeDigest);
+  const seed = await readSeed(keys, 'result.key');
+  const result = await openResult(bundle.sealed, seed, envelopeDigest);
   if (record?.rejection) throw new ScsError(record.rejection.code, explain(record.rejection));
   const problem = record?.masked && (numbersProblem(record, result) ?? shapeProblem(record, result));
   if (problem)
@@ -32,5 +38,5 @@ export const openProof = async (
       'ResultMismatch',
       `The aggregator's proof fails: ${problem}. Object at once: kubectl symphony challenge --help.`,
     );
-  return { record, result };
+  return { record, result, histograms: await openHistograms(task, seed) };
 };

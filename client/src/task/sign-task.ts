@@ -15,6 +15,7 @@ import {
   PRESENTATION,
   presentationAnnotation,
 } from '../sql/presentation-annotation.ts';
+import { sealHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
 import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';
 import { unknownFields } from '../files/unknown-fields.ts';
@@ -43,6 +44,8 @@ export interface CompletedSpec {
   readonly spec: TaskSpec;
   /** Present if the spec has SQL. */
   readonly presentation?: Presentation | undefined;
+  /** They are sealed into the presentation. */
+  readonly histograms?: PlanHistograms | undefined;
 }
 
 export interface SigningInput {
@@ -144,7 +147,11 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
       CODE,
       `${file}: the annotations of a Task with SQL may take ${MAX_OWN_ANNOTATION_BYTES / 1024} KiB, because its presentation needs the rest. Shorten them.`,
     );
-  const { spec: whole, presentation } = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
+  const {
+    spec: whole,
+    presentation,
+    histograms,
+  } = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
   const spec = asksAllVaults(manifest.spec)
     ? withQuorum(whole, whole.join?.vaults.length ?? (await countVaults(whole)))
     : whole;
@@ -165,8 +172,9 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
     ...spec,
     authorization: { publicKey: actor.publicKey, nonce, expiry: expiry.toISOString(), signature },
   };
+  const sealedHistograms = histograms && (await sealHistograms(histograms, spec.resultKey));
   const annotations = presentation
-    ? { ...own, [PRESENTATION]: presentationAnnotation(signed, presentation, seed) }
+    ? { ...own, [PRESENTATION]: presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed) }
     : given && own;
   return {
     apiVersion: API_VERSION,

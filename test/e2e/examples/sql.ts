@@ -3,12 +3,15 @@ import { expect } from 'vitest';
 import type { DemoData } from '../../demo/data.ts';
 import { compareWithTruth, type SqlAnswer, type TruthTables } from '../../demo/truth.ts';
 
-/** Three half widths are almost six deviations. Gaussian noise exceeds that once in 10^8 times. */
-const HALF_WIDTHS = 3;
+/**
+ * Gaussian noise exceeds three half widths once in 10^8 times. The doubt about the heaviest people
+ * is not Gaussian, so this allows one more.
+ */
+const HALF_WIDTHS = 4;
 
 /**
- * People who are scaled down bias a number, and no interval holds that. `bias` is the share of the
- * truth that is allowed for it.
+ * An interval that is marked as noise only leaves out a bias. `bias` is the share of the truth that
+ * is allowed for it.
  */
 export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswer[], bias: number, tables?: TruthTables): Promise<void> => {
   const faults: string[] = [];
@@ -16,9 +19,9 @@ export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswe
     const name = answers[i]!.title ?? answers[i]!.sql;
     const isInformative = numbers.some(({ low, high, truth = 0 }) => (high ?? Infinity) - (low ?? -Infinity) < truth);
     if (!isInformative) faults.push(`${name} says nothing: ${JSON.stringify(numbers)}`);
-    const far = numbers.filter(({ value, low, high, truth = 0 }) => {
+    const far = numbers.filter(({ value, low, high, noiseOnly, truth = 0 }) => {
       const halfWidth = Math.max((high ?? Infinity) - value, value - (low ?? -Infinity));
-      return !(Math.abs(value - truth) <= HALF_WIDTHS * halfWidth + bias * Math.abs(truth));
+      return !(Math.abs(value - truth) <= HALF_WIDTHS * halfWidth + (noiseOnly ? bias * Math.abs(truth) : 0));
     });
     if (far.length > 0) faults.push(`${name} is far from the truth: ${JSON.stringify(far)}`);
   }

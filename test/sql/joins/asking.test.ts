@@ -10,6 +10,7 @@ import type { AskOptions } from '@scs/client/internal/api.ts';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { intervalAround } from '@scs/client/internal/sql/answer/simulation.ts';
+import { noisedSum } from '@scs/client/internal/sql/answer/scaling/true-sum.ts';
 import { noisedValue } from '@scs/client/internal/sql/answer/statistics.ts';
 import { ask, plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
@@ -83,9 +84,13 @@ describe('an answer', () => {
     const { value, low } = answerOf(answer, NOW).statements[0]!.clipped!;
     expect(low).toBeGreaterThan(50);
     expect(answerLines(answer, NOW).join('\n')).toMatch(
-      new RegExp(`About ${value} people .* the latest 1 event of retail.purchase .* retail.purchase\\(events => 2\\)`),
+      new RegExp(
+        `Noise only: about ${value} people .* the latest 1 event of retail.purchase .* retail.purchase\\(events => 2\\)`,
+      ),
     );
-    expect(answerCsv(answer)).toMatch(new RegExp(`,people_clipped,matched_by\\n.*,${value},email\\n`));
+    expect(answerCsv(answer)).toMatch(
+      new RegExp(`,people_clipped,matched_by,noise_only\\n.*,${value},email,\\w+;\\w+\\n`),
+    );
   });
 
   test('with a side that is empty is suppressed, and says what to check', async () => {
@@ -107,19 +112,21 @@ describe('an answer', () => {
 test("the interval of a lift holds the population's, whether sampling or noise is larger", () => {
   const [measure] = plan(starter('lift')).statements[0]!.blocks[0]!.measures.filter(({ sums }) => sums.length === 3);
   const normal = seededNormal(7);
+  let seed = 0;
   /** An arm of 400 people who spend `mean` with a deviation of 10. */
   const armOf = (mean: number, noise: number) => {
     const spent = Array.from({ length: 400 }, () => mean + 10 * normal());
     const sums = [0, 1, 2].map((power) => {
       const deviation = noise * 50 ** power;
-      return { values: [spent.reduce((sum, x) => sum + x ** power, 0) + deviation * normal()], deviation };
+      const noised = { values: [spent.reduce((sum, x) => sum + x ** power, 0) + deviation * normal()], deviation };
+      return { ...noisedSum(noised, ++seed), noised };
     });
-    return noisedValue({ ...measure!, sums: [0, 1, 2] }, sums, 0);
+    return noisedValue({ ...measure!, sums: [0, 1, 2] }, sums, 0, ++seed);
   };
   for (const noise of [0.1, 4, 20]) {
     const covered = Array.from({ length: 300 }, () => {
       const [sent, control] = [armOf(23, noise), armOf(20, noise)];
-      const draws = Array.from({ length: 199 }, () => sent.draw(normal) - control.draw(normal));
+      const draws = sent.draws().map((draw, run) => draw - control.draws()[run]!);
       const { low, high } = intervalAround(sent.value - control.value, draws);
       return low <= 3 && high >= 3;
     });

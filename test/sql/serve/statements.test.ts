@@ -160,6 +160,12 @@ describe('questions', () => {
     expect(served.requests.at(-1)!.text).not.toMatch(/now|current_date/i);
   });
 
+  test('noise_only() says whether an interval leaves out a bias', async () => {
+    const sql =
+      'SELECT noise_only(sum(spend)), noise_only(count(DISTINCT subject)) FROM purchase WHERE spend > 1000000';
+    expect([await client.rows(sql), said()]).toEqual([[[true, false]], expect.stringContaining('It was guessed')]);
+  });
+
   test('low() and high() select the interval, also of a ratio and through a subquery', async () => {
     const sql = `SELECT brand, sum(spend) AS cents, low(sum(spend)) AS least, high(sum(spend)),
       low(sum(spend) / sum(sum(spend)) OVER ()) AS share_low, high(sum(spend) / sum(sum(spend)) OVER ()) AS share_high

@@ -86,9 +86,10 @@ ${KUBE_HELP}`,
     if (path !== undefined) await save(invocation, path, proof);
     if (keys === undefined) return;
     const { task } = proof;
-    const { result: opened } = await openProof(proof, keys);
+    const openedProof = await openProof(proof, keys);
+    const opened = openedProof.result;
     if (task.spec.sql !== undefined) {
-      const release = releaseOf(task, record, opened);
+      const release = releaseOf(task, openedProof);
       return printSqlResult(invocation, format, task, release, () => catalogueFor(invocation, proof));
     }
     if (!task.spec.train && format !== 'model' && format !== 'onnx') {

@@ -101,7 +101,7 @@ Where bounds must be found, one small Task comes first. A question that was answ
   --within N            spend what it takes for counts and sums to be within ±N; --budget is then the limit
   --epsilon E           in place of --budget: epsilon of the whole report in each Vault
 ${BOUND_HELP}
-  --fresh               ask anew, although an answer is stored
+  --fresh               ask anew, although an answer and its bounds are stored
   --explain             pay nothing: show price, budget, privacy loss and the expected error of each column
   --check               pay nothing: exit code 0 if the statements can be asked; needs no keys, and with --catalogue no cluster
 ${CATALOGUE_HELP}

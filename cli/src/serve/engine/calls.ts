@@ -79,7 +79,8 @@ export interface Shape {
   readonly copy?: CopyStmt | undefined;
 }
 
-export type IntervalEnd = 'low' | 'high';
+/** `noise_only` is no end, but says whether the ends leave out a bias. */
+export type IntervalEnd = 'low' | 'high' | 'noise_only';
 
 /** A statement that only the Vaults can answer. */
 export interface Question {

@@ -71,7 +71,10 @@ const STATISTICS = String.raw`
       pg_get_viewdef('pg_stat_all_tables'::regclass), 'pg_stat_get_\w*tuples\w*\(c\.oid\)', 'NULL::bigint', 'g');
   END $$;`;
 
-/** The functions lie in pg_catalog, so that they are found under any search_path. */
+/**
+ * The functions lie in pg_catalog, so that they are found under any search_path. Each must read its
+ * argument, or PostgreSQL plans the statement without the table.
+ */
 const SETUP = `
   SET allow_system_table_mods = on;
   UPDATE pg_database SET datname = '${DATABASE}' WHERE datname = current_database();
@@ -79,6 +82,8 @@ const SETUP = `
   CREATE ROLE ${ROLE} LOGIN;
   CREATE FUNCTION pg_catalog.low(x float8) RETURNS float8 IMMUTABLE RETURN x;
   CREATE FUNCTION pg_catalog.high(x float8) RETURNS float8 IMMUTABLE RETURN x;
+  CREATE FUNCTION pg_catalog.noise_only(x float8) RETURNS boolean IMMUTABLE RETURN x IS NULL;
+  COMMENT ON FUNCTION noise_only IS 'Whether the interval of a noised number leaves out a bias.';
   COMMENT ON FUNCTION low IS 'The lower end of the 95 % interval of a noised number.';
   COMMENT ON FUNCTION high IS 'The upper end of the 95 % interval of a noised number.';
   CREATE SCHEMA scs;

@@ -1,17 +1,8 @@
 /** The noised cells of a block, as the table that the post-processing reads. */
-import { cellCount, type Constant, type Estimate } from '@scs/protocol/sql';
+import { cellCount, type Constant } from '@scs/protocol/sql';
 import type { PrintableBlock, PrintableMeasure, PrintableAggregate } from './printable.ts';
-import type { Normal } from './gaussian.ts';
 import { noisedValue, type NoisedValue } from './statistics.ts';
-
-/** The answer to one private aggregate. */
-export interface AggregateAnswer {
-  readonly sums: readonly Estimate[];
-  /** How many people were scaled down. Absent if nobody can be. */
-  readonly scaledDown: Estimate | undefined;
-  /** How many people had more events than a join's row carries. Absent if nobody can. */
-  readonly clipped?: Estimate | undefined;
-}
+import type { EstimatedSum } from './true-sums.ts';
 
 export interface Cell {
   /** One for each key of the block. Undefined where the cell's grouping set leaves the key out. */
@@ -20,7 +11,8 @@ export interface Cell {
   readonly values: readonly NoisedValue[] | undefined;
 }
 
-export const cellsOf = (aggregate: PrintableAggregate, { sums }: AggregateAnswer): Cell[] =>
+/** `seed` differs between the aggregates of a statement. */
+export const cellsOf = (aggregate: PrintableAggregate, sums: readonly EstimatedSum[], seed: number): Cell[] =>
   Array.from({ length: cellCount({ dimensions: [...aggregate.dimensions] }) }, (_, cell) => {
     const keys: (Constant | undefined)[] = Array.from({ length: aggregate.block.keyCount });
     let remaining = cell;
@@ -28,10 +20,12 @@ export const cellsOf = (aggregate: PrintableAggregate, { sums }: AggregateAnswer
       keys[aggregate.keys[i]!] = cells[remaining % cells.length];
       remaining = Math.floor(remaining / cells.length);
     }
-    const isSuppressed = sums[0]!.values[cell] === null;
+    const isSuppressed = sums[0]!.noised.values[cell] === null;
     return {
       keys,
-      values: isSuppressed ? undefined : aggregate.block.measures.map((measure) => noisedValue(measure, sums, cell)),
+      values: isSuppressed
+        ? undefined
+        : aggregate.block.measures.map((measure, i) => noisedValue(measure, sums, cell, 1000 * seed + 500 + i)),
     };
   });
 
@@ -48,13 +42,13 @@ export const cellNumber = ({ whole, type }: PrintableMeasure, value: number): nu
 
 /**
  * The table as JSON. A suppressed cell is absent, like an empty group, but an aggregate without
- * keys always has its row. With `normal`, the values are drawn anew around the answer, and with
+ * keys always has its row. With `run`, the values are those of that draw, and with
  * `choosesAnew` also those that HAVING and ORDER BY read.
  */
 export const cellsJson = (
   { measures }: PrintableBlock,
   cells: readonly Cell[],
-  normal?: Normal,
+  run?: number,
   choosesAnew = false,
 ): string =>
   JSON.stringify(
@@ -66,8 +60,8 @@ export const cellsJson = (
           row[`key${i}`] = key ?? null;
           row[`grouped${i}`] = Number(key === undefined);
         }
-        for (const [i, { value, draw }] of values.entries()) {
-          const drawn = cellNumber(measures[i]!, normal ? draw(normal) : value);
+        for (const [i, { value, draws }] of values.entries()) {
+          const drawn = cellNumber(measures[i]!, run === undefined ? value : draws()[run]!);
           row[`shown${i}`] = choosesAnew ? drawn : cellNumber(measures[i]!, value);
           row[`value${i}`] = drawn;
         }

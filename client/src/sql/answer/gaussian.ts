@@ -8,15 +8,23 @@ export const Z95 = 1.959964;
 
 export type Normal = () => number;
 
-/** SplitMix32, and the transform of Box and Muller. */
-export const seededNormal = (seed: number): Normal => {
+/** Gives numbers between 0 and 1. */
+export type Uniform = () => number;
+
+/** SplitMix32. */
+export const seededUniform = (seed: number): Uniform => {
   let state = seed;
-  const uniform = (): number => {
+  return () => {
     state = (state + 0x9e3779b9) | 0;
     const a = Math.imul(state ^ (state >>> 16), 0x21f0aaad);
     const b = Math.imul(a ^ (a >>> 15), 0x735a2d97);
     return (((b ^ (b >>> 15)) >>> 0) + 0.5) / 2 ** 32;
   };
+};
+
+/** The transform of Box and Muller. */
+export const seededNormal = (seed: number): Normal => {
+  const uniform = seededUniform(seed);
   return () => Math.sqrt(-2 * Math.log(uniform())) * Math.cos(2 * Math.PI * uniform());
 };
 
@@ -29,6 +37,27 @@ export interface Interval {
 /** With this many draws, the fourth from each end leaves 2 % outside on each side. */
 export const SIMULATIONS = 199;
 const RANK = 4;
+
+export const shuffled = <Item>(items: readonly Item[], seed: number): Item[] => {
+  const uniform = seededUniform(seed);
+  const result = [...items];
+  for (let i = result.length - 1; i > 0; i--) {
+    const other = Math.floor(uniform() * (i + 1));
+    const item = result[i]!;
+    result[i] = result[other]!;
+    result[other] = item;
+  }
+  return result;
+};
+
+/** Evenly spaced quantiles of the normal distribution, by Tukey's lambda distribution. */
+const QUANTILES = Array.from({ length: SIMULATIONS }, (_, i) => {
+  const p = (i + 1) / (SIMULATIONS + 1);
+  return 4.91 * (p ** 0.14 - (1 - p) ** 0.14);
+});
+
+/** One normal draw for each simulation. Only their order is random, so intervals jitter less. */
+export const evenNormals = (seed: number): number[] => shuffled(QUANTILES, seed);
 
 /** A draw without a value could have been anything, so it counts as beyond both ends. */
 export const intervalOfDraws = (draws: readonly number[]): Interval => {

@@ -13,7 +13,7 @@
 import * as z from 'zod';
 
 export const PRESENTATION_FORMAT = 1;
-const MAX_SEALED_LENGTH = 64 * 1024;
+export const MAX_SEALED_LENGTH = 64 * 1024;
 
 const index = z.int().min(0);
 /** JSON has no infinite numbers, so `presentationJson` writes them as texts. */

@@ -19,8 +19,7 @@ const binRange = ({ edges, whole }: Quantile, bin: number): Interval => ({
  * The percentile lies below an edge exactly if (1 - p) * below - p * above is positive. That is a
  * sum of Gaussians, so each edge can be tested. The slack of one row covers interpolation.
  */
-export const quantileInterval = (statistic: Quantile, counts: readonly number[], deviation: number): Interval => {
-  const p = statistic.fraction;
+const intervalAt = (statistic: Quantile, p: number, counts: readonly number[], deviation: number): Interval => {
   const all = total(counts);
   let below = 0;
   const verdicts = counts.slice(0, -1).map((count, i) => {
@@ -36,6 +35,27 @@ export const quantileInterval = (statistic: Quantile, counts: readonly number[],
   const first = verdicts.findIndex((verdict) => verdict >= 0);
   const [from, to] = [first < 0 ? verdicts.length : first, verdicts.findLastIndex((verdict) => verdict <= 0) + 1];
   return { low: binRange(statistic, Math.min(from, to)).low, high: binRange(statistic, Math.max(from, to)).high };
+};
+
+/** The odds that a heavy person's row is below the percentile differ by up to this factor. */
+const UNLIKE_ODDS = 9;
+
+/**
+ * `lostShare` is the weight that scaling took from heavy people's rows, over the weight that it
+ * left. Their rows may lie mostly on one side, which moves the percentile to another fraction.
+ */
+export const quantileInterval = (
+  statistic: Quantile,
+  counts: readonly number[],
+  deviation: number,
+  lostShare = 0,
+): Interval => {
+  const p = statistic.fraction;
+  const intervalWith = (odds: number): Interval => {
+    const lostBelow = (odds * p) / (odds * p + 1 - p);
+    return intervalAt(statistic, Math.min(1, Math.max(0, p + lostShare * (p - lostBelow))), counts, deviation);
+  };
+  return { low: intervalWith(UNLIKE_ODDS).low, high: intervalWith(1 / UNLIKE_ODDS).high };
 };
 
 /** Bins far from all rows hold noise alone. Leaving them out makes the estimate steadier. */

@@ -7,10 +7,12 @@ import type { Constant, Estimate } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
 import type { PrintableColumn, PrintableStatement } from './printable.ts';
 import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
-import { cellNumber, cellsJson, cellsOf, type AggregateAnswer } from './cells.ts';
+import { cellNumber, cellsJson, cellsOf } from './cells.ts';
 import { Z95, type Interval } from './gaussian.ts';
+import { isClipped, scalingReport, type EstimatedAggregate, type ScalingReport } from './scaling-report.ts';
 import { intervalAround, simulate, wideningFor, type CellsByBlock } from './simulation.ts';
 import { rangeOf, type NoisedValue } from './statistics.ts';
+import { trueSumsOf, type AggregateAnswer } from './true-sums.ts';
 
 export interface ResultColumn {
   readonly name: string;
@@ -18,6 +20,8 @@ export interface ResultColumn {
   readonly type: number;
   readonly unit: string | undefined;
   readonly noised: boolean;
+  /** Whether its intervals leave out a bias that can't be estimated. */
+  readonly noiseOnly?: boolean;
   /** If it shows a key of the statement's only aggregate unchanged, the index of that key. */
   readonly key: number | undefined;
 }
@@ -50,6 +54,7 @@ export interface StatementResult {
   readonly scaledDown: People | undefined;
   /** Likewise, the most people who had more events than a join's row carries. */
   readonly clipped: People | undefined;
+  readonly scaling?: ScalingReport;
 }
 
 const NUMBER_OIDS = new Set([20, 21, 23, 700, 701, 1700]);
@@ -111,6 +116,14 @@ const runPostProcessing = (
   }
 };
 
+const coversNoiseOnly = ({ measures }: PrintableColumn, estimated: readonly EstimatedAggregate[]): boolean =>
+  measures.some(({ block, measure }) =>
+    estimated.some(
+      ({ aggregate, answer, sums }) =>
+        aggregate.block === block && (isClipped(answer) || measure.sums.some((index) => sums[index]!.noEstimate)),
+    ),
+  );
+
 const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefined => {
   const [most] = counts.flatMap((count) => count ?? []).toSorted((a, b) => b.values[0]! - a.values[0]!);
   if (!most) return undefined;
@@ -128,10 +141,15 @@ export const statementResult = (
   postgres: Postgres,
 ): StatementResult => {
   const { aggregates, blocks } = statement;
+  const estimated = aggregates.map((aggregate, i) => ({
+    aggregate,
+    answer: answers[i]!,
+    sums: trueSumsOf(aggregate, answers[i]!, i),
+  }));
   const cells = new Map(
     blocks.map((block) => [
       block,
-      aggregates.flatMap((one, i) => (one.block === block ? cellsOf(one, answers[i]!) : [])),
+      estimated.flatMap(({ aggregate, sums }, i) => (aggregate.block === block ? cellsOf(aggregate, sums, i) : [])),
     ]),
   );
   const { fields, rows } = runPostProcessing(statement, cells, postgres);
@@ -158,6 +176,7 @@ export const statementResult = (
         type,
         unit,
         noised: measures.length > 0,
+        noiseOnly: coversNoiseOnly(traced[i]!, estimated),
         key: direct && aggregates.length === 1 ? key?.index : undefined,
       };
     }),
@@ -166,5 +185,6 @@ export const statementResult = (
     suppressed: all.filter(({ values }) => !values).map(({ keys }) => keys.filter((key) => key !== undefined)),
     scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),
     clipped: mostPeople(answers.map(({ clipped }) => clipped)),
+    scaling: scalingReport(estimated),
   };
 };

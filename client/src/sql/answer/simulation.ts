@@ -2,7 +2,7 @@
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from './printable.ts';
 import { PostgresError, type Postgres, type Row } from '../postgres.ts';
 import { cellsJson, type Cell } from './cells.ts';
-import { intervalOfDraws, seededNormal, SIMULATIONS, Z95, type Interval } from './gaussian.ts';
+import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from './gaussian.ts';
 
 export type CellsByBlock = ReadonlyMap<PrintableBlock, readonly Cell[]>;
 
@@ -72,15 +72,13 @@ export const simulate = (
       return [];
     }
   };
-  const runAll = (text: string): (Row | undefined)[][] => {
-    const normal = seededNormal(1);
-    return Array.from({ length: SIMULATIONS }, () =>
+  const runAll = (text: string): (Row | undefined)[][] =>
+    Array.from({ length: SIMULATIONS }, (_, draw) =>
       run(
         text,
-        blocks.map((block) => cellsJson(block, cells.get(block)!, normal, aggregatesChosenRows)),
+        blocks.map((block) => cellsJson(block, cells.get(block)!, draw, aggregatesChosenRows)),
       ),
     );
-  };
   // A ratio has no bound where its divisor may pass through zero, so a draw in which a divisor has
   // another sign than in the answer has no value.
   const positive = runAll(positiveSql ?? sql);

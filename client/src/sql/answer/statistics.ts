@@ -1,16 +1,22 @@
-/** The value and the interval of one measure in one cell, from the cell's noised sums. */
-import type { Estimate } from '@scs/protocol/sql';
+/** The value and the interval of one measure in one cell, from the cell's estimated sums. */
 import type { PrintableMeasure, Statistic } from './printable.ts';
-import { intervalOfDraws, seededNormal, SIMULATIONS, Z95, type Interval, type Normal } from './gaussian.ts';
+import { intervalOfDraws, SIMULATIONS, type Interval, type Normal } from './gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
+import { lostShares, normalsOf, quantilesOf } from './scaling/true-sum.ts';
+import type { EstimatedSum } from './true-sums.ts';
 
 /** A measure in a cell. NaN stands for NULL. */
 export interface NoisedValue {
   readonly value: number;
   readonly interval: () => Interval;
-  /** A value that the truth could have been, given the noise and, for a sample's mean, chance. */
-  readonly draw: (normal: Normal) => number;
+  /** Values that the truth could be, given noise, scaling and, for a sample's mean, chance. */
+  readonly draws: () => readonly number[];
 }
+
+const once = <Value>(make: () => Value): (() => Value) => {
+  let value: Value | undefined;
+  return () => (value ??= make());
+};
 
 /** The sums come in the order of `PrintableMeasure.sums`. */
 const compute = (
@@ -55,33 +61,45 @@ export const rangeOf = ({ kind }: Statistic): Interval => {
   return { low: kind === 'count' || kind === 'variance' || kind === 'deviation' ? 0 : -Infinity, high: Infinity };
 };
 
+const quantileValue = (
+  statistic: Extract<Statistic, { kind: 'quantile' }>,
+  { noised: { values, deviation }, losses }: EstimatedSum,
+  cell: number,
+  normal: Normal,
+): NoisedValue => {
+  const bins = statistic.edges.length - 1;
+  const counts = values.slice(cell * bins, (cell + 1) * bins).map(Number);
+  const lostShare = losses ? quantilesOf(lostShares(losses))(0.5) : 0;
+  const interval = quantileInterval(statistic, counts, deviation, lostShare);
+  const value = Math.min(interval.high, Math.max(interval.low, quantileEstimate(statistic, counts, deviation)));
+  // Nothing is known about the inside of a bin, so a draw is one of the two ends.
+  const draws = once(() => Array.from({ length: SIMULATIONS }, () => (normal() < 0 ? interval.low : interval.high)));
+  return { value, interval: () => interval, draws };
+};
+
 /** `sums` are those of the measure's grouping. The cell must not be suppressed. */
 export const noisedValue = (
   { statistic, sums: indices }: PrintableMeasure,
-  sums: readonly Estimate[],
+  sums: readonly EstimatedSum[],
   cell: number,
+  seed: number,
 ): NoisedValue => {
   const inputs = indices.map((index) => sums[index]!);
-  if (statistic.kind === 'quantile') {
-    const { values, deviation } = inputs[0]!;
-    const bins = statistic.edges.length - 1;
-    const counts = values.slice(cell * bins, (cell + 1) * bins).map(Number);
-    const interval = quantileInterval(statistic, counts, deviation);
-    const value = Math.min(interval.high, Math.max(interval.low, quantileEstimate(statistic, counts, deviation)));
-    // Nothing is known about the inside of a bin, so a draw is one of the two ends.
-    return { value, interval: () => interval, draw: (normal) => (normal() < 0 ? interval.low : interval.high) };
-  }
-  const values = inputs.map((input) => input.values[cell]!);
+  const normal = normalsOf(seed, cell);
+  if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
+  const draws = once(() => {
+    const ofInputs = inputs.map((input) => input.draws(cell));
+    return ofInputs[0]!.map((_, run) => {
+      const drawn = ofInputs.map((ofInput) => ofInput[run]!);
+      return compute(statistic, drawn) + (statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0);
+    });
+  });
+  const values = inputs.map((input) => input.value(cell));
   const value = compute(statistic, values);
-  const draw = (normal: Normal): number => {
-    const drawn = values.map((sum, i) => sum + inputs[i]!.deviation * normal());
-    return compute(statistic, drawn) + (statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0);
-  };
   const interval = (): Interval => {
-    const halfWidth = Z95 * inputs[0]!.deviation;
-    if (inputs.length === 1) return { low: value - halfWidth, high: value + halfWidth };
-    const normal = seededNormal(cell);
-    return intervalOfDraws(Array.from({ length: SIMULATIONS }, () => draw(normal)));
+    if (inputs.length === 1) return inputs[0]!.interval(cell);
+    const { low, high } = intervalOfDraws(draws());
+    return Number.isNaN(value) ? { low, high } : { low: Math.min(low, value), high: Math.max(high, value) };
   };
-  return { value, interval, draw };
+  return { value, interval, draws };
 };

@@ -9,7 +9,8 @@
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '../../errors.ts';
-import { chooseBound, type NormHistogram } from '../answer/bounds.ts';
+import { histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
+import { populationOf } from '../answer/scaling/tail.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
 import { statementResult, type StatementResult } from '../answer/result.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
@@ -45,8 +46,10 @@ export interface BudgetRequest {
    */
   readonly within?: number | undefined;
   readonly maxRho: number;
-  /** Leaves stored answers aside. Stored bounds are still used. */
+  /** Leaves stored answers aside, and the histograms behind their bounds too. */
   readonly fresh: boolean;
+  /** Lets a fresh answer use stored histograms, as a manifest does that is signed often. */
+  readonly keepsBounds?: boolean;
   /** Bounds by hand, each by the name of a column or of a sum. */
   readonly bounds?: ReadonlyMap<string, number>;
 }
@@ -163,8 +166,15 @@ const usableHistograms = (
       ),
     ),
   );
-  const accepts = (key: string, histogram: NormHistogram): boolean =>
-    histogram.deviation <= STALE_NOISE * noises.get(key)! && chooseBound(histogram, 0, 1) !== undefined;
+  const sums = new Map(budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sum])));
+  const accepts = (key: string, histogram: NormHistogram): boolean => {
+    const { scale, maxNorm } = sums.get(key)!;
+    return (
+      histogram.deviation <= STALE_NOISE * noises.get(key)! + 1 &&
+      histogram.edges.length === histogramEdges(scale, maxNorm).length &&
+      populationOf(histogram, scale) !== undefined
+    );
+  };
   return storedHistograms(tasks, new Set(noises.keys()), accepts);
 };
 
@@ -188,7 +198,8 @@ export const prepare = async (
     : await storedAnswers(tasks, all, setting.draws, budgetRequest.within);
   keepWholeStatements(reused, report);
   const open = all.filter(({ aggregate }) => !reused.has(aggregate.key));
-  const known = { ...byHand, histograms: await usableHistograms(tasks, open, setting) };
+  const earlier = budgetRequest.fresh && !budgetRequest.keepsBounds ? [] : tasks;
+  const known = { ...byHand, histograms: await usableHistograms(earlier, open, setting) };
   const budgets = open.map((budget) => {
     const isComplete = unknownSums(budget).every((key) => known.histograms.has(key));
     return evenBudget(budget.aggregate, rhoOf([budget]) * (isComplete ? 1 : 1 - BOUNDS_SHARE), known, setting);
@@ -238,12 +249,16 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
   ]);
   const factor =
     budgetRequest.within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
-  return requestOf(
+  const request = requestOf(
     'answer',
     preparation,
     sumsPlan(overOf(report), budgets),
     Math.min(rho * factor, Math.max(rho, available)),
   );
+  const histograms = budgets.map(({ aggregate: { sumKeys }, sums }) =>
+    sums.map(({ source }, i) => (source === 'found' ? preparation.known.histograms.get(sumKeys[i]!)! : null)),
+  );
+  return histograms.flat().some(Boolean) ? { ...request, histograms } : request;
 };
 
 /**

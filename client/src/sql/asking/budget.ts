@@ -1,17 +1,20 @@
 /** Splits one privacy budget among the sums of a report, and builds the plans of its Tasks. */
 import { binCount, cellCount, MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../answer/gaussian.ts';
-import { chooseBound, normEdges, boundText, type NormHistogram } from '../answer/bounds.ts';
+import { chooseBound, type BoundChoice } from '../answer/scaling/choose-bound.ts';
+import { boundText, histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, sumsStatement } from '../planner/assemble/sums-statements.ts';
 import { assemble, type JoinedDomains } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../planner/model.ts';
 
 /** The part of a budget that finds bounds, where some are missing. */
-export const BOUNDS_SHARE = 0.1;
+export const BOUNDS_SHARE = 0.2;
 /** The parts of an aggregate's budget that count people: all, those scaled down, those clipped. */
 const SUPPRESSION_SHARE = 0.1;
 const SCALED_DOWN_SHARE = 0.03;
 const CLIPPED_SHARE = 0.03;
+/** With squares, that count is the best sign of outliers which the histogram hides. */
+const SCALED_DOWN_SHARE_WITH_SQUARES = 0.15;
 /** A sample's squares only widen an interval, so they get this part of another sum's budget. */
 const SQUARES_SHARE = 0.3;
 /** An empty cell should lie this many deviations below the threshold of suppression. */
@@ -42,8 +45,8 @@ export interface SumBudget {
    * both.
    */
   readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'guessed' | 'squared';
-  /** About how many people add to the sum, if a histogram says so. */
-  readonly people?: number;
+  /** Set if the bound was found: what the histogram says about the answer under it. */
+  readonly choice?: BoundChoice;
 }
 
 export interface AggregateBudget {
@@ -65,8 +68,19 @@ export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws
 
 const needsBound = (aggregate: PrivateAggregate, index: number): boolean =>
   isMeasured(aggregate, index) && !hasKnownBound(aggregate.sums[index]!);
-export const scaledSums = (aggregate: PrivateAggregate): number[] =>
-  [...aggregate.sums.keys()].filter((index) => needsBound(aggregate, index));
+
+/**
+ * Whether the statement limits each person's value, as with least(total, 50000), in this sum and in
+ * all that share its factor. The limit is then the bound, and nobody is scaled down.
+ */
+const isLimited = ({ sums, factors }: PrivateAggregate, index: number): boolean =>
+  sums
+    .filter((_, other) => other === index || (factors[index] !== undefined && factors[other] === factors[index]))
+    .every(({ of, maxNorm }) => of.fn === 'sum' && maxNorm <= MAX_BOUND);
+
+/** The indices of the sums whose bound may scale people down. */
+export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
+  [...sums.keys()].filter((index) => sums[index]!.source !== 'statement');
 
 /** Stands in where noise hid every person, so that the answer at least shows that. */
 const GUESSES: Readonly<Record<PrivateSum['scale'], number>> = {
@@ -85,7 +99,10 @@ const guessedBound = (sum: PrivateSum): number => standIn(sum) * 1.0013;
 
 /** The indices of the sums whose bound was guessed, among those answered under these `bounds`. */
 export const guessedAmong = (aggregate: PrivateAggregate, bounds: readonly number[]): number[] =>
-  scaledSums(aggregate).filter((index) => bounds[index] === Number(boundText(guessedBound(aggregate.sums[index]!))));
+  [...aggregate.sums.keys()].filter(
+    (index) =>
+      needsBound(aggregate, index) && bounds[index] === Number(boundText(guessedBound(aggregate.sums[index]!))),
+  );
 
 const sumBudget = (
   aggregate: PrivateAggregate,
@@ -108,12 +125,13 @@ const sumBudget = (
   const key = aggregate.sumKeys[index]!;
   const [given, histogram] = [known.given.get(key), known.histograms.get(key)];
   if (given !== undefined) return { sum, rho, bound: given, source: 'given' };
+  if (isLimited(aggregate, index)) return { sum, rho, bound: sum.maxNorm, source: 'statement' };
   if (sum.squaresOf !== undefined) {
     const { bound } = sumBudget(aggregate, sum.squaresOf, rho / SQUARES_SHARE, known, { draws, threshold });
     return { sum, rho, bound: Math.min(bound ** 2, MAX_BOUND), source: 'squared' };
   }
-  const found = histogram && chooseBound(histogram, noise, cellsIn(aggregate) * binCount(sum.of));
-  if (found) return { sum, rho, ...found, source: 'found' };
+  const choice = histogram && chooseBound(histogram, sum.scale, cellsIn(aggregate) * binCount(sum.of), noise);
+  if (choice) return { sum, rho, bound: choice.bound, source: 'found', choice };
   if (histogram) return { sum, rho, bound: guessedBound(sum), source: 'guessed' };
   return { sum, rho, bound: standIn(sum), source: 'unknown' };
 };
@@ -132,10 +150,13 @@ const aggregateBudget = (
   const shown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(measured));
   const rhoAt = (index: number): number =>
     isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * SUPPRESSION_SHARE;
+  const sums = aggregate.sums.map((_, index) => sumBudget(aggregate, index, rhoAt(index), known, setting));
+  const hasSquares = aggregate.sums.some(({ scale, squaresOf }) => scale === 'square' && squaresOf === undefined);
+  const scaledDownShare = hasSquares ? SCALED_DOWN_SHARE_WITH_SQUARES : SCALED_DOWN_SHARE;
   return {
     aggregate,
-    sums: aggregate.sums.map((_, index) => sumBudget(aggregate, index, rhoAt(index), known, setting)),
-    scaledDown: scaledSums(aggregate).length > 0 ? shown * SCALED_DOWN_SHARE : 0,
+    sums,
+    scaledDown: scaledSums({ sums }).length > 0 ? shown * scaledDownShare : 0,
     clipped: aggregate.clipped ? (shown || measured(0)) * CLIPPED_SHARE : 0,
   };
 };
@@ -178,9 +199,10 @@ export const budgetForAccuracy = (
   setting: Setting,
 ): AggregateBudget => {
   const needed = (index: number): number => {
-    const { rho, bound, sum } = sums[index]!;
+    const { rho, bound, sum, choice } = sums[index]!;
+    const restored = 1 + (choice?.addedShare ?? 0);
     return isShownDirectly(aggregate, index)
-      ? (setting.draws * ((Z95 * bound * sum.sensitivity) / within) ** 2) / 2
+      ? (setting.draws * ((Z95 * bound * restored * sum.sensitivity) / within) ** 2) / 2
       : rho;
   };
   const budget = aggregateBudget(aggregate, needed, known, setting);
@@ -202,7 +224,7 @@ export const sumsPlan = (over: string | JoinedDomains, budgets: readonly Aggrega
     sumsStatement(
       aggregate,
       sums.map(({ bound, rho }) => ({ length: boundText(bound), weight: weight(rho) })),
-      scaledDown > 0 ? [{ sums: scaledSums(aggregate), weight: weight(scaledDown) }] : [],
+      scaledDown > 0 ? [{ sums: scaledSums({ sums }), weight: weight(scaledDown) }] : [],
       weight(clipped),
     ),
   );
@@ -219,7 +241,11 @@ export const normsPlan = (
     const missing = sums.filter(
       ({ source }, i) => source === 'unknown' && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
     );
-    const histograms = missing.map(({ sum }) => ({ of: sum.of, edges: normEdges(sum), weight: 1 }));
+    const histograms = missing.map(({ sum }) => ({
+      of: sum.of,
+      edges: histogramEdges(sum.scale, sum.maxNorm),
+      weight: 1,
+    }));
     return histograms.length > 0
       ? [{ relation, statement: { kind: 'lengths' as const, dimensions: [...dimensions], histograms } }]
       : [];

@@ -8,14 +8,13 @@ import { formatEpsilon, formatSym, parseEpsilon } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, PlanError, type JoinMember } from '@scs/protocol/sql';
-import type { TaskRecord, TaskResult } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
 import type { WaitOptions } from '../../api.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube/api-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { taskFactsOf } from '../../result/facts.ts';
-import { openProof } from '../../result/open-proof.ts';
+import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { ScsError } from '../../errors.ts';
@@ -71,7 +70,7 @@ const MAX_NAME_LENGTH = 200;
 
 const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 
-export const releaseOf = (task: Task, record: TaskRecord | undefined, result: TaskResult): ReleasedTask => {
+export const releaseOf = (task: Task, { record, result, histograms }: OpenedProof): ReleasedTask => {
   const { metadata, spec } = task;
   const plan = record?.plan;
   if (!plan || !result.numbers || spec.sqlPlan === undefined)
@@ -85,6 +84,7 @@ export const releaseOf = (task: Task, record: TaskRecord | undefined, result: Ta
     joined: plan.join?.vaults.map(({ vault }) => vault),
     noiseShares: result.noiseShares,
     numbers: result.numbers,
+    histograms,
     threshold: plan.minimumResultCardinality * plan.overlapBound,
   };
 };
@@ -114,8 +114,9 @@ const opened = async (given: Task, connection: Connection): Promise<Opened> => {
   const task = await waitForResult(given, connection);
   const open = async (): Promise<Opened> => {
     const proof = await readProof(connection.kube, task.metadata.name, connection.signal);
-    const { record, result } = await openProof(proof, connection.keys);
-    const release = releaseOf(proof.task, record, result);
+    const openedProof = await openProof(proof, connection.keys);
+    const { record } = openedProof;
+    const release = releaseOf(proof.task, openedProof);
     return { release, vaults: record?.survivors ?? [], semanticVersion: record?.semanticVersion };
   };
   return connection.opened?.of(task, open) ?? open();
@@ -220,7 +221,8 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
         ...signing,
         yaml: JSON.stringify(manifestOf(request)),
         file: 'the Task',
-        complete: (spec) => Promise.resolve({ spec, presentation: request.presentation }),
+        complete: (spec) =>
+          Promise.resolve({ spec, presentation: request.presentation, histograms: request.histograms }),
         deadlineSeconds: longestDeadline(policy),
       });
       // A result that can't be opened is not found again, so every retry would pay.

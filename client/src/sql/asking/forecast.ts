@@ -42,7 +42,7 @@ const relativeError = (
 const warningsOf = (budget: AggregateBudget, { setting }: Preparation, population: number | undefined): string[] => {
   const cells = cellsIn(budget.aggregate);
   return budget.sums.flatMap((one, i) => {
-    const people = one.people ?? population;
+    const people = one.choice?.people ?? population;
     if (
       !isMeasured(budget.aggregate, i) ||
       one.source === 'squared' ||
@@ -50,7 +50,7 @@ const warningsOf = (budget: AggregateBudget, { setting }: Preparation, populatio
       relativeError(budget, one, people, setting.draws) < DROWNED
     )
       return [];
-    const who = `${one.people === undefined ? 'at most' : 'about'} ${Math.round(people).toLocaleString('en-US')} people`;
+    const who = `${one.choice === undefined ? 'at most' : 'about'} ${Math.round(people).toLocaleString('en-US')} people`;
     return [
       `Noise will probably drown ${one.sum.label}, with ${who} over ${cells} ${cells === 1 ? 'cell' : 'cells'}. Use fewer cells or more budget.`,
     ];

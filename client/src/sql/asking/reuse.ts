@@ -1,9 +1,9 @@
 /** Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free. */
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
-import type { AggregateAnswer } from '../answer/cells.ts';
+import type { AggregateAnswer } from '../answer/true-sums.ts';
 import { Z95 } from '../answer/gaussian.ts';
-import { boundText, type NormHistogram } from '../answer/bounds.ts';
+import { boundText, type NormHistogram } from '../answer/scaling/histogram.ts';
 import type { AggregateSource } from '../answer/printable.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
@@ -26,7 +26,16 @@ export const answersByIndex = (release: ReleasedTask): (ReleasedAnswer | undefin
     if (planned.kind !== 'sums') return undefined;
     const { sums, scaledDown, clipped } = answers[i]!;
     const bounds = planned.sums.map(({ length }) => Number(length));
-    return { release, planned, isJoined, sums, scaledDown: scaledDown[0], clipped, bounds };
+    return {
+      release,
+      planned,
+      isJoined,
+      sums,
+      scaledDown: scaledDown[0],
+      clipped,
+      bounds,
+      histograms: release.histograms?.[i],
+    };
   });
 };
 
@@ -51,10 +60,19 @@ export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
   );
 };
 
+/** Rounding to whole people adds this much noise, and makes a histogram short enough to carry. */
+const ROUNDING = 0.3;
+
+const inWholePeople = ({ values, deviation, edges }: NormHistogram): NormHistogram => ({
+  values: values.map((people) => Math.round(people ?? 0) + 0),
+  deviation: Math.hypot(deviation, ROUNDING),
+  edges,
+});
+
 /** The histograms of a result, by the keys of their sums. */
 export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> => {
   const keys = histogramKeys(release.plan).flat();
-  return new Map(histogramsByIndex(release).map((histogram, i) => [keys[i]!, histogram]));
+  return new Map(histogramsByIndex(release).map((histogram, i) => [keys[i]!, inWholePeople(histogram)]));
 };
 
 /** The first answer spent a part of the same budget on bounds, and weights are rounded. */
@@ -68,7 +86,7 @@ const isAccurateEnough = (
   within?: number,
 ): boolean => {
   const { aggregate, sums } = wanted;
-  const reportsScaling = scaledSums(aggregate).every((index) => stored.scaledDown[0]?.sums.includes(index));
+  const reportsScaling = scaledSums(wanted).every((index) => stored.scaledDown[0]?.sums.includes(index));
   const needsNoSum = aggregate.block.measures.length === 0;
   return (
     reportsScaling &&

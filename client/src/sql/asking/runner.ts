@@ -5,6 +5,7 @@ import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
 import type { TaskFacts } from '../../result/facts.ts';
 import type { Presentation } from '../answer/presentation.ts';
+import type { PlanHistograms } from '../sealed-histograms.ts';
 
 export interface TaskRequest {
   readonly purpose: 'bounds' | 'answer';
@@ -12,12 +13,14 @@ export interface TaskRequest {
   readonly text: string;
   readonly plan: ReportPlan;
   readonly presentation: Presentation;
+  /** The histograms that the plan's bounds came from. The Task's result must bring them back. */
+  readonly histograms?: PlanHistograms | undefined;
   /** In millionths. The Task costs a person epsilon^2 / 2 of rho in each Vault. */
   readonly epsilon: bigint;
 }
 
 /** The opened result of a Task. */
-export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan'> {
+export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms'> {
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;
   readonly noiseShares?: NoiseShares | undefined;

@@ -25,6 +25,8 @@ const fieldsOf = (column: ResultColumn, { text, interval }: ResultValue): string
 
 const FACTS = ['suppressed', 'cells_suppressed', 'people_scaled_down', 'vaults_answered', 'vaults_total'];
 const JOIN_FACTS = ['people_clipped', 'matched_by'];
+/** It names the columns whose intervals leave out a bias, with semicolons between them. */
+const NOISE_ONLY = 'noise_only';
 
 const tableCsv = (table: PrintableTable): string => {
   const { columns, suppressed: hidden, scaledDown, clipped } = table.result;
@@ -37,10 +39,14 @@ const tableCsv = (table: PrintableTable): string => {
   const facts = [hidden.length, scaledDown?.value ?? 0, fewest?.vaults, fewest?.coverage?.total ?? fewest?.vaults];
   const identifier = fewest?.join?.identifier;
   const ofJoin = identifier ? [clipped?.value ?? 0, textField(identifier)] : [];
+  const noiseOnly = distinctNames(columns).filter((_, i) => columns[i]!.noiseOnly);
+  const last = noiseOnly.length > 0 ? textField(noiseOnly.join(';')) : '';
   const lines = shownRows(table).map(({ values, suppressed }) =>
-    [...values.flatMap((value, i) => fieldsOf(columns[i]!, value)), suppressed, ...facts, ...ofJoin].join(','),
+    [...values.flatMap((value, i) => fieldsOf(columns[i]!, value)), suppressed, ...facts, ...ofJoin, last].join(','),
   );
-  return [[...heads.map(textField), ...FACTS, ...(identifier ? JOIN_FACTS : [])].join(','), ...lines].join('\n');
+  return [[...heads.map(textField), ...FACTS, ...(identifier ? JOIN_FACTS : []), NOISE_ONLY].join(','), ...lines].join(
+    '\n',
+  );
 };
 
 export const answerCsv = ({ files, tables }: PrintableAnswer): string =>

@@ -11,7 +11,13 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
   if (text === null) return null;
   if (interval) {
     const { value, low, high } = figuresOf(text, interval);
-    return { value, low, high, ...(isMarked(shown) && { mostlyNoise: true }) };
+    return {
+      value,
+      low,
+      high,
+      ...(isMarked(shown) && { mostlyNoise: true }),
+      ...(column.noiseOnly && { noiseOnly: true }),
+    };
   }
   const type = typeName(column);
   return type === 'number' ? Number(text) : type === 'boolean' ? text === 't' : plainText(column, text);
@@ -34,6 +40,11 @@ const statementJson = ({ title, sql, result, bounds, tasks, notes }: PrintableTa
     suppressed,
     scaledDown: scaledDown ? { value: scaledDown.value, ...scaledDown.interval } : null,
     ...(clipped && { clipped: { value: clipped.value, ...clipped.interval } }),
+    addedBack: (result.scaling?.addedBack ?? []).map(({ sum, share, people }) => ({
+      sum,
+      share: Number(share.toFixed(3)),
+      people: Math.round(people),
+    })),
     bounds,
     tasks: tasks.map(({ task }) => task),
     notes,

@@ -3,12 +3,12 @@ import { identifierName } from '@scs/protocol/catalogue';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
-import type { People, StatementResult } from '../answer/result.ts';
+import type { StatementResult } from '../answer/result.ts';
 import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
 import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
-import { formatNumber } from './values.ts';
+import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';
 
 const MAX_NAMED_CELLS = 6;
 
@@ -33,16 +33,6 @@ const suppressionNote = ({ answers, result }: AnsweredStatement): string[] => {
   return [`${note} Totals and ranks leave them out. Noise can also lift a nearly empty cell into view.`];
 };
 
-const peopleText = ({ value, interval }: People): string =>
-  interval.low > 0
-    ? `About ${formatNumber(value)} people (${formatNumber(interval.low)} to ${formatNumber(interval.high)})`
-    : `Up to ${formatNumber(interval.high)} people`;
-
-const scalingNote = ({ result: { scaledDown } }: AnsweredStatement): string[] =>
-  scaledDown
-    ? [`${peopleText(scaledDown)} added more than the bound and were scaled down. The intervals leave out that bias.`]
-    : [];
-
 /** Such as "the latest 16 events of retail.purchase". Undefined if rows have room for all. */
 export const carriedText = ({ aggregates }: PrintableStatement): string | undefined => {
   const partials = aggregates.flatMap(({ clipped }) => clipped?.partials ?? []);
@@ -52,14 +42,14 @@ export const carriedText = ({ aggregates }: PrintableStatement): string | undefi
   return parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
 };
 
-const clippingNote = ({ statement, result: { clipped } }: AnsweredStatement): string[] => {
-  if (!clipped) return [];
+const clippingNote = ({ statement, result: { clipped, scaling } }: AnsweredStatement): string[] => {
+  if (!clipped || !scaling?.isClipped) return [];
   const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
   const more =
     limit < MAX_CARRIED_GROUPS ? `, or write ${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})` : '';
   const advice = clipped.interval.low > 0 ? ` Narrow WHERE${more}.` : '';
   return [
-    `${peopleText(clipped)} had more than a row carries, which is ${carriedText(statement)} in each Vault. The intervals leave out that bias.${advice}`,
+    `Noise only: ${peopleText(clipped).toLowerCase()} had more than a row carries, which is ${carriedText(statement)} in each Vault. The intervals leave out that bias.${advice}`,
   ];
 };
 
@@ -82,8 +72,15 @@ const samplingNote = ({ statement: { blocks } }: AnsweredStatement): string[] =>
     ? ['The intervals that follow from sample_avg hold the error of sampling as well as the noise.']
     : [];
 
-export const statementNotes = (answered: AnsweredStatement): string[] =>
-  [suppressionNote, scalingNote, clippingNote, samplingNote, matchingNote].flatMap((note) => note(answered));
+/** The gravest note comes first. */
+export const statementNotes = (answered: AnsweredStatement): string[] => [
+  ...noiseOnlyNotes(answered.result),
+  ...clippingNote(answered),
+  ...suppressionNote(answered),
+  ...estimateNotes(answered.result),
+  ...samplingNote(answered),
+  ...matchingNote(answered),
+];
 
 export const guessedWarning = (guessed: readonly string[]): string[] =>
   guessed.length > 0

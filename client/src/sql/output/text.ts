@@ -38,7 +38,7 @@ const valueText = (column: ResultColumn, { text, interval }: ResultValue): strin
 };
 
 const textColumns = (column: ResultColumn, index: number, rows: readonly ShownRow[]): TextColumn[] => {
-  const { name, unit, noised, key } = column;
+  const { name, unit, noised, noiseOnly, key } = column;
   const values = rows.map(({ values: { [index]: value }, suppressed }) =>
     suppressed && key === undefined && value!.text === null ? (noised ? 'suppressed' : '') : valueText(column, value!),
   );
@@ -48,7 +48,9 @@ const textColumns = (column: ResultColumn, index: number, rows: readonly ShownRo
   };
   if (!noised || !isNumberColumn(column)) return [main];
   const intervals = rows.map(({ values: { [index]: value } }) =>
-    value!.interval ? `${intervalText(figuresOf(value!.text!, value!.interval))}${isMarked(value!) ? ' *' : ''}` : '',
+    value!.interval
+      ? `${intervalText(figuresOf(value!.text!, value!.interval))}${noiseOnly ? ' noise only' : ''}${isMarked(value!) ? ' *' : ''}`
+      : '',
   );
   return [main, { cells: ['95 %', ...intervals] }];
 };
@@ -67,9 +69,9 @@ const linesOf = (table: PrintableTable): string[] => {
   const notes = [
     ...(hasMarks ? ["* Mostly noise: the interval can't tell this number from zero."] : []),
     ...(unbounded.length > 0
-      ? [`These columns follow from noised numbers and have no interval: ${unbounded.join(', ')}.`]
+      ? [`- These columns follow from noised numbers and have no interval: ${unbounded.join(', ')}.`]
       : []),
-    ...table.notes,
+    ...table.notes.map((note) => `- ${note}`),
   ];
   return [
     ...tableLines(columns.flatMap((column, i) => textColumns(column, i, rows))),

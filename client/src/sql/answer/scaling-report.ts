@@ -1,0 +1,82 @@
+/** Sums up what scaling and clipping did to a statement, as far as that matters to its reader. */
+import type { Estimate } from '@scs/protocol/sql';
+import { Z95 } from './gaussian.ts';
+import type { PrintableAggregate } from './printable.ts';
+import { total } from './scaling/histogram.ts';
+import { cancellation, estimateFraction, lostShares, quantilesOf } from './scaling/true-sum.ts';
+import type { AggregateAnswer, EstimatedSum, NoEstimate } from './true-sums.ts';
+
+export interface EstimatedAggregate {
+  readonly aggregate: PrintableAggregate;
+  readonly answer: AggregateAnswer;
+  readonly sums: readonly EstimatedSum[];
+}
+
+export interface AddedBack {
+  /** The sum's label, such as "sum(spend)". */
+  readonly sum: string;
+  /** The part of the shown sum that is an estimate, from 0 to 1. */
+  readonly share: number;
+  /** About how many people were scaled down. */
+  readonly people: number;
+}
+
+/** Sums are named by their labels. */
+export interface ScalingReport {
+  readonly addedBack: readonly AddedBack[];
+  /** Sums with both signs. Their loss is not added back, and widens both sides of the interval. */
+  readonly withBothSigns: readonly string[];
+  /** Sums of squares, much of which unseen outliers may hold. */
+  readonly withOutliers: readonly string[];
+  /** Why some sums have no estimate. */
+  readonly withoutEstimate: readonly NoEstimate[];
+  /** Whether so many people may have lost events in a join that no interval can be trusted. */
+  readonly isClipped: boolean;
+}
+
+/** A loss is worth a note if it is likely to be at least this share, and surely half of that. */
+const NOTABLE_SHARE = 0.01;
+/** Outliers are worth a note if they may add this share to a sum of squares. */
+const NOTABLE_OUTLIERS = 0.5;
+/** Clipping matters if it clearly happened, or may have happened to this share of the people. */
+const NOTABLE_CLIPPED = 0.05;
+
+export const isClipped = ({ clipped, sums }: AggregateAnswer): boolean => {
+  if (!clipped) return false;
+  const counted = clipped.values[0]!;
+  const margin = Z95 * clipped.deviation;
+  return counted > margin || counted + margin > NOTABLE_CLIPPED * totalOf(sums[0]!);
+};
+
+const totalOf = ({ values }: Estimate): number => total(values.map((value) => value ?? 0));
+
+export const scalingReport = (estimated: readonly EstimatedAggregate[]): ScalingReport => {
+  // With ROLLUP a sum is in several aggregates. The first has the finest cells, and speaks for all.
+  const all = estimated
+    .filter(({ answer }) => answer.sums[0]!.values.some((people) => people !== null))
+    .flatMap(({ aggregate, sums }) => sums.map((sum, i) => ({ ...aggregate.sums[i]!, ...sum })))
+    .filter(({ squaresOf }) => squaresOf === undefined);
+  const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
+    items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
+  const restored = all.flatMap(({ label, scale, of, noised, losses }) => {
+    if (!losses || of.fn === 'histogram') return [];
+    const shareAt = quantilesOf(lostShares(losses));
+    const share = shareAt(estimateFraction(losses));
+    const people = quantilesOf(losses.map((loss) => loss.people))(estimateFraction(losses));
+    return [{ label, isSquare: scale === 'square', share, shareAt, people, cancelled: cancellation(noised, losses) }];
+  });
+  const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE_SHARE && shareAt(0.1) >= NOTABLE_SHARE / 2);
+  const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);
+  return {
+    addedBack: once(notable.filter(({ cancelled }) => cancelled < 0.5)).map(({ label, share, people, cancelled }) => {
+      const added = (1 - cancelled) * share;
+      return { sum: label, share: added / (1 + added), people };
+    }),
+    withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= 0.5)),
+    withOutliers: labelsOf(
+      restored.filter(({ isSquare, share, shareAt }) => isSquare && shareAt(0.975) - share > NOTABLE_OUTLIERS),
+    ),
+    withoutEstimate: [...new Set(all.flatMap(({ noEstimate }) => noEstimate ?? []))],
+    isClipped: estimated.some(({ answer }) => isClipped(answer)),
+  };
+};

@@ -1,0 +1,79 @@
+/**
+ * Chooses the bound to which people are scaled down. A higher bound means more noise, and a lower
+ * one more doubt about what must be added back (ADR 0096).
+ */
+import { type NormHistogram, type Scale } from './histogram.ts';
+import { roughLosses, type Loss } from './loss.ts';
+import { populationOf, type Population } from './tail.ts';
+import { lostShares, quantilesOf, UNEVEN } from './true-sum.ts';
+
+/** A bound, and what the histogram says about the answer under it. */
+export interface BoundChoice {
+  readonly bound: number;
+  /** About how many people add to the sum. */
+  readonly people: number;
+  /** The likely root mean square of the true cells. It may be off by a factor of two. */
+  readonly cellSize: number;
+  /** The share of the scaled sum that will be added back. */
+  readonly addedShare: number;
+  /** The deviation of a typical cell that no budget removes under this bound. */
+  readonly doubt: number;
+}
+
+/** People who add to the same cells give an answer whose norm is the sum of theirs. Few do. */
+const ALIGNMENT = 0.6;
+/** Bounds are tried up to this many bins above the last visible one. */
+const BINS_ABOVE = { linear: 2, square: 1 };
+/**
+ * The middle 60 % of a normal distribution span this many deviations. A wider span would buy much
+ * noise against tails that seldom exist.
+ */
+const SPAN_60 = 1.68;
+
+const choiceAt = (population: Population, bound: number, losses: readonly Loss[], cells: number): BoundChoice => {
+  const middleOf = (read: (loss: Loss) => number): number => quantilesOf(losses.map(read))(0.5);
+  const shareAt = quantilesOf(lostShares(losses));
+  const addedShare = shareAt(0.5);
+  const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
+  const keptSize = ((cells === 1 ? 1 : ALIGNMENT) * middleOf(({ kept }) => kept)) / Math.sqrt(cells);
+  const uneven = (UNEVEN * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
+  return {
+    bound,
+    people: population.people,
+    cellSize: keptSize * (1 + addedShare),
+    addedShare,
+    doubt: Math.sqrt((shareDoubt * keptSize) ** 2 + uneven),
+  };
+};
+
+const knownLosses = new WeakMap<Population, { bound: number; losses: Loss[] }[]>();
+
+/** Every bound that is worth a thought, lowest first. Empty if noise hides everybody. */
+export const boundChoices = (histogram: NormHistogram, scale: Scale, cells: number): BoundChoice[] => {
+  const population = populationOf(histogram, scale);
+  if (!population) return [];
+  const bounds = histogram.edges.slice(
+    population.mode,
+    population.last + BINS_ABOVE[scale === 'square' ? 'square' : 'linear'] + 1,
+  );
+  const tried =
+    knownLosses.get(population) ?? bounds.map((bound) => ({ bound, losses: roughLosses({ population, bound }) }));
+  knownLosses.set(population, tried);
+  return tried.map(({ bound, losses }) => choiceAt(population, bound, losses, cells));
+};
+
+/**
+ * The deviation of a typical cell from its true value, in the sum's unit. `noise` is the deviation
+ * of the noise for each unit of the bound.
+ */
+export const expectedError = ({ bound, addedShare, doubt }: BoundChoice, noise: number): number =>
+  Math.hypot(noise * bound * (1 + addedShare), doubt);
+
+/** The choice with the least expected error. Undefined if noise hides everybody. */
+export const chooseBound = (
+  histogram: NormHistogram,
+  scale: Scale,
+  cells: number,
+  noise: number,
+): BoundChoice | undefined =>
+  boundChoices(histogram, scale, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0];

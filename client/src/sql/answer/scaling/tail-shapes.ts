@@ -1,0 +1,56 @@
+/** The tails that a histogram of norms is taken to have, before any count is seen (ADR 0096). */
+import { seededUniform, type Uniform } from '../gaussian.ts';
+
+/** A tail begins this many bins before the last visible one, and has `HORIZON` bins. */
+export const FITTED_BINS = 4;
+export const HORIZON = 16;
+
+/** This share of the tails has a step, as where most people have one row and a few have more. */
+const STEP_SHARE = 0.2;
+/** The logarithm of the ratio of two edges. */
+const BIN_WIDTH = Math.log(2) / 2;
+
+const between = (uniform: Uniform, low: number, high: number): number => low + (high - low) * uniform();
+
+/** The count falls ever faster, like a lognormal, until it is a Pareto tail of index 1.7 to 20. */
+const someShape = (uniform: Uniform): number[] => {
+  const firstSlope = between(uniform, -0.3, 1.2);
+  const bend = Math.exp(between(uniform, Math.log(0.03), Math.log(1.5)));
+  const paretoIndex = 1 / between(uniform, 0.05, 0.58);
+  const stepAfter = uniform() < STEP_SHARE ? Math.floor(between(uniform, 0, FITTED_BINS + 1)) : Infinity;
+  let logCount = 0;
+  return Array.from({ length: HORIZON }, (_, bin) => {
+    const count = Math.exp(logCount);
+    const slope = bin > stepAfter ? Infinity : firstSlope + bend * bin;
+    logCount -= Math.min(slope, paretoIndex * BIN_WIDTH);
+    if (bin === stepAfter) logCount -= between(uniform, 1, 10);
+    return count;
+  });
+};
+
+/** A second kind of people beyond the visible ones, such as the sick among lab values. */
+const someOutliers = (uniform: Uniform, farthestBin: number): number[] => {
+  const people = 0.5 + 7.5 * uniform() ** 2;
+  const centre = between(uniform, FITTED_BINS + 1, farthestBin);
+  const width = between(uniform, 1, 2.5);
+  const bell = Array.from({ length: HORIZON }, (_, bin) => Math.exp(-(((bin - centre) / width) ** 2) / 2));
+  return bell.map((height) => (people * height) / (width * Math.sqrt(2 * Math.PI)));
+};
+
+const candidates = (count: number, seed: number, draw: (uniform: Uniform) => number[]) => {
+  let drawn: (readonly number[])[] | undefined;
+  const uniform = seededUniform(seed);
+  return () => (drawn ??= Array.from({ length: count }, () => draw(uniform)));
+};
+
+/** Each has the people in every bin, up to a factor. */
+export const tailShapes = candidates(600, 0, someShape);
+
+/**
+ * The chance of outliers, and groups of them. A group has further people in every bin, in units of
+ * the histogram's noise. A few can hold most of a sum of squares, so more is allowed for there.
+ */
+export const OUTLIERS = {
+  linear: { chance: 0.06, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 5)) },
+  square: { chance: 0.2, groups: candidates(300, 4, (uniform) => someOutliers(uniform, HORIZON - 1)) },
+};

@@ -1,0 +1,199 @@
+/**
+ * Draws the true histograms that could have given a noised one (ADR 0096).
+ *
+ *   people   #                    Noise hides the heaviest people, who matter most. So many smooth
+ *            # #                  tails are fitted to the last visible bins, and each is drawn as
+ *          # # # #                often as it explains the noised counts.
+ *   noise -#-#-#-#-#- - - - - -
+ *        # # # # # # ? ? ? ?      norm
+ */
+import { seededNormal, seededUniform, type Normal, type Uniform } from '../gaussian.ts';
+import { total, typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
+import { FITTED_BINS, HORIZON, OUTLIERS, tailShapes } from './tail-shapes.ts';
+
+/** A histogram as it could be without noise. */
+export interface TrueHistogram {
+  readonly counts: readonly number[];
+  /** The sum of all people's norms. */
+  readonly amount: number;
+  /** In the tail, people's norms are this many times the typical one of their bin. */
+  readonly stretch: number;
+  readonly hasOutliers: boolean;
+  /** The logarithm of its chance, up to a constant. */
+  readonly logWeight: number;
+}
+
+export interface Population {
+  readonly scale: Scale;
+  /** The fullest bin. */
+  readonly mode: number;
+  /** The last bin that stands out from the noise. */
+  readonly last: number;
+  /** The norm of a typical person in each bin. */
+  readonly norms: readonly number[];
+  /** About how many people add to the sum. */
+  readonly people: number;
+  /** Draws with a smooth tail. All have the same weight. */
+  readonly smooth: readonly TrueHistogram[];
+  /** Draws with a second kind of people far out. */
+  readonly withOutliers: readonly TrueHistogram[];
+}
+
+const SMOOTH_DRAWS = 200;
+const OUTLIER_DRAWS = 100;
+/** By this share a bin may differ from a smooth tail. */
+const MISFIT = 0.15;
+/** By this share of a bin's width, its people's norms may differ from the typical one. */
+const MISPLACED = 0.12;
+
+/** Picks `count` items in their order, each about as often as its weight says. */
+export const resample = <Item>(items: readonly Item[], logWeights: readonly number[], count: number): Item[] => {
+  const best = Math.max(...logWeights);
+  let sum = 0;
+  const cumulative = logWeights.map((one) => (sum += Math.exp(one - best)));
+  const picked: Item[] = [];
+  for (let at = 0; picked.length < count;)
+    if (cumulative[at]! < ((picked.length + 0.5) / count) * sum) at++;
+    else picked.push(items[at]!);
+  return picked;
+};
+
+const logOfMean = (logarithms: readonly number[]): number => {
+  const best = Math.max(...logarithms);
+  return best + Math.log(total(logarithms.map((one) => Math.exp(one - best))) / logarithms.length);
+};
+
+/** Whole numbers and round prices leave bins empty between full ones. No tail explains those. */
+const isGap = (counts: readonly number[], bin: number, deviation: number): boolean =>
+  Math.min(counts[bin - 1] ?? 0, counts[bin + 1] ?? 0) > 3 * Math.max(counts[bin]!, deviation);
+
+interface Tail {
+  readonly shape: readonly number[];
+  readonly outliers: readonly number[];
+}
+
+const NO_OUTLIERS = Array.from({ length: HORIZON }, () => 0);
+
+/** Weighted least squares for the factor of the tail's shape. */
+const fit = (tail: Tail, seen: readonly number[], weights: readonly number[], deviation: number) => {
+  let precision = 0;
+  let product = 0;
+  let squares = 0;
+  for (let bin = 0; bin < seen.length; bin++) {
+    const rest = seen[bin]! - deviation * tail.outliers[bin]!;
+    const weighted = weights[bin]! * tail.shape[bin]!;
+    precision += weighted * tail.shape[bin]!;
+    product += weighted * rest;
+    squares += weights[bin]! * rest * rest;
+  }
+  const level = product / precision;
+  const logLikelihood = (Math.max(0, level) * product - squares) / 2;
+  return { tail, level, levelDeviation: 1 / Math.sqrt(precision), logLikelihood };
+};
+
+interface Random {
+  readonly uniform: Uniform;
+  readonly normal: Normal;
+}
+
+const poisson = (mean: number, uniform: Uniform): number => {
+  const limit = Math.exp(-mean);
+  let count = 0;
+  for (let product = uniform(); product > limit; product *= uniform()) count++;
+  return count;
+};
+
+/** A full bin, or a clear clump of people, follows its noised count. Others follow the tail. */
+const drawBin = (smooth: number, seen: number, mayClump: boolean, deviation: number, random: Random): number => {
+  const noise = deviation * deviation;
+  const clump = mayClump ? Math.max(0, (seen - smooth) * (seen - smooth) - 9 * noise) : 0;
+  const variance = smooth + MISFIT * MISFIT * smooth * smooth + clump;
+  const trust = variance / (variance + noise);
+  const expected = Math.max(0, smooth + trust * (seen - smooth));
+  if (expected < 5) return poisson(expected, random.uniform);
+  return Math.max(0, expected + Math.sqrt(trust * noise) * random.normal());
+};
+
+const drawPopulation = ({ values, edges, deviation: given }: NormHistogram, scale: Scale): Population | undefined => {
+  const deviation = Math.max(given, 1e-3);
+  // The bin above the last edge has no typical norm, and the edges reach beyond any real amount.
+  const counts = values.slice(0, edges.length).map(Number);
+  const visible = visibleBins(counts, deviation);
+  if (!visible) return undefined;
+  const { first, last } = visible;
+  const mode = counts.indexOf(Math.max(...counts.slice(first, last + 1)), first);
+  const start = Math.max(mode, last - FITTED_BINS);
+  const seen = counts.slice(start, start + HORIZON);
+  const weights = seen.map((count, i) => {
+    const people = start + i <= last ? Math.max(0, count) : 0;
+    return isGap(counts, start + i, deviation) ? 0 : 1 / (deviation ** 2 + people + (MISFIT * people) ** 2);
+  });
+  const norms = typicalNorms(edges).slice(0, start + seen.length);
+  const binWidth = Math.log(scale === 'square' ? 2 : Math.SQRT2);
+  const random = { uniform: seededUniform(1), normal: seededNormal(2) };
+
+  const drawsOf = (fits: readonly ReturnType<typeof fit>[], logWeight: number): TrueHistogram[] =>
+    fits.map(({ tail, level, levelDeviation }) => {
+      const hasOutliers = tail.outliers !== NO_OUTLIERS;
+      const factor = Math.abs(level + levelDeviation * random.normal());
+      const drawn: number[] = [];
+      let amount = 0;
+      for (let bin = 0; bin < norms.length; bin++) {
+        if (bin < start) drawn.push(bin < first ? 0 : Math.max(0, counts[bin]! + deviation * random.normal()));
+        else {
+          const smooth = factor * tail.shape[bin - start]! + deviation * tail.outliers[bin - start]!;
+          drawn.push(drawBin(smooth, counts[bin]!, bin <= last + FITTED_BINS, deviation, random));
+        }
+        amount += drawn[bin]! * norms[bin]!;
+      }
+      return {
+        counts: drawn,
+        amount,
+        stretch: Math.exp(MISPLACED * binWidth * random.normal()),
+        hasOutliers,
+        logWeight,
+      };
+    });
+
+  const smooth = tailShapes().map((shape) => fit({ shape, outliers: NO_OUTLIERS }, seen, weights, deviation));
+  const logLikelihoods = smooth.map(({ logLikelihood }) => logLikelihood);
+  // Each group of outliers joins a likely shape, and counts by how much more the two explain.
+  const { chance, groups } = OUTLIERS[scale === 'square' ? 'square' : 'linear'];
+  const likely = resample(smooth, logLikelihoods, groups().length);
+  const extended = groups().map((outliers, i) =>
+    fit({ shape: likely[i]!.tail.shape, outliers }, seen, weights, deviation),
+  );
+  const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
+  return {
+    scale,
+    mode,
+    last,
+    norms,
+    people: total(counts.slice(first, last + 1)),
+    smooth: drawsOf(resample(smooth, logLikelihoods, SMOOTH_DRAWS), Math.log((1 - chance) / SMOOTH_DRAWS)),
+    withOutliers: drawsOf(
+      resample(extended, logGains, OUTLIER_DRAWS),
+      logOfMean(logGains) + Math.log(chance / OUTLIER_DRAWS),
+    ),
+  };
+};
+
+const known = new WeakMap<NormHistogram, Population | undefined>();
+
+/** Undefined if noise hides everybody. The same histogram always gives the same draws. */
+export const populationOf = (histogram: NormHistogram, scale: Scale): Population | undefined => {
+  if (!known.has(histogram)) known.set(histogram, drawPopulation(histogram, scale));
+  return known.get(histogram);
+};
+
+/** The population of the squares, where each person adds one value. */
+export const squaredPopulation = (population: Population): Population => {
+  const norms = population.norms.map((norm) => norm ** 2);
+  const squared = (draw: TrueHistogram): TrueHistogram => ({
+    ...draw,
+    amount: total(draw.counts.map((count, bin) => count * norms[bin]!)),
+    stretch: draw.stretch ** 2,
+  });
+  const { smooth, withOutliers } = population;
+  return { ...population, norms, smooth: smooth.map(squared), withOutliers: withOutliers.map(squared) };
+};

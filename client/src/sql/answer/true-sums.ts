@@ -1,0 +1,93 @@
+/**
+ * Estimates the true sums of one aggregate from its scaled and noised ones (ADR 0096). Each sum is
+ * one of three kinds:
+ *
+ *   nobody can be scaled down     its interval is that of the noise
+ *   its histogram is known        the loss is added back, and the interval holds the doubt too
+ *   no estimate is possible       the interval covers noise only, and the answer must say so
+ */
+import type { Estimate } from '@scs/protocol/sql';
+import type { PrintableAggregate } from './printable.ts';
+import type { NormHistogram } from './scaling/histogram.ts';
+import { lossesOf, type BoundedSum, type Loss } from './scaling/loss.ts';
+import { populationOf, squaredPopulation, type Population } from './scaling/tail.ts';
+import { noisedSum, restoredSum, type TrueSum } from './scaling/true-sum.ts';
+
+/** The answer to one private aggregate. */
+export interface AggregateAnswer {
+  readonly sums: readonly Estimate[];
+  /** How many people were scaled down. Absent if nobody can be. */
+  readonly scaledDown: Estimate | undefined;
+  /** How many people had more events than a join's row carries. Absent if nobody can. */
+  readonly clipped?: Estimate | undefined;
+  /** The bound of each sum. Absent where the sums were added up without bounds. */
+  readonly bounds?: readonly number[] | undefined;
+  /** For each sum, the histogram that its bound was chosen from, if there was one. */
+  readonly histograms?: readonly (NormHistogram | null)[] | undefined;
+}
+
+/** `outgrown` means that more people were scaled down than the histogram allows for. */
+export type NoEstimate = 'guessed' | 'noHistogram' | 'outgrown';
+
+export interface EstimatedSum extends TrueSum {
+  readonly noised: Estimate;
+  /** Set if people were scaled down, or may have been. */
+  readonly losses?: readonly Loss[];
+  /** Set if the interval covers noise only. */
+  readonly noEstimate?: NoEstimate;
+}
+
+/** The indices of the sums that the statement reads, in groups that share a factor. */
+const scaledGroups = ({ block, sums, factors }: PrintableAggregate, { bounds }: AggregateAnswer): number[][] => {
+  const read = [...sums.keys()].filter((index) => block.measures.some((measure) => measure.sums.includes(index)));
+  const canScale = (index: number): boolean => (bounds?.[index] ?? Infinity) < sums[index]!.maxNorm * (1 - 1e-9);
+  const groups = Map.groupBy(read, (index) => factors[index] ?? -1 - index);
+  return [...groups.values()].filter((group) => group.some(canScale));
+};
+
+const populationAt = (
+  aggregate: PrintableAggregate,
+  answer: AggregateAnswer,
+  index: number,
+): Population | undefined => {
+  const { scale, squaresOf } = aggregate.sums[index]!;
+  const histogram = answer.histograms?.[squaresOf ?? index];
+  const population = histogram ? populationOf(histogram, squaresOf === undefined ? scale : 'decimal') : undefined;
+  return population && squaresOf !== undefined ? squaredPopulation(population) : population;
+};
+
+/** `seed` differs between the aggregates of a statement, so that their draws are independent. */
+export const trueSumsOf = (aggregate: PrintableAggregate, answer: AggregateAnswer, seed: number): EstimatedSum[] => {
+  const seedOf = (index: number): number => seed * 1000 + index + 1;
+  const estimated = answer.sums.map((noised, index): EstimatedSum => ({ ...noisedSum(noised, seedOf(index)), noised }));
+  const groups = scaledGroups(aggregate, answer).map((indices) => ({
+    indices,
+    bounded: indices.flatMap((index): BoundedSum[] => {
+      const population = populationAt(aggregate, answer, index);
+      return population ? [{ population, bound: answer.bounds![index]! }] : [];
+    }),
+  }));
+  const isKnown = ({ indices, bounded }: (typeof groups)[number]): boolean => bounded.length === indices.length;
+  // The count of people scaled down says nothing while it also holds those of an unknown group.
+  const scaledDown = groups.every(isKnown) ? answer.scaledDown : undefined;
+  for (const group of groups) {
+    const { indices, bounded } = group;
+    const unrelated = groups.filter((other) => other !== group).flatMap((other) => other.bounded);
+    const lossesBySum = isKnown(group) ? lossesOf(bounded, scaledDown, unrelated) : undefined;
+    const isGuessed = indices.some((index) => aggregate.sums[index]!.isGuessed);
+    const noEstimate = isKnown(group) ? 'outgrown' : isGuessed ? 'guessed' : 'noHistogram';
+    for (const [member, index] of indices.entries()) {
+      const noised = answer.sums[index]!;
+      const losses = lossesBySum?.[member];
+      const seeds = { sum: seedOf(index), group: seedOf(indices[0]!) };
+      if (!losses) estimated[index] = { ...estimated[index]!, noEstimate };
+      // A percentile reads its bins as they are, and only widens its interval by the loss.
+      else if (aggregate.sums[index]!.of.fn === 'histogram') estimated[index] = { ...estimated[index]!, losses };
+      else {
+        const scaled = { noised, people: answer.sums[0]!, losses, isShared: indices.length > 1 };
+        estimated[index] = { ...restoredSum(scaled, seeds), noised, losses };
+      }
+    }
+  }
+  return estimated;
+};

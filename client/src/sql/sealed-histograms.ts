@@ -1,0 +1,50 @@
+/**
+ * A Task carries the histograms that its bounds came from, so that its result prints the same
+ * numbers whenever it is opened (ADR 0096). They are paid answers, so they are sealed like one.
+ */
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import * as z from 'zod';
+import { open, packSealed, seal, SealError, unpackSealed } from '@scs/proto';
+import type { Task } from '@scs/protocol/resources';
+import { ScsError } from '../errors.ts';
+import { MAX_SEALED_LENGTH } from './answer/presentation.ts';
+import type { NormHistogram } from './answer/scaling/histogram.ts';
+import { presentationIn } from './presentation-annotation.ts';
+
+/** For each statement of a plan and each of its sums, the histogram behind its bound, or null. */
+export type PlanHistograms = readonly (readonly (NormHistogram | null)[])[];
+
+const Histogram = z
+  .strictObject({ values: z.array(z.number()), deviation: z.number().min(0), edges: z.array(z.number().positive()) })
+  .refine(({ values, edges }) => values.length === edges.length + 1);
+const Stored = z.array(z.array(Histogram.nullable()));
+
+const MAX_JSON_BYTES = 4 * 1024 * 1024;
+const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
+
+/** Undefined if no Task has room for them. The answer then says that it covers noise only. */
+export const sealHistograms = async (histograms: PlanHistograms, resultKey: string): Promise<string | undefined> => {
+  const sealed = await seal(resultKey, 'task-histograms', brotliCompressSync(JSON.stringify(histograms), BROTLI));
+  const text = Buffer.from(packSealed(sealed)).toString('base64');
+  return text.length <= MAX_SEALED_LENGTH ? text : undefined;
+};
+
+/** Undefined if the Task carries none. `resultSeed` is the private result key. Throws ScsError. */
+export const openHistograms = async (
+  task: Pick<Task, 'metadata' | 'spec'>,
+  resultSeed: string,
+): Promise<PlanHistograms | undefined> => {
+  const carried = presentationIn(task);
+  const text = carried.kind === 'valid' ? carried.presentation.sealedHistograms : undefined;
+  if (text === undefined) return undefined;
+  try {
+    const packed = await open(resultSeed, 'task-histograms', unpackSealed(Buffer.from(text, 'base64')));
+    return Stored.parse(JSON.parse(brotliDecompressSync(packed, { maxOutputLength: MAX_JSON_BYTES }).toString()));
+  } catch (cause) {
+    const problem = cause instanceof SealError ? 'are sealed to another key than its result' : 'are malformed';
+    throw new ScsError(
+      'PresentationInvalid',
+      `The histograms of task/${task.metadata.name} ${problem}. Ask its SQL again.`,
+    );
+  }
+};
