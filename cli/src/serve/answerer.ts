@@ -130,12 +130,13 @@ export class Answerer {
   #postProcessor(signal: AbortSignal): PostProcessor {
     return async (statement, answers) => {
       const key = JSON.stringify([statement.text, answers.map(({ release }) => [release.task, release.createdAt])]);
-      const cells = answers.map(({ sums, scaledDown, clipped, bounds, histograms }) => ({
+      const cells = answers.map(({ sums, scaledDown, clipped, bounds, histograms, rollUp }) => ({
         sums,
         scaledDown,
         clipped,
         bounds,
         histograms,
+        rollUp,
       }));
       const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement, cells));
       return this.#results.obtain(key, () => result);

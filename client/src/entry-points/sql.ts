@@ -1,6 +1,6 @@
 /** Quotes and asks a planned report, and prints its answer. */
 export { Session, type Quote, type QuoteOptions } from '../session.ts';
-export type { AggregateAnswer } from '../sql/answer/true-sums.ts';
+export type { DerivableAnswer } from '../sql/answer/roll-up.ts';
 export { Z95 } from '../sql/answer/gaussian.ts';
 export type { Presentation } from '../sql/answer/presentation.ts';
 export type { PrintableStatement } from '../sql/answer/printable.ts';

@@ -6,7 +6,7 @@ import type { Node, SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { withChoices, type TableChoices } from '@scs/client/planner';
 import { tablesOf, type Table } from '@scs/protocol/sql';
-import { statementResult, type AggregateAnswer, type PrintableStatement, type StatementResult } from '@scs/client/sql';
+import { statementResult, type DerivableAnswer, type PrintableStatement, type StatementResult } from '@scs/client/sql';
 import { as, findAll, functionName } from '@scs/client/syntax-tree';
 import { quoteLiteral, type Postgres, type Row } from '@scs/client/postgres';
 import { Recent } from '../recent.ts';
@@ -179,7 +179,7 @@ export class Engine {
   }
 
   /** Runs the post-processing of a statement over its noised cells. */
-  result(statement: PrintableStatement, answers: readonly AggregateAnswer[]): StatementResult {
+  result(statement: PrintableStatement, answers: readonly DerivableAnswer[]): StatementResult {
     this.#use(PLANNER_SETTINGS);
     return statementResult(statement, answers, this.#postgres);
   }

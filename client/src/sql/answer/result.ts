@@ -10,9 +10,9 @@ import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
 import { cellNumber, cellsJson, cellsOf } from './cells.ts';
 import { Z95, type Interval } from './gaussian.ts';
 import { isClipped, scalingReport, type EstimatedAggregate, type ScalingReport } from './scaling-report.ts';
+import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
 import { intervalAround, simulate, wideningFor, type CellsByBlock } from './simulation.ts';
 import { rangeOf, type NoisedValue } from './statistics.ts';
-import { trueSumsOf, type AggregateAnswer } from './true-sums.ts';
 
 export interface ResultColumn {
   readonly name: string;
@@ -137,14 +137,14 @@ const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefin
  */
 export const statementResult = (
   statement: PrintableStatement,
-  answers: readonly AggregateAnswer[],
+  answers: readonly DerivableAnswer[],
   postgres: Postgres,
 ): StatementResult => {
   const { aggregates, blocks } = statement;
   const estimated = aggregates.map((aggregate, i) => ({
     aggregate,
     answer: answers[i]!,
-    sums: trueSumsOf(aggregate, answers[i]!, i),
+    sums: estimatedSums(aggregate, answers[i]!, i),
   }));
   const cells = new Map(
     blocks.map((block) => [

@@ -34,6 +34,7 @@ import {
 } from './budget.ts';
 import { presentationOf, printableWith } from './present.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
+import { derivedAnswers, type Accuracy } from './derive/derived-answers.ts';
 import { answersIn, histogramsIn, storedAnswers, storedHistograms, type ReleasedAnswer } from './reuse.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 
@@ -178,6 +179,12 @@ const usableHistograms = (
   return storedHistograms(tasks, new Set(noises.keys()), accepts);
 };
 
+/** Undefined if the user wants this very question asked, with a budget or bounds of their own. */
+const accuracyOfDerived = ({ fresh, bounds, within }: BudgetRequest): Accuracy | undefined => {
+  if (fresh || (bounds?.size ?? 0) > 0) return undefined;
+  return within === undefined ? undefined : { within };
+};
+
 /** Throws ScsError. */
 export const prepare = async (
   report: Report,
@@ -196,6 +203,9 @@ export const prepare = async (
   const reused = budgetRequest.fresh
     ? new Map<string, ReleasedAnswer>()
     : await storedAnswers(tasks, all, setting.draws, budgetRequest.within);
+  const accuracy = accuracyOfDerived(budgetRequest);
+  for (const [key, answer] of accuracy ? await derivedAnswers(tasks, report, reused, accuracy) : [])
+    reused.set(key, answer);
   keepWholeStatements(reused, report);
   const open = all.filter(({ aggregate }) => !reused.has(aggregate.key));
   const earlier = budgetRequest.fresh && !budgetRequest.keepsBounds ? [] : tasks;

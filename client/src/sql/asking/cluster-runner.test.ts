@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import { ApiException } from '@kubernetes/client-node';
 import { afterAll, expect, test, vi } from 'vitest';
 import { generateSealKey } from '@scs/proto';
-import { semanticVersion } from '@scs/protocol/catalogue';
 import type { Task } from '@scs/protocol/resources';
-import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
+import { encodeSqlPlan, tablesOf, withSources } from '@scs/protocol/sql';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { planOf, scan, sqlCatalogue } from '@scs/protocol/testing/sql.ts';
@@ -24,12 +23,13 @@ const folder = mkdtempSync(join(tmpdir(), 'scs-runner-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const [catalogue, policy, plan] = [sqlCatalogue(), aPolicy(), planOf([scan('spend')])];
+const resolved = withSources(plan, tablesOf(catalogue)[0]!, () => '');
 const SERVING = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers'];
 const presentation = { statements: [], histogramLabels: [] };
 const request: TaskRequest = { purpose: 'answer', text: 'SELECT 1', plan, presentation, epsilon: 100_000n };
 
 /** A cluster with one answered Task, which has no ConfigMap. It creates no other. */
-const aRunner = async (quorum?: number) => {
+const aRunner = async (quorum?: number, current = catalogue, period?: { first: string; last: string }) => {
   const [keys, { publicKey, privateKey }] = [join(mkdtempSync(join(folder, 'k')), 'keys'), await generateSealKey()];
   await submitterFolder(keys, 'roastery', { publicKey, seed: privateKey });
   const privacy = { epsilon: '0.1', minimumResultCardinality: 1 };
@@ -48,7 +48,8 @@ const aRunner = async (quorum?: number) => {
   } as unknown as Task;
   const kube = {
     namespace: 'roastery',
-    vaultSlots: async () => SERVING.map((vault) => ({ vault, state: 'Serving', sizeBand: 1, classes: ['query'] })),
+    vaultSlots: async () =>
+      SERVING.map((vault) => ({ vault, state: 'Serving', sizeBand: 1, classes: ['query'], period })),
     odometers: async () => [],
     tasks: async () => [task],
     task: async () => task,
@@ -58,7 +59,16 @@ const aRunner = async (quorum?: number) => {
   const quoteContext = await quoteContextOf(tablesOf(catalogue)[0]!, policy, termsOf({ quorum }), kube);
   const [opened, { signal }] = [new OpenedResults(), new AbortController()];
   const onCreate = vi.fn<(request: TaskRequest) => void>();
-  const connection = { kube, genesis: aGenesis(), catalogue, keys, opened, signal, onCreate, now: () => new Date() };
+  const connection = {
+    kube,
+    genesis: aGenesis(),
+    catalogue: current,
+    keys,
+    opened,
+    signal,
+    onCreate,
+    now: () => new Date(),
+  };
   return { runner: clusterRunner(connection, quoteContext), task, opened, keys, kube, onCreate };
 };
 
@@ -72,10 +82,45 @@ test.each([
   [[...SERVING.slice(1), 'departed/shoppers'], 2, false],
 ])('an answer of %j under a quorum of %s is reused: %s', async (vaults, quorum, isReused) => {
   const { runner, task, opened } = await aRunner(quorum);
-  const release = { task: 'earlier', vaults: vaults.length } as ReleasedTask;
-  await opened.of(task, async () => ({ release, vaults, semanticVersion: semanticVersion(catalogue) }));
+  const release = { task: 'earlier', vaults: vaults.length, createdAt: new Date('2030-01-01') } as ReleasedTask;
+  await opened.of(task, async () => ({ release, vaults, resolved }));
   const [stored] = await runner.stored();
   expect(await stored!.open()).toBe(isReused ? release : undefined);
+});
+
+const reopened = async ({ runner, task, opened }: Awaited<ReturnType<typeof aRunner>>) => {
+  const release = { task: 'earlier', createdAt: new Date('2030-01-01') } as ReleasedTask;
+  await opened.of(task, async () => ({ release, vaults: SERVING, resolved }));
+  return (await runner.stored())[0]!.open();
+};
+
+test.each([
+  ['quantity', true],
+  ['spend', false],
+])('after the column %s has got another source, an answer about spend is reused: %s', async (column, isReused) => {
+  const queryAttributes = catalogue.queryAttributes.map((one) =>
+    one.name === column ? { ...one, derivation: { ...one.derivation, from: 'purchase.day' } } : one,
+  );
+  const domains = [...catalogue.domains, { name: 'bank.payment', overlapBound: 3, description: '' }];
+  expect(queryAttributes).not.toEqual(catalogue.queryAttributes);
+  const release = await reopened(await aRunner(undefined, { ...catalogue, domains, queryAttributes }));
+  expect(release !== undefined).toBe(isReused);
+});
+
+test.each([
+  ['2017-06-30', '2017-06-30', false],
+  ['2017-06-30', '2017-07-31', true],
+  [undefined, '2030-01-01', false],
+  [undefined, '2030-01-02', true],
+])('an answer of data until %s warns of data until %s: %s', async (then, now, warns) => {
+  const first = '2017-01-01';
+  const asking = await aRunner(undefined, catalogue, then ? { first, last: then } : undefined);
+  const createTask = vi.spyOn(asking.kube, 'createTask');
+  await expect(asking.runner.run(request)).rejects.toMatchObject({ code: 'Paid' });
+  const later = await aRunner(undefined, catalogue, { first, last: now });
+  Object.assign(later.task.metadata, { annotations: createTask.mock.calls[0]![0].metadata.annotations });
+  const release = await reopened(later);
+  expect(release!.outdated).toEqual(warns ? expect.stringContaining(`alder/shoppers until ${now}`) : undefined);
 });
 
 test.each([

@@ -3,11 +3,19 @@
  * those.
  */
 import { randomBytes } from 'node:crypto';
-import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym, parseEpsilon } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
-import { decodeReportPlan, encodeSqlPlan, PlanError, type JoinMember } from '@scs/protocol/sql';
+import {
+  decodeReportPlan,
+  encodeSqlPlan,
+  PlanError,
+  tablesOf,
+  type JoinMember,
+  type ResolvedJoin,
+  type ResolvedSql,
+} from '@scs/protocol/sql';
 import { sleep } from '@scs/runtime';
 import type { WaitOptions } from '../../api.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
@@ -21,6 +29,7 @@ import { ScsError } from '../../errors.ts';
 import { longestDeadline, signTask } from '../../task/sign-task.ts';
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
+import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored-validity.ts';
 
 interface Waiting extends Pick<WaitOptions, 'onProgress'> {
   readonly kube: KubeAccess;
@@ -43,7 +52,8 @@ export interface Connection extends Waiting {
 interface Opened {
   readonly release: ReleasedTask;
   readonly vaults: readonly string[];
-  readonly semanticVersion: string | undefined;
+  /** The plan with its columns as the catalogue defined them then. */
+  readonly resolved: ResolvedSql | ResolvedJoin | undefined;
 }
 
 const MAX_OPENED = 64;
@@ -117,7 +127,7 @@ const opened = async (given: Task, connection: Connection): Promise<Opened> => {
     const openedProof = await openProof(proof, connection.keys);
     const { record } = openedProof;
     const release = releaseOf(proof.task, openedProof);
-    return { release, vaults: record?.survivors ?? [], semanticVersion: record?.semanticVersion };
+    return { release, vaults: record?.survivors ?? [], resolved: record?.plan?.sql };
   };
   return connection.opened?.of(task, open) ?? open();
 };
@@ -138,7 +148,8 @@ const storedTasks = async (
     readPublicFile(keys),
     kube.tasks(kube.namespace, Infinity),
   ]);
-  const [version, wanted] = [semanticVersion(catalogue), vaults.map(({ vault }) => vault)];
+  const tables = tablesOf(catalogue);
+  const wanted = vaults.map(({ vault }) => vault);
   const isUsable = (task: Task): boolean => {
     const { spec, status } = task;
     const minimum =
@@ -151,14 +162,15 @@ const storedTasks = async (
       vaultChoiceText(spec.coordination.vaults) === vaultChoiceText(terms.vaults) &&
       joinText(spec.join?.vaults) === joinText(terms.joined) &&
       minimum === terms.minimum;
-    // A Task has no version until the masters have admitted it, but it is already on its way.
-    return isOwn && (status?.semanticVersion ?? version) === version && !hasFailed(task) && !status?.result?.invalid;
+    return isOwn && !hasFailed(task) && !status?.result?.invalid;
   };
   const open = async (task: Task): Promise<ReleasedTask | undefined> => {
     try {
-      const { release, vaults: answered, semanticVersion: used } = await opened(task, connection);
+      const { release, vaults: answered, resolved } = await opened(task, connection);
       const isEnough = answered.length >= quorum && answered.every((vault) => wanted.includes(vault));
-      return used === version && isEnough ? release : undefined;
+      if (!isEnough || !resolved || !readsSameColumns(resolved, tables)) return undefined;
+      const outdated = laterPeriodWarning(task, release.createdAt, vaults);
+      return outdated === undefined ? release : { ...release, outdated };
     } catch (error) {
       // Paying anew is right only if the stored result is of no use, and not if it is out of reach.
       if (!(error instanceof ScsError) || OUT_OF_REACH.has(error.code)) throw error;
@@ -201,7 +213,7 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
   const manifestOf = (request: TaskRequest): object => ({
     apiVersion: API_VERSION,
     kind: 'Task',
-    metadata: { name: nameOf(request) },
+    metadata: { name: nameOf(request), annotations: lastDaysAnnotation(quoteContext.vaults) },
     spec: {
       class: 'query',
       usage: terms.usage,

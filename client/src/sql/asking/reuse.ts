@@ -1,7 +1,7 @@
 /** Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free. */
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
-import type { AggregateAnswer } from '../answer/true-sums.ts';
+import type { DerivableAnswer } from '../answer/roll-up.ts';
 import { Z95 } from '../answer/gaussian.ts';
 import { boundText, type NormHistogram } from '../answer/scaling/histogram.ts';
 import type { AggregateSource } from '../answer/printable.ts';
@@ -10,7 +10,7 @@ import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
 import { BOUNDS_SHARE, isShownDirectly, scaledSums, unitNoise, type AggregateBudget } from './budget.ts';
 import type { ReleasedTask, StoredTask } from './runner.ts';
 
-export interface ReleasedAnswer extends AggregateAnswer, AggregateSource {
+export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
   readonly release: ReleasedTask;
   /** The bound of each sum. */
   readonly bounds: readonly number[];

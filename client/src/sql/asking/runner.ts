@@ -24,6 +24,8 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;
   readonly noiseShares?: NoiseShares | undefined;
+  /** Set on a stored result: the warning that a Vault has announced a later period since. */
+  readonly outdated?: string | undefined;
   readonly numbers: readonly (bigint | null)[];
   /** Cells with a noised count of people below this are suppressed. */
   readonly threshold: number;

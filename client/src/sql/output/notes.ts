@@ -72,6 +72,11 @@ const samplingNote = ({ statement: { blocks } }: AnsweredStatement): string[] =>
     ? ['The intervals that follow from sample_avg hold the error of sampling as well as the noise.']
     : [];
 
+const derivationNote = ({ answers }: AnsweredStatement): string[] =>
+  answers.some(({ rollUp }) => rollUp)
+    ? ['The numbers follow from a finer table that is stored. --fresh asks for them directly.']
+    : [];
+
 /** The gravest note comes first. */
 export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...noiseOnlyNotes(answered.result),
@@ -80,6 +85,7 @@ export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...estimateNotes(answered.result),
   ...samplingNote(answered),
   ...matchingNote(answered),
+  ...derivationNote(answered),
 ];
 
 export const guessedWarning = (guessed: readonly string[]): string[] =>
@@ -95,7 +101,9 @@ const guessedIn = ({ statement }: AnsweredStatement): string[] =>
 /** A reader must see these before any number. */
 export const warningsOf = ({ statements }: { readonly statements: readonly AnsweredStatement[] }): string[] => [
   ...new Set(
-    releasesOf(statements).flatMap(({ coverage, warning }) => [coverageWarning(coverage) ?? [], warning ?? []].flat()),
+    releasesOf(statements).flatMap(({ coverage, warning, outdated }) =>
+      [coverageWarning(coverage) ?? [], warning ?? [], outdated ?? []].flat(),
+    ),
   ),
   ...guessedWarning([...new Set(statements.flatMap(guessedIn))]),
 ];

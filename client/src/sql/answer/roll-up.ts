@@ -1,0 +1,76 @@
+/**
+ * Answers from a finer stored table, by picking its cells and adding them up. The true sums are
+ * estimated on the whole stored table first, because its bound and histogram are about all cells.
+ */
+import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from './gaussian.ts';
+import type { PrintableAggregate } from './printable.ts';
+import { total } from './scaling/histogram.ts';
+import { normalsOf } from './scaling/true-sum.ts';
+import { trueSumsOf, type AggregateAnswer, type EstimatedSum } from './true-sums.ts';
+
+/** How the cells of an answer follow from those of a stored table. */
+export interface RollUp {
+  /** For each cell of the answer, the stored cells that it is the sum of. */
+  readonly members: readonly (readonly number[])[];
+  /** For each sum, the largest norm that a person can have in the stored table. */
+  readonly maxNorms: readonly number[];
+  /** The most people that a suppressed cell is likely to hold. */
+  readonly hiddenPeople: number;
+}
+
+/** With `rollUp`, the sums have the cells of the stored table. */
+export interface DerivableAnswer extends AggregateAnswer {
+  readonly rollUp?: RollUp | undefined;
+}
+
+/** `hidden` is the range of what one suppressed cell may add. */
+const rolledUp = (stored: EstimatedSum, { members }: RollUp, hidden: Interval, seed: number): EstimatedSum => {
+  const { values, deviation } = stored.noised;
+  const shown = members.map((cells) => cells.filter((cell) => values[cell] !== null));
+  const suppressedIn = (cell: number): number => members[cell]!.length - shown[cell]!.length;
+  const value = (cell: number): number => total(shown[cell]!.map(stored.value));
+  const shownDraws = (cell: number): number[] => {
+    const ofMembers = shown[cell]!.map(stored.draws);
+    return Array.from({ length: SIMULATIONS }, (_, run) => total(ofMembers.map((draws) => draws[run]!)));
+  };
+  const shownInterval = (cell: number): Interval => {
+    const cells = shown[cell]!;
+    if (cells.length === 1) return stored.interval(cells[0]!);
+    const halfWidth = Z95 * deviation * Math.sqrt(cells.length);
+    const ofNoise = { low: value(cell) - halfWidth, high: value(cell) + halfWidth };
+    const { low, high } = stored.losses ? intervalOfDraws(shownDraws(cell)) : ofNoise;
+    return { low: Math.min(low, ofNoise.low), high: Math.max(high, ofNoise.high) };
+  };
+  return {
+    ...stored,
+    noised: {
+      values: shown.map((cells) => (cells.length > 0 ? total(cells.map((cell) => values[cell]!)) : null)),
+      deviation: deviation * Math.sqrt(Math.max(...shown.map((cells) => cells.length))),
+    },
+    value,
+    interval: (cell) => {
+      const { low, high } = shownInterval(cell);
+      return { low: low + suppressedIn(cell) * hidden.low, high: high + suppressedIn(cell) * hidden.high };
+    },
+    draws: (cell) => {
+      const normal = normalsOf(~seed, cell);
+      const hiddenDraw = (): number => {
+        const share = normal() / Z95;
+        return suppressedIn(cell) * Math.abs(share) * (share < 0 ? hidden.low : hidden.high);
+      };
+      return shownDraws(cell).map((draw) => draw + hiddenDraw());
+    },
+  };
+};
+
+/** The true sums in the cells of the aggregate, whether it was asked itself or is derived. */
+export const estimatedSums = (aggregate: PrintableAggregate, answer: DerivableAnswer, seed: number): EstimatedSum[] => {
+  const { rollUp, bounds } = answer;
+  if (!rollUp) return trueSumsOf(aggregate, answer, seed);
+  const asStored = { ...aggregate, sums: aggregate.sums.map((sum, i) => ({ ...sum, maxNorm: rollUp.maxNorms[i]! })) };
+  return trueSumsOf(asStored, answer, seed).map((stored, i) => {
+    const most = rollUp.hiddenPeople * bounds![i]!;
+    const hidden = { low: aggregate.sums[i]!.of.fn === 'sum' ? -most : 0, high: most };
+    return rolledUp(stored, rollUp, hidden, 1000 * seed + i);
+  });
+};

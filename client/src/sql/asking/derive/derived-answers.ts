@@ -1,0 +1,153 @@
+/**
+ * Answers a roll-up or a filter from a finer table that is stored. That is post-processing, so it
+ * costs nothing. It covers counts, sums and means outside of joins.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { cellCount, isJoin, type Expression, type Relation, type SqlPlan, type SumsStatement } from '@scs/protocol/sql';
+import { Z95 } from '../../answer/gaussian.ts';
+import { estimatedSums } from '../../answer/roll-up.ts';
+import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../../planner/algebra/relation.ts';
+import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
+import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
+import type { PrivateAggregate, Report } from '../../planner/model.ts';
+import { answersByIndex, type ReleasedAnswer } from '../reuse.ts';
+import type { StoredTask } from '../runner.ts';
+import { cellMembers } from './cell-mapping.ts';
+
+/** The values of a sum in the cells that are shown, and how far their intervals reach. */
+interface DerivedSum {
+  readonly values: readonly number[];
+  readonly halfWidths: readonly number[];
+}
+
+/** The half width that intervals may have: in the unit of each sum, or as a share of its cells. */
+export type Accuracy = { readonly within: number } | { readonly error: number };
+
+/** For each sum of the new question, the stored one, and for each of its cells, the stored ones. */
+interface Derivation {
+  readonly sums: readonly number[];
+  readonly members: readonly (readonly number[])[];
+}
+
+const conjunctsOf = (condition: Expression): Expression[] =>
+  condition.op === 'and' ? condition.args.flatMap(conjunctsOf) : [condition];
+
+const conditionsOf = (operator: Relation | RelationTree['operator']): Expression[] =>
+  operator.op === 'filter' ? conjunctsOf(operator.where) : [];
+
+/** Whether the question would ask for the stored sums, if it had the stored WHERE and GROUP BY. */
+const hasSameRows = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): boolean => {
+  const { operator, inputs } = wanted.relation;
+  const unfiltered = operator.op === 'filter' ? inputs[0]! : wanted.relation;
+  const top = plan.relations[stored.input]!;
+  const relation: RelationTree =
+    top.op === 'filter' ? { operator: { op: 'filter', where: top.where }, inputs: [unfiltered] } : unfiltered;
+  const widened = assemble(plan.domain, [sumsStatement({ ...wanted, relation, dimensions: stored.dimensions })]);
+  return wanted.sums.every(({ of }) => sumKey(widened, widened.statements[0]!, of) === sumKey(plan, stored, of));
+};
+
+/** Sums that were scaled by one factor can be restored only together. */
+const keepsFactors = (indices: readonly number[], { sums }: SumsStatement): boolean =>
+  sums.every(
+    ({ sharedFactor }, index) =>
+      indices.includes(index) ||
+      sharedFactor === undefined ||
+      indices.every((taken) => sums[taken]!.sharedFactor !== sharedFactor),
+  );
+
+/** Distinct things can be in several cells, unless each person has one row. */
+const isAdditive = (wanted: PrivateAggregate, index: number): boolean =>
+  ['count', 'sum'].includes(wanted.sums[index]!.of.fn) || hasOneRowPerSubject(wanted.relation as PersonRelation);
+
+const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
+  const sums = wanted.sums.map(({ of }) => stored.sums.findIndex((sum) => isDeepStrictEqual(sum.of, of)));
+  if (sums.includes(-1) || !keepsFactors(sums, stored) || !hasSameRows(wanted, plan, stored)) return undefined;
+  const members = cellMembers(
+    { conditions: conditionsOf(plan.relations[stored.input]!), dimensions: stored.dimensions },
+    { conditions: conditionsOf(wanted.relation.operator), dimensions: wanted.dimensions },
+    (wanted.relation as PersonRelation).facts,
+  );
+  if (!members) return undefined;
+  const addsCells = members.some(({ length }) => length > 1);
+  const canAdd = wanted.sums.every((_, index) => !isMeasured(wanted, index) || isAdditive(wanted, index));
+  return !addsCells || canAdd ? { sums, members } : undefined;
+};
+
+const derivedAnswer = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: Derivation): ReleasedAnswer => {
+  const taken = <Item>(items: readonly Item[]): Item[] => derivation.sums.map((index) => items[index]!);
+  const { planned, release } = stored;
+  const isInManyCells = !hasOneRowPerSubject(wanted.relation as PersonRelation);
+  const maxNorms = wanted.sums.map(({ of, maxNorm }) =>
+    of.fn === 'people' && isInManyCells ? Math.sqrt(cellCount(planned)) : maxNorm,
+  );
+  return {
+    ...stored,
+    planned: { ...planned, dimensions: [...wanted.dimensions], sums: taken(planned.sums) },
+    sums: taken(stored.sums),
+    bounds: taken(stored.bounds),
+    histograms: stored.histograms && taken(stored.histograms),
+    // The count also holds people who were scaled down in sums that are left out.
+    scaledDown: new Set(derivation.sums).size === planned.sums.length ? stored.scaledDown : undefined,
+    rollUp: {
+      members: derivation.members,
+      maxNorms,
+      hiddenPeople: release.threshold + Z95 * stored.sums[0]!.deviation,
+    },
+  };
+};
+
+/** The sums that the question reads. Undefined if one covers noise only, or has no cell to show. */
+const derivedSums = (wanted: PrivateAggregate, answer: ReleasedAnswer): DerivedSum[] | undefined => {
+  const factors = answer.planned.sums.map(({ sharedFactor }) => sharedFactor);
+  const estimated = estimatedSums({ ...wanted, factors }, answer, 0);
+  const read = estimated.filter((_, index) => isMeasured(wanted, index));
+  const shown = estimated[0]!.noised.values.flatMap((people, cell) => (people === null ? [] : [cell]));
+  if (shown.length === 0 || read.length === 0 || read.some(({ noEstimate }) => noEstimate)) return undefined;
+  return read.map(({ value, interval }) => ({
+    values: shown.map(value),
+    halfWidths: shown.map(interval).map(({ low, high }) => (high - low) / 2),
+  }));
+};
+
+const meets = ({ values, halfWidths }: DerivedSum, accuracy: Accuracy): boolean =>
+  'within' in accuracy
+    ? Math.max(...halfWidths) <= accuracy.within
+    : Math.hypot(...halfWidths) <= accuracy.error * Math.hypot(...values);
+
+const canBeDerived = ({ isJoined, block }: PrivateAggregate): boolean =>
+  !isJoined && block.measures.every(({ statistic }) => ['count', 'sum', 'mean'].includes(statistic.kind));
+
+const newestDerived = async (
+  tasks: readonly StoredTask[],
+  domain: string,
+  wanted: PrivateAggregate,
+  accuracy: Accuracy,
+): Promise<ReleasedAnswer | undefined> => {
+  for (const { plan, open } of tasks) {
+    if (isJoin(plan) || plan.domain !== domain) continue;
+    for (const [index, statement] of plan.statements.entries()) {
+      const derivation = statement.kind === 'sums' ? derivationOf(wanted, plan, statement) : undefined;
+      const release = derivation && (await open());
+      if (!derivation || !release) continue;
+      const answer = derivedAnswer(wanted, answersByIndex(release)[index]!, derivation);
+      if (derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) return answer;
+    }
+  }
+  return undefined;
+};
+
+/** By their keys, the report's aggregates that follow from a stored table accurately enough. */
+export const derivedAnswers = async (
+  tasks: readonly StoredTask[],
+  { table, statements }: Report,
+  stored: ReadonlyMap<string, ReleasedAnswer>,
+  accuracy: Accuracy,
+): Promise<Map<string, ReleasedAnswer>> => {
+  const found = new Map<string, ReleasedAnswer>();
+  const missing = distinctAggregates(statements).filter(({ key }) => !stored.has(key));
+  for (const wanted of missing.filter(canBeDerived)) {
+    const answer = await newestDerived(tasks, table!.name, wanted, accuracy);
+    if (answer) found.set(wanted.key, answer);
+  }
+  return found;
+};
