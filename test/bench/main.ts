@@ -139,7 +139,7 @@ const main = async (): Promise<void> => {
     size: () => size(counts('--records', values.records ?? (values.quick ? '100000,200000' : '1000000,10000000'), 10)),
     'sql-accuracy': () => sqlAccuracy(values.quick),
     'sql-coverage': () =>
-      values.quick ? sqlCoverage(4, 5, 5) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!, 200),
+      values.quick ? sqlCoverage(4, 2) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!),
     'sql-speed': () =>
       sqlSpeed({
         records: counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 9).at(-1)!,

@@ -98,8 +98,9 @@ const detailRow = ({ name, now, release4 }: Row): string[] => [
   ...(['coverage', 'error', 'width'] as const).flatMap((of) => [rough(now[of]), rough(release4[of])]),
 ];
 
-/** `categoryDraws` is for each of the categories, and `draws` for each other table. */
-export const sqlCoverage = async (categories: number, categoryDraws: number, draws: number): Promise<BenchReport> => {
+/** The other sets have few tables, so theirs are drawn three times as often, up to 200 times. */
+export const sqlCoverage = async (categories: number, categoryDraws: number): Promise<BenchReport> => {
+  const draws = Math.max(categoryDraws, Math.min(200, 3 * categoryDraws));
   await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-coverage-'));
   const { report, ofCategories, music, health } = await step('Preparing the tables', () =>
     withDuckDb(async (db) => ({

@@ -2,7 +2,8 @@
  * Chooses the bound to which people are scaled down. A higher bound means more noise, and a lower
  * one more doubt about what must be added back (ADR 0096).
  */
-import { type NormHistogram, type Scale } from './histogram.ts';
+import { Z95 } from '../gaussian.ts';
+import type { NormHistogram, Scale } from './histogram.ts';
 import { roughLosses, type Loss } from './loss.ts';
 import { populationOf, type Population } from './tail.ts';
 import { lostShares, quantilesOf, UNEVEN } from './true-sum.ts';
@@ -18,6 +19,8 @@ export interface BoundChoice {
   readonly addedShare: number;
   /** The deviation of a typical cell that no budget removes under this bound. */
   readonly doubt: number;
+  /** The part of a typical cell's half width that no budget removes. It has the far tails too. */
+  readonly doubtHalfWidth: number;
 }
 
 /** People who add to the same cells give an answer whose norm is the sum of theirs. Few do. */
@@ -43,6 +46,7 @@ const choiceAt = (population: Population, bound: number, losses: readonly Loss[]
     cellSize: keptSize * (1 + addedShare),
     addedShare,
     doubt: Math.sqrt((shareDoubt * keptSize) ** 2 + uneven),
+    doubtHalfWidth: Math.hypot(((shareAt(0.98) - shareAt(0.02)) / 2) * keptSize, Z95 * Math.sqrt(uneven)),
   };
 };
 
@@ -68,6 +72,10 @@ export const boundChoices = (histogram: NormHistogram, scale: Scale, cells: numb
  */
 export const expectedError = ({ bound, addedShare, doubt }: BoundChoice, noise: number): number =>
   Math.hypot(noise * bound * (1 + addedShare), doubt);
+
+/** Half the width of a typical cell's interval. Long tails make it more than two expected errors. */
+export const expectedHalfWidth = ({ bound, addedShare, doubtHalfWidth }: BoundChoice, noise: number): number =>
+  Math.hypot(Z95 * noise * bound * (1 + addedShare), doubtHalfWidth);
 
 /** The choice with the least expected error. Undefined if noise hides everybody. */
 export const chooseBound = (

@@ -117,7 +117,7 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
   const outcomeAt = (at: number) => ({ share: shareAt(at), squares: squaresAt(at), unsigned: unsignedAt(at) });
   const least = outcomeAt(0.025);
   const middle = outcomeAt(estimateFraction(losses));
-  const large = outcomeAt(0.7);
+  const large = outcomeAt(0.6);
   const most = outcomeAt(0.975);
 
   const signOf = (value: number): number => (Math.abs(value) > 2 * deviation ? Math.sign(value) : usualSign);
