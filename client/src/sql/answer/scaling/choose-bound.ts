@@ -73,7 +73,7 @@ export const boundChoices = (histogram: NormHistogram, scale: Scale, cells: numb
 export const expectedError = ({ bound, addedShare, doubt }: BoundChoice, noise: number): number =>
   Math.hypot(noise * bound * (1 + addedShare), doubt);
 
-/** Half the width of a typical cell's interval. Long tails make it more than two expected errors. */
+/** Half the width of a typical cell's interval. Long tails take it above two expected errors. */
 export const expectedHalfWidth = ({ bound, addedShare, doubtHalfWidth }: BoundChoice, noise: number): number =>
   Math.hypot(Z95 * noise * bound * (1 + addedShare), doubtHalfWidth);
 
