@@ -26,9 +26,9 @@ test('S5: counts have intervals, and a suppressed cell has no row', () => {
     task/coffee was answered by 3 of 3 Vaults."
   `);
 });
-test('a negative noisy count is shown as it is, and marked', () => {
+test('a negative noisy count is shown as zero, and marked', () => {
   expect(textOf(result([{ label: 'all', count: -12n }], { vaults: 1 }))).toMatch(
-    /^Mostly noise: count \(all\)\..*\n\n.*\n +-12  0 to 0 \*\n/,
+    /^Mostly noise: count \(all\)\..*\n\n.*\n +0  ±0 \*\n/,
   );
 });
 test('the only cell is suppressed', () => {
@@ -79,7 +79,7 @@ test('B7: sums, means and quantiles stand beside the counts', () => {
 
     age_group  count (people)  95 %  sum_spend  95 %            mean_spend  95 %        p50_spend  95 %
     under_45              400  ±25   1,000,000  ±124,219                 0  0 to 332 *      2,500  at least 1,000
-    over                  200  ±25          -3  0 to 124,216 *           1  0 to 711 *          0  at most 1,000
+    over                  200  ±25           0  0 to 124,216 *           1  0 to 711 *          0  at most 1,000
 
     * Mostly noise: the interval can't tell this number from zero.
     - 1 of 3 cells is suppressed (rest), because the noised count of people is below the minimum.
@@ -238,6 +238,14 @@ test('a vector is a table of its own, and its intervals are not said to hold tog
     task/coffee was answered by 4 of 4 Vaults."
   `);
   expect(JSON.parse(resultJson(opened))).toMatchObject({ vector: { values: [-3, 412, null], halfWidth95: 16 } });
+});
+test('a sum above all that its people can add is shown as the most, and stays in JSON', () => {
+  const opened = result(counted, { vector: { ...vector, length: 1, values: [965n] } });
+  // With three half widths of the count, there are at most 960 people.
+  expect(answerOf(answerTo(opened), NOW).statements[0]?.rows).toMatchObject([
+    { sum: { value: 960, low: 951, high: 960 } },
+  ]);
+  expect(JSON.parse(resultJson(opened))).toMatchObject({ vector: { values: [965] } });
 });
 test('the sums of a vector without names have places', () => {
   const [sums] = answerOf(

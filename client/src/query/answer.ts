@@ -13,6 +13,7 @@ import { epsilonShare, noiseSharesText, type PlanMeasure } from '@scs/protocol/p
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import type { TaskRecord, TaskResult } from '@scs/protocol/task';
 import { factsOf, taskFactsOf, type ResultFacts } from '../result/facts.ts';
+import type { Interval } from '../sql/answer/gaussian.ts';
 import type { ResultColumn, ResultValue } from '../sql/answer/result.ts';
 import { suppressedCellsNote } from '../sql/output/notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from '../sql/output/printable-answer.ts';
@@ -56,11 +57,17 @@ const noisedColumn = (name: string, unit?: string): ResultColumn => ({
   key: undefined,
 });
 
-const noisedValue = ({ value, from, to, below, mostlyNoise }: MeasureDisplay): ResultValue => ({
-  text: value,
-  interval: { low: Number(from ?? -Infinity), high: Number(to ?? below ?? Infinity) },
-  mostlyNoise: mostlyNoise === true,
-});
+/**
+ * An interval is cut to the possible values. A number that noise moved past them is shown as the
+ * nearest one, as in SQL. JSON and CSV keep the number itself.
+ */
+const shownValue = (text: string, interval: Interval, mostlyNoise = false): ResultValue => {
+  const possible = Math.min(interval.high, Math.max(interval.low, Number(text)));
+  return { text: possible === Number(text) ? text : String(possible), interval, mostlyNoise };
+};
+
+const noisedValue = ({ value, from, to, below, mostlyNoise }: MeasureDisplay): ResultValue =>
+  shownValue(value, { low: Number(from ?? -Infinity), high: Number(to ?? below ?? Infinity) }, mostlyNoise);
 
 /** As in SQL, a suppressed cell has no row, unless it is the only cell. */
 const tabulate = (key: ResultColumn | undefined, numbers: readonly ResultColumn[], cells: readonly Cell[]): Cells => {
@@ -179,11 +186,11 @@ const vectorNotes = ({ result, plan }: Opened, vector: Vector): string[] => {
 const sumsOf = (opened: Opened, vector: Vector): Content => {
   const sums = vectorSums(opened.result, opened.plan);
   const cells = Array.from({ length: vector.length }, (_, i): Cell => {
-    const { value, low, high, mostlyNoise = false } = sums[i] ?? {};
+    const { value, low, high, mostlyNoise } = sums[i] ?? {};
     const interval = { low: Number(low), high: Number(high) };
     return {
       key: vector.names?.[i] ?? String(i),
-      values: value === undefined ? undefined : [{ text: String(value), interval, mostlyNoise }],
+      values: value === undefined ? undefined : [shownValue(String(value), interval, mostlyNoise)],
     };
   });
   const key = vector.names ? keyColumn('name') : keyColumn('place', BIGINT);
