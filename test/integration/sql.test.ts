@@ -104,7 +104,8 @@ test("the guide's manifest is resolved, signed after its bounds are found, appli
   expect(await system.command(['submit', '-f', '-', '--dry-run'], manifest)).toContain('would be submitted');
   expect(await taskCount()).toBe(before);
   const signed = parse(await system.command(['sign', '-f', '-', '--find-bounds'], manifest));
-  expect(Number(signed.spec.privacy.epsilon) ** 2 / 2).toBeCloseTo(0.9 * 0.125, 5);
+  // The Task that found the bounds took a fifth of the manifest's budget.
+  expect(Number(signed.spec.privacy.epsilon) ** 2 / 2).toBeCloseTo(0.8 * 0.125, 5);
   await system.group.clusterAs(system.kubeconfig, 'kubectl').apply(signed as KubeObject);
   const { statements } = await until('it has a result', () => json('result', 'spend-by-age'), 60_000);
   expectNear(
