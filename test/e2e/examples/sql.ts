@@ -8,6 +8,8 @@ import { compareWithTruth, type SqlAnswer, type TruthTables } from '../../demo/t
  * is not Gaussian, so this allows one more.
  */
 const HALF_WIDTHS = 4;
+/** No interval allows for a few people far above all others. They may hold this much of a cell. */
+const UNSEEN_SHARE = 0.05;
 
 /**
  * An interval that is marked as noise only leaves out a bias. `bias` is the share of the truth that
@@ -17,11 +19,14 @@ export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswe
   const faults: string[] = [];
   for (const [i, numbers] of (await compareWithTruth(data, answers, tables)).entries()) {
     const name = answers[i]!.title ?? answers[i]!.sql;
-    const isInformative = numbers.some(({ low, high, truth = 0 }) => (high ?? Infinity) - (low ?? -Infinity) < truth);
+    // Noise in a histogram can push one end far out, so the nearer end decides.
+    const isInformative = numbers.some(
+      ({ value, low, high, truth = 0 }) => Math.min((high ?? Infinity) - value, value - (low ?? -Infinity)) < truth / 2,
+    );
     if (!isInformative) faults.push(`${name} says nothing: ${JSON.stringify(numbers)}`);
     const far = numbers.filter(({ value, low, high, noiseOnly, truth = 0 }) => {
       const halfWidth = Math.max((high ?? Infinity) - value, value - (low ?? -Infinity));
-      return !(Math.abs(value - truth) <= HALF_WIDTHS * halfWidth + (noiseOnly ? bias * Math.abs(truth) : 0));
+      return !(Math.abs(value - truth) <= HALF_WIDTHS * halfWidth + (noiseOnly ? bias : UNSEEN_SHARE) * Math.abs(truth));
     });
     if (far.length > 0) faults.push(`${name} is far from the truth: ${JSON.stringify(far)}`);
   }

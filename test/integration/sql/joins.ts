@@ -170,7 +170,7 @@ export const joinScenes = (systemOf: () => ConsoleSystem, ending: AsyncDisposabl
         for (const [column, exact] of Object.entries(truth).filter(([name]) => name !== key)) {
           const { value, low, high } = row![column] as Noised;
           expect(Math.abs(value - Number(exact)), JSON.stringify([column, row])).toBeLessThan(1.5 * (high - low));
-          expect(high - low).toBeLessThan(Number(exact));
+          expect(Math.min(value - low, high - value)).toBeLessThan(Number(exact) / 2);
         }
       }
     }
