@@ -77,6 +77,19 @@ test('a roll-up or a filter of a stored table is free, and its intervals hold th
   expect(held.filter(Boolean).length / held.length).toBeGreaterThan(0.9);
 });
 
+test('a small part of a stored table says the same about heavy people as all of it', async () => {
+  const own = group.runner({ seed: 2 });
+  const scalingOf = async (text: string, request: Partial<BudgetRequest>) => {
+    const budgetRequest = { rho: 0.01, maxRho: 1e9, fresh: false, ...request };
+    const preparation = await prepare(plan(text), budgetRequest, group.settingOf(plan(text)), own);
+    return (await ask(preparation, own, postgres)).tables[0]!.result.scaling!;
+  };
+  const whole = await scalingOf(over(YEAR, "date_trunc('month', purchase_day)", 'sum(spend)'), {});
+  const firstQuarter = over("purchase_day BETWEEN '2017-01-01' AND '2017-03-31'", undefined, 'sum(spend)');
+  expect(whole.addedBack).toHaveLength(1);
+  expect(await scalingOf(firstQuarter, { within: 1e9 })).toEqual(whole);
+});
+
 test('a question that does not follow from the stored table is paid for', async () => {
   const cases: readonly (readonly [why: string, text: string, request?: Partial<BudgetRequest>])[] = [
     ['people are in several months', over(YEAR, 'brand', 'count(DISTINCT subject)')],

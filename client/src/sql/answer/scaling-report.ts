@@ -54,16 +54,20 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
   // With ROLLUP a sum is in several aggregates. The first has the finest cells, and speaks for all.
   const all = estimated
     .filter(({ answer }) => answer.sums[0]!.values.some((people) => people !== null))
-    .flatMap(({ aggregate, sums }) => sums.map((sum, i) => ({ ...aggregate.sums[i]!, ...sum })))
+    // Losses are those of the released table, of which a derived answer may show a small part.
+    .flatMap(({ aggregate, answer, sums }) =>
+      sums.map((sum, i) => ({ ...aggregate.sums[i]!, ...sum, released: answer.sums[i]! })),
+    )
     .filter(({ squaresOf }) => squaresOf === undefined);
   const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
     items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
-  const restored = all.flatMap(({ label, scale, of, noised, losses }) => {
+  const restored = all.flatMap(({ label, scale, of, released, losses }) => {
     if (!losses || of.fn === 'histogram') return [];
     const shareAt = quantilesOf(lostShares(losses));
     const share = shareAt(estimateFraction(losses));
     const people = quantilesOf(losses.map((loss) => loss.people))(estimateFraction(losses));
-    return [{ label, isSquare: scale === 'square', share, shareAt, people, cancelled: cancellation(noised, losses) }];
+    const cancelled = cancellation(released, losses);
+    return [{ label, isSquare: scale === 'square', share, shareAt, people, cancelled }];
   });
   const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE_SHARE && shareAt(0.1) >= NOTABLE_SHARE / 2);
   const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);
