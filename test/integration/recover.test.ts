@@ -23,6 +23,8 @@ const group = genesisDigest(genesis);
 const publisherKey = testKey('publisher').seed;
 
 let devnet: TestDevnet;
+/** A node that has the contracts, and never sees a recovery. */
+let lagging: TestDevnet;
 let folder: string;
 const at = (name: string): string => join(folder, name);
 const run = async (...args: string[]): Promise<CliRun> =>
@@ -61,10 +63,12 @@ beforeAll(async () => {
   await symphony(['keygen', 'master', '1', '--out', folder]);
   writeFileSync(at('log'), logOf(41n, [0, 2]));
   devnet = await startDevnet();
-  await setUp({ chainUrl: `${devnet.url}/v1`, genesis, publisherKey, devnet: true });
+  lagging = await startDevnet();
+  for (const { url } of [devnet, lagging]) await setUp({ chainUrl: `${url}/v1`, genesis, publisherKey, devnet: true });
 });
 afterAll(async () => {
   await devnet.stop();
+  await lagging.stop();
   rmSync(folder, { recursive: true });
 });
 
@@ -99,6 +103,9 @@ test('two recovery keys appoint the next generation, after the delay and no earl
     `${devnet.url.replace('127.0.0.1', 'localhost')}/v1`,
     ...chain(),
   );
+  expect(
+    await refused('finish', '-f', file, '--out', at('doubted.bin'), '--second-url', `${lagging.url}/v1`, ...chain()),
+  ).toContain('One node is in generation 1 (claim 1), the other in 0 (claim 0)');
 
   const next = decodeGenesisFile(readFileSync(at('genesis-1.bin')));
   const own = JSON.parse(readFileSync(at('master-1/public.json'), 'utf8')) as {

@@ -152,6 +152,16 @@ describe('B7: scaling', () => {
       }
     }
   });
+
+  test('a vector that passes its bound by less than one output unit is scaled down too', async () => {
+    const bound = 2 ** 20;
+    const rows = [bought('a', 'COFFEE', bound), bought('a', 'TEA', 2)];
+    const plan = planOf([scan('category', 'spend')], byCategory, [sum(spend, String(bound))]);
+    const [answer] = await answerOnRows(catalogue, plan, rows, { bounded: true });
+    const squares = answer!.sums[1]!.values.map(Number).reduce((total, value) => total + value ** 2, 0);
+    expect(squares).toBeLessThanOrEqual(bound ** 2);
+    expect(squares).toBeGreaterThan((bound - 1) ** 2);
+  });
 });
 
 interface Operator {

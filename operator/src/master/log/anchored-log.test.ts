@@ -6,7 +6,6 @@ import { runFaultSimulation } from './testing/fault-simulation.ts';
 import { appliedIn, toyCommand, toyRules } from './testing/toy-rules.ts';
 
 let group: SimulatedMasters;
-afterEach(() => group.close());
 const begin = (seed: number, masters: readonly number[] = [0, 1, 2], liar?: number): SimulatedMasters => {
   group = new SimulatedMasters(seed, liar);
   for (const master of masters) group.start(master);
@@ -36,6 +35,8 @@ const msFor = async (master: number, wanted: readonly string[]): Promise<number>
 };
 
 describe('three masters', () => {
+  afterEach(() => group.close());
+
   test('decide a command, whoever is asked, and all have it', async () => {
     begin(1);
     const decisions = [0, 1, 2].map((master) => group.log(master)!.propose(toyCommand(`from ${master}`)));

@@ -6,9 +6,11 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Block } from '../../log/block.ts';
 import { certificateFault, type Certificate } from '../../core/certificate.ts';
+import { sign } from '../../core/keys.ts';
 import { Command } from '../../log/commands.ts';
 import { genesisDigest, type Genesis } from '../../governance/genesis.ts';
 import { committeeKey, encodeCommittee } from '../../economy/settlement-layout.ts';
+import { recoveryMessage } from '../../log/recovery.ts';
 import {
   committeeOf,
   decodeGenesisFile,
@@ -31,7 +33,8 @@ import { initialState } from '../genesis-state.ts';
 import { encodeLogged, replayNext, replayStart } from '../replay.ts';
 
 const recovery = testKey('recovery of the test');
-const genesis = { ...aGenesis(), recoveryKeys: [recovery.publicKey, ...aGenesis().recoveryKeys.slice(1)] };
+const recoveryKeys = [recovery, testKey('second recovery key'), testKey('third recovery key')];
+const genesis = { ...aGenesis(), recoveryKeys: recoveryKeys.map(({ publicKey }) => publicKey) };
 const group = genesisDigest(genesis);
 const epochMs = genesis.policy.epoch.lengthMs;
 
@@ -188,6 +191,18 @@ describe('G5: replacing a master', () => {
     expect(log.faultOf(log.replace({ master: 1, key: 7, by: [[1, 1], [2, 2]] }))).toBe('AlreadyDecided'); // prettier-ignore
     log.succeed(log.endEpoch());
     expect(log.faultOf(log.replace({ master: 0, key: 1 }))).toBe('Conflicts');
+  });
+  test('is void once a recovery has appointed its generation', () => {
+    const log = new Log();
+    const { height, stateRoot } = log.block(log.replace({ master: 1, key: 7 })).head;
+    const keys = [...committeeOf(genesis).keys];
+    const claim = { genesis: group, round: 1n, generation: 1n, height, stateRoot, keys };
+    const signatures = recoveryKeys.map(({ seed }, key) => ({ key, signature: sign(seed, recoveryMessage(claim)) }));
+    log.genesis = applySuccession(genesis, [{ claim, signatures: signatures.slice(0, 2), seats: [] }]);
+    log.endEpoch();
+    expect(log.state.get('replacement')).toBeUndefined();
+    expect(log.state.get('succession', '1')).toBeUndefined();
+    expect(log.state.map.get(committeeKey(1n))).toBeUndefined();
   });
   test('two masters withdraw it before the epoch ends: nobody hands over, and neither word can be used again', () => {
     const log = new Log();

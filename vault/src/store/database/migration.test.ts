@@ -236,3 +236,17 @@ const consenting = async (store: VaultStore): Promise<readonly unknown[]> => {
   );
   return rows.map(({ subject }) => subject);
 };
+
+test('B2: a replenishment also returns the budget that version 1 summed up for each subject', async () => {
+  await writeOld();
+  const store = await openStore(folder, { key: KEY });
+  await store.replenish('marketing', 1);
+  const charged = await store.database.read((sql) =>
+    sql.rows('SELECT id, reserved, spent FROM ledger WHERE reserved + spent > 0 ORDER BY id'),
+  );
+  await store.close();
+  expect(charged).toEqual([
+    { id: 1n, reserved: 20n, spent: 0n },
+    { id: 3n, reserved: 20n, spent: 0n },
+  ]);
+});
