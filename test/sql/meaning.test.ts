@@ -3,6 +3,7 @@
  * SCS_TEST_STATEMENTS=5000 tries that many generated statements.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { presentationJson, PresentedStatement } from '@scs/client/internal/sql/answer/presentation.ts';
 import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
@@ -16,7 +17,7 @@ import { generatedStatement } from './generate.ts';
 import { recipes } from './recipes.ts';
 import { groupOf, referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
 
-const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? 200);
+const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 120, long: 200 }));
 const [weekly, daily] = [aSqlCatalogue(), aSqlCatalogue({ minimumDays: 1 })];
 let snapshot: TestSnapshot;
 let reference: Reference;

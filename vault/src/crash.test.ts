@@ -4,6 +4,7 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { outputCommitment, type SliceOutput, type SnapshotInput } from '@scs/protocol/task';
 import {
   commitReservation,
@@ -22,6 +23,8 @@ import { Died, VaultProcess } from './testing/crash-parent.ts';
 import type { Ask } from './testing/crash-child.ts';
 
 const ASK = 125_000n;
+/** Each kill costs two starts of a Vault, so `make test` kills at every third step only. */
+const KILL_EVERY = soak({ short: 3, long: 1 });
 const PEOPLE = ['ann', 'bob', 'cem'];
 let folder: string;
 let remove: () => Promise<void>;
@@ -219,9 +222,12 @@ test.each`
       expect([dieAt, vault.deaths]).toEqual([dieAt, 1]);
       expect([dieAt, await accountsOf(vault.folder)]).toEqual([dieAt, modelOf(cancelled)]);
     };
-    const killAts = Array.from({ length: steps }, (_, i) => i + 1).filter((step) => step > unharmed.answeredAt);
+    const killAts = Array.from({ length: steps }, (_, i) => i + 1).filter(
+      (step) => step > unharmed.answeredAt && step % KILL_EVERY === 0,
+    );
+    expect(killAts).not.toEqual([]);
     const lanes = [0, 1, 2].map(async (lane) => {
-      for (const dieAt of killAts) if (dieAt % 3 === lane) await dieAndCompare(dieAt);
+      for (const [i, dieAt] of killAts.entries()) if (i % 3 === lane) await dieAndCompare(dieAt);
     });
     await Promise.all(lanes);
   },

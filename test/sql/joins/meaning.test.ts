@@ -3,6 +3,7 @@
  * planner, the executor, the pseudonyms and the joiner. SCS_TEST_STATEMENTS=2000 tries more.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { tablesOf } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
@@ -14,7 +15,7 @@ import type { LocalVault } from '@scs/trial';
 import { generatedJoin } from './generate.ts';
 import { groupOf, MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
 
-const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? 30);
+const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 12, long: 30 }));
 const [weekly, daily] = [joinCatalogue(7), joinCatalogue()];
 const ending = new AsyncDisposableStack();
 let vaults: LocalVault[];

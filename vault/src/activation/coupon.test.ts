@@ -13,8 +13,8 @@ import { storeAndRelease, type ReleaseContext } from '../tasks/release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
-import { bought, fill, granted } from '../testing/a-store.ts';
-import { aStore } from '../testing/store-for-test.ts';
+import { bought, granted } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
 import { activate, listReadyAudiences } from './activate.ts';
 import { activationCommands } from './commands.ts';
 
@@ -23,8 +23,7 @@ let masters: WorldMasters;
 let context: ReleaseContext;
 let follower: TaskFollower;
 beforeEach(async () => {
-  ({ store } = await aStore({ vault: OURS }));
-  await fill(store, ['ann', 'bob', 'cem'].map(bought), ['ann', 'bob', 'cem'].map(granted));
+  ({ store } = await aFilledStore(['ann', 'bob', 'cem'].map(bought), ['ann', 'bob', 'cem'].map(granted), OURS));
   ({ masters, context } = aGroup(store));
   follower = new TaskFollower({ ...context, masters, log: silent });
 });

@@ -295,24 +295,24 @@ test('B4: an auditor sees limits, odometers and tasks, and nothing of a subject'
   expect((await as('ann', { path: '/v1/audit' })).status).toBe(403);
 });
 
-test.each`
-  wrong                         | claims
-  ${'another issuer'}           | ${{ iss: 'https://evil.example' }}
-  ${'another audience'}         | ${{ aud: 'other' }}
-  ${'an expired token'}         | ${{ exp: Math.floor(began / 1000) }}
-  ${'a token of last week'}     | ${{ iat: Math.floor(began / 1000) - 7 * 86_400 }}
-  ${'a token for later'}        | ${{ nbf: Math.floor(began / 1000) + 3_600 }}
-  ${'a token without end'}      | ${{ exp: undefined }}
-  ${'no subject'}               | ${{ sub: undefined }}
-  ${'a subject that is a list'} | ${{ sub: ['ann', 'bob'] }}
-  ${'an empty subject'}         | ${{ sub: '' }}
-  ${'a subject too long'}       | ${{ sub: 'a'.repeat(257) }}
-`('C4: $wrong is nobody', async ({ claims }: { claims: object }) => {
-  const authorization = `Bearer ${await token({ sub: 'ann', ...claims })}`;
-  expect((await send(server.port, { path: '/v1/held', headers: { authorization } })).json).toMatchObject({
-    status: 401,
-    code: 'Unauthenticated',
-  });
+const WRONG_CLAIMS: readonly (readonly [wrong: string, claims: object])[] = [
+  ['another issuer', { iss: 'https://evil.example' }],
+  ['another audience', { aud: 'other' }],
+  ['an expired token', { exp: Math.floor(began / 1000) }],
+  ['a token of last week', { iat: Math.floor(began / 1000) - 7 * 86_400 }],
+  ['a token for later', { nbf: Math.floor(began / 1000) + 3_600 }],
+  ['a token without end', { exp: undefined }],
+  ['no subject', { sub: undefined }],
+  ['a subject that is a list', { sub: ['ann', 'bob'] }],
+  ['an empty subject', { sub: '' }],
+  ['a subject too long', { sub: 'a'.repeat(257) }],
+];
+test('C4: a token with a wrong claim is nobody', async () => {
+  for (const [wrong, claims] of WRONG_CLAIMS) {
+    const authorization = `Bearer ${await token({ sub: 'ann', ...claims })}`;
+    const { json } = await send(server.port, { path: '/v1/held', headers: { authorization } });
+    expect.soft(json, wrong).toMatchObject({ status: 401, code: 'Unauthenticated' });
+  }
 });
 
 test('C4: tokens of others, unsigned ones, none, and a broken one are all nobody', async () => {
@@ -323,24 +323,34 @@ test('C4: tokens of others, unsigned ones, none, and a broken one are all nobody
     expect((await send(server.port, { path: '/v1/held', headers: { authorization } })).status).toBe(401);
 });
 
-test.each`
-  what                     | sent                                                                              | code
-  ${'an unknown path'}     | ${{ path: '/v1/everything' }}                                                     | ${'NotFound'}
-  ${'a path outside'}      | ${{ path: '/../etc/passwd' }}                                                     | ${'NotFound'}
-  ${'another method'}      | ${{ method: 'POST', path: '/v1/held' }}                                           | ${'MethodNotAllowed'}
-  ${'an unknown usage'}    | ${put('spying', 'granted')}                                                       | ${'RequestInvalid'}
-  ${'an unknown state'}    | ${put('training', 'perhaps')}                                                     | ${'RequestInvalid'}
-  ${'more than is asked'}  | ${{ ...put('training', 'granted'), body: '{"state":"granted","subject":"bob"}' }} | ${'RequestInvalid'}
-  ${'no JSON'}             | ${{ ...put('training', 'granted'), body: '{' }}                                   | ${'RequestInvalid'}
-  ${'no JSON by its type'} | ${{ ...put('training', 'granted'), headers: { 'content-type': 'text/plain' } }}   | ${'MediaTypeUnsupported'}
-  ${'a body too large'}    | ${{ ...put('training', 'granted'), body: ' '.repeat(5_000) }}                     | ${'BodyTooLarge'}
-  ${'a query twice'}       | ${{ path: '/v1/export?format=json&format=csv' }}                                  | ${'RequestInvalid'}
-  ${'a query of its own'}  | ${{ path: '/v1/held?subject=bob' }}                                               | ${'RequestInvalid'}
-  ${'a key that is none'}  | ${{ method: 'POST', path: '/v1/keys', body: '{"publicKey":"x"}' }}                | ${'RequestInvalid'}
-  ${'a target too long'}   | ${{ path: `/${'a'.repeat(3_000)}` }}                                              | ${'RequestInvalid'}
-`('$what is refused with $code', async ({ sent, code }: { sent: Sent; code: string }) => {
-  expect((await as('ann', sent)).json).toMatchObject({ code, type: 'about:blank' });
-  expect(refusals).toEqual([code]);
+const BAD_REQUESTS: readonly (readonly [what: string, sent: Sent, code: string])[] = [
+  ['an unknown path', { path: '/v1/everything' }, 'NotFound'],
+  ['a path outside', { path: '/../etc/passwd' }, 'NotFound'],
+  ['another method', { method: 'POST', path: '/v1/held' }, 'MethodNotAllowed'],
+  ['an unknown usage', put('spying', 'granted'), 'RequestInvalid'],
+  ['an unknown state', put('training', 'perhaps'), 'RequestInvalid'],
+  [
+    'more than is asked',
+    { ...put('training', 'granted'), body: '{"state":"granted","subject":"bob"}' },
+    'RequestInvalid',
+  ],
+  ['no JSON', { ...put('training', 'granted'), body: '{' }, 'RequestInvalid'],
+  [
+    'no JSON by its type',
+    { ...put('training', 'granted'), headers: { 'content-type': 'text/plain' } },
+    'MediaTypeUnsupported',
+  ],
+  ['a body too large', { ...put('training', 'granted'), body: ' '.repeat(5_000) }, 'BodyTooLarge'],
+  ['a query twice', { path: '/v1/export?format=json&format=csv' }, 'RequestInvalid'],
+  ['a query of its own', { path: '/v1/held?subject=bob' }, 'RequestInvalid'],
+  ['a key that is none', { method: 'POST', path: '/v1/keys', body: '{"publicKey":"x"}' }, 'RequestInvalid'],
+  ['a target too long', { path: `/${'a'.repeat(3_000)}` }, 'RequestInvalid'],
+];
+test('a bad request is refused with its code, which is counted once', async () => {
+  for (const [what, sent, code] of BAD_REQUESTS) {
+    expect.soft((await as('ann', sent)).json, what).toMatchObject({ code, type: 'about:blank' });
+    expect.soft(refusals.splice(0), what).toEqual([code]);
+  }
 });
 
 test('a caller who asks too often waits, and keeps no other waiting', async () => {

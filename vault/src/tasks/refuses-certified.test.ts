@@ -29,8 +29,8 @@ import { storeAndRelease, type SliceReleaseRequest, type ReleaseContext } from '
 import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, manifestOf, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
-import { bought, fill, granted } from '../testing/a-store.ts';
-import { aStore } from '../testing/store-for-test.ts';
+import { bought, granted } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
 
 type Lie = (record: TaskRecord) => TaskRecord;
 const OTHER_MEASUREMENT = 'ee'.repeat(48);
@@ -42,8 +42,7 @@ let lie: Lie;
 
 beforeEach(async () => {
   lie = (record) => record;
-  ({ store } = await aStore({ vault: OURS }));
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
+  ({ store } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), OURS));
   ({ masters, context } = aGroup(store));
   const { world } = masters;
   const lying = {

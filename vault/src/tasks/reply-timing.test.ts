@@ -11,8 +11,8 @@ import { storeAndRelease } from './release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
-import { bought, fill, granted } from '../testing/a-store.ts';
-import { aStore } from '../testing/store-for-test.ts';
+import { bought, granted } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
 
 test('B4: a time class is at most an eighth later, or 32 ms', () =>
   fc.assert(
@@ -28,8 +28,7 @@ let now = 0;
 let store: VaultStore;
 beforeEach(async () => {
   now = 0;
-  ({ store } = await aStore({ vault: OURS }));
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
+  ({ store } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), OURS));
 });
 const clock = {
   now: () => now,

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
@@ -15,6 +15,7 @@ import { storeAndRelease } from './release.ts';
 import { aGroup, genesisFor, manifestOf, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { aFolder, bought, fill, granted, openStore } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
 import type { ReleaseContext } from './release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 
@@ -22,18 +23,10 @@ let store: VaultStore;
 let masters: WorldMasters;
 let context: ReleaseContext;
 let follower: TaskFollower;
-let remove: () => Promise<void>;
 beforeEach(async () => {
-  const { folder, remove: removeFolder } = await aFolder();
-  remove = removeFolder;
-  store = await openStore(folder, { vault: OURS });
-  await fill(store, ['ann', 'bob', 'cem'].map(bought), ['ann', 'bob'].map(granted));
+  ({ store } = await aFilledStore(['ann', 'bob', 'cem'].map(bought), ['ann', 'bob'].map(granted), OURS));
   ({ masters, context } = aGroup(store));
   follower = new TaskFollower({ ...context, masters, log: silent });
-});
-afterEach(async () => {
-  await store.close();
-  await remove();
 });
 
 const world = () => masters.world;

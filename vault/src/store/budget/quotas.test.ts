@@ -1,8 +1,8 @@
 /** C5, B4: quotas of the manifest, by actor and usage, from what is public alone. */
 import { beforeEach, expect, test } from 'vitest';
 import type { Quota } from '@scs/protocol/resources';
-import { bought, DOMAIN, fill, granted } from '../../testing/a-store.ts';
-import { aStore } from '../../testing/store-for-test.ts';
+import { bought, DOMAIN, granted } from '../../testing/a-store.ts';
+import { aFilledStore } from '../../testing/store-for-test.ts';
 import { quotasFor } from './quotas.ts';
 import type { VaultStore } from '../vault-store.ts';
 
@@ -10,8 +10,7 @@ const [ROASTERY, BAKERY] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(64)}`];
 const HOUR = 3_600_000;
 let store: VaultStore;
 beforeEach(async () => {
-  ({ store } = await aStore());
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
+  ({ store } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted)));
 });
 let tasks = 0;
 const reserve = async (quotas: readonly Quota[], more: object = {}): Promise<string> => {
