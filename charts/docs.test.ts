@@ -83,7 +83,7 @@ describe.each(pages)('%s', (file) => {
     const ofSources = named.filter(
       (name) =>
         (/\w\.(ts|move|md|proto|sql)$/.test(name) && name !== 'spec.sql') ||
-        (folders.includes(name.split('/')[0]!) && !name.includes('/build/')),
+        (folders.includes(name.split('/')[0]!) && !name.split('/').includes('build')),
     );
     expect(ofSources.filter((name) => !isThere(name))).toEqual([]);
   });
