@@ -112,6 +112,8 @@ export interface Statement<R = Row> {
   readonly clipped?: Estimate;
   /** The sums that notably include an estimate for such people: its share, from 0 to 1. */
   readonly addedBack: readonly { readonly sum: string; readonly share: number; readonly people: number }[];
+  /** For a top list, the indices of the rows that may not belong in it. */
+  readonly uncertainRows?: readonly number[];
   readonly bounds: readonly { readonly sum: string; readonly bound: number }[];
   /** The names of the Tasks that hold its numbers. */
   readonly tasks: readonly string[];

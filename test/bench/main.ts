@@ -27,6 +27,7 @@ import type { BenchReport } from './report.ts';
 import { serve } from './serve.ts';
 import { sources } from './sources.ts';
 import { sqlAccuracy } from './sql/accuracy.ts';
+import { sqlBreakdowns } from './sql/breakdowns.ts';
 import { sqlCoverage } from './sql/coverage/benchmark.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
@@ -58,6 +59,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   size         a Vault that grows: processor time and memory of its imports and of a question, beside bare DuckDB
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
   sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
+  sql-breakdowns whether the top three departments of each age are found or called uncertain
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
@@ -140,6 +142,7 @@ const main = async (): Promise<void> => {
     'sql-accuracy': () => sqlAccuracy(values.quick),
     'sql-coverage': () =>
       values.quick ? sqlCoverage(4, 2) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!),
+    'sql-breakdowns': () => sqlBreakdowns(values.quick ? 10 : 100),
     'sql-speed': () =>
       sqlSpeed({
         records: counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 9).at(-1)!,
@@ -171,7 +174,7 @@ const main = async (): Promise<void> => {
     throw new Error(`there is no benchmark ${unknown}; there are ${Object.keys(benchmarks).join(', ')}`);
   const writes = !values.quick && !values['no-write'] && values.questions === undefined;
   for (const name of names) {
-    const write = ['sql-accuracy', 'sql-coverage', 'noise'].includes(name) ? recordUntimed : record;
+    const write = ['sql-accuracy', 'sql-coverage', 'sql-breakdowns', 'noise'].includes(name) ? recordUntimed : record;
     await (writes ? write : printOnly)(benchmarks[name]!);
   }
 };

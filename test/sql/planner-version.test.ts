@@ -23,6 +23,7 @@ import { recipes } from './recipes.ts';
 /** If the test fails, raise PLANNER_VERSION and add a line. Never change a line. */
 const DIGESTS: Readonly<Record<number, string>> = {
   2: '219e743ec4c96f1f',
+  3: '2b0b2af9b37e5612',
 };
 
 const inRepository = (path: string): string => join(import.meta.dirname, '../..', path);

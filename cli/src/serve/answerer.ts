@@ -130,13 +130,15 @@ export class Answerer {
   #postProcessor(signal: AbortSignal): PostProcessor {
     return async (statement, answers) => {
       const key = JSON.stringify([statement.text, answers.map(({ release }) => [release.task, release.createdAt])]);
-      const cells = answers.map(({ sums, scaledDown, clipped, bounds, histograms, rollUp }) => ({
+      const cells = answers.map(({ sums, scaledDown, clipped, bounds, histograms, rollUp, planned, release }) => ({
         sums,
         scaledDown,
         clipped,
         bounds,
         histograms,
         rollUp,
+        planned,
+        release: { task: release.task, threshold: release.threshold, plan: release.plan },
       }));
       const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement, cells));
       return this.#results.obtain(key, () => result);

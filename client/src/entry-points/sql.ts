@@ -1,7 +1,7 @@
 /** Quotes and asks a planned report, and prints its answer. */
 export { Session, type Quote, type QuoteOptions } from '../session.ts';
 export type { DerivableAnswer } from '../sql/answer/roll-up.ts';
-export { Z95 } from '../sql/answer/gaussian.ts';
+export { isMostlyNoise, Z95 } from '../sql/answer/gaussian.ts';
 export type { Presentation } from '../sql/answer/presentation.ts';
 export type { PrintableStatement } from '../sql/answer/printable.ts';
 export {
@@ -56,14 +56,6 @@ export {
   type ShownTable,
 } from '../sql/output/tables.ts';
 export { answerLines, tableLines } from '../sql/output/text.ts';
-export {
-  figuresOf,
-  formatNumber,
-  formatRoughly,
-  isMarked,
-  isMostlyNoise,
-  plainText,
-  typeName,
-} from '../sql/output/values.ts';
+export { figuresOf, formatNumber, formatRoughly, isMarked, plainText, typeName } from '../sql/output/values.ts';
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
 export { answerOfTask, foundBoundsOnly, presentationOfTask } from '../sql/task-answer.ts';

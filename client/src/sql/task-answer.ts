@@ -63,10 +63,14 @@ export const presentationOfTask = async (
 export const answerOfTask = async (presentation: Presentation, release: ReleasedTask): Promise<ReportAnswer> => {
   const postgres = readOnly(await loadPostgres());
   const released = answersByIndex(release);
-  const statements = presentation.statements.map(({ answeredBy, ...presented }) => {
+  const answered = presentation.statements.map(({ answeredBy, ...presented }) => {
     const answers = answeredBy.map((index) => itemAt(released, index));
-    const statement = printableStatement(presented, answers);
-    return { statement, answers, result: statementResult(statement, answers, postgres) };
+    return { statement: printableStatement(presented, answers), answers };
   });
+  const statements = answered.map(({ statement, answers }) => ({
+    statement,
+    answers,
+    result: statementResult(statement, answers, postgres, answered),
+  }));
   return reportAnswer(statements, [release]);
 };

@@ -34,6 +34,10 @@ export interface Interval {
   readonly high: number;
 }
 
+/** Whether the interval can't tell the number from zero. */
+export const isMostlyNoise = ({ low, high }: Interval): boolean =>
+  low < high && ((low <= 0 && high >= 0) || !Number.isFinite(high - low));
+
 /** With this many draws, the fourth from each end leaves 2 % outside on each side. */
 export const SIMULATIONS = 199;
 const RANK = 4;

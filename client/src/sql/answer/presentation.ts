@@ -108,6 +108,8 @@ export const PresentedStatement = z.strictObject({
   unlimitedPostProcessing: PostProcessing,
   /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses anew. */
   aggregatesChosenRows: z.boolean(),
+  /** Whether faint cells are hidden, and totals add up (ADR 0098). Release 4 did neither. */
+  refinesCells: z.boolean().optional(),
 });
 export type PresentedStatement = z.infer<typeof PresentedStatement>;
 

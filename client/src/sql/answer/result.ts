@@ -7,6 +7,8 @@ import type { Constant, Estimate } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
 import type { PrintableColumn, PrintableStatement } from './printable.ts';
 import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
+import { rankingOf, type Ranking } from './breakdowns/ranking.ts';
+import { refinedAggregates, type StatementAnswers } from './breakdowns/refined-aggregates.ts';
 import { cellNumber, cellsJson, cellsOf } from './cells.ts';
 import { Z95, type Interval } from './gaussian.ts';
 import { isClipped, scalingReport, type EstimatedAggregate, type ScalingReport } from './scaling-report.ts';
@@ -55,6 +57,10 @@ export interface StatementResult {
   /** Likewise, the most people who had more events than a join's row carries. */
   readonly clipped: People | undefined;
   readonly scaling?: ScalingReport;
+  /** Whether some of the suppressed cells reached the minimum, but perhaps by noise alone. */
+  readonly hasFaintCells?: boolean;
+  /** Set if the statement ranks its rows, or is a top list. */
+  readonly ranking?: Ranking | undefined;
 }
 
 const NUMBER_OIDS = new Set([20, 21, 23, 700, 701, 1700]);
@@ -132,20 +138,23 @@ const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefin
 };
 
 /**
- * `answers` has one answer for each of the statement's aggregates. Throws ScsError if the
- * post-processing fails.
+ * `answers` has one answer for each of the statement's aggregates. `report` has the statements
+ * whose totals should add up, with this one. Throws ScsError if the post-processing fails.
  */
 export const statementResult = (
   statement: PrintableStatement,
   answers: readonly DerivableAnswer[],
   postgres: Postgres,
+  report: readonly StatementAnswers[] = [{ statement, answers }],
 ): StatementResult => {
   const { aggregates, blocks } = statement;
-  const estimated = aggregates.map((aggregate, i) => ({
-    aggregate,
-    answer: answers[i]!,
-    sums: estimatedSums(aggregate, answers[i]!, i),
-  }));
+  const estimated = statement.refinesCells
+    ? refinedAggregates({ statement, answers }, report)
+    : aggregates.map((aggregate, i) => ({
+        aggregate,
+        answer: answers[i]!,
+        sums: estimatedSums(aggregate, answers[i]!, i),
+      }));
   const cells = new Map(
     blocks.map((block) => [
       block,
@@ -155,17 +164,21 @@ export const statementResult = (
   const { fields, rows } = runPostProcessing(statement, cells, postgres);
   const traced = tracedColumns(statement, fields);
   const isNoisedNumber = traced.map(({ measures }, i) => measures.length > 0 && isNumberColumn(fields[i]!));
-  const needsSimulation = rows.length > 0 && traced.some(({ direct }, i) => isNoisedNumber[i] && !direct);
   const hasNoise = answers.some(({ sums }) => sums.some(({ deviation }) => deviation > 0));
-  const draws = needsSimulation && hasNoise ? simulate(statement, traced, cells, postgres, rows) : undefined;
+  let draws: ReturnType<typeof simulate> | undefined;
+  const ranking = hasNoise ? rankingOf(statement, traced, cells, postgres, rows) : undefined;
+  const openRanks = new Set(ranking?.openRanks.map(({ row, column }) => `${row} ${column}`));
   const all = [...cells.values()].flat();
   const widening = wideningFor(statement, all.length);
   const readers = traced.map((column, i): ((text: string, row: number) => ResultValue) => {
     if (!isNoisedNumber[i]) return (text) => ({ text });
     if (column.direct) return directValues(column, cells);
     return (text, row) => {
+      if (openRanks.has(`${row} ${i}`)) return { text, interval: { low: -Infinity, high: Infinity } };
       const value = Number(text);
-      return { text, interval: draws ? intervalAround(value, draws(row, i), widening) : { low: value, high: value } };
+      if (!hasNoise) return { text, interval: { low: value, high: value } };
+      draws ??= simulate(statement, traced, cells, postgres, rows);
+      return { text, interval: intervalAround(value, draws(row, i), widening) };
     };
   });
   return {
@@ -186,5 +199,7 @@ export const statementResult = (
     scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),
     clipped: mostPeople(answers.map(({ clipped }) => clipped)),
     scaling: scalingReport(estimated),
+    hasFaintCells: estimated.some(({ answer }, i) => answer !== answers[i]),
+    ranking,
   };
 };

@@ -6,7 +6,7 @@
  *   its histogram is known        the loss is added back, and the interval holds the doubt too
  *   no estimate is possible       the interval covers noise only, and the answer must say so
  */
-import type { Estimate } from '@scs/protocol/sql';
+import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
 import type { PrintableAggregate } from './printable.ts';
 import type { NormHistogram } from './scaling/histogram.ts';
 import { lossesOf, type BoundedSum, type Loss } from './scaling/loss.ts';
@@ -24,6 +24,14 @@ export interface AggregateAnswer {
   readonly bounds?: readonly number[] | undefined;
   /** For each sum, the histogram that its bound was chosen from, if there was one. */
   readonly histograms?: readonly (NormHistogram | null)[] | undefined;
+  /** The Task that gave the answer. */
+  readonly release?: {
+    readonly task: string;
+    readonly threshold: number;
+    readonly plan: { readonly statements: readonly Statement[] };
+  };
+  /** The statement of that Task's plan which the answer is to. */
+  readonly planned?: SumsStatement;
 }
 
 /** `outgrown` means that more people were scaled down than the histogram allows for. */
@@ -56,8 +64,16 @@ const populationAt = (
   return population && squaresOf !== undefined ? squaredPopulation(population) : population;
 };
 
-/** `seed` differs between the aggregates of a statement, so that their draws are independent. */
-export const trueSumsOf = (aggregate: PrintableAggregate, answer: AggregateAnswer, seed: number): EstimatedSum[] => {
+/**
+ * `seed` differs between the aggregates of a statement, so that their draws are independent.
+ * `lossSeed` gives sums that lose the same people as those of another aggregate a common seed.
+ */
+export const trueSumsOf = (
+  aggregate: PrintableAggregate,
+  answer: AggregateAnswer,
+  seed: number,
+  lossSeed?: (indices: readonly number[]) => number | undefined,
+): EstimatedSum[] => {
   const seedOf = (index: number): number => seed * 1000 + index + 1;
   const estimated = answer.sums.map((noised, index): EstimatedSum => ({ ...noisedSum(noised, seedOf(index)), noised }));
   const groups = scaledGroups(aggregate, answer).map((indices) => ({
@@ -79,7 +95,7 @@ export const trueSumsOf = (aggregate: PrintableAggregate, answer: AggregateAnswe
     for (const [member, index] of indices.entries()) {
       const noised = answer.sums[index]!;
       const losses = lossesBySum?.[member];
-      const seeds = { sum: seedOf(index), group: seedOf(indices[0]!) };
+      const seeds = { sum: seedOf(index), group: lossSeed?.(indices) ?? seedOf(indices[0]!) };
       if (!losses) estimated[index] = { ...estimated[index]!, noEstimate };
       // A percentile reads its bins as they are, and only widens its interval by the loss.
       else if (aggregate.sums[index]!.of.fn === 'histogram') estimated[index] = { ...estimated[index]!, losses };

@@ -28,6 +28,7 @@ import {
   sharesOf,
   sumsPlan,
   unitNoise,
+  wantsPeopleNorms,
   type AggregateBudget,
   type KnownBounds,
   type Setting,
@@ -169,6 +170,7 @@ const usableHistograms = (
   );
   const sums = new Map(budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sum])));
   const accepts = (key: string, histogram: NormHistogram): boolean => {
+    if (!noises.has(key)) return true;
     const { scale, maxNorm } = sums.get(key)!;
     return (
       histogram.deviation <= STALE_NOISE * noises.get(key)! + 1 &&
@@ -176,7 +178,9 @@ const usableHistograms = (
       populationOf(histogram, scale) !== undefined
     );
   };
-  return storedHistograms(tasks, new Set(noises.keys()), accepts);
+  // Any histogram will do for a count that only suppresses.
+  const ofPeople = budgets.filter(wantsPeopleNorms).map(({ aggregate }) => aggregate.sumKeys[0]!);
+  return storedHistograms(tasks, new Set([...noises.keys(), ...ofPeople]), accepts);
 };
 
 /** Undefined if the user wants this very question asked, with a budget or bounds of their own. */
@@ -326,12 +330,16 @@ export const ask = async (
   const request = requestFor(bounded);
   const release = request && (await runner.run(request));
   const released = new Map([...reused, ...(release ? answersIn(release) : [])]);
-  const statements: AnsweredStatement[] = [];
-  for (const planned of report.statements) {
+  const answered = report.statements.map((planned) => {
     const answers = planned.aggregates.flatMap(({ key }) => released.get(key) ?? []);
-    const statement = printableWith(planned, answers);
+    return { statement: printableWith(planned, answers), answers };
+  });
+  const statements: AnsweredStatement[] = [];
+  for (const { statement, answers } of answered) {
     const result =
-      typeof engine === 'function' ? await engine(statement, answers) : statementResult(statement, answers, engine);
+      typeof engine === 'function'
+        ? await engine(statement, answers)
+        : statementResult(statement, answers, engine, answered);
     statements.push({ statement, answers, result });
   }
   return reportAnswer(statements, release ? [...paid, release] : paid);

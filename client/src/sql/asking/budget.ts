@@ -6,11 +6,14 @@ import { boundText, histogramEdges, type NormHistogram } from '../answer/scaling
 import { distinctAggregates, hasKnownBound, isMeasured, sumsStatement } from '../planner/assemble/sums-statements.ts';
 import { assemble, type JoinedDomains } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../planner/model.ts';
+import { peopleBound } from './people-bound.ts';
 
 /** The part of a budget that finds bounds, where some are missing. */
 export const BOUNDS_SHARE = 0.2;
 /** The parts of an aggregate's budget that count people: all, those scaled down, those clipped. */
 const SUPPRESSION_SHARE = 0.1;
+/** Where most cells may be empty, the count must tell the others from them more surely. */
+const LARGE_TABLE = { cells: 100, suppressionShare: 0.3 };
 const SCALED_DOWN_SHARE = 0.03;
 const CLIPPED_SHARE = 0.03;
 /** With squares, that count is the best sign of outliers which the histogram hides. */
@@ -19,6 +22,10 @@ const SCALED_DOWN_SHARE_WITH_SQUARES = 0.15;
 const SQUARES_SHARE = 0.3;
 /** An empty cell should lie this many deviations below the threshold of suppression. */
 const SUPPRESSION_MARGIN = 2.5;
+/** A histogram for the count that suppresses need only show the usual norm, so it gets less. */
+const HISTOGRAM_WEIGHTS = { sum: 10, people: 1 };
+/** From nine cells on, the bound 1 could count a person as a third or less. */
+const MANY_CELLS_NORM = 3;
 const MAX_BOUND = 1e18;
 
 /** Both maps go by the key of a sum. */
@@ -114,14 +121,12 @@ const sumBudget = (
   const sum = aggregate.sums[index]!;
   const noise = unitNoise(rho, draws) * sum.sensitivity;
   if (hasKnownBound(sum)) return { sum, rho, bound: sum.maxNorm, source: 'statement' };
-  // A count that only suppresses may be too low, but its noise should not lift empty cells.
-  if (!isMeasured(aggregate, index))
-    return {
-      sum,
-      rho,
-      bound: Math.min(sum.maxNorm, Math.max(1, threshold / (SUPPRESSION_MARGIN * noise))),
-      source: 'statement',
-    };
+  if (!isMeasured(aggregate, index)) {
+    // A count that only suppresses takes a higher bound as long as its noise lifts no empty cell.
+    const norms = known.histograms.get(aggregate.sumKeys[index]!);
+    const bound = Math.max((norms && peopleBound(norms)) ?? 1, threshold / (SUPPRESSION_MARGIN * noise));
+    return { sum, rho, bound: Math.min(sum.maxNorm, bound), source: 'statement' };
+  }
   const key = aggregate.sumKeys[index]!;
   const [given, histogram] = [known.given.get(key), known.histograms.get(key)];
   if (given !== undefined) return { sum, rho, bound: given, source: 'given' };
@@ -136,6 +141,14 @@ const sumBudget = (
   return { sum, rho, bound: standIn(sum), source: 'unknown' };
 };
 
+const spreadsPeople = ({ isJoined, sums }: PrivateAggregate): boolean =>
+  !isJoined && sums[0]!.maxNorm >= MANY_CELLS_NORM;
+
+const suppressionShare = (aggregate: PrivateAggregate): number =>
+  spreadsPeople(aggregate) && cellsIn(aggregate) >= LARGE_TABLE.cells
+    ? LARGE_TABLE.suppressionShare
+    : SUPPRESSION_SHARE;
+
 /** `rhoOfSum` has the rho of each sum that the statement shows. The counts come on top. */
 const aggregateBudget = (
   aggregate: PrivateAggregate,
@@ -149,7 +162,7 @@ const aggregateBudget = (
   };
   const shown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(measured));
   const rhoAt = (index: number): number =>
-    isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * SUPPRESSION_SHARE;
+    isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * suppressionShare(aggregate);
   const sums = aggregate.sums.map((_, index) => sumBudget(aggregate, index, rhoAt(index), known, setting));
   const hasSquares = aggregate.sums.some(({ scale, squaresOf }) => scale === 'square' && squaresOf === undefined);
   const scaledDownShare = hasSquares ? SCALED_DOWN_SHARE_WITH_SQUARES : SCALED_DOWN_SHARE;
@@ -231,20 +244,30 @@ export const sumsPlan = (over: string | JoinedDomains, budgets: readonly Aggrega
   return assemble(over, drafts);
 };
 
+/** Whether the search for bounds should also find in how many cells people are. */
+export const wantsPeopleNorms = ({ aggregate, sums }: AggregateBudget): boolean =>
+  !isMeasured(aggregate, 0) && spreadsPeople(aggregate) && sums.some(({ source }) => source === 'unknown');
+
 /** The plan that asks for the norms of these sums. Undefined if none is missing. */
 export const normsPlan = (
   over: string | JoinedDomains,
   budgets: readonly AggregateBudget[],
 ): ReportPlan | undefined => {
   const asked = new Set<string>();
-  const drafts = budgets.flatMap(({ aggregate: { relation, dimensions, sumKeys }, sums }) => {
-    const missing = sums.filter(
-      ({ source }, i) => source === 'unknown' && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
+  const shown = new Set(
+    budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => isMeasured(aggregate, i))),
+  );
+  const drafts = budgets.flatMap((budget) => {
+    const { relation, dimensions, sumKeys } = budget.aggregate;
+    const isWanted = ({ source }: SumBudget, i: number): boolean =>
+      source === 'unknown' || (i === 0 && wantsPeopleNorms(budget) && !shown.has(sumKeys[0]!));
+    const missing = budget.sums.filter(
+      (sum, i) => isWanted(sum, i) && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
     );
-    const histograms = missing.map(({ sum }) => ({
+    const histograms = missing.map(({ sum, source }) => ({
       of: sum.of,
       edges: histogramEdges(sum.scale, sum.maxNorm),
-      weight: 1,
+      weight: source === 'unknown' ? HISTOGRAM_WEIGHTS.sum : HISTOGRAM_WEIGHTS.people,
     }));
     return histograms.length > 0
       ? [{ relation, statement: { kind: 'lengths' as const, dimensions: [...dimensions], histograms } }]

@@ -52,6 +52,7 @@ export const presentedStatement = (
     postProcessing,
     unlimitedPostProcessing,
     aggregatesChosenRows,
+    refinesCells: true,
   };
 };
 

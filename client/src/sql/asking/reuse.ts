@@ -12,6 +12,7 @@ import type { ReleasedTask, StoredTask } from './runner.ts';
 
 export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
   readonly release: ReleasedTask;
+  readonly planned: SumsStatement;
   /** The bound of each sum. */
   readonly bounds: readonly number[];
 }

@@ -25,11 +25,13 @@ const fieldsOf = (column: ResultColumn, { text, interval }: ResultValue): string
 
 const FACTS = ['suppressed', 'cells_suppressed', 'people_scaled_down', 'vaults_answered', 'vaults_total'];
 const JOIN_FACTS = ['people_clipped', 'matched_by'];
+/** A top list says for each row whether it may not belong there. */
+const UNCERTAIN = 'row_uncertain';
 /** It names the columns whose intervals leave out a bias, with semicolons between them. */
 const NOISE_ONLY = 'noise_only';
 
 const tableCsv = (table: PrintableTable): string => {
-  const { columns, suppressed: hidden, scaledDown, clipped } = table.result;
+  const { columns, rows, suppressed: hidden, scaledDown, clipped, ranking } = table.result;
   const [fewest] = table.tasks.toSorted((a, b) => a.vaults - b.vaults);
   const heads = distinctNames(columns).flatMap((name, i) =>
     hasInterval(columns[i]!)
@@ -41,12 +43,27 @@ const tableCsv = (table: PrintableTable): string => {
   const ofJoin = identifier ? [clipped?.value ?? 0, textField(identifier)] : [];
   const noiseOnly = distinctNames(columns).filter((_, i) => columns[i]!.noiseOnly);
   const last = noiseOnly.length > 0 ? textField(noiseOnly.join(';')) : '';
+  const uncertain = ranking?.uncertainRows && new Set(ranking.uncertainRows.map((row) => rows[row]));
   const lines = shownRows(table).map(({ values, suppressed }) =>
-    [...values.flatMap((value, i) => fieldsOf(columns[i]!, value)), suppressed, ...facts, ...ofJoin, last].join(','),
+    [
+      ...values.flatMap((value, i) => fieldsOf(columns[i]!, value)),
+      suppressed,
+      ...facts,
+      ...ofJoin,
+      ...(uncertain ? [uncertain.has(values)] : []),
+      last,
+    ].join(','),
   );
-  return [[...heads.map(textField), ...FACTS, ...(identifier ? JOIN_FACTS : []), NOISE_ONLY].join(','), ...lines].join(
-    '\n',
-  );
+  return [
+    [
+      ...heads.map(textField),
+      ...FACTS,
+      ...(identifier ? JOIN_FACTS : []),
+      ...(uncertain ? [UNCERTAIN] : []),
+      NOISE_ONLY,
+    ].join(','),
+    ...lines,
+  ].join('\n');
 };
 
 export const answerCsv = ({ files, tables }: PrintableAnswer): string =>

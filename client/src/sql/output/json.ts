@@ -40,6 +40,7 @@ const statementJson = ({ title, sql, result, bounds, tasks, notes }: PrintableTa
     suppressed,
     scaledDown: scaledDown ? { value: scaledDown.value, ...scaledDown.interval } : null,
     ...(clipped && { clipped: { value: clipped.value, ...clipped.interval } }),
+    ...(result.ranking?.uncertainRows && { uncertainRows: result.ranking.uncertainRows }),
     addedBack: (result.scaling?.addedBack ?? []).map(({ sum, share, people }) => ({
       sum,
       share: Number(share.toFixed(3)),

@@ -8,6 +8,7 @@ import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
 import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
+import { rankingNotes } from './ranking-notes.ts';
 import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';
 
 const MAX_NAMED_CELLS = 6;
@@ -18,8 +19,11 @@ export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTa
   ).values(),
 ];
 
-export const suppressedCellsNote = ({ suppressed, cells }: StatementResult, threshold: number | string): string => {
-  const why = `the noised count of people is below ${threshold}`;
+export const suppressedCellsNote = (
+  { suppressed, cells, hasFaintCells }: StatementResult,
+  threshold: number | string,
+): string => {
+  const why = `the noised count of people is below ${threshold}${hasFaintCells ? ', or no number stands out from the noise' : ''}`;
   if (cells === 1) return `The answer is suppressed, because ${why}.`;
   const names = suppressed.map((keys) => keys.map((key) => String(key ?? 'NULL')).join(' / ') || 'the total');
   const which = names.length <= MAX_NAMED_CELLS ? ` (${names.join('; ')})` : '';
@@ -81,6 +85,7 @@ const derivationNote = ({ answers }: AnsweredStatement): string[] =>
 export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...noiseOnlyNotes(answered.result),
   ...clippingNote(answered),
+  ...rankingNotes(answered.result),
   ...suppressionNote(answered),
   ...estimateNotes(answered.result),
   ...samplingNote(answered),

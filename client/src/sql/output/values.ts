@@ -1,6 +1,6 @@
 /** The values of a result as people and programs read them. */
 import type { Constant } from '@scs/protocol/sql';
-import type { Interval } from '../answer/gaussian.ts';
+import { isMostlyNoise, type Interval } from '../answer/gaussian.ts';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
 import type { PrintableTable } from './printable-answer.ts';
 
@@ -20,10 +20,6 @@ export const typeName = (column: ResultColumn): 'boolean' | 'date' | 'number' | 
   return isDayColumn(column) ? 'date' : isNumberColumn(column) ? 'number' : 'text';
 };
 
-/** Whether the interval can't tell the number from zero. */
-export const isMostlyNoise = ({ low, high }: Interval): boolean =>
-  low < high && ((low <= 0 && high >= 0) || !Number.isFinite(high - low));
-
 /** Whether the value is shown with the mark of a number that is mostly noise. */
 export const isMarked = ({ interval, mostlyNoise }: ResultValue): boolean =>
   mostlyNoise ?? (interval !== undefined && isMostlyNoise(interval));
@@ -39,10 +35,9 @@ export const figuresOf = (text: string, { low, high }: Interval): Figures => {
   const scale = Number.isFinite(high - low) && high > low ? (high - low) / 2 : Math.abs(value) / 100;
   const written = /e/i.test(text) ? Infinity : (text.split('.')[1]?.length ?? 0);
   const needed = scale > 0 ? 1 - Math.floor(Math.log10(scale)) : 0;
-  const decimals = Math.max(
-    0,
-    Math.min(needed, 12, Number.isInteger(low) && Number.isInteger(high) ? written : Infinity),
-  );
+  // A whole number without bounds, such as a rank, stays whole.
+  const isWhole = (Number.isInteger(low) && Number.isInteger(high)) || (written === 0 && high - low === Infinity);
+  const decimals = Math.max(0, Math.min(needed, 12, isWhole ? written : Infinity));
   const rounded = (round: (x: number) => number, x: number): number =>
     round(Number((x * 10 ** decimals).toPrecision(15))) / 10 ** decimals + 0;
   return { value: rounded(Math.round, value), low: rounded(Math.floor, low), high: rounded(Math.ceil, high), decimals };

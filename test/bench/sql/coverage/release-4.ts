@@ -55,8 +55,8 @@ export const askingAsRelease4 = async (report: Report, rho: number, setting: Set
   return async (runner: TaskRunner) => {
     const histograms = histogramsIn(await runner.run(request!));
     const bounds = budgets.flatMap(({ aggregate, sums }) =>
-      sums.flatMap(({ sum, rho: own, bound: guess }, i) => {
-        const histogram = histograms.get(aggregate.sumKeys[i]!);
+      sums.flatMap(({ sum, rho: own, bound: guess, source }, i) => {
+        const histogram = source === 'unknown' ? histograms.get(aggregate.sumKeys[i]!) : undefined;
         const found = histogram && boundOf(histogram, unitNoise(own, setting.draws), cellsIn(aggregate));
         return histogram ? [[sum.label, found ?? guess] as const] : [];
       }),

@@ -19,7 +19,7 @@ export interface MeasuredTable {
 }
 
 /** Writes a query's rows as a Vault holds them, and returns the file. */
-const written = async (db: DuckDBConnection, file: string, query: string): Promise<string> => {
+export const written = async (db: DuckDBConnection, file: string, query: string): Promise<string> => {
   const columns = `dense_rank() OVER (ORDER BY subject) AS subject, COLUMNS(* EXCLUDE subject) AS 'raw.\\0'`;
   if (!existsSync(file)) await db.run(`COPY (SELECT ${columns} FROM (${query}) ORDER BY 1) TO '${file}'`);
   return file;

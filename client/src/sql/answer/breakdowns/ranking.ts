@@ -1,0 +1,135 @@
+/**
+ * Finds the ranks and the rows of a top list that can't be trusted (ADR 0098). It knows nothing of
+ * partitions and orders. It runs the post-processing over other cells, and sees which rows change:
+ *
+ *   suppressed cells, filled with extreme numbers   a row that changes has a hidden rival
+ *   without the cells that are mostly noise         a row that goes is one of them
+ *   the values that the truth could be              a row that goes is in the list by chance
+ */
+import { PostgresError, type Postgres, type Row } from '../../postgres.ts';
+import { cellsJson, type Cell } from '../cells.ts';
+import { isMostlyNoise, SIMULATIONS } from '../gaussian.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
+import { rowNames, type CellsByBlock } from '../simulation.ts';
+import type { NoisedValue } from '../statistics.ts';
+import { rankingClauses } from './ranking-clauses.ts';
+
+/** Rows and columns are named by their indices. */
+export interface Ranking {
+  /** The ranks that have no finite interval. */
+  readonly openRanks: readonly { readonly row: number; readonly column: number; readonly reason: 'rival' | 'noise' }[];
+  /** The rows that may not belong in a top list. Undefined if the statement is no top list. */
+  readonly uncertainRows: readonly number[] | undefined;
+  /** Whether a suppressed cell may belong in the top list. */
+  readonly hasHiddenRival: boolean;
+}
+
+/** A row is certain if it leaves the list in at most this many draws, which are 2 % of all. */
+const MAX_DEPARTURES = 4;
+
+const fixed = (value: number): NoisedValue => ({
+  value,
+  interval: () => ({ low: value, high: value }),
+  draws: () => [],
+});
+
+/**
+ * Values that put a cell first or last by any measure, by a ratio or by a difference. In the second
+ * half all other measures are large, so that the cell also passes a HAVING.
+ */
+const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[]): NoisedValue[][] => {
+  const large = measures.map(
+    (_, i) => 100 * cells.reduce((most, { values }) => Math.max(most, Math.abs(values?.[i]!.value || 0)), 100),
+  );
+  return [large.map(() => 1), large].flatMap((others) =>
+    large.flatMap((extreme, i) => [1, -1].map((sign) => others.with(i, sign * extreme).map(fixed))),
+  );
+};
+
+const withRivals = (cells: CellsByBlock): CellsByBlock[] =>
+  [...cells]
+    .filter(([, own]) => own.some(({ values }) => !values))
+    .flatMap(([block, own]) =>
+      extremeValues(block, own).map((extreme) =>
+        new Map(cells).set(
+          block,
+          own.map(({ keys, values }) => ({ keys, values: values ?? extreme })),
+        ),
+      ),
+    );
+
+const withoutNoise = (cells: CellsByBlock, { measures }: PrintableColumn): CellsByBlock => {
+  const isNoise = (block: PrintableBlock, { values }: Cell): boolean =>
+    values !== undefined &&
+    measures.some(
+      (one) => one.block === block && isMostlyNoise(values[block.measures.indexOf(one.measure)]!.interval()),
+    );
+  return new Map([...cells].map(([block, own]) => [block, own.filter((cell) => !isNoise(block, cell))]));
+};
+
+interface Rerun {
+  /** For each shown row, the same row in this run. Undefined where the run lacks it. */
+  readonly rows: readonly (Row | undefined)[];
+  readonly hasMoreRows: boolean;
+}
+
+const leftByChance = (rerun: (draw: number) => Rerun | undefined, rows: readonly number[]): number[] => {
+  const departures = new Map(rows.map((row) => [row, 0]));
+  const isUncertain = (row: number): boolean => departures.get(row)! > MAX_DEPARTURES;
+  for (let draw = 0; draw < SIMULATIONS && !rows.every(isUncertain); draw++) {
+    const drawn = rerun(draw);
+    for (const row of rows) if (!drawn?.rows[row]) departures.set(row, departures.get(row)! + 1);
+  }
+  return rows.filter(isUncertain);
+};
+
+/** Undefined if the statement neither ranks nor cuts its rows. */
+export const rankingOf = (
+  { blocks, postProcessing }: PrintableStatement,
+  columns: readonly PrintableColumn[],
+  cells: CellsByBlock,
+  postgres: Postgres,
+  shown: readonly Row[],
+): Ranking | undefined => {
+  const { isRank, isTopList } = rankingClauses(postProcessing.sql, postgres);
+  const ranks = [...columns.entries()].filter(
+    ([, { name, direct, measures }]) => isRank(name) && !direct && measures.length > 0,
+  );
+  if (ranks.length === 0 && !isTopList) return undefined;
+  const names = rowNames(shown, columns);
+  const rerun = (over: CellsByBlock, draw?: number): Rerun | undefined => {
+    try {
+      const parameters = blocks.map((block) => cellsJson(block, over.get(block)!, draw, true));
+      const { rows } = postgres.query(postProcessing.sql, parameters);
+      const byName = new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
+      return { rows: names.map((name) => byName.get(name)), hasMoreRows: rows.length > shown.length };
+    } catch (error) {
+      // Other numbers can make a statement fail, as by the root of a negative one.
+      if (!(error instanceof PostgresError)) throw error;
+      return undefined;
+    }
+  };
+  const rows = [...shown.keys()];
+  const besideRivals = withRivals(cells)
+    .map((filled) => rerun(filled))
+    .filter((run) => run !== undefined);
+  const openRanks = ranks.flatMap(([column, traced]) => {
+    const clear = rerun(withoutNoise(cells, traced));
+    return rows.flatMap((row): Ranking['openRanks'] => {
+      if (besideRivals.some((run) => run.rows[row]?.[column] !== shown[row]![column]))
+        return [{ row, column, reason: 'rival' }];
+      return clear?.rows[row] ? [] : [{ row, column, reason: 'noise' }];
+    });
+  });
+  if (!isTopList) return { openRanks, uncertainRows: undefined, hasHiddenRival: false };
+  const isDisplaced = (row: number): boolean => besideRivals.some((run) => !run.rows[row]);
+  // Dashboards add a large LIMIT to every statement. Where it cuts nothing, no draw is needed.
+  const isCut = shown.length < [...cells.values()].flat().filter(({ values }) => values).length;
+  const open = isCut ? rows.filter((row) => !isDisplaced(row)) : [];
+  const byChance = new Set(leftByChance((draw) => rerun(cells, draw), open));
+  return {
+    openRanks,
+    uncertainRows: rows.filter((row) => isDisplaced(row) || byChance.has(row)),
+    hasHiddenRival: rows.some(isDisplaced) || (isCut && besideRivals.some(({ hasMoreRows }) => hasMoreRows)),
+  };
+};

@@ -1,0 +1,31 @@
+/** The sentences about ranks and top lists that can't be trusted (ADR 0098). */
+import type { StatementResult } from '../answer/result.ts';
+import { plainText } from './values.ts';
+
+const MAX_NAMED_ROWS = 6;
+
+const topListNote = ({ columns, rows, ranking }: StatementResult): string[] => {
+  const uncertain = ranking?.uncertainRows ?? [];
+  if (uncertain.length === 0)
+    return ranking?.hasHiddenRival ? ['The top list is uncertain: a suppressed cell may belong in it.'] : [];
+  const names = uncertain.map((row) =>
+    columns
+      .flatMap((column, i) => (column.noised ? [] : [plainText(column, rows[row]![i]!.text ?? 'NULL')]))
+      .join(' / '),
+  );
+  const which = names.length <= MAX_NAMED_ROWS && names.every(Boolean) ? ` (${names.join('; ')})` : '';
+  const subject = rows.length === 1 ? 'its row' : `${uncertain.length} of its ${rows.length} rows`;
+  const why = ranking?.hasHiddenRival
+    ? 'A suppressed cell may come first. Leave rare values out with WHERE, or group more coarsely.'
+    : 'Other rows are too close to tell apart. More budget would help.';
+  return [`The top list is uncertain: ${subject} may not belong in it${which}. ${why}`];
+};
+
+const REASONS = { rival: 'a rival is suppressed', noise: 'the cell is mostly noise' };
+
+const openRanksNote = ({ ranking }: StatementResult): string[] => {
+  const reasons = new Set(ranking?.openRanks.map(({ reason }) => REASONS[reason]));
+  return reasons.size > 0 ? [`A rank is unbounded where ${[...reasons].toSorted().join(' or ')}.`] : [];
+};
+
+export const rankingNotes = (result: StatementResult): string[] => [...topListNote(result), ...openRanksNote(result)];
