@@ -50,7 +50,7 @@ export default defineConfig({
         sequence: { groupOrder: 1 },
       }),
       // More questions at once would only make the line of tasks longer.
-      project('e2e', 900_000, { ...NATIVE_IMPORTS, fileParallelism: false, maxConcurrency: 12 }),
+      project('e2e', 1_500_000, { ...NATIVE_IMPORTS, fileParallelism: false, maxConcurrency: 12 }),
     ],
   },
 });

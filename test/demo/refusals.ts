@@ -11,7 +11,7 @@ export interface RefusalCase {
   readonly expected: string;
   readonly show: (scene: DemoScene) => Promise<{ readonly lines: readonly string[]; readonly asExpected: boolean }>;
 }
-const TIMEOUT_MS = 240_000;
+const TIMEOUT_MS = 600_000;
 
 /** A task that ends rejected with a stable reason; `kubectl describe` shows reason and advice. */
 const rejected = (

@@ -134,18 +134,14 @@ export class MastersUnderTest {
     return `${await read('--previous')}\n-- restarted --\n${await read()}`;
   }
 
-  /** Its log, read from its pod. */
+  /** Its log, read from its pod. On a busy machine, `kubectl exec` can break off. */
   log(index: number): Promise<string> {
-    return this.#scene.kubectl(
-      'exec',
-      '-n',
-      SYSTEM,
-      this.podOf(index),
-      '--',
-      '/usr/local/bin/node',
-      '/app/main.mjs',
-      'log',
-    );
+    const command = ['/usr/local/bin/node', '/app/main.mjs', 'log'];
+    const read = () => this.#scene.kubectl('exec', '-n', SYSTEM, this.podOf(index), '--', ...command);
+    return read().catch((error: unknown) => {
+      if (!/unexpected EOF|connection reset/.test(String(error))) throw error;
+      return read();
+    });
   }
   /** Runs `replay` on a master's log (X1). */
   async replayed(index: number): Promise<string> {

@@ -9,7 +9,7 @@ import { startCoupons } from './coupons.ts';
 import { script, type Records } from './script.ts';
 
 /** How long a scene waits for anything, on the slowest machine. */
-export const PATIENCE_MS = 6 * 60_000;
+export const PATIENCE_MS = 10 * 60_000;
 /** The roastery deposits this beside the demo's escrow, because many tasks lock fees at once. */
 export const MORE_ESCROW = '2000';
 

@@ -33,7 +33,8 @@ const runOf = (file: string): ExampleRun<Records> => ({
 });
 
 const reach = async (file: string, state: TaskState) => {
-  const task = await followTo(system, nameOf(file), state, PATIENCE_MS);
+  // A training stands in line once for each round.
+  const task = await followTo(system, nameOf(file), state, 2 * PATIENCE_MS);
   expect(task.status?.history, `${file}: ${task.status?.message}`).toContainEqual(expect.objectContaining({ state }));
   return task;
 };

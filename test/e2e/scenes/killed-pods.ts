@@ -3,6 +3,7 @@ import type { TaskState } from '@scs/protocol/resources';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { CLUB, until } from '../../demo/system.ts';
 import { COLD, followTo, mastersReady, slicePods } from '../../demo/scenario.ts';
+import { untilChainAnswers } from '../agreement/chart.ts';
 import { scene } from '../installation/scene.ts';
 import { configure, PATIENCE_MS, system } from '../installation/system.ts';
 import { ask, small, wholeResultOf } from '../installation/tasks.ts';
@@ -66,5 +67,6 @@ export const killedPods = scene('a pod is killed in the middle of a task, and th
     await wholeResultOf(name);
     // One of three may fail, not two.
     await mastersReady(system);
+    await untilChainAnswers(system);
   });
 });
