@@ -1,9 +1,10 @@
 /** Observes and controls a scene's three masters: their status table, pods and processes. */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type GroupSummary, groupLines, type MasterSummary } from '../../../cli/src/masters/status-table.ts';
+import { run } from '../../../scripts/host/run.ts';
+import { ensureKubectl } from '../../cluster/cluster.ts';
 import { signalContainer } from '../../cluster/containers.ts';
 import { healPods, partitionPods } from '../../cluster/network.ts';
 import type { DemoScene } from '../../demo/scenario.ts';
@@ -134,13 +135,11 @@ export class MastersUnderTest {
     return `${await read('--previous')}\n-- restarted --\n${await read()}`;
   }
 
-  /** Its log, read from its pod. On a busy machine, `kubectl exec` can break off. */
-  log(index: number): Promise<string> {
-    const command = ['/usr/local/bin/node', '/app/main.mjs', 'log'];
-    const read = () => this.#scene.kubectl('exec', '-n', SYSTEM, this.podOf(index), '--', ...command);
-    return read().catch((error: unknown) => {
-      if (!/unexpected EOF|connection reset/.test(String(error))) throw error;
-      return read();
+  /** Copies its log from its pod straight into a file, because it may be many megabytes long. */
+  async saveLog(index: number, file: string): Promise<void> {
+    const line = '"$0" exec -n "$1" "$2" -- /usr/local/bin/node /app/main.mjs log > "$3"';
+    await run('sh', ['-c', line, await ensureKubectl(), SYSTEM, this.podOf(index), file], {
+      env: { PATH: process.env['PATH'], HOME: process.env['HOME'], KUBECONFIG: this.#scene.kubeconfig },
     });
   }
   /** Runs `replay` on a master's log (X1). */
@@ -149,7 +148,7 @@ export class MastersUnderTest {
     const folder = mkdtempSync(join(tmpdir(), 'scs-log-'));
     const file = join(folder, 'log');
     try {
-      await writeFile(file, await this.log(index));
+      await this.saveLog(index, file);
       const { stdout, stderr } = await group.trySymphony(['replay', '-f', file, '--genesis', group.genesisFile]);
       return stdout + stderr;
     } finally {

@@ -1,5 +1,4 @@
 /** The runbook "Recovery by offline keys" (docs/troubleshooting.md), step by step. */
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { advanceTime } from '../../../contracts/devnet/testing/devnet.ts';
 import type { DemoGroup } from '../../demo/group.ts';
@@ -29,7 +28,7 @@ export const recover = async ({ scene, masters, image }: RecoverySetup): Promise
   const others = indexes.filter((i) => i !== furthest.index);
   await Promise.all(others.map((i) => masters.scale(i, 0)));
   await Promise.all(others.map((i) => masters.gone(i)));
-  await writeFile(file('log'), await masters.log(furthest.index));
+  await masters.saveLog(furthest.index, file('log'));
   await masters.scale(furthest.index, 0);
   await group.symphony('recover', 'claim', '--log', file('log'), '--out', file('recovery.json'), ...chain);
   for (const key of ['recovery-0', 'recovery-2'])
