@@ -46,12 +46,23 @@ export interface Progress {
 }
 
 export interface AskOptions extends WaitOptions {
-  /** In percent of what an epoch allows you. The default is 10. */
+  /**
+   * In percent of what an epoch allows you. Without it, a question spends what an error of 5 %
+   * takes, and at most 10.
+   */
   readonly budget?: number | undefined;
   /** In place of `budget`: the epsilon of the whole report in each Vault, such as '0.5'. */
   readonly epsilon?: string | undefined;
-  /** Spends what it takes for counts and sums to be within this. `budget` is then the limit. */
-  readonly within?: number | undefined;
+  /**
+   * Spends what this error takes: a number in the unit of the counts and sums, or a share of a
+   * typical cell, such as '2%'. `budget` is then the limit.
+   */
+  readonly within?: number | `${number}%` | undefined;
+  /**
+   * How many questions the budget that is left must serve. This one then takes at most four even
+   * shares, and is refused if they can't make it useful.
+   */
+  readonly questions?: number | undefined;
   /** The most that one person adds to a sum, by the name of the sum or of its column. */
   readonly bounds?: Readonly<Record<string, number>> | undefined;
   /** Asks anew, although an answer is stored. */
@@ -180,6 +191,8 @@ export interface ExpectedError {
   readonly bound: number | undefined;
   /** The half width in the sum's unit, if it is known. */
   readonly halfWidth: number | undefined;
+  /** The same in percent of a typical cell. Absent until an earlier Task shows its size. */
+  readonly percent?: number;
 }
 
 /** The fields of `kubectl symphony sql --explain -o json`. */
@@ -190,8 +203,14 @@ export interface Explanation {
   readonly quorum: number;
   /** In SYM. */
   readonly price: string;
-  /** In each Vault: the cost, what an epoch allows you, and what is left of that. */
-  readonly budget: { readonly rho: number; readonly epochRho: number; readonly leftRho: number };
+  /** In each Vault: the most that it costs, what an epoch allows you, and what is left of that. */
+  readonly budget: {
+    readonly rho: number;
+    readonly epochRho: number;
+    readonly leftRho: number;
+    /** Present if the cost depends on the first Task, and earlier answers foretell it. */
+    readonly likelyRho?: number;
+  };
   readonly privacyLoss: PrivacyLoss;
   /** Cells with a noised count of people below this are suppressed. */
   readonly threshold: number;

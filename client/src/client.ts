@@ -36,11 +36,15 @@ const ConnectSchema = z
   } satisfies Record<keyof ConnectOptions, z.ZodType>)
   .partial();
 
+const isPercentage = (share: string): boolean =>
+  /^\d+(\.\d+)?%$/.test(share) && Number.parseFloat(share) > 0 && Number.parseFloat(share) <= 100;
+
 const AskSchema = z
   .strictObject({
     budget: z.number().positive().max(100),
     epsilon: decimal(6, '0.5'),
-    within: z.number().positive(),
+    within: z.union([z.number().positive(), z.string().refine(isPercentage, "Expected a share such as '2%'")]),
+    questions: z.int().positive().max(1_000_000),
     bounds: z.record(text, z.number().positive().max(1e18)),
     fresh: z.boolean(),
     today: text,

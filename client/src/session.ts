@@ -21,9 +21,10 @@ import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
 import { ask, plannedRequests, prepare, type PostProcessor, type Preparation } from './sql/asking/ask.ts';
 import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
-import { forecast } from './sql/asking/forecast.ts';
+import { forecastIn } from './sql/asking/forecast.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
-import { costOf, domainObject, leftOutWarnings, obstacleTo, populationOf } from './sql/asking/quote-context.ts';
+import { notWorthAsking } from './sql/asking/not-worth-asking.ts';
+import { costOf, domainObject, leftOutWarnings, obstacleTo } from './sql/asking/quote-context.ts';
 import type { Cost, QuoteContext } from './sql/asking/quote-context.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
@@ -73,7 +74,7 @@ export interface Quote {
   readonly cost: Cost;
   /** The reason why asking would fail. */
   readonly obstacle: ScsError | undefined;
-  /** These say where noise will probably drown a sum, and which Vaults a join lacks. */
+  /** These say why the answer may be of little use, and which Vaults a join lacks. */
   readonly warnings: readonly string[];
   readonly isStored: boolean;
 }
@@ -202,10 +203,10 @@ export class Session {
       preparation,
       quoteContext,
       cost: costOf(requests, quoteContext),
-      obstacle: obstacleTo(requests, quoteContext) ?? this.#tally.obstacleTo(planned),
+      obstacle: obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation) ?? this.#tally.obstacleTo(planned),
       warnings: [
         ...leftOutWarnings(quoteContext),
-        ...forecast(preparation, populationOf(quoteContext)).flatMap(({ warnings }) => warnings),
+        ...forecastIn(preparation, quoteContext).flatMap(({ warnings }) => warnings),
       ],
       isStored: requests.length === 0,
     };

@@ -31,6 +31,7 @@ import { sqlBreakdowns } from './sql/breakdowns.ts';
 import { sqlCoverage } from './sql/coverage/benchmark.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
+import { sqlYear } from './sql/year/benchmark.ts';
 import { sums } from './sums/benchmark.ts';
 import { noise } from './sums/noise.ts';
 import { training } from './training/benchmark.ts';
@@ -60,6 +61,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
   sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
   sql-breakdowns whether the top three departments of each age are found or called uncertain
+  sql-year     the useful answers that a year's budget gives, beside a tenth for each question
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
@@ -143,6 +145,7 @@ const main = async (): Promise<void> => {
     'sql-coverage': () =>
       values.quick ? sqlCoverage(4, 2) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!),
     'sql-breakdowns': () => sqlBreakdowns(values.quick ? 10 : 100),
+    'sql-year': () => sqlYear(values.quick ? 1 : 4),
     'sql-speed': () =>
       sqlSpeed({
         records: counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 9).at(-1)!,
@@ -174,7 +177,9 @@ const main = async (): Promise<void> => {
     throw new Error(`there is no benchmark ${unknown}; there are ${Object.keys(benchmarks).join(', ')}`);
   const writes = !values.quick && !values['no-write'] && values.questions === undefined;
   for (const name of names) {
-    const write = ['sql-accuracy', 'sql-coverage', 'sql-breakdowns', 'noise'].includes(name) ? recordUntimed : record;
+    const write = ['sql-accuracy', 'sql-coverage', 'sql-breakdowns', 'sql-year', 'noise'].includes(name)
+      ? recordUntimed
+      : record;
     await (writes ? write : printOnly)(benchmarks[name]!);
   }
 };

@@ -96,6 +96,12 @@ const HEADLINES: readonly Headline[] = [
     figure: ['40 categories', 'coverage'],
   },
   {
+    benchmark: 'sql-year',
+    label: "Useful answers to a year's 720 questions, at rho 0.5",
+    figure: ['with --questions', 'useful'],
+    baseline: ['10 % for each question', '10 % each, as in release 4', 'useful'],
+  },
+  {
     benchmark: 'sql-speed',
     label: 'Processor time of the 16 SQL recipes together',
     figure: ['all together', 'executor'],

@@ -135,8 +135,10 @@ describe('Tasks and budget', () => {
     const [after] = forecast(await prepared(vaults, BY_BRAND));
     const [unknown, known] = [before!.columns[0]!.sums[0]!, after!.columns[0]!.sums[0]!];
     expect(unknown.halfWidth).toBeUndefined();
-    expect(known.halfWidth).toBeCloseTo(Z95 * statements[0]!.answers[0]!.sums[1]!.deviation, -1);
-    expect((unknown.timesBound * known.bound!) / known.halfWidth!).toBeCloseTo(1, 3);
+    const { low, high } = statements[0]!.result.rows[0]![1]!.interval!;
+    expect(known.halfWidth! / ((high - low) / 2)).toSatisfy((ratio: number) => ratio > 0.6 && ratio < 1.4);
+    const ofNoise = Z95 * statements[0]!.answers[0]!.sums[1]!.deviation;
+    expect((unknown.timesBound * known.bound!) / ofNoise).toBeCloseTo(1, 3);
     expect(before!.warnings).toEqual([]);
     const [drowned] = forecast(
       await prepared(vaults, 'SELECT category, age_band, sum(spend) FROM purchase GROUP BY 1, 2', { rho: 0.001 }),

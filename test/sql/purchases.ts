@@ -7,7 +7,7 @@ import { PGlite } from '@electric-sql/pglite';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatDay, parseDay } from '@scs/protocol/sql';
 import { aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { LocalGroup, type LocalSnapshot } from '@scs/trial';
+import { LocalGroup, type LocalVault } from '@scs/trial';
 import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { postgresFile } from '../../client/postgres-files.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
@@ -89,7 +89,11 @@ export const snapshotOf = (catalogue: Catalogue, purchases: readonly Purchase[])
  * Three Vaults of the catalogue's first table add their noise, and one has all records. A cell
  * needs three times `minimum`.
  */
-export const groupOf = (catalogue: Catalogue, snapshot: LocalSnapshot, minimum = 10): LocalGroup =>
+export const groupOf = (
+  catalogue: Catalogue,
+  snapshot: NonNullable<LocalVault['snapshot']>,
+  minimum = 10,
+): LocalGroup =>
   new LocalGroup({
     catalogue,
     policy: { ...aPolicy(), privacy: { ...aPolicy().privacy, minimumResultCardinality: minimum } },

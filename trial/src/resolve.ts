@@ -16,7 +16,7 @@ export interface LocalVault {
   /** The table that it has records of. */
   readonly domain: string;
   /** A Vault without records still adds its noise. */
-  readonly snapshot?: LocalSnapshot | undefined;
+  readonly snapshot?: Pick<LocalSnapshot, 'run' | 'unboundedSums'> | undefined;
   /** As in a Vault's manifest. */
   readonly sharedNoise?: { readonly minimumColluding: number } | undefined;
 }

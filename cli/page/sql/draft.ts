@@ -13,6 +13,7 @@ const EMPTY = {
   usage: 'analytics',
   budget: '',
   within: '',
+  questions: '',
   vaults: '',
   quorum: '',
   fresh: false,

@@ -7,12 +7,13 @@ import { Figure } from '../parts.tsx';
 const MAX_OPEN = 2;
 
 const expectedText = (error: ExpectedError): string => {
-  const { from, halfWidth, timesBound } = error;
+  const { from, halfWidth, timesBound, percent } = error;
   const size =
     halfWidth === undefined
       ? `${errorText(timesBound, {})} × the most that one person adds`
       : errorText(halfWidth, error);
-  return from === undefined ? size : `from ${from} ${size}`;
+  const text = percent === undefined ? size : `${size} (about ${percent} % of a typical cell)`;
+  return from === undefined ? text : `from ${from} ${text}`;
 };
 
 const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
@@ -50,7 +51,7 @@ export const Estimate = (estimate: SqlEstimate) => {
           {stored ? 'The answer is stored.' : `${formatCount(quorum, 'Vault')} must answer.`}
           {findsBounds && ' A small task finds the bounds first.'}
         </Figure>
-        <Figure name="Privacy budget" value={budget.takes}>
+        <Figure name="Privacy budget, at most" value={budget.takes}>
           of what an epoch allows; {budget.left} is left.
         </Figure>
         <Figure name="Privacy loss, at most" value={stored ? 'None' : privacyLoss.figure}>
@@ -67,6 +68,11 @@ export const Estimate = (estimate: SqlEstimate) => {
   );
 };
 
+const budgetHint = ({ within }: SqlQuestion): string => {
+  if (!within) return 'as needed';
+  return within.includes('%') ? '10' : 'all';
+};
+
 interface SettingsProps {
   readonly question: SqlQuestion;
   /** The namespace that applies while its field is empty. */
@@ -75,14 +81,18 @@ interface SettingsProps {
   readonly change: (to: Partial<SqlQuestion>) => void;
 }
 export const Settings = ({ question, namespace, usages, change }: SettingsProps) => {
-  const field = (label: string, key: 'budget' | 'within' | 'vaults' | 'quorum' | 'namespace', placeholder: string) => (
+  const field = (
+    label: string,
+    key: 'budget' | 'within' | 'questions' | 'vaults' | 'quorum' | 'namespace',
+    placeholder: string,
+  ) => (
     <label class="field">
       {label}
       <input
         type="text"
-        inputMode={key === 'namespace' || key === 'vaults' ? 'text' : 'decimal'}
+        inputMode={key === 'namespace' || key === 'vaults' || key === 'within' ? 'text' : 'decimal'}
         placeholder={placeholder}
-        value={question[key]}
+        value={question[key] ?? ''}
         onInput={(event) => change({ [key]: event.currentTarget.value })}
       />
     </label>
@@ -91,8 +101,9 @@ export const Settings = ({ question, namespace, usages, change }: SettingsProps)
     <details>
       <summary>Budget, accuracy and purpose</summary>
       <div class="settings">
-        {field(question.within ? 'Budget, at most %' : 'Budget, in %', 'budget', question.within ? 'all' : '10')}
-        {field('Accuracy, within ±', 'within', 'by budget')}
+        {field(question.within ? 'Budget, at most %' : 'Budget, in %', 'budget', budgetHint(question))}
+        {field('Accuracy, within ±', 'within', question.budget ? 'by budget' : '5%')}
+        {field('Questions to come', 'questions', 'not known')}
         {field('Vaults', 'vaults', 'all')}
         {field('Fewest Vaults', 'quorum', 'all')}
         <label class="field">

@@ -25,7 +25,9 @@ export interface SqlQuestion {
   readonly usage: string;
   /** In percent of what an epoch allows. */
   readonly budget: string;
+  /** A share such as `2%`, or a number in the column's unit. */
   readonly within: string;
+  readonly questions?: string;
   /** A choice such as `region=north`. */
   readonly vaults?: string;
   readonly quorum: string;
@@ -49,6 +51,8 @@ export interface ExpectedError extends Unit {
   /** Absent until the bound is found. */
   readonly halfWidth?: number | undefined;
   readonly timesBound: number;
+  /** The error as a share of a typical cell, once its size is known. */
+  readonly percent?: number | undefined;
 }
 export interface SqlEstimate {
   readonly price: string;

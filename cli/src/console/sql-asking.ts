@@ -16,6 +16,7 @@ const Question = z.object({
   usage: z.enum(usages),
   budget: setting,
   within: setting,
+  questions: setting.default(''),
   vaults: z.string().default(''),
   quorum: setting,
   fresh: z.boolean(),
@@ -32,11 +33,18 @@ const numberOf = (text: string, most: number, problem: string): number | undefin
   if (number > 0 && number <= most) return number;
   throw new UsageError(problem);
 };
+const accuracyOf = (text: string): QuoteOptions['within'] => {
+  const isShare = text.trimEnd().endsWith('%');
+  const problem = "The accuracy is a share such as 2%, or a number above 0 in the column's unit, such as 100.";
+  const number = numberOf(text, isShare ? 100 : 1e18, problem);
+  return isShare && number !== undefined ? `${number}%` : number;
+};
 const optionsOf = ({
   namespace,
   usage,
   budget,
   within,
+  questions,
   vaults,
   quorum,
   fresh,
@@ -46,7 +54,8 @@ const optionsOf = ({
   vaults,
   fresh,
   budget: numberOf(budget, 100, 'The budget is a percentage above 0 and up to 100, such as 2.5.'),
-  within: numberOf(within, 1e18, "The accuracy is a number above 0 in the column's unit, such as 100."),
+  within: accuracyOf(within),
+  questions: numberOf(questions.replace('.', 'x'), 1_000_000, '"Questions to come" is a whole number, such as 200.'),
   quorum: numberOf(quorum.replace(/^all$/, '').replace('.', 'x'), 1000, '"Fewest Vaults" is a whole number, or all.'),
 });
 const sourceOf = ({ sql }: SqlQuestion) => ({ text: sql, name: 'The statement' });

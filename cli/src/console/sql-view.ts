@@ -5,7 +5,7 @@ import { ScsError } from '@scs/client/core';
 import {
   answerCsv,
   figuresOf,
-  forecast,
+  forecastIn,
   granularityText,
   isMarked,
   JOIN_QUESTIONS,
@@ -15,7 +15,6 @@ import {
   leftOutWarnings,
   percentOfEpoch,
   plainText,
-  populationOf,
   SQL_TYPES,
   taskNotes,
   typeName,
@@ -93,7 +92,9 @@ export const joinStarterViews = (
 /** The library's messages name the command's flags, and the page has fields for them. */
 export const withFieldNames = (message: string): string =>
   message
+    .replace('larger --budget', 'larger budget')
     .replace('--budget ', 'a budget of ')
+    .replace('--questions', '"Questions to come"')
     .replace('--within ', 'an accuracy of ')
     .replace('--vaults', '"Vaults"')
     .replace('--quorum', '"Fewest Vaults"')
@@ -112,16 +113,17 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
     privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),
     suppressedBelow: quoteContext.setting.threshold,
     obstacle: obstacle && { code: obstacle.code, message: withFieldNames(obstacle.message) },
-    statements: forecast(preparation, populationOf(quoteContext)).map(({ statement, cells, columns, warnings }, i) => ({
+    statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
       warnings: [...(i === 0 ? leftOutWarnings(quoteContext) : []), ...warnings],
       errors: columns.flatMap(({ name, isSum, sums }) =>
-        sums.map(({ label, unit, halfWidth, timesBound }) => ({
+        sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({
           column: name,
           from: isSum ? undefined : label,
           halfWidth,
           timesBound,
+          percent,
           ...unitOf(unit),
         })),
       ),

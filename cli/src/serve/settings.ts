@@ -3,7 +3,16 @@ import { isWithheld, type Settings } from './engine/calls.ts';
 import { sqlError } from './wire/errors.ts';
 
 /** Each stands for the option of the same name of `kubectl symphony sql`. */
-export const QUESTION_OPTIONS = ['budget', 'within', 'bound', 'vaults', 'quorum', 'minimum', 'usage'] as const;
+export const QUESTION_OPTIONS = [
+  'budget',
+  'within',
+  'questions',
+  'bound',
+  'vaults',
+  'quorum',
+  'minimum',
+  'usage',
+] as const;
 const SWITCHES = ['scs.fresh', 'scs.adapt', 'scs.hide_noise'];
 const OWN_NAMES = [...QUESTION_OPTIONS.map((name) => `scs.${name}`), ...SWITCHES];
 

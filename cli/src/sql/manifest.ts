@@ -6,14 +6,16 @@ import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import { connect, isOffline, tryCluster } from '@scs/client/cluster';
-import { ScsError, withTexts } from '@scs/client/core';
+import { ScsError, UsageError, withTexts } from '@scs/client/core';
 import {
   agreedChoice,
+  aimedWithin,
   clusterRunner,
   costOf,
   findBounds,
   guessedSums,
   guessedWarning,
+  notWorthAsking,
   obstacleTo,
   plannedRequests,
   prepare,
@@ -33,7 +35,7 @@ import { rulesWithOverride } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysIfGiven, keysOf } from '../shell/options.ts';
 import { PLACEHOLDER_SUBMITTER } from '../task/cluster-state.ts';
-import { boundsOption, progressPrinter, todayOption } from './options.ts';
+import { accuracyOf, boundsOption, progressPrinter, todayOption } from './options.ts';
 
 export interface SqlManifest {
   readonly spec: TaskSpec;
@@ -78,8 +80,13 @@ const withBoundsFound = async (
     const labels = preparation.budgets.flatMap(({ sums }) =>
       sums.filter(({ source }) => source === 'unknown').map(({ sum }) => sum.label),
     );
+    if (labels.length === 0)
+      throw new ScsError(
+        'BoundsUnknown',
+        `An error in percent needs the size of the answer, which a first Task finds. Add --find-bounds, or leave out --within and --questions.`,
+      );
     const way = runner
-      ? `Add --find-bounds to pay ${formatSym(price)} SYM and a fifth of the budget for a Task that finds them`
+      ? `Add --find-bounds to pay ${formatSym(price)} SYM and up to a fifth of the budget for a Task that finds them`
       : `No cluster shows the Vaults, so no Task can find them. Name the cluster with --context${missingBounds === 'refuse' ? ' and add --find-bounds' : ''}`;
     throw new ScsError(
       'BoundsUnknown',
@@ -100,8 +107,19 @@ const withBoundsFound = async (
 };
 
 const withBoundsKnown = (spec: TaskSpec, preparation: Preparation): CompletedSpec => {
-  const { plan, histograms } = requestFor(preparation)!;
-  return { spec: { ...spec, sqlPlan: encodeSqlPlan(plan) }, histograms };
+  const refusal = notWorthAsking(preparation);
+  if (refusal) throw refusal;
+  const { plan, epsilon, histograms } = requestFor(preparation)!;
+  const privacy = preparation.aiming ? { ...spec.privacy, epsilon: formatEpsilon(epsilon) } : spec.privacy;
+  return { spec: { ...spec, sqlPlan: encodeSqlPlan(plan), privacy }, histograms };
+};
+
+/** A manifest spends its epsilon, unless an option makes that a limit. Throws UsageError. */
+const budgetOf = (rho: number, invocation: Invocation, quoteContext: QuoteContext) => {
+  const { within, questions } = accuracyOf(invocation);
+  if (typeof within === 'number') throw new UsageError('With a manifest, --within takes a share, such as 5%.');
+  if (within === undefined && questions === undefined) return { rho, maxRho: rho };
+  return aimedWithin(rho, { within, questions }, quoteContext);
 };
 
 /** The masters take a join's Vaults by name, and all of them must answer. */
@@ -176,7 +194,12 @@ export const planManifest = async (
         maximum: policy.privacy.maxEpsilonPerTask,
       }),
     );
-  const budgetRequest = { rho, maxRho: rho, fresh: true, keepsBounds: true, bounds: boundsOption(invocation) };
+  const budgetRequest = {
+    ...budgetOf(rho, given, quoteContext),
+    fresh: true,
+    keepsBounds: true,
+    bounds: boundsOption(invocation),
+  };
   const preparation = await prepare(
     report,
     budgetRequest,

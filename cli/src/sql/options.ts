@@ -58,6 +58,27 @@ export const percentOption = (invocation: Given, name: string, most: number): nu
     positive(text.endsWith('%') ? text.slice(0, -1).trim() : '', problem, most),
   );
 
+export const accuracyOptions = {
+  within: { type: 'string' },
+  questions: { type: 'string' },
+} as const satisfies CommandOptions;
+export const QUESTIONS_HELP =
+  '  --questions N         how many questions the budget that is left must serve; one takes at most four even shares';
+export const MANIFEST_ACCURACY_HELP = `  --within PERCENT      for SQL: spend what this error takes, such as 5%; the manifest's epsilon is then the limit
+${QUESTIONS_HELP}`;
+
+/** Throws UsageError. */
+export const accuracyOf = (invocation: Given): Pick<AskOptions, 'within' | 'questions'> => ({
+  within: option(
+    invocation,
+    'within',
+    "a number above 0 in the column's unit, such as 100, or a share of a typical cell, such as 2%",
+    (text, problem): AskOptions['within'] =>
+      text.endsWith('%') ? `${positive(text.slice(0, -1).trim(), problem, 100)}%` : positive(text, problem),
+  ),
+  questions: option(invocation, 'questions', 'a whole number, such as 200', whole(1_000_000)),
+});
+
 /** The date for current_date. Throws UsageError. */
 export const todayOption = ({ text, now }: Given): string => todayOf(text('today'), now());
 
@@ -82,7 +103,7 @@ export const askOptions = (invocation: Given): AskOptions => {
     usage,
     budget,
     epsilon,
-    within: option(invocation, 'within', "a number above 0 in the column's unit, such as 100", positive),
+    ...accuracyOf(invocation),
     bounds: Object.fromEntries(boundsOption(invocation)),
     fresh: invocation.flag('fresh'),
     today: invocation.text('today'),

@@ -21,11 +21,18 @@ export {
   type PostProcessor,
   type Preparation,
 } from '../sql/asking/ask.ts';
-export { agreedChoice, DEFAULT_BUDGET_PERCENT, vaultsOption } from '../sql/asking/budget-request.ts';
+export {
+  agreedChoice,
+  aimedWithin,
+  DEFAULT_BUDGET_PERCENT,
+  DEFAULT_ERROR_PERCENT,
+  vaultsOption,
+} from '../sql/asking/budget-request.ts';
 export type { Setting } from '../sql/asking/budget.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
-export { forecast } from '../sql/asking/forecast.ts';
+export { forecastIn } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
+export { notWorthAsking } from '../sql/asking/not-worth-asking.ts';
 export { presentationOf } from '../sql/asking/present.ts';
 export {
   costOf,
@@ -33,7 +40,6 @@ export {
   leftOutWarnings,
   obstacleTo,
   percentOfEpoch,
-  populationOf,
   type QuoteContext,
   type Terms,
 } from '../sql/asking/quote-context.ts';

@@ -18,7 +18,7 @@ export const ownQuestionScene = scene('the block that the demo prints last', () 
     expect(code, stderr).toBe(0);
     expect(stdout).toMatch(/^retail\.purchase .* 2017-01-01 to 2018-01-01/m);
     expect(stdout).toMatch(
-      /^price +[\d.]+ SYM[^]*^45_and_over +\d+ +(±|\d+ to )[^]*answered by 3 of 3 Vaults[^]*escrow/im,
+      /^price +at most [\d.]+ SYM[^]*^45_and_over +\d+ +(±|\d+ to )[^]*answered by 3 of 3 Vaults[^]*escrow/im,
     );
   });
 });

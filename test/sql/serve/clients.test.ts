@@ -87,7 +87,7 @@ test('psycopg, SQLAlchemy, pandas and the notebook', { timeout: INSTALL_MS }, as
         peopleWho((one) => isCoffee(one) && one['age_band'] === row.age_band),
       ),
     ).toBe(true);
-  expect(printed).toMatch(/^price +[\d.]+ SYM$[^]+^NOTICE: Asking 3 Vaults/m);
+  expect(printed).toMatch(/^price +at most [\d.]+ SYM$[^]+^NOTICE: Asking 3 Vaults/m);
   expect(answersSince(before)).toBe(3);
 });
 

@@ -20,7 +20,7 @@ import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOpt
 import { RESOLUTION_HELP, resolutionOptions, resolver } from '../../task/resolver.ts';
 import { resolvedJson, resolvedLines, withAvailability } from '../../task/resolve-task.ts';
 import { planManifest } from '../../sql/manifest.ts';
-import { BOUND_HELP, boundOptions } from '../../sql/options.ts';
+import { accuracyOptions, BOUND_HELP, boundOptions, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
 
 export const resolve: CliCommand = {
   words: ['resolve'],
@@ -40,6 +40,7 @@ catalogue and policy are those of that file.
   -f, --file FILE       manifest of the Task; - reads standard input
 ${RESOLUTION_HELP}
 ${BOUND_HELP}
+${MANIFEST_ACCURACY_HELP}
   --keys FOLDER         the submitter's key folder; only its public file is read
   --budget              read the public odometers of the domain
   -o, --output FORMAT   text or json
@@ -52,6 +53,7 @@ ${KUBE_HELP}`,
     file: { type: 'string', short: 'f' },
     ...resolutionOptions,
     ...boundOptions,
+    ...accuracyOptions,
     budget: { type: 'boolean' },
     output: { type: 'string', short: 'o', default: 'text' },
   },

@@ -1,10 +1,10 @@
 /** `serve` answers clients of PostgreSQL on this machine. */
 import { parseSym } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
-import { DEFAULT_BUDGET_PERCENT } from '@scs/client/sql';
+import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions, portOf } from '../../shell/options.ts';
-import { askOptions, option, percentOption } from '../../sql/options.ts';
+import { accuracyOptions, askOptions, option, percentOption, QUESTIONS_HELP } from '../../sql/options.ts';
 
 const DEFAULT_CAP_PERCENT = 50;
 
@@ -14,10 +14,11 @@ const run = async (invocation: Invocation): Promise<void> => {
     fee: option(invocation, 'cap', 'an amount of SYM, such as 50', parseSym) ?? 0n,
     budget: percentOption(invocation, 'cap-budget', Infinity) ?? DEFAULT_CAP_PERCENT,
   };
-  const { budget = DEFAULT_BUDGET_PERCENT } = askOptions(invocation);
-  if (budget > caps.budget)
+  const { budget, questions } = askOptions(invocation);
+  const most = budget ?? (questions === undefined ? DEFAULT_BUDGET_PERCENT : 0);
+  if (most > caps.budget)
     throw new UsageError(
-      `One question takes ${budget}%, which is above the cap of ${caps.budget}%. Give a smaller --budget, or raise --cap-budget.`,
+      `One question may take ${most}%, which is above the cap of ${caps.budget}%. Give a smaller --budget, give --questions, or raise --cap-budget.`,
     );
   await (await import('../../serve/serve.ts')).runServer(invocation, port, caps);
 };
@@ -36,7 +37,9 @@ questions that were answered before are free. No statement can raise the caps, w
   --hide-noise          give NULL for a number that is mostly noise; pandas and dashboards show no warnings
   --port PORT           port on 127.0.0.1 (default: any free one)
   --password-file FILE  keep the password in this file, which is made if it is missing (default: a new password)
-  --budget PERCENT      the share that one question spends, unless a client sets scs.budget (default ${DEFAULT_BUDGET_PERCENT}%)
+  --within ERROR        the error that a question pays for, such as 2% (default: ${DEFAULT_ERROR_PERCENT}%, for at most ${DEFAULT_BUDGET_PERCENT}% of the budget)
+${QUESTIONS_HELP}
+  --budget PERCENT      the share that each question spends, unless a client sets scs.budget
   --usage USAGE         what people must have consented to (default analytics)
   --vaults CHOICE       ask only these Vaults: names, labels or the largest, such as "region=north, largest 10"
   --quorum N            the fewest Vaults that must answer (default all)
@@ -53,6 +56,7 @@ ${KUBE_HELP}`,
     port: { type: 'string', default: '0' },
     'password-file': { type: 'string' },
     budget: { type: 'string' },
+    ...accuracyOptions,
     usage: { type: 'string', default: 'analytics' },
     vaults: { type: 'string' },
     quorum: { type: 'string' },

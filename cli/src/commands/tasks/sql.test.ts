@@ -72,6 +72,8 @@ test.each([
   [[SPEND, '--budget', '101%'], '--budget takes'],
   [[SPEND, '--budget', '5%', '--epsilon', '1'], 'not both'],
   [[SPEND, '--within', '0'], '--within takes a number above 0'],
+  [[SPEND, '--within', '101%'], 'or a share of a typical cell, such as 2%.'],
+  [[SPEND, '--questions', '1.5'], '--questions takes a whole number'],
   [[SPEND, '--epsilon', '0.1234567'], '--epsilon takes'],
   [[SPEND, '--bound', 'cents'], '--bound takes'],
   [[SPEND, '--today', 'last week'], '--today takes a date such as 2017-12-25, or a weekday such as monday.'],
@@ -91,7 +93,7 @@ test('serve does not start with a cap that no question would fit into', async ()
   expect(await symphony(['serve', '--cap', '50', '--cap-budget', '5%'])).toEqual({
     code: 2,
     out: '',
-    err: expect.stringContaining('One question takes 10%, which is above the cap of 5%. Give a smaller --budget'),
+    err: expect.stringContaining('One question may take 10%, which is above the cap of 5%. Give a smaller --budget'),
   });
 });
 

@@ -1,7 +1,14 @@
 /** `sql`: asks statements and prints their answers. */
 import { readText, UsageError, withTexts } from '@scs/client/core';
 import { isOffline } from '@scs/client/cluster';
-import { DEFAULT_BUDGET_PERCENT, explainLines, explanationOf, Session, type Quote } from '@scs/client/sql';
+import {
+  DEFAULT_BUDGET_PERCENT,
+  DEFAULT_ERROR_PERCENT,
+  explainLines,
+  explanationOf,
+  Session,
+  type Quote,
+} from '@scs/client/sql';
 import { planReport, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { CATALOGUE_HELP, rulesWithOverride } from '../../genesis/catalogue-file.ts';
@@ -17,7 +24,15 @@ import {
 } from '../../shell/options.ts';
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
-import { askOptions, BOUND_HELP, boundOptions, progressPrinter, todayOption } from '../../sql/options.ts';
+import {
+  accuracyOptions,
+  askOptions,
+  BOUND_HELP,
+  boundOptions,
+  progressPrinter,
+  QUESTIONS_HELP,
+  todayOption,
+} from '../../sql/options.ts';
 import { FORMATS, printAnswer } from '../../sql/print.ts';
 
 const sourceOf = async (invocation: Invocation): Promise<SqlSource> => {
@@ -88,17 +103,19 @@ const run = async (invocation: Invocation): Promise<void> => {
 export const sql: CliCommand = {
   words: ['sql'],
   summary: 'ask in SQL, and get the answer with its intervals',
-  help: `kubectl symphony sql "SELECT ..." --keys FOLDER [--budget 5% | --within 100] [--explain]
+  help: `kubectl symphony sql "SELECT ..." --keys FOLDER [--within 2% | --budget 5%] [--explain]
 kubectl symphony sql -f report.sql --keys FOLDER
 kubectl symphony sql --check --catalogue FILE "SELECT ..."
 
 Asks PostgreSQL's SQL about a table of "kubectl symphony tables". All statements of a file are one Task and share one budget.
 Where bounds must be found, one small Task comes first. A question that was answered before is free.
+A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of what an epoch allows you.
 
   -f, --file FILE       statements, separated by semicolons; - reads standard input
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
-  --budget PERCENT      the share of what an epoch allows you to spend (default ${DEFAULT_BUDGET_PERCENT}%)
-  --within N            spend what it takes for counts and sums to be within ±N; --budget is then the limit
+  --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
+${QUESTIONS_HELP}
+  --budget PERCENT      spend this share of what an epoch allows you
   --epsilon E           in place of --budget: epsilon of the whole report in each Vault
 ${BOUND_HELP}
   --fresh               ask anew, although an answer and its bounds are stored
@@ -122,7 +139,7 @@ ${KUBE_HELP}`,
     ...boundOptions,
     file: { type: 'string', short: 'f' },
     budget: { type: 'string' },
-    within: { type: 'string' },
+    ...accuracyOptions,
     epsilon: { type: 'string' },
     fresh: { type: 'boolean' },
     explain: { type: 'boolean' },

@@ -22,13 +22,14 @@ import { RESOLUTION_HELP, resolutionOptions, resolver } from '../../task/resolve
 import { withAvailability, type ResolvedTask } from '../../task/resolve-task.ts';
 import { createOrReplace } from '../../task/reuse-name.ts';
 import { planManifest, type MissingBounds } from '../../sql/manifest.ts';
-import { BOUND_HELP, boundOptions } from '../../sql/options.ts';
+import { accuracyOptions, BOUND_HELP, boundOptions, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
 
 const signOptions = {
   ...kubeOptions,
   ...genesisOptions,
   ...keysOptions,
   ...boundOptions,
+  ...accuracyOptions,
   file: { type: 'string', short: 'f' },
   name: { type: 'string' },
   'valid-for': { type: 'string', default: '900' },
@@ -38,6 +39,7 @@ const SIGN_HELP = `  -f, --file FILE       manifest of the Task; - reads standar
   --name NAME           another name than the manifest's
   --valid-for SECONDS   how long the signature may be presented (default 900)
 ${BOUND_HELP}
+${MANIFEST_ACCURACY_HELP}
 ${GENESIS_HELP}
 ${KUBE_HELP}`;
 

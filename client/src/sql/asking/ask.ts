@@ -17,6 +17,7 @@ import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planne
 import type { Report } from '../planner/model.ts';
 import type { Postgres } from '../postgres.ts';
 import { checkPresentation } from '../presentation-annotation.ts';
+import { aimedBudgets, aimingAt, checkAim, pricedAmong, storedForAim, type Aim, type Aiming } from './aim.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import {
   BOUNDS_SHARE,
@@ -33,6 +34,8 @@ import {
   type KnownBounds,
   type Setting,
 } from './budget.ts';
+import { notWorthAsking } from './not-worth-asking.ts';
+import { precedentsIn, type Precedents } from './precedents.ts';
 import { presentationOf, printableWith } from './present.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import { derivedAnswers, type Accuracy } from './derive/derived-answers.ts';
@@ -48,6 +51,8 @@ export interface BudgetRequest {
    */
   readonly within?: number | undefined;
   readonly maxRho: number;
+  /** With an error in percent to aim at, `rho` is only a limit. It does not go with `within`. */
+  readonly aim?: Aim | undefined;
   /** Leaves stored answers aside, and the histograms behind their bounds too. */
   readonly fresh: boolean;
   /** Lets a fresh answer use stored histograms, as a manifest does that is signed often. */
@@ -62,7 +67,12 @@ export interface Preparation {
   readonly setting: Setting;
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
   readonly known: KnownBounds;
-  /** One for each aggregate that must be asked. They are provisional while bounds are missing. */
+  readonly precedents: Precedents;
+  readonly aiming: Aiming | undefined;
+  /**
+   * One for each aggregate that must be asked. They are provisional while bounds are missing, and
+   * only limits with `aiming`.
+   */
   readonly budgets: readonly AggregateBudget[];
   /** The Task that must come first, if any bound is missing. */
   readonly bounds: TaskRequest | undefined;
@@ -184,8 +194,9 @@ const usableHistograms = (
 };
 
 /** Undefined if the user wants this very question asked, with a budget or bounds of their own. */
-const accuracyOfDerived = ({ fresh, bounds, within }: BudgetRequest): Accuracy | undefined => {
+const accuracyOfDerived = ({ fresh, bounds, within, aim }: BudgetRequest): Accuracy | undefined => {
   if (fresh || (bounds?.size ?? 0) > 0) return undefined;
+  if (aim) return { error: aim.error };
   return within === undefined ? undefined : { within };
 };
 
@@ -204,36 +215,51 @@ export const prepare = async (
     evenBudget(aggregate, share * budgetRequest.rho, byHand, setting),
   );
   const tasks = all.length > 0 ? await runner.stored() : [];
-  const reused = budgetRequest.fresh
-    ? new Map<string, ReleasedAnswer>()
-    : await storedAnswers(tasks, all, setting.draws, budgetRequest.within);
+  const { aim } = budgetRequest;
+  if (aim) checkAim(aim, report);
+  const answered = budgetRequest.fresh ? [] : tasks;
+  const reused = aim
+    ? await storedForAim(aim, report, answered, all, { known: byHand, setting })
+    : await storedAnswers(answered, all, setting.draws, budgetRequest.within);
   const accuracy = accuracyOfDerived(budgetRequest);
   for (const [key, answer] of accuracy ? await derivedAnswers(tasks, report, reused, accuracy) : [])
-    reused.set(key, answer);
+    if (!aim || pricedAmong(report, aim).has(key)) reused.set(key, answer);
   keepWholeStatements(reused, report);
   const open = all.filter(({ aggregate }) => !reused.has(aggregate.key));
   const earlier = budgetRequest.fresh && !budgetRequest.keepsBounds ? [] : tasks;
-  const known = { ...byHand, histograms: await usableHistograms(earlier, open, setting) };
-  const budgets = open.map((budget) => {
-    const isComplete = unknownSums(budget).every((key) => known.histograms.has(key));
-    return evenBudget(budget.aggregate, rhoOf([budget]) * (isComplete ? 1 : 1 - BOUNDS_SHARE), known, setting);
+  const precedents = await precedentsIn(
+    tasks,
+    report,
+    open.map(({ aggregate }) => aggregate),
+  );
+  const { aiming, likely = open } = aim ? aimingAt(aim, report, open, { known: byHand, precedents, setting }) : {};
+  const known = { ...byHand, histograms: await usableHistograms(earlier, likely, setting) };
+  const budgets = open.map((budget, i) => {
+    const isComplete =
+      unknownSums(budget).every((key) => known.histograms.has(key)) &&
+      !budget.aggregate.sumKeys.some((key) => aiming?.toSize.has(key));
+    const forHistograms = isComplete ? 0 : BOUNDS_SHARE * rhoOf([likely[i]!]);
+    return evenBudget(budget.aggregate, rhoOf([budget]) - forHistograms, known, setting);
   });
-  const plan = report.table && normsPlan(overOf(report), budgets);
+  const plan = report.table && normsPlan(overOf(report), budgets, aiming?.toSize);
   const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(open) - rhoOf(budgets));
-  return { report, budgetRequest, setting, reused, known, budgets, bounds };
+  return { report, budgetRequest, setting, reused, known, precedents, aiming, budgets, bounds };
 };
 
 /**
  * The budgets under the bounds that are known. With `within`, sums of unknown bound are not
  * priced yet.
  */
-export const finalBudgets = ({ budgetRequest, setting, budgets, known }: Preparation): AggregateBudget[] =>
-  budgets.map((provisional) => {
+export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
+  const { budgetRequest, setting, budgets, known, aiming } = preparation;
+  if (aiming) return aimedBudgets(aiming, budgets, preparation);
+  return budgets.map((provisional) => {
     const even = evenBudget(provisional.aggregate, rhoOf([provisional]), known, setting);
     return budgetRequest.within === undefined || unknownSums(even).length > 0
       ? even
       : budgetForAccuracy(even, budgetRequest.within, known, setting);
   });
+};
 
 /**
  * The Task that answers, under the bounds that are known. Undefined if all answers are stored.
@@ -282,7 +308,9 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
 export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
   const { bounds, budgetRequest } = preparation;
   const answer = requestFor(
-    bounds ? { ...preparation, budgetRequest: { ...budgetRequest, within: undefined } } : preparation,
+    bounds
+      ? { ...preparation, aiming: undefined, budgetRequest: { ...budgetRequest, within: undefined } }
+      : preparation,
   );
   if (!answer || !bounds) return answer ? [answer] : [];
   return [
@@ -293,16 +321,21 @@ export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
   ];
 };
 
-/** Runs the Task that finds the missing bounds, if one is needed. */
+/** Runs the Task that finds the missing bounds, if one is needed. Throws ScsError. */
 export const findBounds = async (
   preparation: Preparation,
   runner: Pick<TaskRunner, 'run'>,
 ): Promise<{ bounded: Preparation; paid: ReleasedTask[] }> => {
   const { bounds, known } = preparation;
+  const refusal = notWorthAsking(preparation);
+  if (refusal) throw refusal;
   if (!bounds) return { bounded: preparation, paid: [] };
   const release = await runner.run(bounds);
   const histograms = new Map([...known.histograms, ...histogramsIn(release)]);
-  return { bounded: { ...preparation, known: { ...known, histograms } }, paid: [release] };
+  const bounded = { ...preparation, known: { ...known, histograms } };
+  const late = notWorthAsking(bounded);
+  if (late) throw new ScsError(late.code, `${late.message} Only task/${release.task} was paid, which found that out.`);
+  return { bounded, paid: [release] };
 };
 
 export const guessedSums = (preparation: Preparation): string[] => [

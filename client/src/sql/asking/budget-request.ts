@@ -4,10 +4,14 @@ import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protoc
 import type { AskOptions } from '../../api.ts';
 import { ScsError, UsageError } from '../../errors.ts';
 import type { Report } from '../planner/model.ts';
+import { MOST_SHARES, type Aim } from './aim.ts';
 import { rhoFor, type BudgetRequest } from './ask.ts';
-import { percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
+import { BOUNDS_SHARE } from './budget.ts';
+import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
 
+/** The most that a question takes, unless its options say otherwise. */
 export const DEFAULT_BUDGET_PERCENT = 10;
+export const DEFAULT_ERROR_PERCENT = 5;
 
 /** Throws UsageError. */
 export const vaultsOption = (text = ''): VaultChoice | undefined => {
@@ -43,9 +47,39 @@ export const termsOf = (
   submitter,
 });
 
+/** Where no budget is left, the question is refused for that reason, or is stored. */
+const rationOf = (questions: number | undefined, most: number, { leftRho }: QuoteContext): Aim['ration'] => {
+  if (questions === undefined) return undefined;
+  const left = leftRho || most;
+  const evenShare = left / questions;
+  return { questions, evenShare, cap: Math.min(most, left, MOST_SHARES * evenShare) };
+};
+
+/** The budget of a question that aims at an error in percent, and may take `most`. */
+export const aimedWithin = (
+  most: number,
+  { within, questions }: { readonly within?: `${number}%` | undefined; readonly questions?: number | undefined },
+  quoteContext: QuoteContext,
+): Pick<BudgetRequest, 'rho' | 'maxRho' | 'aim'> => {
+  const leastCharge = Number(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n) / 1_000_000;
+  const ration = rationOf(questions, most, quoteContext);
+  const cap = ration?.cap ?? most;
+  // The first Task may be charged more than it spends, and that must fit under a ration's cap too.
+  const rho = ration && cap >= 2 * leastCharge ? Math.min(cap, (cap - leastCharge) / (1 - BOUNDS_SHARE)) : cap;
+  const aim = {
+    error: (within === undefined ? DEFAULT_ERROR_PERCENT : Number.parseFloat(within)) / 100,
+    isRequired: within !== undefined,
+    ration,
+    leastCharge,
+    epochRho: quoteContext.epochRho,
+    people: peopleOf(quoteContext),
+  };
+  return { rho, maxRho: rho, aim };
+};
+
 /** Throws ScsError where the policy allows no such Task. */
 export const budgetRequestOf = (options: AskOptions, quoteContext: QuoteContext): BudgetRequest => {
-  const { budget, epsilon, within, fresh = false } = options;
+  const { budget, epsilon, within, questions, fresh = false } = options;
   const { epochRho, leftRho, taskRho, terms } = quoteContext;
   if (epochRho === 0)
     throw new ScsError(
@@ -60,8 +94,16 @@ export const budgetRequestOf = (options: AskOptions, quoteContext: QuoteContext)
     );
   const bounds = new Map(Object.entries(options.bounds ?? {}));
   const usual = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho);
-  if (within === undefined) return { rho: given ?? usual, maxRho: given ?? usual, fresh, bounds };
-  // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
-  const maxRho = given ?? Math.min(taskRho, leftRho || usual);
-  return { rho: Math.min(usual, maxRho), maxRho, within, fresh, bounds };
+  if (typeof within === 'number') {
+    // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
+    const maxRho = given ?? rationOf(questions, usual, quoteContext)?.cap ?? Math.min(taskRho, leftRho || usual);
+    return { rho: Math.min(usual, maxRho), maxRho, within, fresh, bounds };
+  }
+  if (given !== undefined && within === undefined) return { rho: given, maxRho: given, fresh, bounds };
+  const aimed = aimedWithin(
+    given ?? usual,
+    { within, questions: given === undefined ? questions : undefined },
+    quoteContext,
+  );
+  return { ...aimed, fresh, bounds };
 };

@@ -1,7 +1,7 @@
 /** Splits one privacy budget among the sums of a report, and builds the plans of its Tasks. */
 import { binCount, cellCount, MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../answer/gaussian.ts';
-import { chooseBound, type BoundChoice } from '../answer/scaling/choose-bound.ts';
+import { chooseBound, expectedHalfWidth, type BoundChoice } from '../answer/scaling/choose-bound.ts';
 import { boundText, histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, sumsStatement } from '../planner/assemble/sums-statements.ts';
 import { assemble, type JoinedDomains } from '../planner/assemble/assemble.ts';
@@ -53,7 +53,7 @@ export interface SumBudget {
    */
   readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'guessed' | 'squared';
   /** Set if the bound was found: what the histogram says about the answer under it. */
-  readonly choice?: BoundChoice;
+  readonly choice?: BoundChoice | undefined;
 }
 
 export interface AggregateBudget {
@@ -72,6 +72,10 @@ export const rhoOf = (budgets: readonly AggregateBudget[]): number =>
 
 /** The deviation of a sum's noise for each unit of its bound. */
 export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws / (2 * rho));
+
+/** The half width of a typical cell's interval. `noise` is for each unit of the bound. */
+export const halfWidthAt = ({ bound, choice }: Pick<SumBudget, 'bound' | 'choice'>, noise: number): number =>
+  choice ? expectedHalfWidth(choice, noise) : Z95 * noise * bound;
 
 const needsBound = (aggregate: PrivateAggregate, index: number): boolean =>
   isMeasured(aggregate, index) && !hasKnownBound(aggregate.sums[index]!);
@@ -248,10 +252,14 @@ export const sumsPlan = (over: string | JoinedDomains, budgets: readonly Aggrega
 export const wantsPeopleNorms = ({ aggregate, sums }: AggregateBudget): boolean =>
   !isMeasured(aggregate, 0) && spreadsPeople(aggregate) && sums.some(({ source }) => source === 'unknown');
 
-/** The plan that asks for the norms of these sums. Undefined if none is missing. */
+/**
+ * The plan that asks for the norms of the sums of unknown bound, and of those with the keys
+ * `alsoOf`. Undefined if there is none.
+ */
 export const normsPlan = (
   over: string | JoinedDomains,
   budgets: readonly AggregateBudget[],
+  alsoOf: ReadonlySet<string> = new Set(),
 ): ReportPlan | undefined => {
   const asked = new Set<string>();
   const shown = new Set(
@@ -259,15 +267,17 @@ export const normsPlan = (
   );
   const drafts = budgets.flatMap((budget) => {
     const { relation, dimensions, sumKeys } = budget.aggregate;
-    const isWanted = ({ source }: SumBudget, i: number): boolean =>
-      source === 'unknown' || (i === 0 && wantsPeopleNorms(budget) && !shown.has(sumKeys[0]!));
+    const isNeeded = (sum: SumBudget): boolean =>
+      sum.source === 'unknown' || alsoOf.has(sumKeys[budget.sums.indexOf(sum)]!);
+    const isWanted = (sum: SumBudget, i: number): boolean =>
+      isNeeded(sum) || (i === 0 && wantsPeopleNorms(budget) && !shown.has(sumKeys[0]!));
     const missing = budget.sums.filter(
       (sum, i) => isWanted(sum, i) && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
     );
-    const histograms = missing.map(({ sum, source }) => ({
-      of: sum.of,
-      edges: histogramEdges(sum.scale, sum.maxNorm),
-      weight: source === 'unknown' ? HISTOGRAM_WEIGHTS.sum : HISTOGRAM_WEIGHTS.people,
+    const histograms = missing.map((one) => ({
+      of: one.sum.of,
+      edges: histogramEdges(one.sum.scale, one.sum.maxNorm),
+      weight: isNeeded(one) ? HISTOGRAM_WEIGHTS.sum : HISTOGRAM_WEIGHTS.people,
     }));
     return histograms.length > 0
       ? [{ relation, statement: { kind: 'lengths' as const, dimensions: [...dimensions], histograms } }]

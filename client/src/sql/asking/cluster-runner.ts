@@ -193,6 +193,7 @@ const storedTasks = async (
               {
                 plan: decodeReportPlan(sqlPlan),
                 epsilon: parseEpsilon(privacy.epsilon),
+                isRunning: !task.status?.result,
                 open: () => (release ??= open(task)),
               },
             ];

@@ -2,9 +2,21 @@
 import type { ExpectedError } from '../../api.ts';
 import { Z95 } from '../answer/gaussian.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
-import type { MeasureReference, OutputColumn, PlannedStatement } from '../planner/model.ts';
-import { finalBudgets, type Preparation } from './ask.ts';
-import { cellsIn, isShownDirectly, unitNoise, type AggregateBudget, type SumBudget } from './budget.ts';
+import type { MeasureReference, OutputColumn, PlannedStatement, PrivateAggregate } from '../planner/model.ts';
+import { expectedCellSize, expectedErrors, storedErrors, storedHalfWidth, visiblePart } from './accuracy.ts';
+import { errorAt } from './aim.ts';
+import { finalBudgets, rhoFor, type Preparation } from './ask.ts';
+import {
+  cellsIn,
+  halfWidthAt,
+  isShownDirectly,
+  rhoOf,
+  unitNoise,
+  type AggregateBudget,
+  type SumBudget,
+} from './budget.ts';
+import { periodWarnings, type StatedPeriod } from './period-warnings.ts';
+import { populationOf, type QuoteContext } from './quote-context.ts';
 
 export interface ColumnForecast {
   readonly name: string;
@@ -39,45 +51,81 @@ const relativeError = (
   return (Z95 * unitNoise(rho, draws) * sum.sensitivity * excess * cells) / (people * Math.sqrt(entered));
 };
 
-const warningsOf = (budget: AggregateBudget, { setting }: Preparation, population: number | undefined): string[] => {
-  const cells = cellsIn(budget.aggregate);
-  return budget.sums.flatMap((one, i) => {
-    const people = one.choice?.people ?? population;
-    if (
-      !isMeasured(budget.aggregate, i) ||
-      one.source === 'squared' ||
-      people === undefined ||
-      relativeError(budget, one, people, setting.draws) < DROWNED
-    )
-      return [];
-    const who = `${one.choice === undefined ? 'at most' : 'about'} ${Math.round(people).toLocaleString('en-US')} people`;
-    return [
-      `Noise will probably drown ${one.sum.label}, with ${who} over ${cells} ${cells === 1 ? 'cell' : 'cells'}. Use fewer cells or more budget.`,
-    ];
-  });
+const cellsText = (cells: number): string => `${cells.toLocaleString('en-US')} ${cells === 1 ? 'cell' : 'cells'}`;
+
+/** A histogram that noise hides says less than the size bands do. */
+const peopleIn = (
+  { sumKeys }: PrivateAggregate,
+  { known, precedents }: Preparation,
+  population: number | undefined,
+) => {
+  const histograms = sumKeys.flatMap((key) => known.histograms.get(key) ?? precedents.get(key)?.histogram ?? []);
+  const seen = Math.max(0, ...histograms.map((histogram) => visiblePart(histogram).people));
+  const count = seen || population;
+  if (count === undefined) return undefined;
+  return { count, text: `${seen ? 'about' : 'at most'} ${Math.round(count).toLocaleString('en-US')} people` };
 };
 
+const warningsOf = (budget: AggregateBudget, preparation: Preparation, population: number | undefined): string[] => {
+  const { aggregate } = budget;
+  const { draws, threshold } = preparation.setting;
+  const people = peopleIn(aggregate, preparation, population);
+  if (!people) return [];
+  const cells = cellsIn(aggregate);
+  const errors = expectedErrors(aggregate, rhoOf([budget]), preparation);
+  const drowned = budget.sums.filter(
+    (one, i) =>
+      isMeasured(aggregate, i) &&
+      one.source !== 'squared' &&
+      (errors[i] ?? relativeError(budget, one, people.count, draws)) >= DROWNED,
+  );
+  // A person who is in the root of the cells counts as the root of that in all of them together.
+  const weight = aggregate.sums[0]!.maxNorm <= 1 ? 1 : cells ** 0.25;
+  const filled = Math.floor((people.count * weight) / threshold);
+  return [
+    ...drowned.map(
+      ({ sum }) =>
+        `Noise will probably drown ${sum.label}, with ${people.text} over ${cellsText(cells)}. Use fewer cells or more budget.`,
+    ),
+    ...(filled < cells
+      ? [
+          `A cell needs ${threshold} people to be shown, so ${people.text} will probably fill no more than ${filled} of ${cellsText(cells)}.${cells > 1 ? ' Use coarser cells.' : ''}`,
+        ]
+      : []),
+  ];
+};
+
+const inPercent = (error: number | undefined): Pick<ExpectedError, 'percent'> =>
+  error !== undefined && Number.isFinite(error) ? { percent: Number((100 * error).toPrecision(2)) } : {};
+
 /** `population` is the most people that the Vaults' size bands allow, if they are known. */
-export const forecast = (preparation: Preparation, population?: number): StatementForecast[] => {
+export const forecast = (preparation: Preparation, population?: number, period?: StatedPeriod): StatementForecast[] => {
   const { report, reused, setting, budgetRequest } = preparation;
   const budgets = new Map(finalBudgets(preparation).map((budget) => [budget.aggregate.key, budget]));
   const sumsOf = (statement: PlannedStatement, { block, measure }: MeasureReference): ExpectedError[] => {
     // The first grouping set has the finest cells.
     const aggregate = statement.aggregates.find((one) => one.block === block)!;
+    const stored = reused.get(aggregate.key);
+    const budget = budgets.get(aggregate.key);
+    const errors = stored ? storedErrors(aggregate, stored) : expectedErrors(aggregate, rhoOf([budget!]), preparation);
     return measure.sums.map((index) => {
       const { label, unit, sensitivity, squaresOf = index } = aggregate.sums[index]!;
-      const stored = reused.get(aggregate.key);
       if (stored) {
-        const [bound, halfWidth] = [stored.bounds[index]!, Z95 * stored.sums[index]!.deviation];
-        return { label, unit, timesBound: halfWidth / bound, bound, halfWidth };
+        const bound = stored.bounds[index]!;
+        const halfWidth = storedHalfWidth(aggregate, index, stored);
+        return { label, unit, timesBound: halfWidth / bound, bound, halfWidth, ...inPercent(errors[index]) };
       }
-      const { sums } = budgets.get(aggregate.key)!;
-      const { rho, bound, source } = sums[index]!;
-      const timesBound = Z95 * unitNoise(rho, setting.draws) * sensitivity;
+      const { sums } = budget!;
+      const { rho, bound, source, choice } = sums[index]!;
+      const halfWidth = halfWidthAt({ bound, choice }, unitNoise(rho, setting.draws) * sensitivity);
       const promised = isShownDirectly(aggregate, index) ? budgetRequest.within : undefined;
+      const size = expectedCellSize(aggregate, index, preparation);
+      const error = promised === undefined ? errors[index] : size && (choice ? halfWidth : promised) / size;
+      const percent = inPercent(error || undefined);
+      const common = { label, unit, timesBound: halfWidth / bound };
       return (source === 'squared' ? sums[squaresOf]!.source : source) === 'unknown'
-        ? { label, unit, timesBound, bound: undefined, halfWidth: promised }
-        : { label, unit, timesBound, bound, halfWidth: promised ?? timesBound * bound };
+        ? { ...common, bound: undefined, halfWidth: promised, ...percent }
+        : { ...common, bound, halfWidth: choice ? halfWidth : (promised ?? halfWidth), ...percent };
     });
   };
   const columnOf = (statement: PlannedStatement, { name, direct, measures }: OutputColumn): ColumnForecast => ({
@@ -94,8 +142,28 @@ export const forecast = (preparation: Preparation, population?: number): Stateme
     columns: statement.columns
       .filter(({ measures }) => measures.length > 0)
       .map((column) => columnOf(statement, column)),
-    warnings: statement.aggregates.flatMap(({ key }) =>
-      budgets.has(key) ? warningsOf(budgets.get(key)!, preparation, population) : [],
-    ),
+    warnings: [
+      ...(period && report.table ? periodWarnings(statement, report.table, period) : []),
+      ...statement.aggregates.flatMap(({ key }) =>
+        budgets.has(key) ? warningsOf(budgets.get(key)!, preparation, population) : [],
+      ),
+    ],
   }));
+};
+
+export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext): StatementForecast[] =>
+  forecast(preparation, populationOf(quoteContext), quoteContext.period);
+
+/**
+ * The rho that a question will probably take, while its quote can only name the limit. Undefined
+ * unless precedents tell the size of each of its sums.
+ */
+export const likelyRho = (preparation: Preparation): number | undefined => {
+  const { aiming, bounds, budgets } = preparation;
+  if (!aiming || !bounds || budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined))
+    return undefined;
+  return [rhoFor(bounds.epsilon), rhoOf(finalBudgets(preparation))].reduce(
+    (sum, rho) => sum + Math.max(rho, aiming.leastCharge),
+    0,
+  );
 };

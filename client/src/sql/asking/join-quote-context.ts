@@ -152,6 +152,7 @@ const joinQuoteContext = async (
     ...first,
     terms: { ...first.terms, vaults: undefined, joined },
     availability: first.availability && { ...first.availability, able: vaults, asked: vaults, unable, hindered },
+    period: undefined,
     joinedTables: sides.map(({ table }) => table),
     vaults,
     quorum: vaults.length,

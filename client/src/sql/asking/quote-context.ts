@@ -18,8 +18,10 @@ import {
   type VaultAvailability,
 } from '../../task/vault-availability.ts';
 import { resolvedPlan, sentencesOf } from '../planner/assemble/check-plan.ts';
+import type { Aim } from './aim.ts';
 import { rhoFor } from './ask.ts';
 import type { Setting } from './budget.ts';
+import type { StatedPeriod } from './period-warnings.ts';
 import type { TaskRequest } from './runner.ts';
 
 /** The terms of a report's Tasks, beside their plans. */
@@ -45,6 +47,8 @@ export interface QuoteContext {
   readonly availability: VaultAvailability | undefined;
   /** Without a cluster, these are as many and as large as they can be. */
   readonly vaults: readonly AskedVault[];
+  /** Undefined unless each of the Vaults states one, and for a join. */
+  readonly period?: StatedPeriod | undefined;
   /** Set for a join. */
   readonly joinedTables?: readonly Table[];
   readonly quorum: number;
@@ -63,6 +67,13 @@ const MILLION = 1_000_000;
 
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
 export const domainObject = ({ name }: Table): string => name.replaceAll('_', '-');
+
+const periodOf = (vaults: readonly AskedVault[]): StatedPeriod | undefined => {
+  const periods = vaults.map(({ period }) => period);
+  if (periods.length === 0 || !periods.every((period) => period !== undefined)) return undefined;
+  const days = periods.flatMap(({ first, last }) => [first, last]).toSorted();
+  return { first: days[0]!, last: days.at(-1)! };
+};
 
 export const quoteContextOf = async (
   table: Table,
@@ -100,6 +111,7 @@ export const quoteContextOf = async (
     terms: { ...terms, minimum },
     availability,
     vaults,
+    period: periodOf(vaults),
     quorum,
     noiseShares,
     setting: {
@@ -135,6 +147,14 @@ export const costOf = (requests: readonly Pick<TaskRequest, 'epsilon'>[], { poli
 /** The most people that the Vaults' size bands allow. */
 export const populationOf = ({ policy, availability }: QuoteContext): number | undefined =>
   availability?.able.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
+
+/** A Vault usually has more people than the band below its own allows. */
+export const peopleOf = (quoteContext: QuoteContext): Aim['people'] => {
+  const { policy, vaults } = quoteContext;
+  const most = populationOf(quoteContext);
+  const fewest = vaults.reduce((sum, { sizeBand }) => sum + (sizeBand > 0 ? bandSubjects(policy, sizeBand - 1) : 0), 0);
+  return most ? { fewest, most } : undefined;
+};
 
 export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string =>
   `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;

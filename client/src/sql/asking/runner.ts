@@ -32,6 +32,7 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
 }
 
 export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
+  readonly isRunning?: boolean;
   /**
    * Waits if the Task is still running. Undefined if its result is invalid, of other Vaults, or of
    * fewer than the quorum. Throws ScsError if it is out of reach.

@@ -5,23 +5,18 @@ import { personLossText } from '@scs/protocol/privacy';
 import type { ExpectedError, Explanation } from '../../api.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { plannedRequests, type Preparation } from '../asking/ask.ts';
-import { forecast, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
-import {
-  costOf,
-  leftOutWarnings,
-  obstacleTo,
-  percentOfEpoch,
-  populationOf,
-  type QuoteContext,
-} from '../asking/quote-context.ts';
+import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
+import { notWorthAsking } from '../asking/not-worth-asking.ts';
+import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
 import { formatRoughly } from './values.ts';
 
-const errorText = ({ halfWidth, timesBound, bound, unit }: ExpectedError): string => {
-  if (halfWidth === undefined) return `±${formatRoughly(timesBound)} times the most that one person adds`;
+const errorText = ({ halfWidth, timesBound, bound, unit, percent }: ExpectedError): string => {
+  const share = percent === undefined ? '' : ` (about ${formatRoughly(percent)}% of a typical cell)`;
+  if (halfWidth === undefined) return `±${formatRoughly(timesBound)} times the most that one person adds${share}`;
   const limit = bound === undefined ? '' : `, where one person adds at most ${formatRoughly(bound)}`;
-  return `±${formatRoughly(halfWidth)}${unit === undefined ? '' : ` ${unit}`}${limit}`;
+  return `±${formatRoughly(halfWidth)}${unit === undefined ? '' : ` ${unit}`}${share}${limit}`;
 };
 
 const columnRows = ({ name, isSum, sums }: ColumnForecast): (readonly [string, string])[] =>
@@ -47,22 +42,34 @@ const statementLines = ({ statement, cells, storedIn, columns, warnings }: State
 const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
 
 const forecastLines = (preparation: Preparation, quoteContext: QuoteContext): string[] =>
-  forecast(preparation, populationOf(quoteContext)).flatMap(statementLines);
+  forecastIn(preparation, quoteContext).flatMap(statementLines);
 
 const tasksText = ({ bounds, budgets }: Preparation): string => {
   if (budgets.length === 0) return 'none: every answer is stored';
-  return bounds ? '2: a small one finds the bounds, and one answers' : '1';
+  if (!bounds) return '1';
+  const findsBounds = budgets.some(({ sums }) => sums.some(({ source }) => source === 'unknown'));
+  return `2: a small one finds ${findsBounds ? 'the bounds' : 'how many people there are'}, and one answers`;
+};
+
+const aimLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
+  const { aiming, budgets } = preparation;
+  if (!aiming || !budgets.some(({ aggregate }) => aiming.priced.has(aggregate.key))) return [];
+  const likely = likelyRho(preparation);
+  const cost =
+    likely === undefined ? '' : `; by earlier answers this will take about ${percentOfEpoch(likely, quoteContext)}`;
+  return [line('aim', `an error of ${formatRoughly(100 * aiming.error)}% of a typical cell${cost}`)];
 };
 
 export const explainLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
   const requests = plannedRequests(preparation);
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
   const { availability, vaults, quorum, noiseShares, setting, leftRho } = quoteContext;
-  const isOpen = preparation.budgetRequest.within !== undefined && preparation.bounds !== undefined;
+  const isOpen =
+    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined && preparation.bounds !== undefined;
   const names = availability
     ? listed(vaults.map(({ vault }) => vault))
     : `no cluster shows them, so ${vaults.length} of the largest size are assumed`;
-  const obstacle = obstacleTo(requests, quoteContext);
+  const obstacle = obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation);
   const { join } = preparation.report;
   return [
     ...(preparation.report.today ? [line('current_date', preparation.report.today)] : []),
@@ -74,6 +81,7 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
       'budget',
       `${isOpen ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of what an epoch allows (rho ${rho} in each Vault)${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
     ),
+    ...aimLines(preparation, quoteContext),
     ...(noiseShares ? [line('shared noise', noiseSharesText(noiseShares, vaults.length))] : []),
     line('privacy loss', personLossText(privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
@@ -95,17 +103,23 @@ export const manifestLines = (preparation: Preparation, quoteContext: QuoteConte
 export const explainJson = (preparation: Preparation, quoteContext: QuoteContext): Explanation => {
   const requests = plannedRequests(preparation);
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
-  const obstacle = obstacleTo(requests, quoteContext);
+  const obstacle = obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation);
+  const likely = likelyRho(preparation);
   return {
     tasks: requests.map(({ purpose, epsilon }) => ({ purpose, epsilon: formatEpsilon(epsilon) })),
     vaults: quoteContext.availability?.able.map(({ vault }) => vault) ?? null,
     quorum: quoteContext.quorum,
     price: formatSym(price),
-    budget: { rho, epochRho: quoteContext.epochRho, leftRho: quoteContext.leftRho },
+    budget: {
+      rho,
+      epochRho: quoteContext.epochRho,
+      leftRho: quoteContext.leftRho,
+      ...(likely !== undefined && { likelyRho: likely }),
+    },
     privacyLoss,
     threshold: quoteContext.setting.threshold,
     warnings: obstacle ? [obstacle.message] : [],
-    statements: forecast(preparation, populationOf(quoteContext)).map(({ statement, ...rest }) => ({
+    statements: forecastIn(preparation, quoteContext).map(({ statement, ...rest }) => ({
       title: statement.title,
       sql: statement.text,
       ...rest,

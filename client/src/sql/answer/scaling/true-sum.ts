@@ -25,7 +25,7 @@ export const UNEVEN = 0.4;
 /** The correlation of those differences between sums that lose the same people. */
 const ALIKE = 0.75;
 /** By this share, a sum's loss may differ from what its group's histograms suggest. */
-const MISMATCHED = 0.25;
+export const MISMATCHED = 0.25;
 /** Norms are known by their bins only, so cells may add up to this much less without cancelling. */
 const NORM_TOLERANCE = 0.8;
 

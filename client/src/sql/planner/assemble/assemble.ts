@@ -151,11 +151,13 @@ export function assemble(over: string | JoinedDomains, drafts: readonly DraftSta
   return reducedReport({ domain: over, relations: list.relations, statements });
 }
 
-const digestOf = (plan: ReportPlan, statement: Statement): string => {
+const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
   const statements = [statement];
-  const alone = isJoin(plan) ? reducedJoin({ ...plan, statements }, []) : reducedReport({ ...plan, statements });
-  return hash('sha256', encodeSqlPlan(alone));
+  return isJoin(plan) ? reducedJoin({ ...plan, statements }, []) : reducedReport({ ...plan, statements });
 };
+
+const digestOf = (plan: ReportPlan, statement: Statement): string =>
+  hash('sha256', encodeSqlPlan(planOf(plan, statement)));
 
 /** Equal for two statements that ask the same, whatever their bounds, budgets and reports. */
 export const statementKey = (plan: ReportPlan, statement: Statement): string => {
@@ -165,6 +167,10 @@ export const statementKey = (plan: ReportPlan, statement: Statement): string => 
   return digestOf(plan, { ...statement, sums, scaledDown: [], ...clipped });
 };
 
+/** A plan that holds only the values, conditions and cells of one sum. */
+export const sumPlan = (plan: ReportPlan, { input, dimensions }: Statement, of: Contribution): ReportPlan =>
+  planOf(plan, { kind: 'lengths', input, dimensions, histograms: [{ of, edges: [], weight: 1 }] });
+
 /** Equal for two sums with the same values, conditions and cells. They need the same bound. */
-export const sumKey = (plan: ReportPlan, { input, dimensions }: Statement, of: Contribution): string =>
-  digestOf(plan, { kind: 'lengths', input, dimensions, histograms: [{ of, edges: [], weight: 1 }] });
+export const sumKey = (plan: ReportPlan, statement: Statement, of: Contribution): string =>
+  hash('sha256', encodeSqlPlan(sumPlan(plan, statement, of)));

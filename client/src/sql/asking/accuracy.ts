@@ -1,0 +1,137 @@
+/**
+ * Predicts the error of an aggregate as a share of its typical cell (ADR 0097). An error is the
+ * half width of the 95 % interval. The typical cell is the root mean square of the cells.
+ */
+import { Z95 } from '../answer/gaussian.ts';
+import { estimatedSums } from '../answer/roll-up.ts';
+import { boundChoices } from '../answer/scaling/choose-bound.ts';
+import { boundText, total, typicalNorms, visibleBins, type NormHistogram } from '../answer/scaling/histogram.ts';
+import { MISMATCHED } from '../answer/scaling/true-sum.ts';
+import type { PrivateAggregate } from '../planner/model.ts';
+import { cellsIn, evenBudget, halfWidthAt, unitNoise, type KnownBounds, type Setting } from './budget.ts';
+import { typicalCell, type Precedent, type Precedents } from './precedents.ts';
+import type { ReleasedAnswer } from './reuse.ts';
+
+/** All that is known before an answer is bought. */
+export interface Knowledge {
+  readonly known: KnownBounds;
+  readonly precedents: Precedents;
+  readonly setting: Setting;
+}
+
+/** For each sum of an aggregate. Undefined where nothing is known. */
+export type SumErrors = readonly (number | undefined)[];
+
+/** The people whom a histogram shows, and the sum of their norms. */
+export const visiblePart = ({ values, edges, deviation }: NormHistogram): { people: number; amount: number } => {
+  const counts = values.slice(0, edges.length).map(Number);
+  const { first, last } = visibleBins(counts, Math.max(deviation, 1e-3)) ?? { first: 0, last: -1 };
+  const norms = typicalNorms(edges);
+  const visible = counts.slice(first, last + 1);
+  return { people: total(visible), amount: Math.max(0, total(visible.map((count, i) => count * norms[first + i]!))) };
+};
+
+/**
+ * A typical cell is the amount over the cells to this power. The power is 1/2 where everybody adds
+ * to all cells alike, and 1 where each person adds to one of several equal cells.
+ */
+const SPREAD = 0.75;
+
+/** Where a few cells hold most, a typical cell is this times the amount over the cells' root. */
+const HOPEFUL_ALIGNMENT = 0.7;
+
+/**
+ * How many times larger than expected the cells may well be. The guess from a histogram alone is
+ * cautious, which is right for a price and wrong for a refusal.
+ */
+export const hopeFor = (aggregate: PrivateAggregate, { precedents }: Knowledge): number =>
+  aggregate.sumKeys.some((key) => precedents.get(key)?.cellSize !== undefined)
+    ? 1
+    : Math.max(1, HOPEFUL_ALIGNMENT * cellsIn(aggregate) ** (SPREAD - 0.5));
+
+/** A precedent's answer shows how the amount falls on the cells, which no histogram does. */
+const cellSizeFrom = (cells: number, own: NormHistogram | undefined, precedent: Precedent = {}): number | undefined => {
+  const now = own && visiblePart(own).amount;
+  const before = precedent.histogram && visiblePart(precedent.histogram).amount;
+  if (precedent.cellSize !== undefined) return precedent.cellSize * (now !== undefined && before ? now / before : 1);
+  const amount = now ?? before;
+  return amount === undefined ? undefined : amount / cells ** SPREAD;
+};
+
+export const expectedCellSize = (
+  aggregate: PrivateAggregate,
+  index: number,
+  { known, precedents }: Knowledge,
+): number | undefined => {
+  const key = aggregate.sumKeys[index]!;
+  return cellSizeFrom(cellsIn(aggregate), known.histograms.get(key), precedents.get(key));
+};
+
+/** The errors of an answer of this rho. A precedent's histogram stands in for a missing one. */
+export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowledge: Knowledge): SumErrors => {
+  const { known, precedents, setting } = knowledge;
+  const histograms = new Map(
+    aggregate.sumKeys.flatMap((key) => {
+      const histogram = known.histograms.get(key) ?? precedents.get(key)?.histogram;
+      return histogram ? [[key, histogram] as const] : [];
+    }),
+  );
+  return evenBudget(aggregate, rho, { ...known, histograms }, setting).sums.map((budget, index) => {
+    const { sum, source, bound, choice } = budget;
+    if (source === 'guessed') return Infinity;
+    const size = expectedCellSize(aggregate, index, knowledge);
+    if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram')
+      return undefined;
+    const halfWidth = halfWidthAt({ bound, choice }, unitNoise(budget.rho, setting.draws) * sum.sensitivity);
+    // Sums that are scaled together, as those of a mean, may lose more than their histograms show.
+    const factor = aggregate.factors[index];
+    const isShared = factor !== undefined && aggregate.factors.filter((other) => other === factor).length > 1;
+    return Math.hypot(halfWidth / size, isShared ? Z95 * MISMATCHED * (choice?.addedShare ?? 0) : 0);
+  });
+};
+
+/** The typical cell and half width of a sum that is derived from the cells of a finer table. */
+const derivedSum = (aggregate: PrivateAggregate, index: number, answer: ReleasedAnswer) => {
+  const factors = answer.planned.sums.map(({ sharedFactor }) => sharedFactor);
+  const { noised, value, interval } = estimatedSums({ ...aggregate, factors }, answer, 0)[index]!;
+  const shown = [...noised.values.keys()].filter((cell) => noised.values[cell] !== null);
+  const typical = (numbers: number[]): number => Math.hypot(...numbers) / Math.sqrt(numbers.length);
+  return {
+    size: typical(shown.map(value)),
+    halfWidth: typical(shown.map(interval).map(({ low, high }) => (high - low) / 2)),
+  };
+};
+
+/** The half width of a stored sum's intervals, with the doubt about what was added back. */
+export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answer: ReleasedAnswer): number => {
+  if (answer.rollUp) return derivedSum(aggregate, index, answer).halfWidth;
+  const bound = answer.bounds[index]!;
+  const histogram = answer.histograms?.[index];
+  const choices = histogram ? boundChoices(histogram, aggregate.sums[index]!.scale, cellsIn(aggregate)) : [];
+  const choice = choices.find((one) => boundText(one.bound) === boundText(bound));
+  return halfWidthAt({ bound, choice }, answer.sums[index]!.deviation / bound);
+};
+
+/**
+ * The errors of a stored answer. With the precedents that it was priced by, a sum counts as being
+ * as large as was expected then, if it turned out smaller.
+ */
+export const storedErrors = (aggregate: PrivateAggregate, answer: ReleasedAnswer, pricedBy?: Precedents): SumErrors =>
+  aggregate.sums.map(({ of }, index) => {
+    if (of.fn === 'histogram') return undefined;
+    const own = answer.histograms?.[index] ?? undefined;
+    const expected = pricedBy && cellSizeFrom(cellsIn(aggregate), own, pricedBy.get(aggregate.sumKeys[index]!));
+    const size = answer.rollUp ? derivedSum(aggregate, index, answer).size : typicalCell(answer.sums[index]!);
+    return storedHalfWidth(aggregate, index, answer) / Math.max(size, expected ?? 0);
+  });
+
+/** The largest error of the aggregate's measures. A mean has that of its sum and of its count. */
+export const worstError = ({ block }: PrivateAggregate, errors: SumErrors): number | undefined => {
+  const ofMeasures = block.measures.map(({ sums }) => Math.hypot(...sums.map((index) => errors[index] ?? NaN)));
+  const worst = Math.max(...ofMeasures);
+  return Number.isNaN(worst) ? undefined : worst;
+};
+
+/** The error if each of these people added the whole bound, evenly to all cells. None is less. */
+export const leastError = (aggregate: PrivateAggregate, rho: number, people: number, { draws }: Setting): number =>
+  (Z95 * unitNoise(rho, draws) * Math.sqrt(cellsIn(aggregate))) / people;

@@ -1,0 +1,47 @@
+/** Warns of a statement that reads days for which the Vaults say that they have no records. */
+import { formatDay, parseDay, type Table } from '@scs/protocol/sql';
+import { assuming, valuesOf, type Facts } from '../planner/algebra/facts.ts';
+import { scan, type RelationTree } from '../planner/algebra/relation.ts';
+import { column } from '../planner/algebra/value.ts';
+import type { PlannedStatement } from '../planner/model.ts';
+
+/** From the first day of any Vault to the last day of any. */
+export interface StatedPeriod {
+  readonly first: string;
+  readonly last: string;
+}
+
+/** The facts about the rows of a scan under its filters. Undefined for any other relation. */
+const scannedFacts = ({ operator, inputs: [input] }: RelationTree, table: Table): Facts | undefined => {
+  if (operator.op === 'scan') return scan(table).facts;
+  if (operator.op !== 'filter' || !input) return undefined;
+  const facts = scannedFacts(input, table);
+  return facts && assuming(facts, operator.where);
+};
+
+const scansIn = (relation: RelationTree, table: Table): Facts[] => {
+  const facts = scannedFacts(relation, table);
+  return facts ? [facts] : relation.inputs.flatMap((input) => scansIn(input, table));
+};
+
+/** A period names no column, so a table with several dates gets no warning. */
+export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, period: StatedPeriod): string[] => {
+  const [date, ...otherDates] = table.columns.filter(({ type }) => type === 'date');
+  if (!date || otherDates.length > 0) return [];
+  const first = parseDay(period.first) ?? -Infinity;
+  const last = parseDay(period.last) ?? Infinity;
+  const covered = `The Vaults say that they cover ${period.first} to ${period.last}`;
+  const warnings = aggregates
+    .flatMap(({ relation }) => scansIn(relation, table))
+    .flatMap((facts) => {
+      const { low, high } = valuesOf(column(date.name), facts);
+      if (low > high) return [];
+      if (high < first || low > last) return [`${covered}, and this reads none of those days.`];
+      const outside = [
+        ...(Number.isFinite(low) && low < first ? [`from ${formatDay(low)}`] : []),
+        ...(Number.isFinite(high) && high > last ? [`up to ${formatDay(high)}`] : []),
+      ];
+      return outside.length > 0 ? [`${covered}, and this reads days ${outside.join(' ')}.`] : [];
+    });
+  return [...new Set(warnings)];
+};

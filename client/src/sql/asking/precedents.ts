@@ -1,0 +1,116 @@
+/**
+ * Finds what earlier Tasks tell about the size of a sum (ADR 0097). A precedent asked the same sum
+ * with the same conditions and cells, perhaps for another period of the same length.
+ */
+import { parseDay, type Estimate, type ReportPlan } from '@scs/protocol/sql';
+import { ScsError } from '../../errors.ts';
+import { total, type NormHistogram } from '../answer/scaling/histogram.ts';
+import { assemble, sumPlan } from '../planner/assemble/assemble.ts';
+import { isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
+import type { PrivateAggregate, Report } from '../planner/model.ts';
+import { answersByIndex, histogramsByIndex } from './reuse.ts';
+import type { ReleasedTask, StoredTask } from './runner.ts';
+
+export interface Precedent {
+  /** The size of the answer's typical cell. Absent if only a histogram was bought. */
+  readonly cellSize?: number | undefined;
+  readonly histogram?: NormHistogram | undefined;
+}
+
+/** By the key of a sum. */
+export type Precedents = ReadonlyMap<string, Precedent>;
+
+/** The root mean square of the cells that are shown, without the part that noise adds to it. */
+export const typicalCell = ({ values, deviation }: Estimate): number => {
+  const shown = values.filter((value) => value !== null);
+  const meanSquare = total(shown.map((value) => value ** 2)) / Math.max(1, shown.length);
+  // An answer that is all noise shows only that its cells are no larger than the noise.
+  return Math.sqrt(Math.max(meanSquare - deviation ** 2, deviation ** 2));
+};
+
+const DAY = /"(\d{4}-\d\d-\d\d)"/g;
+
+const withSortedKeys = (_: string, value: unknown): unknown =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+    : value;
+
+/** Days count in whole weeks from the plan's first, so that all months are equally long. */
+const shapeOf = (plan: ReportPlan): string => {
+  const text = JSON.stringify(plan, withSortedKeys);
+  const dayOf = (day = ''): number => parseDay(day) ?? 0;
+  const first = Math.min(...text.matchAll(DAY).map(([, day]) => dayOf(day)));
+  return text.replaceAll(DAY, (_, day: string) => `"week ${Math.round((dayOf(day) - first) / 7)}"`);
+};
+
+const knownShapes = new WeakMap<ReportPlan, string[][]>();
+
+/** For each statement of the plan, the shape of each of its sums or histograms. */
+const shapesIn = (plan: ReportPlan): string[][] => {
+  const shapes =
+    knownShapes.get(plan) ??
+    plan.statements.map((statement) =>
+      (statement.kind === 'sums' ? statement.sums : statement.histograms).map(({ of }) =>
+        shapeOf(sumPlan(plan, statement, of)),
+      ),
+    );
+  knownShapes.set(plan, shapes);
+  return shapes;
+};
+
+const wantedShapes = (report: Report, aggregate: PrivateAggregate): { key: string; shape: string }[] => {
+  const { relation, dimensions, sums, sumKeys } = aggregate;
+  const histograms = sums.map(({ of }) => ({ of, edges: [], weight: 1 }));
+  const statement = { kind: 'lengths' as const, dimensions: [...dimensions], histograms };
+  const [shapes = []] = shapesIn(assemble(overOf(report), [{ relation, statement }]));
+  return shapes.flatMap((shape, i) => (isMeasured(aggregate, i) ? [{ key: sumKeys[i]!, shape }] : []));
+};
+
+/** The precedents in a result, in the order of `shapesIn(plan).flat()`. */
+const precedentsOf = (release: ReleasedTask): Precedent[] => {
+  const histograms = histogramsByIndex(release);
+  const answers = answersByIndex(release);
+  return release.plan.statements.flatMap((statement, i): Precedent[] =>
+    statement.kind === 'lengths'
+      ? histograms.splice(0, statement.histograms.length).map((histogram) => ({ histogram }))
+      : answers[i]!.sums.map((sum, j) => ({
+          cellSize: typicalCell(sum),
+          histogram: answers[i]!.histograms?.[j] ?? undefined,
+        })),
+  );
+};
+
+/** A precedent only saves budget, so no question waits for one or fails by one. */
+const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
+  try {
+    return isRunning ? undefined : await open();
+  } catch (error) {
+    if (error instanceof ScsError && error.code !== 'Interrupted') return undefined;
+    throw error;
+  }
+};
+
+/** For each sum the newest answer among `tasks`, or else the newest histogram. */
+export const precedentsIn = async (
+  tasks: readonly StoredTask[],
+  report: Report,
+  aggregates: readonly PrivateAggregate[],
+): Promise<Precedents> => {
+  const wanted = tasks.length > 0 ? aggregates.flatMap((aggregate) => wantedShapes(report, aggregate)) : [];
+  const found = new Map<string, Precedent>();
+  const unanswered = new Set(wanted.map(({ shape }) => shape));
+  for (const task of tasks) {
+    if (unanswered.size === 0) break;
+    const shapes = shapesIn(task.plan).flat();
+    const isAnswer = task.plan.statements.some(({ kind }) => kind === 'sums');
+    const isNews = (shape: string): boolean => unanswered.has(shape) && (isAnswer || !found.has(shape));
+    const release = shapes.some(isNews) ? await openIfAtHand(task) : undefined;
+    for (const [i, precedent] of (release ? precedentsOf(release) : []).entries()) {
+      const shape = shapes[i]!;
+      if (!isNews(shape)) continue;
+      found.set(shape, precedent);
+      if (precedent.cellSize !== undefined) unanswered.delete(shape);
+    }
+  }
+  return new Map(wanted.flatMap(({ key, shape }) => (found.has(shape) ? [[key, found.get(shape)!] as const] : [])));
+};

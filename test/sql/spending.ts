@@ -1,0 +1,65 @@
+/** A submitter with a budget and many people, for the tests and the benchmark of ADR 0097. */
+import type { AskOptions } from '@scs/client';
+import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
+import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { budgetRequestOf, termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
+import { costOf, obstacleTo, quoteContextOf } from '@scs/client/internal/sql/asking/quote-context.ts';
+import type { StoredTask, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
+import type { Report } from '@scs/client/internal/sql/planner/model.ts';
+import type { Policy } from '@scs/protocol/governance';
+import { vaultNames } from '@scs/protocol/testing/genesis.ts';
+import type { LocalSnapshot, LocalVault } from '@scs/trial';
+
+export type Records = NonNullable<LocalVault['snapshot']>;
+
+/** Each person counts `times` times. People are bounded one by one, so all sums grow alike. */
+export const multiplied = (snapshot: LocalSnapshot, times: number): Records => ({
+  run: async (plan) => {
+    const outcome = await snapshot.run(plan);
+    if (!outcome.ok) return outcome;
+    return { ...outcome, value: { ...outcome.value, cells: outcome.value.cells.map((cell) => cell * BigInt(times)) } };
+  },
+  unboundedSums: async (plan) => {
+    const outcome = await snapshot.unboundedSums(plan);
+    if (!outcome.ok) return outcome;
+    const value = outcome.value.map((sums) => sums.map((cells) => cells.map((cell) => cell * times)));
+    return { ...outcome, value };
+  },
+});
+
+/** Quotes as a session does, and keeps the account that the masters would keep. */
+export class Submitter {
+  /** The rho that was charged in this epoch. */
+  spent = 0;
+  /** Newest first. */
+  readonly tasks: StoredTask[] = [];
+  readonly #policy: Policy;
+  readonly #kube: KubeAccess;
+
+  /** Three Vaults of this size band state that they cover 2017. */
+  constructor(policy: Policy, sizeBand: number) {
+    const period = { first: '2017-01-01', last: '2017-12-31' };
+    const slots = vaultNames.map((vault) => ({ vault, state: 'Serving', sizeBand, classes: ['query'], period }));
+    this.#policy = policy;
+    this.#kube = { vaultSlots: async () => slots, odometers: async () => [] } as unknown as KubeAccess;
+  }
+
+  /** The quote's `runner` passes its Tasks on to `vaults`, and charges them. */
+  async quote(report: Report, options: AskOptions, vaults: Pick<TaskRunner, 'run'>) {
+    const unspent = await quoteContextOf(report.table!, this.#policy, termsOf(options), this.#kube);
+    const quoteContext = { ...unspent, leftRho: Math.max(0, unspent.epochRho - this.spent) };
+    const runner: TaskRunner = {
+      stored: async () => [...this.tasks],
+      run: async (request) => {
+        const release = await vaults.run(request);
+        this.spent += costOf([request], quoteContext).rho;
+        this.tasks.unshift({ plan: release.plan, epsilon: release.epsilon, open: async () => release });
+        return release;
+      },
+    };
+    const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, runner);
+    const requests = plannedRequests(preparation);
+    const cost = costOf(requests, quoteContext);
+    return { preparation, quoteContext, runner, cost, obstacle: obstacleTo(requests, quoteContext) };
+  }
+}
