@@ -80,8 +80,8 @@ const precedentsOf = (release: ReleasedTask): Precedent[] => {
   );
 };
 
-/** A precedent only saves budget, so no question waits for one or fails by one. */
-const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
+/** Another question's Task only saves budget, so no question waits for one or fails by one. */
+export const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
   try {
     return isRunning ? undefined : await open();
   } catch (error) {

@@ -10,6 +10,7 @@ import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import type { PrivateAggregate, Report } from '../../planner/model.ts';
+import { openIfAtHand } from '../precedents.ts';
 import { answersByIndex, type ReleasedAnswer } from '../reuse.ts';
 import type { StoredTask } from '../runner.ts';
 import { cellMembers } from './cell-mapping.ts';
@@ -86,8 +87,6 @@ const derivedAnswer = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivat
     sums: taken(stored.sums),
     bounds: taken(stored.bounds),
     histograms: stored.histograms && taken(stored.histograms),
-    // The count also holds people who were scaled down in sums that are left out.
-    scaledDown: new Set(derivation.sums).size === planned.sums.length ? stored.scaledDown : undefined,
     rollUp: {
       members: derivation.members,
       maxNorms,
@@ -123,14 +122,19 @@ const newestDerived = async (
   wanted: PrivateAggregate,
   accuracy: Accuracy,
 ): Promise<ReleasedAnswer | undefined> => {
-  for (const { plan, open } of tasks) {
+  for (const task of tasks) {
+    const { plan } = task;
     if (isJoin(plan) || plan.domain !== domain) continue;
     for (const [index, statement] of plan.statements.entries()) {
       const derivation = statement.kind === 'sums' ? derivationOf(wanted, plan, statement) : undefined;
-      const release = derivation && (await open());
+      const release = derivation && (await openIfAtHand(task));
       if (!derivation || !release) continue;
-      const answer = derivedAnswer(wanted, answersByIndex(release)[index]!, derivation);
-      if (derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) return answer;
+      const storedAnswer = answersByIndex(release)[index]!;
+      const answer = derivedAnswer(wanted, storedAnswer, derivation);
+      if (!derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) continue;
+      // The count of people scaled down has shown that the data did not outgrow their bounds. It
+      // says no more if it also holds the people of sums that the question leaves out.
+      return answer.sums.length < storedAnswer.sums.length ? { ...answer, scaledDown: undefined } : answer;
     }
   }
   return undefined;
