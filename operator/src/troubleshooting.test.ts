@@ -73,7 +73,7 @@ const disk = [
 ].map((match) => match[1]!);
 
 /** Refusals that the plugin gives before there is a Task. */
-const ofPlugin = ['ChoiceFitsNoVault'];
+const ofPlugin = ['ChoiceFitsNoVault', 'AccuracyUnreachable'];
 
 test('the patterns find reasons', () => {
   for (const file of files) expect(reasonsIn(file), file).not.toEqual([]);
