@@ -1,7 +1,8 @@
 /** Intervals hold the true value, on generated patients with long tails (ADR 0096). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { ask, prepare, type BudgetRequest } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';

@@ -1,6 +1,7 @@
 /** Roll-ups and filters that follow from a stored table, held against the truth. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ask, prepare, type BudgetRequest } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';

@@ -19,8 +19,8 @@ export {
   requestFor,
   rhoFor,
   type PostProcessor,
-  type Preparation,
 } from '../sql/asking/ask.ts';
+export type { Preparation } from '../sql/asking/preparation.ts';
 export {
   agreedChoice,
   aimedWithin,

@@ -17,7 +17,7 @@ import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planne
 import type { Report } from '../planner/model.ts';
 import type { Postgres } from '../postgres.ts';
 import { checkPresentation } from '../presentation-annotation.ts';
-import { aimedBudgets, aimingAt, checkAim, pricedAmong, storedForAim, type Aim, type Aiming } from './aim.ts';
+import { aimedBudgets, aimingAt, checkAim, pricedAmong, storedForAim } from './aim.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import {
   BOUNDS_SHARE,
@@ -31,52 +31,16 @@ import {
   unitNoise,
   wantsPeopleNorms,
   type AggregateBudget,
-  type KnownBounds,
   type Setting,
 } from './budget.ts';
 import { notWorthAsking } from './not-worth-asking.ts';
-import { precedentsIn, type Precedents } from './precedents.ts';
+import { precedentsIn } from './precedents.ts';
+import type { BudgetRequest, Preparation } from './preparation.ts';
 import { presentationOf, printableWith } from './present.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import { derivedAnswers, type Accuracy } from './derive/derived-answers.ts';
 import { answersIn, histogramsIn, storedAnswers, storedHistograms, type ReleasedAnswer } from './reuse.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
-
-export interface BudgetRequest {
-  /** The rho that the whole report may cost a person in each Vault. */
-  readonly rho: number;
-  /**
-   * The half width that counts and sums should have. They then cost what that takes, up to
-   * `maxRho`.
-   */
-  readonly within?: number | undefined;
-  readonly maxRho: number;
-  /** With an error in percent to aim at, `rho` is only a limit. It does not go with `within`. */
-  readonly aim?: Aim | undefined;
-  /** Leaves stored answers aside, and the histograms behind their bounds too. */
-  readonly fresh: boolean;
-  /** Lets a fresh answer use stored histograms, as a manifest does that is signed often. */
-  readonly keepsBounds?: boolean;
-  /** Bounds by hand, each by the name of a column or of a sum. */
-  readonly bounds?: ReadonlyMap<string, number>;
-}
-
-export interface Preparation {
-  readonly report: Report;
-  readonly budgetRequest: BudgetRequest;
-  readonly setting: Setting;
-  readonly reused: ReadonlyMap<string, ReleasedAnswer>;
-  readonly known: KnownBounds;
-  readonly precedents: Precedents;
-  readonly aiming: Aiming | undefined;
-  /**
-   * One for each aggregate that must be asked. They are provisional while bounds are missing, and
-   * only limits with `aiming`.
-   */
-  readonly budgets: readonly AggregateBudget[];
-  /** The Task that must come first, if any bound is missing. */
-  readonly bounds: TaskRequest | undefined;
-}
 
 const MILLION = 1_000_000;
 /** A stored histogram is used unless a new one would have less than half its noise. */

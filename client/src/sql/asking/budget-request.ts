@@ -5,7 +5,8 @@ import type { AskOptions } from '../../api.ts';
 import { ScsError, UsageError } from '../../errors.ts';
 import type { Report } from '../planner/model.ts';
 import { MOST_SHARES, type Aim } from './aim.ts';
-import { rhoFor, type BudgetRequest } from './ask.ts';
+import { rhoFor } from './ask.ts';
+import type { BudgetRequest } from './preparation.ts';
 import { BOUNDS_SHARE } from './budget.ts';
 import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
 

@@ -5,7 +5,8 @@ import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import type { MeasureReference, OutputColumn, PlannedStatement, PrivateAggregate } from '../planner/model.ts';
 import { expectedCellSize, expectedErrors, storedErrors, storedHalfWidth, visiblePart } from './accuracy.ts';
 import { errorAt } from './aim.ts';
-import { finalBudgets, rhoFor, type Preparation } from './ask.ts';
+import { finalBudgets, rhoFor } from './ask.ts';
+import type { Preparation } from './preparation.ts';
 import {
   cellsIn,
   halfWidthAt,

@@ -2,8 +2,8 @@
 import { ScsError } from '../../errors.ts';
 import { hopeFor, leastError, type Knowledge } from './accuracy.ts';
 import { errorAt, isPrecedentBlurred, rhoForError, type Aiming } from './aim.ts';
-import type { Preparation } from './ask.ts';
 import { BOUNDS_SHARE, rhoOf, type AggregateBudget } from './budget.ts';
+import type { Preparation } from './preparation.ts';
 
 /** A precedent is of other days, so it must be this far off to refuse a question. */
 const PRECEDENT_MARGIN = 1.15;

@@ -4,7 +4,8 @@
  * same intervals when that bound is given by hand.
  */
 import { total, type NormHistogram } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
-import { ask, prepare, type Preparation } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import type { Preparation } from '@scs/client/internal/sql/asking/preparation.ts';
 import { BOUNDS_SHARE, cellsIn, unitNoise, type Setting } from '@scs/client/internal/sql/asking/budget.ts';
 import { histogramsIn } from '@scs/client/internal/sql/asking/reuse.ts';
 import type { TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';

@@ -1,0 +1,43 @@
+/** A report before any Task of it runs: the budget that the user gives, and all that is known. */
+import type { Report } from '../planner/model.ts';
+import type { Aim, Aiming } from './aim.ts';
+import type { AggregateBudget, KnownBounds, Setting } from './budget.ts';
+import type { Precedents } from './precedents.ts';
+import type { ReleasedAnswer } from './reuse.ts';
+import type { TaskRequest } from './runner.ts';
+
+export interface BudgetRequest {
+  /** The rho that the whole report may cost a person in each Vault. */
+  readonly rho: number;
+  /**
+   * The half width that counts and sums should have. They then cost what that takes, up to
+   * `maxRho`.
+   */
+  readonly within?: number | undefined;
+  readonly maxRho: number;
+  /** With an error in percent to aim at, `rho` is only a limit. It does not go with `within`. */
+  readonly aim?: Aim | undefined;
+  /** Leaves stored answers aside, and the histograms behind their bounds too. */
+  readonly fresh: boolean;
+  /** Lets a fresh answer use stored histograms, as a manifest does that is signed often. */
+  readonly keepsBounds?: boolean;
+  /** Bounds by hand, each by the name of a column or of a sum. */
+  readonly bounds?: ReadonlyMap<string, number>;
+}
+
+export interface Preparation {
+  readonly report: Report;
+  readonly budgetRequest: BudgetRequest;
+  readonly setting: Setting;
+  readonly reused: ReadonlyMap<string, ReleasedAnswer>;
+  readonly known: KnownBounds;
+  readonly precedents: Precedents;
+  readonly aiming: Aiming | undefined;
+  /**
+   * One for each aggregate that must be asked. They are provisional while bounds are missing, and
+   * only limits with `aiming`.
+   */
+  readonly budgets: readonly AggregateBudget[];
+  /** The Task that must come first, if any bound is missing. */
+  readonly bounds: TaskRequest | undefined;
+}
