@@ -82,6 +82,10 @@ export const INTRODUCED_IN = {
   sharedNoise: 4,
   /** Finished tasks leave the state after a retention time (ADR 0085). */
   forgetting: 4,
+
+  // Version 5
+  /** A policy can state one privacy limit for a year (ADR 0101). */
+  yearlyLimits: 5,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 
@@ -89,7 +93,7 @@ export const FIRST_PROTOCOL = 1;
 /**
  * A bundler's `define` raises this number for a build under test, which then has the newest rules.
  */
-export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 4;
+export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 5;
 
 /** For code that holds a version, such as an envelope's. The rules ask `has(state, feature)`. */
 export const versionHas = (version: number | bigint, feature: ProtocolFeature): boolean =>

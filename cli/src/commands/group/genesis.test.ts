@@ -91,7 +91,9 @@ test('G7: an enterprise may name the key that its agent begins with', async () =
   expect(await build(named('agent-alder'))).toMatchObject({ code: 0 });
   const { actors } = decodeGenesis(readFileSync(join(folder, 'changed.bin')));
   expect(actors.map(({ agentKey }) => agentKey)).toEqual([publicKey, undefined, undefined, undefined, undefined]);
-  const old = named('agent-alder').replace('protocolVersion: 4', 'protocolVersion: 2').replaceAll(OF_VERSION_4, '');
+  const old = named('agent-alder')
+    .replace(/^protocolVersion: .*$/m, 'protocolVersion: 2')
+    .replaceAll(OF_VERSION_4, '');
   expect((await build(old)).err).toContain("must be at least 3 where an enterprise's agent has a key of its own");
   expect((await build(named('enterprise-alder'))).err).toContain('it must be that of an agent');
 });

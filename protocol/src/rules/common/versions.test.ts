@@ -7,6 +7,7 @@ import type { Command } from '../../log/commands.ts';
 import { signStatement } from '../../core/statements.ts';
 import { aGenesis } from '../../testing/genesis.ts';
 import { masterKey } from '../../testing/keys.ts';
+import { moveToVersion } from '../../testing/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { applyBlock } from '../apply.ts';
 import { policyOf } from './context.ts';
@@ -44,6 +45,13 @@ test('X4: what all three announced and two approved is active from the end of th
   expect(active(world)).toBe(1);
   endEpoch(world);
   expect(active(world)).toBe(2);
+});
+
+test('X4: a new group begins with version 5, and a group of version 4 moves there by vote', () => {
+  expect(active(new World(aGenesis()))).toBe(5);
+  const world = World.ready(aGenesis({ protocolVersion: 4 }));
+  moveToVersion(world, 5);
+  expect(active(world)).toBe(5);
 });
 
 test('X4: a master that goes back to its old build meanwhile puts it off to the next end of an epoch', () => {
