@@ -2,7 +2,7 @@
  * The API between the console's page and its server. Both compile this file, so it imports no code.
  * Amounts are decimal strings in SYM.
  */
-import type { AnswerTable, AnswerView, SqlApi } from './api-sql.ts';
+import type { AnswerTable, AnswerView, SqlApi, Unit } from './api-sql.ts';
 
 export interface ApiProblem {
   readonly code: string;
@@ -124,10 +124,28 @@ export interface ConsoleChallenge extends TaskName, Readonly<Record<'id' | 'reas
   readonly disclose: boolean;
 }
 
+/** A suppressed cell has no value. */
+export interface ChartPoint {
+  readonly label: string;
+  readonly value?: number | undefined;
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+}
+export interface ChartSeries extends Unit {
+  readonly title: string;
+  readonly note: string;
+  /** A label that explains `from` and `to`. */
+  readonly range?: string;
+  readonly points: readonly ChartPoint[];
+}
 export type ModelFormat = 'onnx' | 'json' | 'model';
 export interface ResultView {
   /** They are shown above the numbers and in each saved picture. */
   readonly warnings: readonly string[];
+  /** For `spec.query` and `spec.compute`. */
+  readonly privacyLoss?: string | undefined;
+  /** The numbers of a result that is not of SQL. `answer` and `card` hold them too. */
+  readonly series: readonly ChartSeries[];
   readonly answer?: AnswerView;
   /** The first row of each table is its header. */
   readonly card?: {

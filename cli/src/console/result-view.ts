@@ -9,8 +9,9 @@ import { factRows, modelRows, reachRows } from '../model/card-lines.ts';
 import type { ModelCard } from '../model/card.ts';
 import type { AnswerTable } from './api-sql.ts';
 import type { ModelFormat, ResultView, TaskName } from './api.ts';
+import { modelSeries, querySeries, WEIGHTS_NOTE } from './result-series.ts';
 import { valueOf, type ConsoleSources } from './sources.ts';
-import { answerView } from './sql-view.ts';
+import { answerView, unitsIn } from './sql-view.ts';
 
 const weightsTable = ({ features }: ModelCard, weights: readonly number[]): AnswerTable => ({
   columns: [
@@ -18,7 +19,7 @@ const weightsTable = ({ features }: ModelCard, weights: readonly number[]): Answ
     { name: 'weight', type: 'number', noised: true },
   ],
   rows: features.map(({ name }, i) => ({ values: [name, { value: weights[i]! }] })),
-  notes: ['How much the log-odds change as a feature goes from 0 to its bound.'],
+  notes: [WEIGHTS_NOTE],
 });
 
 const cardView = (card: ModelCard): NonNullable<ResultView['card']> => {
@@ -58,14 +59,16 @@ export const resultFile = async (
 const FOUND_BOUNDS = 'This task only found the bounds for a question in SQL. Another task has the answer.';
 export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
   const { session, invocation } = sources;
-  const [{ train, sqlPlan }, { catalogue }] = await Promise.all([ownSpec(sources, named), session.rules()]);
+  const [{ train, sqlPlan, query }, { catalogue }] = await Promise.all([ownSpec(sources, named), session.rules()]);
   if (train) {
     const json = await sources.commandOutput(result, named, { output: 'json' });
     const card = JSON.parse(json.toString()) as ModelCard;
-    return { warnings: [coverageWarning(card.coverage) ?? []].flat(), card: cardView(card) };
+    return { warnings: [coverageWarning(card.coverage) ?? []].flat(), series: modelSeries(card), card: cardView(card) };
   }
   if (sqlPlan !== undefined && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
-    return { warnings: [FOUND_BOUNDS] };
-  const answer = answerView(await session.open(named.name, named), catalogue, invocation.now());
-  return { warnings: answer.warnings, answer };
+    return { warnings: [FOUND_BOUNDS], series: [] };
+  const opened = await session.open(named.name, named);
+  const answer = answerView(opened, catalogue, invocation.now());
+  const series = opened.files && querySeries(opened.files.json(), unitsIn(catalogue, query?.domain ?? ''));
+  return { warnings: answer.warnings, series: [], ...series, answer };
 };

@@ -35,7 +35,7 @@ const CURRENCIES = [
 const isCents = (unit = ''): boolean => /\bcents$/i.test(unit);
 const signsIn = (text: string): string[] => CURRENCIES.flatMap(([sign, words]) => (words.test(text) ? [sign] : []));
 
-type UnitReader = (unit: string | undefined) => Unit;
+export type UnitReader = (unit: string | undefined) => Unit;
 /**
  * Cents are money. The currency is the one in the unit, as in "EUR cents", or else the only one
  * that the descriptions of the domain's amounts name.

@@ -7,6 +7,6 @@ export {
   vectorHalfWidth,
   type NoiseParameters,
 } from '../query/interval.ts';
-export { measureName } from '../query/measures.ts';
+export { measureName, type MeasureDisplay } from '../query/measures.ts';
 export { suppressionOf, type Suppression } from '../query/suppression.ts';
 export { clippingNote, featureBounds } from '../query/vector.ts';
