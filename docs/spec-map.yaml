@@ -662,8 +662,9 @@ B8:
 B9:
   says: >-
     Where policy and Vault allow it, a Vault adds only the share m/h of its variance, as discrete
-    Gaussian noise. h is the task's quorum, less the asked Vaults of the submitter and of the t
-    enterprises that have most. Only one masked sum is opened, of at least the quorum. A Vault adds
+    Gaussian noise. h is the task's quorum, less the asked Vaults of the submitter's side and of the t
+    enterprises that have most. A training takes t as at least 1. Only one masked sum is opened, of at
+    least the quorum. A Vault adds
     the whole where h is at most m, and for audiences, kept features and joins.
   code:
     - protocol/src/plan/shared-noise.ts#sharedNoiseOf
@@ -768,12 +769,14 @@ M1:
     - test/integration/slice-ranges.test.ts
 M2:
   says: >-
-    The submitter never aggregates its own task. The aggregator signs evidence that ties the result
-    to the outputs that the Vaults released.
+    Neither the submitter nor the enterprise that it belongs to aggregates its task. The aggregator signs
+    evidence that ties the result to the outputs that the Vaults released.
   code:
+    - protocol/src/governance/side.ts#sideOf
     - protocol/src/rules/execution/dispatch.ts#rankAggregators
     - protocol/src/rules/execution/aggregation.ts#aggregateEvidence
   test:
+    - protocol/src/governance/side.test.ts
     - protocol/src/rules/execution/stages.test.ts
     - protocol/src/rules/lying-proposer.test.ts
 M3:

@@ -3,7 +3,7 @@
  * console, `serve` and the library all ask through it (ADR 0066). Its methods throw ScsError.
  */
 import { semanticVersion } from '@scs/protocol/catalogue';
-import { genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { affiliationInGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
 import type { AskOptions, TaskReference, WaitOptions } from './api.ts';
 import { ScsError } from './errors.ts';
@@ -175,7 +175,11 @@ export class Session {
     const settings = this.#settingsIn(options);
     const [keys, kube] = [keysIfGiven(settings), this.#options.offline ? undefined : connect(settings)];
     const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
-    const quoteContext = await reportQuoteContext(report, rules.policy, termsOf(options, submitter, report), kube);
+    const terms = {
+      ...termsOf(options, submitter, report),
+      affiliation: affiliationInGenesis(rules.genesis, submitter),
+    };
+    const quoteContext = await reportQuoteContext(report, rules.policy, terms, kube);
     const created: TaskRequest[] = [];
     const runner =
       kube && keys !== undefined

@@ -2,7 +2,7 @@
  * Fills in `spec.sqlPlan` of a manifest that has `spec.sql`, for `submit`, `sign` and `resolve`.
  */
 import { explain, formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
-import type { Genesis } from '@scs/protocol/governance';
+import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import { connect, isOffline, tryCluster } from '@scs/client/cluster';
@@ -54,7 +54,7 @@ export interface PlannedManifest extends CompletedSpec {
 /** Where bounds are missing: pay a Task to find them, refuse, or plan with stand-ins for them. */
 export type MissingBounds = 'find' | 'refuse' | 'stand-in';
 
-const termsOf = ({ spec, asksAll }: SqlManifest): Terms => ({
+const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
   usage: spec.usage,
   minimum: spec.privacy.minimumResultCardinality,
   vaults: spec.coordination.vaults,
@@ -62,6 +62,7 @@ const termsOf = ({ spec, asksAll }: SqlManifest): Terms => ({
   quorum: asksAll ? undefined : spec.coordination.quorum,
   maxFee: parseSym(spec.maxFee),
   submitter: spec.submitter === PLACEHOLDER_SUBMITTER.submitter ? undefined : spec.submitter,
+  affiliation: affiliationInGenesis(genesis, spec.submitter),
 });
 
 /**
@@ -169,7 +170,10 @@ export const planManifest = async (
     return presented(manifest.asksAll ? withJoined(chosen, chosen.join.vaults, file) : chosen);
   // A manifest without a quorum has the default, and in a join that stands for all.
   const asksAll = manifest.asksAll || (report.join !== undefined && chosen.coordination.quorum === DEFAULT_QUORUM);
-  const [terms, keys] = [termsOf({ ...manifest, spec: chosen, asksAll }), signs ? keysOf(given) : keysIfGiven(given)];
+  const [terms, keys] = [
+    termsOf({ ...manifest, spec: chosen, asksAll }, genesis),
+    signs ? keysOf(given) : keysIfGiven(given),
+  ];
   const seen = isOffline(given)
     ? undefined
     : await tryCluster(invocation, (kube) => reportQuoteContext(report, policy, terms, kube));

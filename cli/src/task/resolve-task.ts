@@ -13,7 +13,7 @@ import {
   versionHas,
   type Rejection,
 } from '@scs/protocol/core';
-import type { Genesis, Policy } from '@scs/protocol/governance';
+import { affiliationInGenesis, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
   domainsRead,
   epsilonShare,
@@ -78,6 +78,7 @@ export interface ResolvedTask {
   /** The number of Vaults that must answer. Undefined if all must and their number is unknown. */
   readonly quorum: number | undefined;
   readonly submitter: string;
+  readonly affiliation?: string | undefined;
   readonly plan: Plan;
   readonly digest: string;
   readonly semanticVersion: string;
@@ -151,6 +152,7 @@ export const resolveTask = (
     expected,
     quorum,
     submitter: spec.submitter,
+    affiliation: affiliationInGenesis(genesis, spec.submitter),
     plan,
     digest: planDigest(plan),
     semanticVersion: semanticVersion(catalogue),
@@ -214,11 +216,11 @@ export const withAvailability = (
   availability: VaultAvailability,
   quorum: number,
 ): ResolvedTask => {
-  const { plan, policy, submitter } = resolved;
+  const { plan, policy, submitter, affiliation } = resolved;
   const { able, asked } = availability;
   const answering = asked.length >= quorum ? asked : able;
   const bands = answering.map(({ sizeBand }) => sizeBand);
-  const shares = expectedShares(plan, answering, { quorum, submitter }, policy);
+  const shares = expectedShares(plan, answering, { quorum, submitter, affiliation }, policy);
   const expected = bands.length > 0 ? expectedOf(plan, policy, bands, bands.length, shares) : resolved.expected;
   const superseded = [
     PROGRAM_WARNING,
@@ -441,7 +443,18 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
 
 /** Amounts are in SYM, and epsilon is a decimal. */
 export const resolvedJson = (resolved: ResolvedTask, budget?: object): string => {
-  const { plan, policy: _, submitter: _submitter, quotes, price, maxFee, limit, share, ...rest } = resolved;
+  const {
+    plan,
+    policy: _,
+    submitter: _submitter,
+    affiliation: _affiliation,
+    quotes,
+    price,
+    maxFee,
+    limit,
+    share,
+    ...rest
+  } = resolved;
   return JSON.stringify(
     {
       ...rest,

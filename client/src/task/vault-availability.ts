@@ -145,11 +145,11 @@ export const availabilityOf = (
 export const expectedShares = (
   plan: Parameters<typeof sharedNoiseOf>[0],
   asked: readonly AskedVault[],
-  { quorum, submitter }: { readonly quorum: number; readonly submitter: string | undefined },
+  { quorum, ...side }: Omit<Parameters<typeof sharedNoiseOf>[1], 'vaults'>,
   policy: Policy,
 ): NoiseShares | undefined => {
   const vaults = asked.map(({ vault, enterprise = '', sharesNoise = false }) => ({ vault, enterprise, sharesNoise }));
-  const sharedNoise = sharedNoiseOf(plan, { vaults, quorum: Math.min(quorum, vaults.length), submitter }, policy);
+  const sharedNoise = sharedNoiseOf(plan, { vaults, quorum: Math.min(quorum, vaults.length), ...side }, policy);
   const names = vaults.map(({ vault }) => vault);
   return sharedNoise && noiseSharesOf({ ...plan, sharedNoise }, names);
 };

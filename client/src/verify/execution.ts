@@ -3,7 +3,7 @@
  * A1-A5, M2, M4, M5, S5).
  */
 import { verifyStatement, versionHas } from '@scs/protocol/core';
-import type { Policy } from '@scs/protocol/governance';
+import { sideOf, type Policy } from '@scs/protocol/governance';
 import { noiseSharesOf, vectorOf, type Plan } from '@scs/protocol/plan';
 import { outputSize, suppressCells } from '@scs/protocol/sql';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
@@ -79,7 +79,9 @@ export const aggregatorCheck = ({ record, envelope, genesis, bundle, context }: 
         .map((p) => ({ ...p, state: 'reserved' as const }));
       return firstProblem(
         enterprise === undefined ? 'the record names none' : undefined,
-        enterprise === task.spec.submitter ? 'the aggregator is the submitter' : undefined,
+        enterprise !== undefined && sideOf(task.spec.submitter, task).includes(enterprise)
+          ? 'the aggregator is the submitter or its enterprise'
+          : undefined,
         mismatchProblem(
           'the ranking',
           isCanonicallyEqual(

@@ -227,7 +227,7 @@ export const planCheck = (subject: VerifyContext): ProofCheck =>
   );
 
 /** Only a task whose Vaults shared their noise has this check (rule B9). */
-export const sharedNoiseCheck = ({ record, context }: VerifyContext): ProofCheck =>
+export const sharedNoiseCheck = ({ record, context, genesis }: VerifyContext): ProofCheck =>
   check(
     'shared-noise',
     'recomputation',
@@ -235,7 +235,7 @@ export const sharedNoiseCheck = ({ record, context }: VerifyContext): ProofCheck
     () => {
       const task = record();
       return firstProblem(
-        sharedNoiseProblem(task, policyOf(context, task.policyVersion)),
+        sharedNoiseProblem(task, policyOf(context, task.policyVersion), genesis),
         task.masked ? undefined : 'the outputs were not masked',
         (task.survivors?.length ?? 0) >= task.spec.coordination.quorum ? undefined : 'the sum lacks shares',
       );

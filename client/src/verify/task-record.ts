@@ -105,6 +105,7 @@ const record = {
   wide: z.literal(true).exactOptional(),
   leftOut: z.array(MissingVault).max(2000).exactOptional(),
   quantileRanges: z.literal(true).exactOptional(),
+  affiliation: address.exactOptional(),
   joinHosts: z.array(name).max(1000).exactOptional(),
   envelope: digest.exactOptional(),
   aggregators: z.array(address).max(1000).exactOptional(),

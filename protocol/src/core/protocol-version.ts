@@ -84,6 +84,10 @@ export const INTRODUCED_IN = {
   forgetting: 4,
 
   // Version 5
+  /** A submitter's enterprise is on its side, and a training's operators observe (ADR 0104). */
+  submittersSide: 5,
+  /** Each Vault of a join binds its noise to the rows of all sides (ADR 0103). */
+  boundJoins: 5,
   /** A policy can state one privacy limit for a year (ADR 0101). */
   yearlyLimits: 5,
 } as const;

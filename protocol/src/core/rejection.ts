@@ -153,11 +153,11 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   BudgetExhausted: (r) =>
     `Vault ${r.vault} has ${r.left} of ${r.limit} micro-rho left for ${r.usage}; the task asks for ${r.asked}. ${r.advice ?? 'Lower epsilon, or wait until the budget comes back.'}`,
   QuorumUnreachable: (r) => `Only ${r.possible} Vaults can deliver, the quorum is ${r.quorum}: ${r.why}.`,
-  NoAggregator: () => 'No enterprise other than the submitter contributes compute, so nobody may aggregate.',
+  NoAggregator: () => 'No enterprise other than the submitter or its own contributes compute, so nobody may aggregate.',
   JoinNotApproved: (r) =>
     `Governance has not approved matching the people of ${r.domains.join(' and ')} by ${r.identifier}. Ask each domain by itself, or propose it (approveJoin).`,
   NoJoinHost: (r) =>
-    `No enterprise may host the joiner. It must contribute compute, must not be the submitter, and must be in spec.matching.hosts of every Vault: ${r.allowed.map(({ vault, hosts }) => `${vault} allows ${hosts.join(', ')}`).join('; ')}.`,
+    `No enterprise may host the joiner. It must contribute compute, must not be the submitter or its enterprise, and must be in spec.matching.hosts of every Vault: ${r.allowed.map(({ vault, hosts }) => `${vault} allows ${hosts.join(', ')}`).join('; ')}.`,
   EnterpriseNotActive: (r) => `The enterprise of Vault ${r.vault} is not active.`,
   AttestationInvalid: (r) => `The attestation of ${r.subject} does not hold: ${r.problem}.`,
   EvidenceInvalid: (r) => `The evidence does not hold: ${r.problem}.`,

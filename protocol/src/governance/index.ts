@@ -18,3 +18,4 @@ export {
   type ProposalRecord,
 } from './proposal.ts';
 export { Seat, signSeat } from './seat.ts';
+export { affiliationInGenesis, sideOf } from './side.ts';

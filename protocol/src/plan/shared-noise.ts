@@ -4,7 +4,9 @@
  * to be honest, each adds the share m/h.
  */
 import * as z from 'zod';
+import { NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
 import type { Policy } from '../governance/policy.ts';
+import { sideOf } from '../governance/side.ts';
 import type { Variance } from '../privacy/gaussian.ts';
 import { keepsInVault, type Plan } from './plan.ts';
 
@@ -17,6 +19,7 @@ interface Asked<V> {
   readonly vaults: readonly V[];
   readonly quorum: number;
   readonly submitter: string | undefined;
+  readonly affiliation?: string | undefined;
 }
 type Shareable = Pick<Plan, 'overlapBound' | 'audience' | 'compute' | 'join'>;
 
@@ -28,13 +31,11 @@ export const sharesNoise = (
 
 /**
  * Returns h. Any quorum may be the one that delivers, so it is taken to hold all asked Vaults of
- * the submitter and of the `colluding` enterprises that have most.
+ * the submitter's side and of the `colluding` enterprises that have most.
  */
-export const honestVaults = (
-  { vaults, quorum, submitter }: Asked<{ readonly enterprise: string }>,
-  colluding: number,
-): number => {
-  const others = vaults.filter(({ enterprise }) => enterprise !== submitter);
+export const honestVaults = (asked: Asked<{ readonly enterprise: string }>, colluding: number): number => {
+  const [{ vaults, quorum }, side] = [asked, sideOf(asked.submitter, asked)];
+  const others = vaults.filter(({ enterprise }) => !side.includes(enterprise));
   const counts = [...Map.groupBy(others, ({ enterprise }) => enterprise).values()].map(({ length }) => length);
   const suspect = counts.toSorted((a, b) => b - a).slice(0, colluding);
   return suspect.reduce((left, count) => left - count, quorum - (vaults.length - others.length));
@@ -44,9 +45,16 @@ export const honestVaults = (
  * Returns undefined where every Vault adds its whole noise. An audience and kept features stay with
  * one Vault, and a joiner reads each Vault's rows, so no sum hides these.
  */
-export const sharedNoiseOf = (plan: Shareable, asked: Asked<NoiseAdder>, { privacy }: Policy): Plan['sharedNoise'] => {
+export const sharedNoiseOf = (
+  plan: Shareable,
+  asked: Asked<NoiseAdder>,
+  { privacy }: Policy,
+  version = NEWEST_PROTOCOL,
+): Plan['sharedNoise'] => {
   if (privacy.colludingEnterprises === undefined || keepsInVault(plan) || plan.join) return undefined;
-  const honest = honestVaults(asked, privacy.colludingEnterprises);
+  // Each operator in a training can read the model, and subtract its own noise without any ally.
+  const observers = plan.compute?.program.kind === 'training' && versionHas(version, 'submittersSide') ? 1 : 0;
+  const honest = honestVaults(asked, Math.max(privacy.colludingEnterprises, observers));
   const whole = asked.vaults.filter((vault) => !vault.sharesNoise).map(({ vault }) => vault);
   if (honest <= plan.overlapBound || whole.length === asked.vaults.length) return undefined;
   return { honest, ...(whole.length > 0 && { whole }) };

@@ -111,6 +111,8 @@ export interface TaskRecord {
   readonly leftOut?: readonly MissingVault[];
   /** The aggregator adds the interval of each quantile to the result. */
   readonly quantileRanges?: true;
+  /** The submitter's enterprise when the task was resolved, from protocol version 5 on. */
+  readonly affiliation?: string;
   /** The namespaces of the enterprises that all Vaults of a join allow to host its joiner (J2). */
   readonly joinHosts?: readonly string[];
   readonly envelope?: string;

@@ -1,4 +1,5 @@
 /** A group whose Vaults may share their noise (rule B9). For tests. */
+import type { Genesis } from '../governance/genesis.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { VaultOffer } from '../log/commands.ts';
 import { aCatalogueOfNumbers, aGenesis, aPolicy } from './genesis.ts';
@@ -23,6 +24,7 @@ export const aWorldOfShops = (
   vaults: readonly string[],
   privacy: Partial<Policy['privacy']>,
   changed: (offer: VaultOffer) => VaultOffer = (offer) => offer,
+  genesisChanges: (genesis: Genesis) => Partial<Genesis> = () => ({}),
 ): World => {
   const { actors } = aGenesis();
   const shops = [...new Set(vaults.map((vault) => vault.split('/')[0]!))].map((name) => {
@@ -32,9 +34,12 @@ export const aWorldOfShops = (
   });
   const catalogue = aCatalogueOfNumbers();
   const domains = catalogue.domains.map((domain) => ({ ...domain, overlapBound: 1000 }));
-  const world = new World(
-    aGenesis({ actors: [...actors, ...shops], catalogue: { ...catalogue, domains }, policy: aPolicyWith(privacy) }),
-  );
+  const genesis = aGenesis({
+    actors: [...actors, ...shops],
+    catalogue: { ...catalogue, domains },
+    policy: aPolicyWith(privacy),
+  });
+  const world = new World({ ...genesis, ...genesisChanges(genesis) });
   const askers = ['roastery', 'shop-0'];
   const offered: Partial<VaultOffer> = {
     domains: [{ name: 'retail.purchase', usages: ['marketing', 'training'], classes: ['query', 'compute', 'train'] }],

@@ -131,10 +131,10 @@ const roundRefusal = ({ spec }: TaskRecord): Refusal | undefined =>
 const noiseRefusal = (
   record: TaskRecord,
   policy: Policy,
-  { manifest, store }: TaskCheckContext,
+  { genesis, manifest, store }: TaskCheckContext,
 ): Refusal | undefined => {
   const shared = record.plan?.sharedNoise;
-  const problem = sharedNoiseProblem(record, policy);
+  const problem = sharedNoiseProblem(record, policy, genesis);
   if (problem !== undefined) return refusal('PlanMismatch', problem);
   return !shared || shared.whole?.includes(store.vault) || sharesNoise(manifest, policy)
     ? undefined

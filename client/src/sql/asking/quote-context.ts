@@ -38,6 +38,8 @@ export interface Terms {
   /** For all Tasks of the report together, in base units of SYM. */
   readonly maxFee: bigint | undefined;
   readonly submitter: string | undefined;
+  /** The submitter's enterprise, whose Vaults' noise does not count. */
+  readonly affiliation?: string | undefined;
 }
 
 export interface QuoteContext {
@@ -105,7 +107,12 @@ export const quoteContextOf = async (
     .toSorted((a, b) => b - a);
   const minimum = Math.max(terms.minimum, policy.privacy.minimumResultCardinality);
   const overlapBound = overlapOf(policy, table.overlapBound);
-  const noiseShares = expectedShares({ overlapBound }, vaults, { quorum, submitter }, policy);
+  const noiseShares = expectedShares(
+    { overlapBound },
+    vaults,
+    { quorum, submitter, affiliation: terms.affiliation },
+    policy,
+  );
   return {
     policy,
     terms: { ...terms, minimum },

@@ -11,6 +11,7 @@ import type { TaskRecord } from '../../task/task-record.ts';
 import { aggregatorOf, isParent, survivingParts, wasDispatched, type DispatchedTask } from '../../task/task-stages.ts';
 import { beginChallenge } from './lifecycle.ts';
 import { challengePolicy } from '../../governance/policy.ts';
+import { sideOf } from '../../governance/side.ts';
 import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { changeLock, freeBalanceOf } from '../admission/escrow.ts';
@@ -91,7 +92,7 @@ const stepsOf = (
 const leftToReview = (
   task: TaskRecord,
   steps: readonly ChallengedStep[],
-  own: readonly (string | undefined)[],
+  own: readonly string[],
 ): readonly ChallengedStep[] | ChallengeRefusal => {
   const ofOthers = steps.filter(({ enterprise }) => !own.includes(enterprise));
   if (ofOthers.length === 0)
@@ -109,7 +110,7 @@ const leftToReview = (
 const stepsOfJoin = (
   task: DispatchedTask,
   spec: ChallengeSpec,
-  own: readonly (string | undefined)[],
+  own: readonly string[],
   ctx: RuleContext,
 ): readonly ChallengedStep[] | ChallengeRefusal => {
   const named = stepsOf(task, { ...spec, target: spec.target === 'slice' ? 'slice' : 'result' });
@@ -150,7 +151,7 @@ const accept = (
 ): ChallengeRefusal | undefined => {
   const task = inWindow(found, ctx.time);
   if ('reason' in task) return task;
-  const own = [account, draft.must('actor', account).affiliation];
+  const own = sideOf(account, draft.must('actor', account));
   const named = task.plan.join ? stepsOfJoin(task, spec, own, ctx) : stepsOf(task, spec);
   const steps = 'reason' in named || task.plan.join ? named : leftToReview(task, named, own);
   if ('reason' in steps) return steps;

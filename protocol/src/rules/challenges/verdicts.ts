@@ -8,6 +8,7 @@ import { isParent } from '../../task/task-stages.ts';
 import { forfeitBond, unlockBond } from './bonds.ts';
 import { approvePenalty, moveChallenge } from './lifecycle.ts';
 import { challengePolicy } from '../../governance/policy.ts';
+import { sideOf } from '../../governance/side.ts';
 import { policyOf, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { slotTime } from '../common/due-index.ts';
@@ -87,7 +88,7 @@ const punish = (
     return { number: known.number, text: `Penalty ${known.number} covers this fault too.` };
   const challenger = draft.must('challenge', id).bond!.account;
   // The replay of a join includes its challenger's own steps, whose penalty earns it nothing.
-  const isOwn = task.plan?.join && [challenger, draft.must('actor', challenger).affiliation].includes(offender);
+  const isOwn = task.plan?.join && sideOf(challenger, draft.must('actor', challenger)).includes(offender);
   const share = isOwn ? 0n : BigInt(challengePolicy(policyOf(ctx, task.policyVersion)).shareBasisPoints);
   const sentence = penalize(draft, { offender, offence, case: id, challenger, share });
   const record = { offender, number: sentence.number, height: ctx.height };

@@ -15,6 +15,7 @@ import {
 } from '../../task/envelope.ts';
 import { encodePlan } from '../../plan/plan.ts';
 import type { Policy } from '../../governance/policy.ts';
+import { sideOf } from '../../governance/side.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { isIn, isReserved, type QuotedTask, type ReservedPart, type ResolvedTask } from '../../task/task-stages.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';
@@ -33,9 +34,9 @@ import { has } from '../common/versions.ts';
 const MAX_AGGREGATORS = 16;
 
 /**
- * Ranks the active enterprises that contribute compute, except the submitter (rules M2, M4). Those
- * without a Vault in the task come first. Within each group, a hash of task and address spreads the
- * work. A join goes only to the hosts that its Vaults allow (rule J2).
+ * Ranks the active enterprises that contribute compute, except the submitter's side (rules M2, M4).
+ * Those without a Vault in the task come first. Within each group, a hash of task and address
+ * spreads the work. A join goes only to the hosts that its Vaults allow (rule J2).
  */
 export const rankAggregators = (state: ReadableState, task: TaskRecord, policy: Policy): readonly string[] => {
   const active = state.must('index', AGGREGATORS).filter((address) => isActiveEnterprise(state, address, policy));
@@ -45,8 +46,9 @@ export const rankAggregators = (state: ReadableState, task: TaskRecord, policy: 
 };
 export const rankingOf = (enterprises: readonly string[], task: TaskRecord): readonly string[] => {
   const operators = new Set(task.parts.filter(isReserved).map(({ enterprise }) => enterprise));
+  const side = sideOf(task.spec.submitter, task);
   const ranked = enterprises
-    .filter((address) => address !== task.spec.submitter)
+    .filter((address) => !side.includes(address))
     .map((address) => ({
       address,
       order: (operators.has(address) ? '1' : '0') + hex(taggedHash('SCS::aggregator', utf8(task.uid), utf8(address))),

@@ -16,7 +16,7 @@ import type { RuleContext } from '../common/context.ts';
  */
 export const joinStep = (
   task: DispatchedTask,
-  challengers: readonly (string | undefined)[],
+  challengers: readonly string[],
   ctx: RuleContext,
 ): Required<Pick<Review, 'step' | 'enterprise' | 'host'>> => {
   const enterprise = aggregatorOf(task);

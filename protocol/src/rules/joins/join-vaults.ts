@@ -4,6 +4,7 @@
  */
 import type { Rejection } from '../../core/rejection.ts';
 import type { Policy } from '../../governance/policy.ts';
+import { sideOf } from '../../governance/side.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import { planOfVault, type PlanJoin } from '../../plan/join.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -18,7 +19,7 @@ import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import type { VaultSelectionResult } from '../resolution/vault-selection.ts';
 
 type JoinPlan = Plan & { readonly join: PlanJoin };
-type Asking = Pick<TaskRecord, 'spec' | 'joinHosts'>;
+type Asking = Pick<TaskRecord, 'spec' | 'affiliation' | 'joinHosts'>;
 
 /** Returns why the Vault's offer does not allow this join, or undefined. */
 export const offerRefusal = (
@@ -40,10 +41,12 @@ export const offerRefusal = (
   );
 };
 
-const hostsOf = (state: ReadableState, vaults: readonly VaultRecord[], { spec }: Asking, policy: Policy): string[] =>
+const hostsOf = (state: ReadableState, vaults: readonly VaultRecord[], task: Asking, policy: Policy): string[] =>
   state
     .must('index', AGGREGATORS)
-    .filter((address) => address !== spec.submitter && isActiveEnterprise(state, address, policy))
+    .filter(
+      (address) => !sideOf(task.spec.submitter, task).includes(address) && isActiveEnterprise(state, address, policy),
+    )
     .map((address) => state.must('actor', address).enterprise!.namespace)
     .filter((host) => vaults.every(({ matching }) => matching?.hosts.includes(host)))
     .toSorted();

@@ -47,7 +47,14 @@ const planForVaults = (plan: Plan, task: TaskRecord, asked: readonly VaultRecord
   if (isOutvoted(policy, policyInForce(ctx))) return plan;
   const vaults = asked.map((offer) => ({ ...offer, sharesNoise: sharesNoise(offer, policy) }));
   const { submitter, coordination } = task.spec;
-  return withSharedNoise(plan, sharedNoiseOf(plan, { vaults, quorum: coordination.quorum, submitter }, policy));
+  const asking = { vaults, quorum: coordination.quorum, submitter, affiliation: task.affiliation };
+  return withSharedNoise(plan, sharedNoiseOf(plan, asking, policy, ctx.state.must('meta').protocolVersion));
+};
+
+/** Vaults and `verify` see only the record, so it names the submitter's enterprise. */
+const withAffiliation = (draft: Draft, task: TaskRecord): TaskRecord => {
+  const affiliation = has(draft, 'submittersSide') ? draft.get('actor', task.spec.submitter)?.affiliation : undefined;
+  return affiliation === undefined ? task : { ...task, affiliation };
 };
 
 const ask = (
@@ -69,9 +76,10 @@ const ask = (
 };
 
 export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault | undefined => {
-  const task = draft.get('task', uid);
-  if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
-  if (task.state !== 'accepted') return fault('AlreadyDecided', `task ${uid} is ${task.state}`);
+  const found = draft.get('task', uid);
+  if (!found) return fault('TaskUnknown', `there is no task ${uid}`);
+  if (found.state !== 'accepted') return fault('AlreadyDecided', `task ${uid} is ${found.state}`);
+  const task = withAffiliation(draft, found);
   const policy = policyOf(ctx, task.policyVersion);
   // A task keeps the catalogue under which it was admitted (rules S6, S7).
   const resolution = resolveTerms(task.spec, catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>

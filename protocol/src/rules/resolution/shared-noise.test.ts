@@ -107,7 +107,7 @@ describe('B9: when noise is shared', () => {
   ])('honest Vaults: %s', (_, task, honest) => {
     const record = resolved(world, task);
     expect([record.state, record.plan?.sharedNoise]).toEqual(['resolving', honest && { honest }]);
-    expect(sharedNoiseProblem(record, world.genesis.policy)).toBeUndefined();
+    expect(sharedNoiseProblem(record, world.genesis.policy, world.genesis)).toBeUndefined();
   });
 
   test('each round of a training shares its noise', () => {
@@ -147,7 +147,11 @@ describe('B9: when noise is shared', () => {
   test('a plan that counts on more honest Vaults is found out', () => {
     const record = resolved(world, all(aTask()));
     const forged = { ...record, plan: { ...record.plan!, sharedNoise: { honest: 6 } } };
-    expect(sharedNoiseProblem(forged, world.genesis.policy)).toContain('6 honest Vaults, and the policy on 5');
-    expect(sharedNoiseProblem(record, aPolicyWith({ vaultsPerPerson: 2 }))).toContain('each Vault for the whole');
+    expect(sharedNoiseProblem(forged, world.genesis.policy, world.genesis)).toContain(
+      '6 honest Vaults, and the policy on 5',
+    );
+    expect(sharedNoiseProblem(record, aPolicyWith({ vaultsPerPerson: 2 }), world.genesis)).toContain(
+      'each Vault for the whole',
+    );
   });
 });

@@ -5,7 +5,8 @@
  * fewer credits than was paid for it. Amounts are in base units of SYM.
  */
 import { economyOf } from '../../economy/parameters.ts';
-import type { Actor, Genesis } from '../../governance/genesis.ts';
+import type { Genesis } from '../../governance/genesis.ts';
+import { sideOf } from '../../governance/side.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import type { Transfer } from '../../economy/settlement-layout.ts';
 import { distribute, mergeTransfers } from '../../economy/settlement.ts';
@@ -17,9 +18,6 @@ export const creditOf = (state: ReadableState, account: string): bigint => state
 /** Returns the part of a charge that is paid in SYM. Credits cover the rest. */
 export const paidOf = ({ charge, creditUsed }: Pick<TaskRecord, 'charge' | 'creditUsed'>): bigint =>
   (charge ?? 0n) - (creditUsed ?? 0n);
-
-const areAffiliated = (payer: string, enterprise: string, actor: Actor | undefined): boolean =>
-  payer === enterprise || actor?.affiliation === enterprise;
 
 /**
  * Returns each enterprise's credits for a fee of `paid`. The policy's fraction is rounded down and
@@ -55,10 +53,8 @@ export const creditsOfBatch = (state: ReadableState, genesis: Genesis) => {
     earned: (task: TaskRecord, paid: bigint, operators: readonly string[]): Transfer[] => {
       const { creditBasisPoints } = economyOf(policyOf({ genesis, state }, task.policyVersion));
       const { submitter } = task.spec;
-      const actor = state.get('actor', submitter);
-      return earnedCredits(paid, operators, creditBasisPoints, (enterprise) =>
-        areAffiliated(submitter, enterprise, actor),
-      );
+      const side = sideOf(submitter, state.get('actor', submitter));
+      return earnedCredits(paid, operators, creditBasisPoints, (enterprise) => side.includes(enterprise));
     },
   };
 };

@@ -1,0 +1,13 @@
+/** The one definition of who stands with an actor (rules M2, B9, J2, N3, H2; ADR 0104). */
+import type { Genesis } from './genesis.ts';
+
+/**
+ * Returns the addresses on an actor's side: its own, and that of the enterprise to which it is
+ * registered as belonging.
+ */
+export const sideOf = (address: string | undefined, of?: { readonly affiliation?: string | undefined }): string[] =>
+  [address, of?.affiliation].filter((one) => one !== undefined);
+
+/** Returns the enterprise of a submitter of the genesis, for code that has no state to read. */
+export const affiliationInGenesis = ({ actors }: Genesis, submitter: string | undefined): string | undefined =>
+  actors.find(({ address }) => address === submitter)?.affiliation;
