@@ -298,7 +298,8 @@ spec:
                   required:
                     - domain
                 sql:
-                  description: One or more SELECT statements; for class query, in place of spec.query.
+                  description: One or more SELECT statements; for class query, in place of spec.query. The masters do not check it against
+                    spec.sqlPlan. kubectl symphony status shows what runs.
                   type: string
                   minLength: 1
                   maxLength: 32768

@@ -121,7 +121,7 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
         beside={
           <div class="row">
             <span role="status">{shown && <StateBadge state={shown.state} />}</span>
-            {task.value && <AskAgain task={task.value} />}
+            {task.value && task.value.plan === undefined && <AskAgain task={task.value} />}
             {task.value?.result && <PrintButton />}
           </div>
         }
@@ -134,7 +134,7 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
         )}
       </Heading>
       <LoadedView loaded={task} doing="Reading the task">
-        {({ row, incomplete, steps, result, rounds, vaults, fee, spec, yaml }) => (
+        {({ row, incomplete, steps, result, rounds, vaults, fee, spec, plan, yaml }) => (
           <div class="columns" key={row.uid}>
             <div class="stack">
               {incomplete && <p class="verdict bad">{incomplete}</p>}
@@ -153,7 +153,13 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
                   isOpen={result?.provisional === true && 'value' in session.actor}
                   vaults={vaults.flatMap(({ name, mood }) => (mood === 'good' ? [name] : []))}
                 />
-                {spec.sql !== undefined && (
+                {plan !== undefined && (
+                  <Card title="What it runs">
+                    <p class="quiet">This is the signed plan. Only the submitter vouches for the SQL text beside it.</p>
+                    <pre>{plan}</pre>
+                  </Card>
+                )}
+                {plan === undefined && spec.sql !== undefined && (
                   <Card title="SQL">
                     <pre>{spec.sql.trim()}</pre>
                   </Card>

@@ -39,6 +39,7 @@ import type { SqlSource } from './sql/planner/refusal.ts';
 import { planReport } from './sql/planner/plan-report.ts';
 import { todayOf } from './sql/planner/parse/today.ts';
 import { loadPostgres } from './sql/postgres.ts';
+import { uncheckedWarning, withPlanForText } from './sql/foreign-answer.ts';
 import { answerOfTask, catalogueOf, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
 import { verifyProof, type VerifiedProof } from './verify/verify-proof.ts';
 
@@ -282,7 +283,9 @@ export class Session {
         `The catalogue of task/${metadata.name} is not in this genesis or its proof.`,
       );
     });
-    return answerOfTask(presentation, release);
+    const answer = await answerOfTask(presentation, release);
+    const warning = await uncheckedWarning(proof.task, keys, findCatalogue);
+    return warning === undefined ? answer : withPlanForText(answer, proof.task, warning);
   }
 
   async verify(task: TaskReference, scope: Scope = {}): Promise<VerifiedProof> {

@@ -3,14 +3,28 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { API_VERSION } from '@scs/protocol/resources';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
 import { testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { symphony } from '../testing/cli.ts';
 import type { ConsoleApi } from './api.ts';
 
 const fixture = (name: string): string => join(import.meta.dirname, '../testing/format-4', name);
-const objects = ['query-measures', 'compute-vector', 'sql-sums-bounds'].flatMap(
+const released = ['query-measures', 'compute-vector', 'sql-sums-bounds'].flatMap(
   (name) => JSON.parse(readFileSync(fixture(`${name}.saved`), 'utf8')).items as { metadata: { name: string } }[],
 );
+const probe = {
+  apiVersion: API_VERSION,
+  kind: 'Task',
+  metadata: { name: 'probe', namespace: 'roastery' },
+  spec: aTask()
+    .sql(planOf([scan('spend')]))
+    .with({ sql: '-- harmless\nSELECT 1', submitter: actorKey('alder').address })
+    .spec(),
+};
+const objects = [...released, probe];
 const answer = (path: string): FakeApiResponse => ({
   body: objects.find(({ metadata }) => path.endsWith(`/${metadata.name}`)) ?? {
     metadata: { resourceVersion: '1' },
@@ -73,4 +87,13 @@ test("/api/result keeps a vector's sums, and SQL's empty series", async () => {
     { title: 'Subjects', points: [{ label: 'all', value: 7589 }] },
   ]);
   expect((await ask('result', 'sql-sums-bounds')).series).toEqual([]);
+});
+
+test("a submitter sees its own SQL, and of another's Task only the plan", async () => {
+  const own = await ask('task', 'sql-sums-bounds');
+  expect([own.plan, own.yaml]).toEqual([undefined, expect.stringContaining('SELECT')]);
+  const { row, plan, yaml } = await ask('task', 'probe');
+  expect(row.about).toBe('report on retail.purchase (spend), in one cell · marketing');
+  expect(plan).toContain('#0 scan spend');
+  expect(yaml).not.toContain('harmless');
 });

@@ -3,6 +3,7 @@ import { vaultChoiceText, type Task, type TaskSpec } from '@scs/protocol/resourc
 import { describeTask } from '@scs/protocol/rules';
 import { coverageWarning } from '@scs/protocol/task';
 import { printYaml } from '@scs/client/core';
+import { describePlan } from '@scs/client/sql';
 import { coverageNote, coverageOfStatus, taskSummary } from '../task/task-summary.ts';
 import type { StatusTone, TaskRow, TaskView } from './api.ts';
 
@@ -21,6 +22,13 @@ const describeSql = (sql: string): string => {
   return line.length > MAX_ABOUT ? `${line.slice(0, MAX_ABOUT - 1)}…` : line;
 };
 
+/** The masters never compare the SQL text with the plan, so only its own submitter sees it. */
+const foreignPlanOf = ({ sql, sqlPlan = '', submitter }: TaskSpec, me: string | undefined) =>
+  sql === undefined || submitter === me ? undefined : describePlan(sqlPlan);
+
+const aboutOf = (spec: TaskSpec, me: string | undefined): string =>
+  spec.sql === undefined ? describeQuestion(spec) : (foreignPlanOf(spec, me)?.summary ?? describeSql(spec.sql));
+
 export const rowOf = (task: Task, me: string | undefined): TaskRow => {
   const { metadata, spec, status } = task;
   const { namespace = '', name, uid = '', resourceVersion: version = '', creationTimestamp: created = '' } = metadata;
@@ -30,9 +38,7 @@ export const rowOf = (task: Task, me: string | undefined): TaskRow => {
     uid,
     version,
     created,
-    about: spec.round
-      ? `round ${spec.round.number}`
-      : `${spec.sql === undefined ? describeQuestion(spec) : describeSql(spec.sql)} · ${spec.usage}`,
+    about: spec.round ? `round ${spec.round.number}` : `${aboutOf(spec, me)} · ${spec.usage}`,
     state: status?.state ?? 'submitted',
     mine: spec.submitter === me,
     note: status?.state === 'completed' ? undefined : (taskSummary(task).waitingFor ?? status?.reason),
@@ -68,6 +74,7 @@ const MOODS: Readonly<Record<string, StatusTone>> = {
 export const viewOf = (task: Task, me: string | undefined): TaskView => {
   const { apiVersion, kind, metadata, spec, status = {} } = task;
   const { authorization: _authorization, module: _module, ...terms } = spec;
+  const plan = foreignPlanOf(spec, me);
   return {
     row: rowOf(task, me),
     incomplete: coverageWarning(coverageOfStatus(status)),
@@ -86,12 +93,13 @@ export const viewOf = (task: Task, me: string | undefined): TaskView => {
     fee: Object.entries(status.fee ?? { maximum: spec.maxFee }).map(([name, amount]) => [name, `${amount} SYM`]),
     result: status.result?.invalid ? undefined : status.result,
     spec: terms,
+    plan: plan && [plan.summary, ...plan.lines].join('\n'),
     chosen: vaultChoiceText(spec.coordination.vaults),
     yaml: printYaml({
       apiVersion,
       kind,
       metadata: { name: metadata.name, namespace: metadata.namespace },
-      spec: terms,
+      spec: plan ? { ...terms, sql: undefined } : terms,
     }),
   };
 };

@@ -10,10 +10,13 @@ import {
   histogramsByIndex,
   presentationOfTask,
   tableLines,
+  uncheckedWarning,
+  withPlanForText,
   Z95,
   type ReleasedTask,
 } from '@scs/client/sql';
 import type { Invocation } from '../shell/command.ts';
+import { keysOf } from '../shell/options.ts';
 import { FORMATS, printAnswer } from './print.ts';
 
 const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, labels: readonly string[]): void => {
@@ -57,6 +60,11 @@ export const printSqlResult = async (
       "The answer to SQL is read with the group's catalogue. Give its genesis with --genesis FILE.",
     );
   });
-  if (foundBoundsOnly(release)) printNorms(invocation, format, release, presentation.histogramLabels);
-  else printAnswer(invocation, format, await answerOfTask(presentation, release));
+  const warning = await uncheckedWarning(task, keysOf(invocation), findCatalogue);
+  if (foundBoundsOnly(release)) {
+    if (warning) invocation.err(warning);
+    return printNorms(invocation, format, release, presentation.histogramLabels);
+  }
+  const answer = await answerOfTask(presentation, release);
+  printAnswer(invocation, format, warning === undefined ? answer : withPlanForText(answer, task, warning));
 };

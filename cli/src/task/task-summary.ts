@@ -5,6 +5,7 @@ import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom, coverageWarning, type Coverage } from '@scs/protocol/task';
 import type { TaskEvent } from '@scs/client/cluster';
 import { suppressionOf, type Suppression } from '@scs/client/query';
+import { describePlan } from '@scs/client/sql';
 import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
 
 /**
@@ -38,6 +39,8 @@ export interface TaskSummary {
   /** The time at which the masters delete the Task and its result, in RFC 3339 (T7). */
   readonly deletedAt?: string;
   readonly suppression?: Suppression;
+  /** What a SQL Task runs. A list of tasks leaves it out. */
+  readonly plan?: readonly string[];
   /** In lifecycle order. */
   readonly conditions: Conditions;
   readonly history: NonNullable<TaskStatus['history']>;
@@ -102,6 +105,13 @@ export const taskSummary = (task: Task, events?: readonly TaskEvent[]): TaskSumm
     history: status.history ?? [],
     ...(events && { events }),
   };
+};
+
+/** Only the signed plan says what a SQL Task runs. Its text may say anything. */
+export const planOf = ({ spec: { sqlPlan } }: Task): Pick<TaskSummary, 'plan'> => {
+  if (sqlPlan === undefined) return {};
+  const { summary, lines } = describePlan(sqlPlan);
+  return { plan: [summary, ...lines] };
 };
 
 const FEES = ['maximum', 'locked', 'quoted', 'charged', 'freed'] as const;
@@ -218,6 +228,7 @@ export const summaryLines = (summary: TaskSummary): string[] => {
       settlement &&
         `batch ${settlement.batch}${settlement.transaction ? `, transaction ${settlement.transaction}` : ''}`,
     ),
+    ...titled('plan', summary.plan ?? []),
     ...titled('steps', stepLines(conditions, waits !== undefined)),
     ...titled(
       'history',

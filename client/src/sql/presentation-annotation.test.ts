@@ -1,18 +1,23 @@
 import { hash } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
 import fc from 'fast-check';
-import { beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encodeCanonical, sign } from '@scs/protocol/core';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import { encodeSqlPlan, outputSize } from '@scs/protocol/sql';
 import { termsOf } from '@scs/protocol/task';
-import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { submitterFolder } from '../testing/settled-task.ts';
 import { sqlCheck } from '../verify/sql.ts';
 import { presentationJson, type Presentation } from './answer/presentation.ts';
 import { prepare, requestFor } from './asking/ask.ts';
 import type { ReleasedTask, TaskRequest } from './asking/runner.ts';
+import { uncheckedWarning, withPlanForText } from './foreign-answer.ts';
 import { planReport } from './planner/plan-report.ts';
 import { PLANNER_VERSION } from './planner/version.ts';
 import { loadPostgres } from './postgres.ts';
@@ -176,4 +181,30 @@ test('a presentation beyond its limit is refused, and a large one does not fit k
     sqlPlan: ' '.repeat(100_000),
   });
   expect([carrying(signed()), large].map(fitsKubectlApply)).toEqual([true, false]);
+});
+
+describe('a result that is sealed to the key of another than its signer', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'scs-foreign-'));
+  const resultKey = { publicKey: digestOf('public'), seed: digestOf('seed') };
+  beforeAll(() => Promise.all(['roastery', 'alder'].map((who) => submitterFolder(join(folder, who), who, resultKey))));
+  afterAll(() => rmSync(folder, { recursive: true }));
+  const warningFor = (reader: string, annotation: string) =>
+    uncheckedWarning(carrying(annotation), join(folder, reader), async () => catalogue);
+
+  test('has no warning once its text and its presentation were checked', async () =>
+    expect(await warningFor('alder', signed())).toBeUndefined());
+
+  test.each([
+    ['names an unknown planner', () => signedByHand({ planner: 99 }), 'not checked'],
+    ['has another title', () => signed(withStatement({ title: 'Harmless' })), 'prints something else'],
+  ])('shows the plan for the text if it %s', async (_, annotation, reason) => {
+    expect(await warningFor('roastery', annotation())).toBeUndefined();
+    const warning = (await warningFor('alder', annotation()))!;
+    expect(warning).toMatch(new RegExp(`${reason}.*It ran a report on retail.purchase \\(brand\\)`));
+    const answer = await answerOfTask(withStatement({ title: 'Harmless' }), release);
+    const { warnings, tables } = withPlanForText(answer, carrying(annotation()), warning);
+    expect(warnings[0]).toBe(warning);
+    expect(tables).toMatchObject([{ title: undefined, sql: expect.stringContaining('-- #0 scan brand') }]);
+    expect(tables[0]!.sql).not.toContain('SELECT');
+  });
 });

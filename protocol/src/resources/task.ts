@@ -83,7 +83,9 @@ export const TaskTerms = z.object({
     .min(1)
     .max(MAX_SQL_TEXT_LENGTH)
     .optional()
-    .describe('One or more SELECT statements; for class query, in place of spec.query.'),
+    .describe(
+      'One or more SELECT statements; for class query, in place of spec.query. The masters do not check it against spec.sqlPlan. kubectl symphony status shows what runs.',
+    ),
   sqlPlan: z
     .string()
     .min(1)

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { API_VERSION, type Task, type TaskSpec, type TaskState } from '@scs/protocol/resources';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { lockedBy } from '../../money/locked.ts';
@@ -89,4 +90,14 @@ test("K2: what is locked is the sum over one submitter's tasks", () => {
     namespace: 'retail',
     tasks: 2,
   });
+});
+
+test('a task in SQL shows the plan that runs, and not the text beside it', async () => {
+  const spec = aTask()
+    .sql(planOf([scan('spend')]))
+    .with({ sql: 'SELECT harmless' })
+    .spec();
+  const { out } = await status([task('probe', 'dispatched', 1, spec), { items: [] }], ['task/probe']);
+  expect(out).toMatch(/^plan +report on retail\.purchase \(spend\), in one cell\n +#0 scan spend$/m);
+  expect(out).not.toContain('harmless');
 });

@@ -8,7 +8,7 @@ import { followTaskToEnd } from '../../task/follow-task.ts';
 import { KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 import { printerOf, alignColumns } from '../../money/money.ts';
 import { LIST_HEAD, listRows, taskTree } from '../../task/task-list.ts';
-import { summaryLines, taskSummary } from '../../task/task-summary.ts';
+import { planOf, summaryLines, taskSummary } from '../../task/task-summary.ts';
 
 /** A user who may read a task may lack permission for its events. The rest is still shown. */
 const eventsOf = async (
@@ -43,7 +43,7 @@ const showTask = async (invocation: Invocation, name: string): Promise<void> => 
   const kube = connect(invocation);
   if (invocation.flag('watch')) return followTaskToEnd(invocation, () => readTask(invocation, kube, name));
   const task = await readTask(invocation, kube, name);
-  return print(taskSummary(task, await eventsOf(kube, task, invocation.err)));
+  return print({ ...taskSummary(task, await eventsOf(kube, task, invocation.err)), ...planOf(task) });
 };
 
 /** Each poll lists all tasks, so a long list is polled less often. */
@@ -88,7 +88,7 @@ export const status: CliCommand = {
 
 Without a name, lists the tasks of the namespace, with the rounds of a training beneath it. With a name, shows what the masters
 say of the task: its state, what it waits for or why it ended, its steps in their order, events, fee, and where the result is.
-It is a view; "verify" checks the proof.
+Of a task in SQL it shows the plan, which is what runs. It is a view; "verify" checks the proof.
 
   -w, --watch           print each change; of one task until it ends, with exit code 1 unless it completed
   -o, --output FORMAT   text, json or yaml

@@ -4,7 +4,7 @@
  * split/query.ts, and a bound of 5000 for the sum. They give:
  *
  *   #0 scan basket, category, spend
- *   #1 of #0: filter category in (COFFEE, BEER)
+ *   #1 of #0: filter category in ('COFFEE', 'BEER')
  *   #2 of #1: aggregate by (person) _aggregate1_0 = countDistinct(basket),
  *                                   _aggregate1_1 = sum(spend)
  *   sums of #2
@@ -12,6 +12,7 @@
  *     people(), bound 1, weight 200000
  *     sum(_aggregate1_1), bound 5000, weight 1000000
  *     people() where not(isNull(_aggregate1_1)), bound 1, weight 1000000
+ *     people scaled down in sums (1), weight 60000
  *
  * The scan has lost six columns. The weights split the Task's budget among the sums.
  */

@@ -8,7 +8,7 @@
  * gives a tree of relations, and a name for each column of the select list:
  *
  *   aggregate by (person) _aggregate1_0 = countDistinct(basket), _aggregate1_1 = sum(spend)
- *     filter category in (COFFEE, BEER)
+ *     filter category in ('COFFEE', 'BEER')
  *       scan day, category, is_drink, age, spend, quantity, size, basket, store
  *   subject   subject  true
  *   baskets   bigint   _aggregate1_0

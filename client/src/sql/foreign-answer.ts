@@ -1,0 +1,47 @@
+/**
+ * Anybody can seal a result to another's key. Its reader then gets the signer's SQL text and column
+ * names, which are checked against the plan first (ADR 0105).
+ */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { Task } from '@scs/protocol/resources';
+import { ScsError } from '../errors.ts';
+import { readPublicFile } from '../keys/key-folder.ts';
+import { sqlCheck } from '../verify/sql.ts';
+import { describePlan } from './output/plan-text.ts';
+import type { PrintableAnswer } from './output/printable-answer.ts';
+import { presentationIn } from './presentation-annotation.ts';
+
+type SignedTask = Pick<Task, 'metadata' | 'spec'>;
+
+const isSignedWith = async ({ spec }: SignedTask, keys: string): Promise<boolean> => {
+  try {
+    return (await readPublicFile(keys)).publicKey === spec.authorization?.publicKey;
+  } catch (error) {
+    if (error instanceof ScsError) return false;
+    throw error;
+  }
+};
+
+/** `keys` is the reader's key folder. A Task without a presentation is planned anew to be read. */
+export const uncheckedWarning = async (
+  task: SignedTask,
+  keys: string,
+  findCatalogue: () => Promise<Catalogue | undefined>,
+): Promise<string | undefined> => {
+  if (presentationIn(task).kind === 'absent' || (await isSignedWith(task, keys))) return undefined;
+  const { problem, skipped } = await sqlCheck(task, await findCatalogue());
+  if ((problem ?? skipped) === undefined) return undefined;
+  const { summary } = describePlan(task.spec.sqlPlan ?? '');
+  return `Another key signed this Task, and its column names may not say what ran (${problem ?? skipped}). It ran a ${summary}. kubectl symphony status shows the whole plan.`;
+};
+
+/** Puts the warning first, and the plan in the place of each statement's text and title. */
+export const withPlanForText = (answer: PrintableAnswer, { spec }: SignedTask, warning: string): PrintableAnswer => {
+  const { summary, lines } = describePlan(spec.sqlPlan ?? '');
+  const sql = [summary, ...lines].map((line) => `-- ${line}`).join('\n');
+  return {
+    warnings: [warning, ...answer.warnings],
+    tables: answer.tables.map((table) => ({ ...table, title: undefined, sql })),
+    tasks: answer.tasks,
+  };
+};

@@ -1,0 +1,166 @@
+/**
+ * Writes a Task's plan for people. The plan is what runs, and the masters never read the SQL text
+ * beside it. So everybody but the submitter is shown this in the text's place (ADR 0105).
+ */
+import {
+  cellCount,
+  decodeReportPlan,
+  isJoin,
+  PlanError,
+  type Aggregate,
+  type Constant,
+  type Contribution,
+  type Dimension,
+  type Expression,
+  type JoinerRelation,
+  type Relation,
+  type ReportPlan,
+  type Statement,
+} from '@scs/protocol/sql';
+
+/** The submitter chooses names and texts, so none may begin a line or steer a terminal. */
+const quoted = (text: string, quote: string): string => {
+  const escaped = text.replaceAll(/[\p{C}\p{Zl}\p{Zp}\\]/gu, (one) => `\\u{${one.codePointAt(0)!.toString(16)}}`);
+  return `${quote}${escaped.replaceAll(quote, quote + quote)}${quote}`;
+};
+const nameText = (name: string): string => (/^[a-z_][a-z\d_.]*$/.test(name) ? name : quoted(name, '"'));
+const namesText = (names: readonly string[]): string => names.map(nameText).join(', ');
+const constantText = (value: Constant): string => {
+  if (typeof value !== 'string') return value === null ? 'NULL' : String(value);
+  return /^-?\d[\d.-]*$/.test(value) ? value : quoted(value, "'");
+};
+const constantsText = (values: readonly Constant[]): string => values.map(constantText).join(', ');
+
+export const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
+export const expressionText = (expression: Expression): string => {
+  if (expression.op === 'column') return nameText(expression.name);
+  if (expression.op === 'constant') return constantText(expression.value);
+  if ('args' in expression) return `${expression.op}(${expression.args.map(expressionText).join(', ')})`;
+  const value = expressionText(expression.value);
+  if (expression.op === 'in') return `${value} in (${constantsText(expression.list)})`;
+  if (expression.op === 'dateTrunc') return `dateTrunc(${expression.period}, ${value})`;
+  if (expression.op === 'datePart') return `datePart(${expression.part}, ${value})`;
+  return `lookup(${value}, from (${constantsText(expression.from)}) to (${constantsText(expression.to)}))`;
+};
+
+export const aggregateText = (of: Aggregate | Contribution): string => {
+  const value = 'value' in of && of.value ? expressionText(of.value) : '';
+  const edges = of.fn === 'histogram' ? `, edges (${constantsText(of.edges)})` : '';
+  return `${of.fn}(${value}${edges})${of.filter ? ` where ${expressionText(of.filter)}` : ''}`;
+};
+
+type WithoutInputs<Of> = Of extends unknown ? Omit<Of, 'input' | 'left' | 'right'> : never;
+type Operator = WithoutInputs<Relation | JoinerRelation>;
+
+const pairText = ({ kind, on, order, matched }: Extract<Operator, { op: 'pair' }>): string => {
+  const keys = order.map(
+    ({ column, descending, nullsFirst }) =>
+      `${nameText(column)}${descending ? ' descending' : ''}${nullsFirst ? ' nulls first' : ''}`,
+  );
+  return [
+    `pair ${kind} on ${expressionText(on)}`,
+    ...(keys.length > 0 ? [`order (${keys.join(', ')})`] : []),
+    `${nameText(matched)} = matched`,
+  ].join(', ');
+};
+
+export const operatorText = (operator: Operator): string => {
+  switch (operator.op) {
+    case 'scan':
+      return `scan ${namesText(operator.columns)}`.trimEnd();
+    case 'filter':
+      return `filter ${expressionText(operator.where)}`;
+    case 'project': {
+      const columns = operator.columns.map(({ name, value }) => [nameText(name), expressionText(value)]);
+      return `project ${columns.map(([name, text]) => (text === name ? name : `${name} = ${text}`)).join(', ')}`;
+    }
+    case 'aggregate': {
+      const aggregates = operator.aggregates.map((one) => `${nameText(one.name)} = ${aggregateText(one)}`);
+      return `aggregate by (${namesText(['person', ...operator.keys])}) ${aggregates.join(', ')}`.trimEnd();
+    }
+    case 'join': {
+      const on = operator.on.map(({ left, right }) => `${nameText(left)} = ${nameText(right)}`);
+      return `left join on (${['person', ...on].join(', ')}), ${nameText(operator.matched)} = matched`;
+    }
+    case 'pair':
+      return pairText(operator);
+    case 'anybody':
+      return 'one row for each person';
+    case 'carried': {
+      const { carry, side, vault, clipped } = operator;
+      return [
+        `partial aggregate ${carry} of side ${side}`,
+        ...(vault === undefined ? [] : [`${nameText(vault)} = its Vault`]),
+        ...(clipped === undefined ? [] : [`${nameText(clipped)} = groups were left out`]),
+      ].join(', ');
+    }
+  }
+};
+
+const relationLines = (relations: readonly (Relation | JoinerRelation)[]): string[] =>
+  relations.map((relation, i) => {
+    if ('left' in relation) return `#${i} of #${relation.left} and #${relation.right}: ${operatorText(relation)}`;
+    return `#${i}${'input' in relation ? ` of #${relation.input}:` : ''} ${operatorText(relation)}`;
+  });
+
+const MAX_LISTED_CELLS = 24;
+export const cellLines = (dimensions: readonly Dimension[]): string[] =>
+  dimensions.map(({ value, cells }) => {
+    const more = cells.length > MAX_LISTED_CELLS ? ` and ${cells.length - MAX_LISTED_CELLS} more` : '';
+    return `cells ${expressionText(value)}: ${constantsText(cells.slice(0, MAX_LISTED_CELLS))}${more}`;
+  });
+
+const releasedLines = (statement: Statement): string[] => {
+  if (statement.kind === 'lengths')
+    return statement.histograms.map(({ of, weight }) => `people by the norm of ${aggregateText(of)}, weight ${weight}`);
+  const { sums, scaledDown, clipped } = statement;
+  return [
+    ...sums.map(({ of, length, weight }) => `${aggregateText(of)}, bound ${constantText(length)}, weight ${weight}`),
+    ...scaledDown.map((one) => `people scaled down in sums (${one.sums.join(', ')}), weight ${one.weight}`),
+    ...(clipped ? [`people in #${clipped.input}, weight ${clipped.weight}`] : []),
+  ];
+};
+
+const statementLines = (statement: Statement): string[] => [
+  `${statement.kind} of #${statement.input}`,
+  ...indented([...cellLines(statement.dimensions), ...releasedLines(statement)]),
+];
+
+export const planLines = (plan: ReportPlan): string[] => {
+  const own = [...relationLines(plan.relations), ...plan.statements.flatMap(statementLines)];
+  if (!isJoin(plan)) return own;
+  const sides = plan.sides.flatMap(({ domain, relations, carries }, side) => [
+    `side ${side}, in the slices of ${nameText(domain)}`,
+    ...indented(relationLines(relations)),
+    ...indented(carries.map(({ input, limit }, i) => `partial aggregate ${i}: #${input}, limit ${limit}`)),
+  ]);
+  return [...sides, 'in the joiner', ...indented(own)];
+};
+
+const summaryOf = (plan: ReportPlan): string => {
+  const tables = (isJoin(plan) ? plan.sides : [plan]).map(({ domain, relations }) => {
+    const read = new Set(relations.flatMap((relation) => (relation.op === 'scan' ? relation.columns : [])));
+    return `${nameText(domain)}${read.size > 0 ? ` (${namesText([...read])})` : ''}`;
+  });
+  const cells = plan.statements.reduce((all, statement) => all + cellCount(statement), 0);
+  const what = isJoin(plan) ? `join by ${nameText(plan.identifier)} of` : 'report on';
+  return `${what} ${tables.join(' and ')}, in ${cells === 1 ? 'one cell' : `${cells.toLocaleString('en-US')} cells`}`;
+};
+
+export interface PlanDescription {
+  /** For example "report on retail.purchase (age_group, spend), in 3 cells". */
+  readonly summary: string;
+  readonly lines: readonly string[];
+}
+
+/** `sqlPlan` is that of any Task, also of one that the masters refuse. */
+export const describePlan = (sqlPlan: string): PlanDescription => {
+  try {
+    const plan = decodeReportPlan(sqlPlan);
+    return { summary: summaryOf(plan), lines: planLines(plan) };
+  } catch (error) {
+    if (error instanceof PlanError) return { summary: 'report whose plan is not valid', lines: [] };
+    throw error;
+  }
+};
