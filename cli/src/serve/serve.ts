@@ -1,37 +1,19 @@
 /** Runs the server for `kubectl symphony serve`, until it is interrupted (ADR 0067). */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, writeFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { formatSym } from '@scs/protocol/core';
-import { keysOf, readPublicFile, readText, ScsError } from '@scs/client/core';
+import { keysOf, readPublicFile, ScsError } from '@scs/client/core';
 import { kubeConfig } from '@scs/client/cluster';
 import { Session } from '@scs/client/sql';
 import type { Invocation } from '../shell/command.ts';
 import { Answerer, type Caps } from './answerer.ts';
 import { EnginePool } from './engine-pool.ts';
 import { DATABASE, ROLE } from './engine/calls.ts';
+import { newPassword, passwordIn } from './password.ts';
 import { HOST, startServer } from './server.ts';
 import { DEFAULT_SETTINGS, QUESTION_OPTIONS } from './settings.ts';
 
 const REFRESH_MS = 60_000;
-const MIN_PASSWORD_LENGTH = 16;
-
-const newPassword = (): string => randomBytes(18).toString('hex');
-
-const passwordIn = async (file: string): Promise<string> => {
-  try {
-    if (!existsSync(file)) writeFileSync(file, `${newPassword()}\n`, { mode: 0o600, flag: 'wx' });
-  } catch (cause) {
-    throw new ScsError('PasswordFileInvalid', `${file} can't be written (${(cause as NodeJS.ErrnoException).code}).`);
-  }
-  const password = (await readText(file, 'password')).trim();
-  if (password.length >= MIN_PASSWORD_LENGTH && /^[!-~]+$/.test(password)) return password;
-  throw new ScsError(
-    'PasswordFileInvalid',
-    `${file} must hold a password of at least ${MIN_PASSWORD_LENGTH} ASCII characters, without spaces. Delete it to get a new one.`,
-  );
-};
 
 const capsLine = ({ fee, budget }: Caps): string =>
   fee === 0n
@@ -58,7 +40,10 @@ export const runServer = async (invocation: Invocation, port: number, caps: Caps
   });
   await using server = await startServer({ port, password, settings, engines, answerer, log: err });
   invocation.out(`postgresql://${ROLE}:${encodeURIComponent(password)}@${HOST}:${server.port}/${DATABASE}`);
-  err(`Give this string to psql, pandas or a dashboard. Ctrl-C stops the server.\n${capsLine(caps)}`);
+  err('Give this string to pandas or a dashboard. Ctrl-C stops the server.');
+  // Other users can read a command's arguments, so psql asks for the password.
+  err(`For psql, run this and paste the password: psql -h ${HOST} -p ${server.port} -U ${ROLE} ${DATABASE}`);
+  err(capsLine(caps));
   const refresh = (): Promise<void> =>
     answerer.refresh().catch((error: unknown) => {
       if (!signal.aborted) err(`Warning: the catalogue could not be read anew. ${String(error)}`);

@@ -393,6 +393,20 @@ describe('sessions', () => {
     ['SELECT generate_series(1, 200001)', '54000'],
   ])('%s gives %s', async (sql, code) => expect((await client.refusal(sql)).code).toBe(code));
 
+  const inText = (sql: string): string => `query_to_xml($$${sql}$$, true, true, '')`;
+  test.each([
+    [`set_config('session_authorization', 'postgres', false)`, '42501'],
+    [inText(`SELECT set_config('session_authorization', 'postgres', false)`), '42501'],
+    [inText(`SELECT set_config('role', 'postgres', true)`), '42501'],
+    [inText(`SELECT engine_set_config('session_authorization', 'postgres', false)`), '42501'],
+    [`ts_stat($$SELECT set_config('session_authorization', 'postgres', false)::tsvector$$)`, '42501'],
+    [inText('SET SESSION AUTHORIZATION postgres'), '0A000'],
+    [inText(`SELECT set_config('statement_timeout', '1', false)`), '0A000'],
+  ])('no client becomes the superuser, or sets a timer for all: %s', async (call, code) => {
+    expect((await client.refusal(`SELECT ${call}, ${inText('SELECT current_user')}`)).code).toBe(code);
+    expect(await client.rows('SELECT current_user, session_user')).toEqual([['analyst', 'analyst']]);
+  });
+
   test('a new catalogue replaces the tables under open connections', async () => {
     const { catalogue } = served.engines;
     const kept = catalogue!.queryAttributes.filter(({ name }) => name !== 'brand');

@@ -64,6 +64,24 @@ const CONNECTIONS = `
     )
     .join('\n')}`;
 
+/**
+ * PGlite has logged in as the superuser, so set_config() could go back to that. No check of a
+ * statement sees a call inside a text, as in query_to_xml(). Within a function of another role,
+ * PostgreSQL itself refuses every change of role. The names refused here are those of `isWithheld`.
+ */
+const SET_CONFIG = `
+  CREATE ROLE settings;
+  ALTER FUNCTION set_config RENAME TO engine_set_config;
+  REVOKE EXECUTE ON FUNCTION engine_set_config FROM PUBLIC;
+  GRANT EXECUTE ON FUNCTION engine_set_config TO settings;
+  CREATE FUNCTION pg_catalog.set_config(text, text, boolean) RETURNS text SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN
+    IF $1 ~* '_timeout$|^client_encoding$' THEN
+      RAISE feature_not_supported USING MESSAGE = 'This call of set_config() would have no effect. Use SET.';
+    END IF;
+    RETURN engine_set_config($1, $2, $3);
+  END $$;
+  ALTER FUNCTION set_config OWNER TO settings;`;
+
 /** The statistics would count the rows of our empty tables, so they say NULL for "not known". */
 const STATISTICS = String.raw`
   DO $$ BEGIN
@@ -93,6 +111,7 @@ const SETUP = `
   GRANT USAGE ON SCHEMA scs TO ${ROLE};
   GRANT SELECT ON scs.spending TO ${ROLE};
   ${STATISTICS}
+  ${SET_CONFIG}
   ${CONNECTIONS}`;
 
 const commentOf = ({ attribute, type, unit, values, minimumDays }: TableColumn): string => {
