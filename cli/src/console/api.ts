@@ -105,7 +105,7 @@ export interface TaskView {
   readonly fee: TableRows;
   readonly result?: { readonly digest: string; readonly provisional: boolean } | undefined;
   readonly spec: { readonly usage: string; readonly sql?: string | undefined };
-  /** What another submitter's SQL Task runs. The page shows it instead of the unchecked text. */
+  /** The plan of another submitter's SQL Task. The page shows it in place of the text. */
   readonly plan?: string | undefined;
   /** The text of its choice of Vaults. It is empty if all were asked. */
   readonly chosen: string;

@@ -39,7 +39,7 @@ export interface TaskSummary {
   /** The time at which the masters delete the Task and its result, in RFC 3339 (T7). */
   readonly deletedAt?: string;
   readonly suppression?: Suppression;
-  /** What a SQL Task runs. A list of tasks leaves it out. */
+  /** The plan of a SQL Task. A list of tasks leaves it out. */
   readonly plan?: readonly string[];
   /** In lifecycle order. */
   readonly conditions: Conditions;
