@@ -463,7 +463,7 @@ spec:
                         type: string
                         maxLength: 30
                         pattern: ^[0-9]{1,30}$
-                        description: Most that one actor may take of it an epoch (B4).
+                        description: Most that one actor may take of it until it is replenished (B4).
                       replenishEvery:
                         description: The Vault follows only every so many replenishments (C5); absent = each.
                         type: integer
@@ -485,7 +485,7 @@ spec:
                               type: string
                               maxLength: 30
                               pattern: ^[0-9]{1,30}$
-                              description: Taken in this epoch.
+                              description: Taken of its share.
                           required:
                             - actor
                             - taken

@@ -172,6 +172,14 @@ spec:
                       maxLength: 21
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
                       description: Largest spec.privacy.epsilon of a task. It holds for each Vault; a person's loss over all Vaults is larger.
+                    yearlyEpsilon:
+                      description: What a data subject may lose in a calendar year (B1). Budgets then come back with each quarter.
+                      type: string
+                      maxLength: 21
+                      pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
+                    demo:
+                      description: The policy is not meant to protect real people.
+                      type: boolean
                     subjectLimits:
                       maxItems: 4
                       type: array
@@ -202,7 +210,7 @@ spec:
                       maximum: 18
                       format: int64
                     replenishEpochs:
-                      description: Epochs between two replenishments (B2); by approval alone if absent.
+                      description: Epochs between two replenishments (B2). Without it or a yearly limit, only a vote replenishes.
                       type: integer
                       minimum: 1
                       maximum: 100000
@@ -211,7 +219,7 @@ spec:
                       type: integer
                       minimum: 0
                       maximum: 10000
-                      description: Part of a Vault's odometer that one actor may use an epoch (B4).
+                      description: Part of a Vault's odometer that one actor may use until it is replenished (B4).
                       format: int64
                     vaultsPerPerson:
                       description: The limits hold for a person in up to this many Vaults (B1); in all of them if absent.

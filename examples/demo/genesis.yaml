@@ -24,6 +24,8 @@ policy:
   privacy:
     minimumResultCardinality: 10
     maxEpsilonPerTask: 1
+    # This policy protects nobody, and says so to subjects. For real people, start from examples/production/genesis.yaml.
+    demo: true
     # Per subject and usage over all Vaults together.
     subjectLimitMicroRho: { personal: 3000000, marketing: 3000000, analytics: 3000000, training: 3000000 }
     # The limit holds for a person in up to 3 Vaults. So each Vault has a third of it, however many join.
@@ -34,10 +36,9 @@ policy:
     leastMicroRhoPerTask: 200
     # Limits are told to people as (epsilon, delta) at delta = 10^-6.
     deltaExponent: 6
-    # One submitter may use half of a Vault's budget in an epoch: four tasks of epsilon 0.5.
+    # One submitter may use half of a Vault's budget: four tasks of epsilon 0.5.
     actorShareBasisPoints: 5000
-    # What was spent counts from nothing again at the end of each epoch, so that one can watch it. It bounds what is learned of a subject in an
-    # epoch, not for ever: a group with real subjects takes epochs of weeks, or leaves this out, and two masters approve each return.
+    # Budgets come back at the end of each epoch, so that one can watch it.
     replenishEpochs: 1
   windows: { answer: 60s, execution: 180s, verification: 60s, challenge: 8s, clockBound: 400ms, maxTask: 30m, aggregatorReplace: 60s, grace: 10s }
   settlement: { maxTasks: 100, maxDelay: 6s, maxEscrowAge: 5m }

@@ -3,7 +3,7 @@ import { formatSym, parseSym } from '@scs/protocol/core';
 import { domainsRead } from '@scs/protocol/plan';
 import { deltaText, personText, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
-import { nextReplenished } from '@scs/protocol/rules';
+import { replenishmentTime } from '@scs/protocol/rules';
 import { availabilityOf, quorumOfAll, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
 import { vaultRequirementsOf, budgetFrom } from '../task/cluster-state.ts';
 import { resolveTask, withAvailability, type ResolvedTask } from '../task/resolve-task.ts';
@@ -11,9 +11,8 @@ import type { BudgetView, QuestionEstimate } from './api.ts';
 import type { ConsoleGroupView } from './in-force.ts';
 
 const returnOf = ({ genesis: { policy }, epoch }: ConsoleGroupView): string | undefined => {
-  const last = epoch && nextReplenished(epoch.number, policy);
-  if (!epoch || last === undefined) return undefined;
-  return new Date(Date.parse(epoch.start) + (last - epoch.number + 1) * policy.epoch.lengthMs).toISOString();
+  const time = epoch && replenishmentTime({ number: epoch.number, start: Date.parse(epoch.start) }, policy);
+  return time === undefined ? undefined : new Date(time).toISOString();
 };
 
 export const lossView = (loss: PrivacyLoss, vaults: number): QuestionEstimate['privacyLoss'] => ({

@@ -3,7 +3,14 @@
  */
 import { dirname, resolve } from 'node:path';
 import { INTRODUCED_IN, versionHas } from '@scs/protocol/core';
-import { Genesis, withSources, type Policy } from '@scs/protocol/governance';
+import {
+  BESIDE_YEARLY_LIMIT_PROBLEM,
+  ceilingProblem,
+  quarterlyLimits,
+  Genesis,
+  withSources,
+  type Policy,
+} from '@scs/protocol/governance';
 import {
   kindWithArticle,
   parseWithSchema,
@@ -99,6 +106,19 @@ const checkSources = (
     );
 };
 
+const privacyOf = (privacy: GenesisConfig['policy']['privacy']): Policy['privacy'] => {
+  const { yearlyLimit, subjectLimitMicroRho, replenishEpochs, deltaExponent } = privacy;
+  if (yearlyLimit) {
+    if (subjectLimitMicroRho || replenishEpochs) throw new ScsError(CODE, `policy.${BESIDE_YEARLY_LIMIT_PROBLEM}.`);
+    return { ...privacy, subjectLimitMicroRho: quarterlyLimits(yearlyLimit, deltaExponent) };
+  }
+  if (subjectLimitMicroRho) return { ...privacy, subjectLimitMicroRho };
+  throw new ScsError(
+    CODE,
+    'policy.privacy.yearlyLimit is missing. Write what a person may lose in a year, as in { epsilon: 5, shares: { analytics: 6000, marketing: 4000 } }.',
+  );
+};
+
 const policyOf = (
   config: GenesisConfig['policy'],
   measurements: readonly string[],
@@ -108,7 +128,7 @@ const policyOf = (
 ): Policy => ({
   version: 1,
   fees: config.fees,
-  privacy: config.privacy,
+  privacy: privacyOf(config.privacy),
   windows: {
     answerMs: config.windows.answer,
     executionMs: config.windows.execution,
@@ -251,6 +271,8 @@ export const buildGenesis = async (
     await readAmdRevocations(config.policy.enclave.amdRevocationLists.map(at), 'roots' in enclave ? enclave.roots : []),
   );
   checkSources(policy, more, enclave);
+  const aboveCeiling = ceilingProblem(policy);
+  if (aboveCeiling) throw new ScsError(CODE, `policy.${aboveCeiling}.`);
   const genesis = {
     protocolVersion: config.protocolVersion,
     name: config.name,

@@ -153,11 +153,16 @@ export const GenesisConfig = z.strictObject({
     privacy: z.strictObject({
       minimumResultCardinality: z.int().min(1),
       maxEpsilonPerTask: epsilon,
-      subjectLimitMicroRho: z.record(z.enum(usages), z.int().min(0).transform(BigInt)),
+      yearlyLimit: z
+        .strictObject({ epsilon, shares: Policy.shape.privacy.shape.yearlyLimit.unwrap().shape.shares })
+        .exactOptional(),
+      demo: Policy.shape.privacy.shape.demo,
+      /** For a policy without a yearly limit. */
+      subjectLimitMicroRho: z.record(z.enum(usages), z.int().min(0).transform(BigInt)).exactOptional(),
       actorShareBasisPoints: z.int().min(0).max(10_000),
       /** The minimum cost of a task, in micro-rho (B4). */
       leastMicroRhoPerTask: z.int().min(1).transform(BigInt).exactOptional(),
-      /** Limits are shown as (epsilon, delta) with delta = 10^-deltaExponent (B7). */
+      /** Limits are stated and shown as (epsilon, delta) with delta = 10^-deltaExponent (B7). */
       deltaExponent: z.int().min(3).max(18).exactOptional(),
       /** Epochs between replenishments (B2). If absent, two masters must approve each one. */
       replenishEpochs: z.int().min(1).max(100_000).exactOptional(),

@@ -3,8 +3,9 @@
  * the warnings appear when it is built.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { FIRST_PROTOCOL, NEWEST_PROTOCOL, versionHas } from '@scs/protocol/core';
-import type { Genesis } from '@scs/protocol/governance';
+import { FIRST_PROTOCOL, INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from '@scs/protocol/core';
+import { noYearlyLimitWarning, type Genesis } from '@scs/protocol/governance';
+import { shareProblem } from '@scs/protocol/rules';
 
 const HARDWARE = 'The genesis asks for hardware enclaves, but';
 
@@ -53,21 +54,30 @@ const oldProtocol = ({ protocolVersion }: Genesis): readonly string[] => {
   ];
 };
 
-/** A share is of one epoch, and a budget may have to last for many (B2, B4). */
-const greedySubmitter = ({ policy: { privacy }, actors }: Genesis): readonly string[] => {
-  const { actorShareBasisPoints: share, replenishEpochs } = privacy;
+/** Before `lastingShares`, a submitter gets its share anew in each epoch (B2, B4). */
+const greedySubmitter = ({ policy: { privacy }, actors, protocolVersion }: Genesis): readonly string[] => {
   if (actors.filter(({ role }) => role === 'submitter').length < 2) return [];
-  if (share * (replenishEpochs ?? 1) < 10_000) return [];
-  const below = Math.floor(10_000 / (replenishEpochs ?? 1));
-  return [
-    `One submitter can use up everybody's privacy budget before it comes back. Set policy.privacy.actorShareBasisPoints below ${below}.`,
-  ];
+  const shares = versionHas(protocolVersion, 'lastingShares') ? 1 : (privacy.replenishEpochs ?? Infinity);
+  if (privacy.actorShareBasisPoints * shares < 10_000) return [];
+  const advice =
+    shares === 1
+      ? 'Set policy.privacy.actorShareBasisPoints below 10000.'
+      : `From protocolVersion: ${INTRODUCED_IN.lastingShares} on, its share lasts as long as the budget.`;
+  return [`One submitter can use up everybody's privacy budget before it comes back. ${advice}`];
+};
+
+const privacyWarnings = ({ policy }: Genesis): readonly string[] => {
+  const tooSmall = shareProblem(policy);
+  return [noYearlyLimitWarning(policy), tooSmall && `In this policy, ${tooSmall}.`].filter(
+    (text) => text !== undefined,
+  );
 };
 
 export const genesisWarnings = (genesis: Genesis, now: Date): readonly string[] => [
   ...oldProtocol(genesis),
   ...refusedEnclaves(genesis),
   ...greedySubmitter(genesis),
+  ...privacyWarnings(genesis),
   ...(genesis.actors.some(({ enterprise }) => enterprise?.contributesCompute)
     ? []
     : [

@@ -341,10 +341,12 @@ const measureText = (measure: PlanMeasure): string =>
     ? `${measureName(measure)}, by the grid ${measure.grid.join(', ')}`
     : `${measureName(measure)}, each subject's total clipped to ${measure.low}..${measure.high}`;
 
-const describeReplenishment = ({ replenishment }: ResolvedTask): string =>
-  replenishment
+const describeReplenishment = ({ replenishment, policy }: ResolvedTask): string => {
+  if (policy.privacy.yearlyLimit) return 'what is spent comes back with each quarter of the year';
+  return replenishment
     ? `what is spent comes back every ${replenishment.epochs === 1 ? 'epoch' : `${replenishment.epochs} epochs`} of ${replenishment.epochMs / 60_000} min`
     : 'what is spent comes back only when two masters approve it';
+};
 
 const shareText = ({ share: { microRho, basisPoints }, plan }: ResolvedTask): string =>
   `${microRho} micro-rho of each Vault an epoch, which is ${basisPoints / 100} % of its budget${microRho > 0n ? `; this task takes ${Number((Number(100n * plan.microRho) / Number(microRho)).toPrecision(3))} % of that` : ''}`;

@@ -90,6 +90,10 @@ export const INTRODUCED_IN = {
   boundJoins: 5,
   /** A policy can state one privacy limit for a year (ADR 0101). */
   yearlyLimits: 5,
+  /** A submitter's share of a budget runs from one replenishment to the next (ADR 0102). */
+  lastingShares: 5,
+  /** A task that its submitter cuts short pays for each Vault whose budget it spent (ADR 0102). */
+  paidCancellation: 5,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -166,7 +166,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   ChallengeConfirmed: (r) =>
     `A challenge was confirmed, so the task has no valid result. ${r.problem} See kubectl get challenges.`,
   Cancelled: () =>
-    'The submitter deleted the task before enough Vaults had released output for a result; only what was released before is charged.',
+    'The submitter deleted the task before enough Vaults had released output for a result; it pays only for the Vaults whose budget it had spent.',
   DeadlineExceeded: (r) => `The deadline passed while waiting for ${r.waitingFor}.`,
 };
 export const explain = <R extends Rejection>(rejection: R): string =>

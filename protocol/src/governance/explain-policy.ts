@@ -1,9 +1,11 @@
 /** Explains a policy in plain words to the people whose data it governs (rules G1, G5). */
-import { formatEpsilon, rhoOfEpsilon } from '../core/amounts.ts';
+import { rhoOfEpsilon } from '../core/amounts.ts';
 import type { Genesis } from './genesis.ts';
 import { usages, type Policy, type Usage } from './policy.ts';
-import { lossText, privacyLoss } from '../privacy/privacy-loss.ts';
+import { ceilDivide } from '../privacy/interval-arithmetic.ts';
+import { bestGuessPercent } from '../privacy/privacy-loss.ts';
 import type { PolicyRecord } from './proposal.ts';
+import { lossUnder, totalMicroRho, yearlyMicroRho } from './yearly-limit.ts';
 
 export interface PolicySection {
   readonly heading: string;
@@ -18,35 +20,70 @@ const span = (ms: number): string => {
   return ms === length ? unit : `${ms / length} ${unit}s`;
 };
 
-const losses = (
-  { subjectLimitMicroRho: limits, maxEpsilonPerTask, deltaExponent }: Policy['privacy'],
-  open: readonly Usage[],
-): string[] => {
-  if (open.length === 0) return [];
-  const loss = (microRho: bigint): string => lossText(privacyLoss({ microRho, vaults: 1 }, deltaExponent));
-  const ofAll = open.reduce((sum, usage) => sum + limits[usage], 0n);
+/** The worst case, which a partner's join attains. It needs nothing but an address. */
+export const oddsSentence = (policy: Policy): string => {
+  const inOneVault = ceilDivide(yearlyMicroRho(policy), BigInt(policy.privacy.vaultsPerPerson ?? 1));
+  const percent = bestGuessPercent(inOneVault);
+  const guess = "Whoever asks can try to guess whether a named person is in one company's data.";
+  return percent < 100
+    ? `${guess} With the answers of one year, they are right in at most ${percent} of 100 cases, where a coin is right in 50.`
+    : `${guess} The answers of one year can make that guess all but certain.`;
+};
+
+const totalSentences = (record: PolicyRecord, now: number): readonly string[] => {
+  const { policy, granted, epoch } = record;
+  const since = granted || epoch === 0 ? 'the group began' : 'this version of the rules came into force';
   return [
-    'A privacy loss says how much results can tell about one person. It is written as epsilon and delta, and smaller numbers tell less.',
-    `Over all companies and all tasks, a whole budget allows a loss of at most ${listed(open.map((usage) => `${loss(limits[usage])} for ${usage}`))}.`,
-    `All purposes together allow at most ${loss(ofAll)}. Each time the budgets come back, as much can be lost again.`,
-    `One task may cost at most ${loss(rhoOfEpsilon(maxEpsilonPerTask))} at each company that holds the person's data. These losses add up, and stay within the budget.`,
+    `Losses add up over the years. Since ${since}, the budgets have allowed ${lossUnder(policy, totalMicroRho(record, now))} in all.`,
+    ...(policy.privacy.yearlyLimit
+      ? []
+      : [
+          'These rules state no yearly limit. Each time the masters vote to bring budgets back early, more can be lost.',
+        ]),
   ];
 };
 
+/** Says what a person can lose. With `now`, the policy is in force, and the total is told too. */
+export const explainLimit = (record: PolicyRecord, now?: number): readonly string[] => {
+  const { policy } = record;
+  const year = policy.privacy.yearlyLimit ? 'a calendar year' : 'a year';
+  return [
+    ...(policy.privacy.demo ? ['These rules are for a demo. They are not meant to protect real people.'] : []),
+    'A privacy loss says how much results can tell about one person. It is written as epsilon and delta, and smaller numbers tell less.',
+    `In ${year}, all tasks together may cost a person at most ${lossUnder(policy, yearlyMicroRho(policy))}.`,
+    oddsSentence(policy),
+    ...(now === undefined ? [] : totalSentences(record, now)),
+  ];
+};
+
+const budgets = (policy: Policy, open: readonly Usage[]): string[] => {
+  if (open.length === 0) return [];
+  const { subjectLimitMicroRho: limits, maxEpsilonPerTask } = policy.privacy;
+  return [
+    `Each person has a budget for each purpose. Over all companies and all tasks, it allows at most ${listed(open.map((usage) => `${lossUnder(policy, limits[usage])} for ${usage}`))}.`,
+    `One task may cost at most ${lossUnder(policy, rhoOfEpsilon(maxEpsilonPerTask))} at each company that holds the person's data. These losses add up, and stay within the budget.`,
+  ];
+};
+
+const returnSentence = ({ privacy, epoch }: Policy): string => {
+  if (privacy.yearlyLimit) return 'A spent budget comes back with each quarter of the year, and never sooner.';
+  return privacy.replenishEpochs === undefined
+    ? 'A spent budget comes back only when two of the three masters vote for it.'
+    : `A spent budget comes back every ${span(privacy.replenishEpochs * epoch.lengthMs)}, or sooner when two masters vote for it.`;
+};
+
 const companies = (count: number): string => `${count} other ${count === 1 ? 'company' : 'companies'}`;
-const assumptions = (privacy: Policy['privacy'], open: readonly Usage[]): string[] => {
-  const { vaultsPerPerson: most, colludingEnterprises: colluding, deltaExponent } = privacy;
+const assumptions = (policy: Policy, open: readonly Usage[]): string[] => {
+  const { vaultsPerPerson: most, colludingEnterprises: colluding } = policy.privacy;
   if (most === undefined || open.length === 0) return [];
-  const ofAll = open.reduce((sum, usage) => sum + privacy.subjectLimitMicroRho[usage], 0n);
-  const loss = (budgets: bigint): string =>
-    lossText(privacyLoss({ microRho: budgets * ofAll, vaults: 1 }, deltaExponent));
+  const loss = (times: bigint): string => lossUnder(policy, times * yearlyMicroRho(policy));
   const promise = `Companies keep their data in Vaults. These limits hold in full for a person whose data is in up to ${most} of them, and nobody checks how many hold a person.`;
   if (colluding === undefined)
     return [
-      `${promise} Beyond that, the budget grows with the number of Vaults: in ${2 * most} it is twice as large, and all purposes together allow ${loss(2n)}.`,
+      `${promise} Beyond that, the budget grows with the number of Vaults: in ${2 * most} it is twice as large, and a year allows ${loss(2n)}.`,
     ];
   return [
-    `${promise} Beyond that, the budget grows with the square of the number of Vaults: in ${2 * most} it is up to four times as large, and all purposes together allow ${loss(4n)}.`,
+    `${promise} Beyond that, the budget grows with the square of the number of Vaults: in ${2 * most} it is up to four times as large, and a year allows ${loss(4n)}.`,
     `A Vault may add only a share of the noise, and rely on other Vaults for the rest. The limits then hold as long as ${colluding === 0 ? 'no other company works' : `at most ${companies(colluding)} ${colluding === 1 ? 'works' : 'work'}`} together with whoever asks.`,
   ];
 };
@@ -55,7 +92,9 @@ const assumptions = (privacy: Policy['privacy'], open: readonly Usage[]): string
 const EARLIER_PROMISE =
   'If an earlier version of these rules promised less, the larger promise begins when the budgets next come back.';
 
-const uses = ({ version, privacy, epoch, fees }: Policy): readonly string[] => {
+const uses = (record: PolicyRecord, now: number | undefined): readonly string[] => {
+  const { policy } = record;
+  const { version, privacy, fees } = policy;
   const limits = privacy.subjectLimitMicroRho;
   const [open, closed] = [usages.filter((usage) => limits[usage] > 0n), usages.filter((usage) => limits[usage] === 0n)];
   return [
@@ -64,20 +103,16 @@ const uses = ({ version, privacy, epoch, fees }: Policy): readonly string[] => {
     'Whoever asks gets totals or a trained model, with random noise in them, and never the records.',
     'A task may also pick people for a message. The company that holds their data sends it, and whoever asked gets no names.',
     `A group that counts fewer than ${privacy.minimumResultCardinality} people, noise included, is left out of a result.`,
-    `Each person has a privacy budget (rho) for each purpose: ${listed(open.map((usage) => `${formatEpsilon(limits[usage])} for ${usage}`))}.`,
-    ...losses(privacy, open),
-    ...assumptions(privacy, open),
+    ...explainLimit(record, now),
+    ...budgets(policy, open),
+    ...assumptions(policy, open),
     ...(version > 1 && privacy.vaultsPerPerson !== undefined ? [EARLIER_PROMISE] : []),
     ...(closed.length > 0
       ? [`There is no budget for ${listed(closed)} use, so no total or model can be asked for it.`]
       : []),
-    privacy.replenishEpochs === undefined
-      ? 'A spent budget comes back only when two of the three masters vote for it.'
-      : `A spent budget comes back every ${span(privacy.replenishEpochs * epoch.lengthMs)}, or sooner when two masters vote for it.`,
+    returnSentence(policy),
     ...(privacy.actorShareBasisPoints < 10_000
-      ? [
-          `One company that asks may use ${privacy.actorShareBasisPoints / 100} % of a budget every ${span(epoch.lengthMs)}.`,
-        ]
+      ? [`One company that asks may use ${privacy.actorShareBasisPoints / 100} % of a budget at a time.`]
       : []),
     `${fees.shares.dividends / 100} % of each fee is set aside for the people whose data was used.`,
   ];
@@ -118,23 +153,27 @@ const voters = ({ name, reason, votes }: PolicyRecord['proposals'][number]): str
 };
 
 export const explainPolicy = (
-  { policy, epoch, time, proposals }: PolicyRecord,
+  record: PolicyRecord,
   genesis: Pick<Genesis, 'enclave'>,
-): readonly PolicySection[] => [
-  { heading: 'What may be done with the data', sentences: uses(policy) },
-  { heading: 'By which programs', sentences: programs(policy, genesis) },
-  {
-    heading: 'Since when',
-    sentences: [
-      `Version ${policy.version} of the policy came into force at ${moment(time)}, with epoch ${epoch}.`,
-      'A task stays under the version that was in force when it was admitted.',
-    ],
-  },
-  {
-    heading: 'Who voted for it',
-    sentences:
-      proposals.length > 0
-        ? [...proposals.map(voters), `All else is as in version ${policy.version - 1}.`]
-        : ['Nobody voted: the three masters founded the group with this policy.'],
-  },
-];
+  now?: number,
+): readonly PolicySection[] => {
+  const { policy, epoch, time, proposals } = record;
+  return [
+    { heading: 'What may be done with the data', sentences: uses(record, now) },
+    { heading: 'By which programs', sentences: programs(policy, genesis) },
+    {
+      heading: 'Since when',
+      sentences: [
+        `Version ${policy.version} of the policy came into force at ${moment(time)}, with epoch ${epoch}.`,
+        'A task stays under the version that was in force when it was admitted.',
+      ],
+    },
+    {
+      heading: 'Who voted for it',
+      sentences:
+        proposals.length > 0
+          ? [...proposals.map(voters), `All else is as in version ${policy.version - 1}.`]
+          : ['Nobody voted: the three masters founded the group with this policy.'],
+    },
+  ];
+};

@@ -148,6 +148,14 @@ export const Genesis = z
       message: `must be at least ${INTRODUCED_IN.vaultsPerPerson} where the policy has privacy.vaultsPerPerson`,
     },
   )
+  .refine(
+    ({ protocolVersion, policy: { privacy } }) =>
+      versionHas(protocolVersion, 'yearlyLimits') || (privacy.yearlyLimit ?? privacy.demo) === undefined,
+    {
+      path: ['protocolVersion'],
+      message: `must be at least ${INTRODUCED_IN.yearlyLimits} where the policy has privacy.yearlyLimit or privacy.demo`,
+    },
+  )
   .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
     path: ['actors'],
     message:

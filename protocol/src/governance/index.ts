@@ -1,5 +1,5 @@
 /** The constitution of a group: its genesis, policy, proposals and members. */
-export { explainPolicy } from './explain-policy.ts';
+export { explainLimit, explainPolicy, oddsSentence } from './explain-policy.ts';
 export { Actor, allocationsOf, decodeGenesis, encodeGenesis, Genesis, genesisDigest } from './genesis.ts';
 export { encodeGovernanceLeaf, governanceKey, type GovernanceLeaf } from './governance-leaf.ts';
 export { Registration } from './membership.ts';
@@ -19,3 +19,11 @@ export {
 } from './proposal.ts';
 export { Seat, signSeat } from './seat.ts';
 export { affiliationInGenesis, sideOf } from './side.ts';
+export {
+  BESIDE_YEARLY_LIMIT_PROBLEM,
+  ceilingProblem,
+  lossUnder,
+  noYearlyLimitWarning,
+  quarterlyLimits,
+  yearlyMicroRho,
+} from './yearly-limit.ts';

@@ -11,6 +11,7 @@ import {
 } from './policy-parameters.ts';
 import { Policy } from './policy.ts';
 import type { ChangeOf } from './proposal.ts';
+import { BESIDE_YEARLY_LIMIT_PROBLEM, quarterlyLimits } from './yearly-limit.ts';
 import { nearestName } from '../core/nearest-name.ts';
 
 const unknownParameterProblem = (name: string): string => {
@@ -86,6 +87,16 @@ export const withSources = (
   return { ...policy, enclave: { ...enclave, ...(sources.length > 0 && { sources: Object.fromEntries(sources) }) } };
 };
 
+const withQuarterlyLimits = (policy: Policy, { set = {} }: ChangeOf<'policy'>): Policy | string => {
+  const { replenishEpochs: _, ...privacy } = policy.privacy;
+  if (!privacy.yearlyLimit) return policy;
+  const isDerived = /^privacy\.(subjectLimitMicroRho\.|replenishEpochs$)/;
+  if (Object.entries(set).some(([name, text]) => isDerived.test(name) && text !== NONE))
+    return BESIDE_YEARLY_LIMIT_PROBLEM;
+  const subjectLimitMicroRho = quarterlyLimits(privacy.yearlyLimit, privacy.deltaExponent);
+  return { ...policy, privacy: { ...privacy, subjectLimitMicroRho } };
+};
+
 /**
  * Returns the changed policy with the same version number, or a sentence that says why it is
  * invalid.
@@ -105,7 +116,7 @@ export const changedPolicy = (policy: Policy, change: ChangeOf<'policy'>): Polic
     }
   }
   const { data, error } = Policy.safeParse(next);
-  return error ? issueText(error.issues[0]!) : withSources(data, change);
+  return error ? issueText(error.issues[0]!) : withQuarterlyLimits(withSources(data, change), change);
 };
 
 /** Host data without a commit appears only in the parameter `enclave.hostData`. */

@@ -68,7 +68,7 @@ const unitOf = (schema: unknown, field: string): Unit => {
   if (!(schema instanceof z.ZodBigInt)) return units.text;
   if (field.endsWith('Seconds')) return units.seconds;
   if (field.endsWith('Tcb')) return units.tcb;
-  if (field === 'maxEpsilonPerTask') return units.epsilon;
+  if (field === 'maxEpsilonPerTask' || field === 'epsilon') return units.epsilon;
   // Only amounts of SYM have this bound.
   return schema.maxValue === 2n ** 63n ? units.sym : units.large;
 };

@@ -65,6 +65,23 @@ const Windows = z
     }
   });
 
+const YearlyLimit = z.strictObject({
+  /** In millionths, at the policy's delta. */
+  epsilon: z.bigint().min(1n),
+  /** Each usage's part of the limit, in basis points. A usage without one has no budget. */
+  shares: z
+    .strictObject({
+      personal: basisPoints.exactOptional(),
+      marketing: basisPoints.exactOptional(),
+      analytics: basisPoints.exactOptional(),
+      training: basisPoints.exactOptional(),
+    })
+    .refine(
+      (shares) => Object.values(shares).reduce((sum, share) => sum + share, 0) === 10_000,
+      'shares must sum to 10000 basis points',
+    ),
+});
+
 export const Policy = z.strictObject({
   version: z.int().min(1),
   /** The number of enterprises that must report a local attribute to make it canonical (S3). */
@@ -91,6 +108,13 @@ export const Policy = z.strictObject({
     minimumResultCardinality: z.int().min(1),
     maxEpsilonPerTask: z.bigint().min(1n),
     /**
+     * A person's largest loss in a calendar year, over all usages (B1). `subjectLimitMicroRho`
+     * follows from it, and budgets come back with each quarter.
+     */
+    yearlyLimit: YearlyLimit.exactOptional(),
+    /** The policy is not meant to protect anybody. It says so to subjects, and has no ceiling. */
+    demo: z.boolean().exactOptional(),
+    /**
      * Micro-rho a subject may lose per usage until replenishment, over all Vaults together (B1).
      */
     subjectLimitMicroRho: z.record(z.enum(['personal', 'marketing', 'analytics', 'training']), z.bigint().min(0n)),
@@ -99,11 +123,11 @@ export const Policy = z.strictObject({
      * anything for free (B4).
      */
     leastMicroRhoPerTask: z.bigint().min(1n).exactOptional(),
-    /** Limits in micro-rho are shown as (epsilon, delta) with delta = 10^-deltaExponent (B7). */
+    /** Limits are stated and shown as (epsilon, delta) with delta = 10^-deltaExponent (B7). */
     deltaExponent: z.int().min(3).max(18).exactOptional(),
-    /** Spent budgets are reset after this many epochs (B2). If absent, only a vote resets them. */
+    /** Without a yearly limit, budgets come back after this many epochs, or else by vote (B2). */
     replenishEpochs: z.int().min(1).max(100_000).optional(),
-    /** The basis points of a Vault's odometer that one actor may use per epoch (B4). */
+    /** The basis points of a Vault's odometer that one actor may use (B4). */
     actorShareBasisPoints: basisPoints,
     /**
      * The limit holds for a person in up to this many Vaults, however many serve (B1). If absent,

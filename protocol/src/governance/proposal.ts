@@ -96,6 +96,11 @@ export interface PolicyRecord {
   /** The first epoch in which it is in force, and the log time at which that epoch began. */
   readonly epoch: number;
   readonly time: number;
+  /**
+   * The sum of all budgets that had begun when it came into force, and each usage's number of
+   * replenishments then (B1). It is absent before protocol version 5.
+   */
+  readonly granted?: { readonly microRho: bigint; readonly replenishments: Readonly<Record<string, number>> };
   /** The proposals that made it, in the order in which they were applied. */
   readonly proposals: readonly {
     readonly name: string;

@@ -64,6 +64,8 @@ export interface OdometerRecord {
   readonly reserved: bigint;
   readonly spent: bigint;
   readonly byActor: Readonly<Record<string, bigint>>;
+  /** The part of `byActor` that is only reserved. It is absent before protocol version 5. */
+  readonly reservedBy?: Readonly<Record<string, bigint>>;
   readonly epoch: number;
   /**
    * The number of replenishments that the Vault had applied when `spent` was counted (C5). Absent

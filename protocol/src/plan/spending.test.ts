@@ -58,6 +58,6 @@ test('B7: subjects are told what their budgets and one task can lose', () => {
   const genesis = aGenesis();
   const words = explainPolicy(firstPolicy(genesis), genesis)[0]!.sentences.join('\n');
   expect(words).toMatch(/Over all companies and all tasks, .* epsilon 9\.85 at delta 10\^-6 for marketing/);
-  expect(words).toContain('All purposes together allow at most epsilon 23.1 at delta 10^-6.');
+  expect(words).toContain('In a year, all tasks together may cost a person at most epsilon 23.1 at delta 10^-6.');
   expect(words).toContain('One task may cost at most epsilon 5.23 at delta 10^-6 at each company');
 });

@@ -1,6 +1,7 @@
 /**
  * Converts a zCDP cost in micro-rho to (epsilon, delta), rounding up (rules B5, B7).
- * docs/adr/0013-accounting-in-zcdp.md explains why one number is enough.
+ * docs/adr/0013-accounting-in-zcdp.md explains why one number is enough. The masters' rules derive
+ * limits with it, so its results must never change (rule X4).
  */
 import type { MicroEpsilon } from '../core/amounts.ts';
 import { ceilDivide, lnOf, PRECISION } from './interval-arithmetic.ts';
@@ -36,6 +37,16 @@ const orders = (): readonly Order[] => {
   return (known = list);
 };
 
+/** Returns what each order adds to its multiple of rho, in millionths. */
+const offsetsAt = ({ numerator, denominator }: Delta): readonly { readonly g: bigint; readonly offset: bigint }[] => {
+  if (numerator <= 0n || numerator >= denominator) throw new RangeError('delta must lie between 0 and 1');
+  const logarithm = roundUpToCached(lnOf(denominator, numerator).high);
+  return orders().map(({ g, constant }) => ({
+    g,
+    offset: ceilDivide((logarithm + constant) * STEPS * MILLION, g << CACHED_FRACTION_BITS),
+  }));
+};
+
 /**
  * Returns the epsilon at `delta` of a composition that costs `microRho`, rounded up. rho-zCDP is
  * (a, a rho)-RDP at each order a > 1, which is (epsilon, delta)-DP with
@@ -45,14 +56,14 @@ const orders = (): readonly Order[] => {
  * (Canonne, Kamath, Steinke 2020, proposition 12). The result is the minimum over a fixed list of
  * orders. Throws RangeError unless delta is between 0 and 1.
  */
-export const epsilonOfRho = (microRho: bigint, { numerator, denominator }: Delta): MicroEpsilon => {
-  if (numerator <= 0n || numerator >= denominator) throw new RangeError('delta must lie between 0 and 1');
-  if (microRho <= 0n) return 0n as MicroEpsilon;
-  const logarithm = roundUpToCached(lnOf(denominator, numerator).high);
-  const epsilons = orders().map(({ g, constant }) => {
-    const cost = ceilDivide((STEPS + g) * microRho, STEPS);
-    return cost + ceilDivide((logarithm + constant) * STEPS * MILLION, g << CACHED_FRACTION_BITS);
-  });
+export const epsilonOfRho = (microRho: bigint, delta: Delta): MicroEpsilon => {
+  const epsilons = offsetsAt(delta).map(({ g, offset }) => ceilDivide((STEPS + g) * microRho, STEPS) + offset);
   const least = epsilons.reduce((a, b) => (b < a ? b : a));
-  return (least > 0n ? least : 0n) as MicroEpsilon;
+  return (microRho > 0n && least > 0n ? least : 0n) as MicroEpsilon;
 };
+
+/** Returns the largest micro-rho whose `epsilonOfRho` is at most `microEpsilon`. */
+export const largestRhoWithin = (microEpsilon: bigint, delta: Delta): bigint =>
+  offsetsAt(delta)
+    .map(({ g, offset }) => ((microEpsilon - offset) * STEPS) / (STEPS + g))
+    .reduce((a, b) => (b > a ? b : a), 0n);

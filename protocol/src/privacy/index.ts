@@ -5,4 +5,12 @@ export { discreteGaussian, gaussianVariance } from './gaussian.ts';
 export { quantileOfHistogram } from './histogram-quantile.ts';
 export { discreteLaplace, queryScale } from './laplace.ts';
 export { selectBest, selectionSeed, TIE_BITS, tieBreakersOf, type Candidates } from './noised-threshold.ts';
-export { deltaText, lossText, personLossText, personText, privacyLoss, type PrivacyLoss } from './privacy-loss.ts';
+export {
+  bestGuessPercent,
+  deltaText,
+  lossText,
+  personLossText,
+  personText,
+  privacyLoss,
+  type PrivacyLoss,
+} from './privacy-loss.ts';

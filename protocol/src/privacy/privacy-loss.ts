@@ -3,7 +3,7 @@
  * shows a privacy loss takes it from here. A Task's `epsilon` is not that loss: it sets the noise
  * of each Vault, and it bounds the loss in one Vault only where all noise is Laplace noise.
  */
-import { epsilonOfRho } from './accounting.ts';
+import { epsilonOfRho, type Delta } from './accounting.ts';
 
 export interface PrivacyLoss {
   /** A decimal, rounded up. */
@@ -24,6 +24,10 @@ export interface Spending {
 }
 
 const DEFAULT_DELTA_EXPONENT = 6;
+export const deltaOf = (exponent = DEFAULT_DELTA_EXPONENT): Delta => ({
+  numerator: 1n,
+  denominator: 10n ** BigInt(exponent),
+});
 
 /** Rounds up to three significant digits, so that the text is still a bound. */
 const roundedUp = (microEpsilon: bigint): string => {
@@ -39,10 +43,7 @@ export const privacyLoss = (
 ): PrivacyLoss => {
   const vaults = Math.min(answering, overlapBound);
   const scope = vaults < answering && { upToVaults: vaults };
-  const approximate = epsilonOfRho(microRho * BigInt(vaults), {
-    numerator: 1n,
-    denominator: 10n ** BigInt(deltaExponent),
-  });
+  const approximate = epsilonOfRho(microRho * BigInt(vaults), deltaOf(deltaExponent));
   const pure = pureEpsilon === undefined ? undefined : pureEpsilon * BigInt(vaults);
   return pure !== undefined && pure <= approximate
     ? { epsilon: roundedUp(pure), delta: 0, ...scope }
@@ -53,6 +54,13 @@ export const deltaText = (delta: number): string => (delta === 0 ? '0' : delta.t
 
 /** Returns a text such as "epsilon 9.85 at delta 10^-6". */
 export const lossText = ({ epsilon, delta }: PrivacyLoss): string => `epsilon ${epsilon} at delta ${deltaText(delta)}`;
+
+/**
+ * Bounds how often, in percent, anybody guesses at even odds whether a person is in the data. It is
+ * Pinsker's inequality, rounded up.
+ */
+export const bestGuessPercent = (microRho: bigint): number =>
+  Math.min(100, Math.ceil(50 + Math.sqrt(Number(microRho) / 800)));
 
 /** Says whose loss it is, where `vaults` answer. */
 export const personText = ({ upToVaults }: PrivacyLoss, vaults: number): string => {

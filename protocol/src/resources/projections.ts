@@ -67,6 +67,10 @@ export const PolicyVersionSpec = z.object({
       maxEpsilonPerTask: Decimal.describe(
         "Largest spec.privacy.epsilon of a task. It holds for each Vault; a person's loss over all Vaults is larger.",
       ),
+      yearlyEpsilon: Decimal.optional().describe(
+        'What a data subject may lose in a calendar year (B1). Budgets then come back with each quarter.',
+      ),
+      demo: z.boolean().optional().describe('The policy is not meant to protect real people.'),
       subjectLimits: z
         .array(
           z.object({
@@ -87,8 +91,10 @@ export const PolicyVersionSpec = z.object({
         .min(1)
         .max(100_000)
         .optional()
-        .describe('Epochs between two replenishments (B2); by approval alone if absent.'),
-      actorShareBasisPoints: basisPoints.describe("Part of a Vault's odometer that one actor may use an epoch (B4)."),
+        .describe('Epochs between two replenishments (B2). Without it or a yearly limit, only a vote replenishes.'),
+      actorShareBasisPoints: basisPoints.describe(
+        "Part of a Vault's odometer that one actor may use until it is replenished (B4).",
+      ),
       vaultsPerPerson: z
         .int()
         .min(1)
@@ -262,7 +268,7 @@ export const DomainStatus = z.object({
         limit: microRho.describe('Most micro-rho until replenishment.'),
         reserved: microRho.describe('Held by running tasks.'),
         spent: microRho.describe('Used since the last replenishment.'),
-        actorShare: microRho.describe('Most that one actor may take of it an epoch (B4).'),
+        actorShare: microRho.describe('Most that one actor may take of it until it is replenished (B4).'),
         replenishEvery: z
           .int()
           .min(2)
@@ -271,7 +277,7 @@ export const DomainStatus = z.object({
           .describe('The Vault follows only every so many replenishments (C5); absent = each.'),
         actors: z
           .array(
-            z.object({ actor: Address.describe('Account address.'), taken: microRho.describe('Taken in this epoch.') }),
+            z.object({ actor: Address.describe('Account address.'), taken: microRho.describe('Taken of its share.') }),
           )
           .max(100)
           .describe('Actors who took some in this epoch.'),

@@ -6,7 +6,7 @@ export { specProblem } from './admission/task-spec.ts';
 export { apply, applyBlock } from './apply.ts';
 export { consentStates, hasConsented, useRefusal, type ConsentEntry } from './budget/consent.ts';
 export { odometerOf, subjectLimit, vaultLimit, wholeMicroRho, type OdometerKey } from './budget/odometer.ts';
-export { nextReplenished, ownReplenishments, replenishments, replenishmentText } from './budget/replenishment.ts';
+export { ownReplenishments, replenishments, replenishmentText, replenishmentTime } from './budget/replenishment.ts';
 export { slotsIn, type DomainSlot } from './budget/slots.ts';
 export { budgetShareOfVault } from './budget/vault-share.ts';
 export { hasClosed } from './challenges/lifecycle.ts';
@@ -21,6 +21,7 @@ export { canTransition, isTerminal } from './common/lifecycle.ts';
 export { actorsIn, ADMITTED, enterprisesIn, payersIn } from './common/members.ts';
 export { has } from './common/versions.ts';
 export { nextCommands } from './due.ts';
+export { plannedEnd } from './epoch-end.ts';
 export { isVaultAbsent } from './execution/absent-vaults.ts';
 export { aggregateFault, sliceFault, taskEvidenceDigest } from './execution/aggregation.ts';
 export { envelopeOf, rankingOf } from './execution/dispatch.ts';
@@ -31,6 +32,7 @@ export { hasStarted } from './execution/slice-window.ts';
 export { nextRound, type RoundTask } from './execution/training.ts';
 export { initialState } from './genesis-state.ts';
 export { catalogueInForce } from './governance/catalogue-versions.ts';
+export { shareProblem } from './governance/lockout.ts';
 export {
   countedVotes,
   isPending,

@@ -178,10 +178,10 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   adoptCatalogue(draft);
   adoptVersion(draft);
   finishDepartures(draft, ctx);
-  replenishDue(draft, meta.epoch, ctx);
+  replenishDue(draft, { number: meta.epoch, start: meta.epochStart }, ctx);
   rewardNodes(draft, meta.epoch, ctx);
   closePots(draft, meta.epoch);
-  adoptPolicy(draft);
+  adoptPolicy(draft, ctx);
   recordEpoch(draft, meta.epoch, ctx);
   handOver(draft, ctx);
   return true;

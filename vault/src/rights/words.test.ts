@@ -7,17 +7,25 @@ import { wordsAnswer } from './words.ts';
 
 const sharing = { vaultsPerPerson: 3, colludingEnterprises: 1 };
 
+const wordsUnder = (privacy: Parameters<typeof aPolicyWith>[0], manifest = manifestOf({}), years = 0) => {
+  const genesis = aGenesis({ policy: aPolicyWith(privacy) });
+  const now = () => genesis.time + years * 365 * 86_400_000;
+  return wordsAnswer({ genesis, manifest, now, store: { storedColumns: new Map() } } as unknown as RightsContext);
+};
+
+test('C4: the page gets the odds of a guess, and a total that grows with time', () => {
+  const subjectLimitMicroRho = { personal: 0n, marketing: 30_000n, analytics: 0n, training: 0n };
+  const { odds, limit } = wordsUnder({ subjectLimitMicroRho, replenishEpochs: 365 * 24 }, undefined, 4.5);
+  expect(odds).toContain('at most 57 of 100 cases');
+  expect(limit.join(' ')).toMatch(/In a year, .* epsilon 1\.12 .* have allowed epsilon 2\.68 /);
+});
+
 test.each([
   [sharing, { minimumColluding: 1 }, 'adds only a share'],
   [sharing, { minimumColluding: 2 }, 'always adds its whole noise'],
   [sharing, undefined, 'always adds its whole noise'],
   [{}, { minimumColluding: 0 }, 'Nobody voted'],
 ])('C4, B9: under %j, a Vault with sharedNoise %j ends its rules with "%s"', (privacy, sharedNoise, words) => {
-  const [genesis, manifest] = [aGenesis({ policy: aPolicyWith(privacy) }), manifestOf({ sharedNoise })];
-  const { policy } = wordsAnswer({
-    genesis,
-    manifest,
-    store: { storedColumns: new Map() },
-  } as unknown as RightsContext);
+  const { policy } = wordsUnder(privacy, manifestOf({ sharedNoise }));
   expect(policy.at(-1)!.sentences.join()).toContain(words);
 });

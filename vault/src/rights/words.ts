@@ -1,7 +1,7 @@
 /** The catalogue and the policy in plain words, for the subjects' page (rule C4). */
 import type { z } from 'zod';
 import { attributeLabelOf } from '@scs/protocol/catalogue';
-import { explainPolicy, firstPolicy, type Policy } from '@scs/protocol/governance';
+import { explainLimit, explainPolicy, firstPolicy, oddsSentence, type Policy } from '@scs/protocol/governance';
 import { sharesNoise } from '@scs/protocol/plan';
 import type { RightsContext } from './shapes.ts';
 import type { Words } from './words-api.ts';
@@ -21,14 +21,17 @@ export const wordsAnswer = ({
   store,
   catalogues,
   policies,
+  now,
 }: RightsContext): z.infer<typeof Words> => {
   const held = new Set([...store.storedColumns.values()].flat().map(({ name }) => name));
   const record = policies?.newest ?? firstPolicy(genesis);
-  const sections = [...explainPolicy(record, genesis), ...ownNoise(manifest, record.policy)];
+  const sections = [...explainPolicy(record, genesis, now()), ...ownNoise(manifest, record.policy)];
   return {
     attributes: (catalogues?.attributes() ?? genesis.catalogue.canonicalAttributes)
       .filter(({ name }) => held.has(name))
       .map((attribute) => ({ name: attribute.name, type: attribute.type, ...attributeLabelOf(attribute) })),
+    limit: [...explainLimit(record, now())],
+    odds: oddsSentence(record.policy),
     policy: sections.map(({ heading, sentences }) => ({ heading, sentences: [...sentences] })),
   };
 };

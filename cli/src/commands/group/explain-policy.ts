@@ -10,7 +10,8 @@ export const explainPolicyCommand: CliCommand = {
   summary: 'say what may be done with the data, by which programs, since when, and who voted for it',
   help: `kubectl symphony explain policy [VERSION] [--parameters]
 
-Explains the policy in force, or that version of it, as two masters have certified it.
+Explains the policy in force, or that version of it, as two masters have certified it. For the policy in force, it
+also says what a person can have lost so far.
 
   --parameters          list every parameter with its value, as propose --set takes them
   -o, --output FORMAT   text or json
@@ -31,7 +32,7 @@ ${KUBE_HELP}`,
       throw new UsageError('A version of the policy is a number, such as 2.');
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const record = await certifiedPolicy(invocation, genesis, wanted === undefined ? undefined : Number(wanted));
-    const sections = explainPolicy(record, genesis);
+    const sections = explainPolicy(record, genesis, wanted === undefined ? invocation.now().getTime() : undefined);
     const values = parameters().map((parameter) => [parameter.name, printedValue(record.policy, parameter)] as const);
     if (format === 'json')
       out(

@@ -10,7 +10,7 @@ import { readPublicFile } from '@scs/client/internal/keys/key-folder.ts';
 import { NOW, symphony } from '../../testing/cli.ts';
 import { genesisOf, keyGroup, MEASUREMENT } from '../../testing/key-group.ts';
 
-const OF_VERSION_4 = /^ *(vaultsPerPerson|colludingEnterprises):.*$/gm;
+const SINCE_VERSION_4 = /^ *(vaultsPerPerson|colludingEnterprises|demo):.*$/gm;
 let folder: string;
 let config: string;
 beforeAll(async () => {
@@ -93,7 +93,7 @@ test('G7: an enterprise may name the key that its agent begins with', async () =
   expect(actors.map(({ agentKey }) => agentKey)).toEqual([publicKey, undefined, undefined, undefined, undefined]);
   const old = named('agent-alder')
     .replace(/^protocolVersion: .*$/m, 'protocolVersion: 2')
-    .replaceAll(OF_VERSION_4, '');
+    .replaceAll(SINCE_VERSION_4, '');
   expect((await build(old)).err).toContain("must be at least 3 where an enterprise's agent has a key of its own");
   expect((await build(named('enterprise-alder'))).err).toContain('it must be that of an agent');
 });
@@ -107,6 +107,32 @@ test('the same files and time give the same digest; show says it', async () => {
   expect((await symphony(['genesis', 'show'], { environment: { SCS_GENESIS: join(folder, 'changed.bin') } })).out).toBe(
     built.out,
   );
+});
+
+describe('B1: the example for production', () => {
+  /** Its own enclaves need a vendor's root and real chips. */
+  const production = (): string =>
+    readFileSync(join(import.meta.dirname, '../../../../examples/production/genesis.yaml'), 'utf8').replace(
+      /^enclave: .*$/m,
+      'enclave: { kind: simulated, root: keys/simulated-root }',
+    );
+
+  test('builds without a warning, and shows its yearly loss as the demo shows its own', async () => {
+    const { code, out, err } = await build(production());
+    expect([code, err]).toEqual([0, '']);
+    expect(out).toMatch(/^yearly loss +epsilon 5 at delta 10\^-6 a person$/m);
+    expect((await build(text())).out).toMatch(/^yearly loss +epsilon \d{6} .*a demo, NOT for real people$/m);
+  });
+  test.each([
+    ['epsilon: 5,', 'epsilon: 11,', 'yearlyLimit allows epsilon 11 at delta 10^-6, and the ceiling is epsilon 10'],
+    ['deltaExponent: 6', 'replenishEpochs: 1', 'leave out privacy.subjectLimitMicroRho and privacy.replenishEpochs'],
+    ['marketing: 4000', 'marketing: 400', 'shares must sum to 10000'],
+    ['yearlyLimit:', '# ', 'policy.privacy.yearlyLimit is missing'],
+    ['protocolVersion: 5', 'protocolVersion: 4', 'must be at least 5 where the policy has privacy.yearlyLimit'],
+  ])('with "%s" replaced by "%s" is refused', async (old, replacement, sentence) => {
+    const { code, err } = await build(production().replace(old, replacement));
+    expect([code, err]).toEqual([1, expect.stringContaining(sentence)]);
+  });
 });
 
 describe('says what is wrong', () => {
@@ -265,18 +291,34 @@ describe('what nobody is likely to mean is said when the file is built, and the 
     ],
     [
       'it names no version of the protocol',
-      (t) => t.replace(/^protocolVersion: .*$/m, '').replaceAll(OF_VERSION_4, ''),
+      (t) => t.replace(/^protocolVersion: .*$/m, '').replaceAll(SINCE_VERSION_4, ''),
       `begins with version 1 of the protocol, as every genesis without protocolVersion does. That version has no masked sums`,
     ],
     [
       'it names an old version',
-      (t) => t.replace(/^protocolVersion: .*$/m, 'protocolVersion: 3').replaceAll(OF_VERSION_4, ''),
+      (t) => t.replace(/^protocolVersion: .*$/m, 'protocolVersion: 3').replaceAll(SINCE_VERSION_4, ''),
       'For a new group, write protocolVersion: ',
     ],
     [
-      'B4: its budgets last longer than a share',
-      (t) => t.replace('replenishEpochs: 1', 'replenishEpochs: 4'),
-      "One submitter can use up everybody's privacy budget before it comes back. Set policy.privacy.actorShareBasisPoints below 2500.",
+      'B4: a share is the whole budget',
+      (t) => t.replace('actorShareBasisPoints: 5000', 'actorShareBasisPoints: 10000'),
+      "One submitter can use up everybody's privacy budget before it comes back. Set policy.privacy.actorShareBasisPoints below 10000.",
+    ],
+    [
+      'B4: under version 4, its budgets never come back and its shares do',
+      (t) =>
+        t.replace(/^protocolVersion: .*$/m, 'protocolVersion: 4').replaceAll(/^ *(demo|replenishEpochs):.*$/gm, ''),
+      "One submitter can use up everybody's privacy budget before it comes back. From protocolVersion: 5 on",
+    ],
+    [
+      'B4: a share pays for no task',
+      (t) => t.replace('actorShareBasisPoints: 5000', 'actorShareBasisPoints: 1'),
+      'is below privacy.leastMicroRhoPerTask, so nobody could ask anything.',
+    ],
+    [
+      "B1: it has the demo's budgets, daily epochs and no yearly limit",
+      (t) => t.replace('demo: true', '').replace('length: 10m', 'length: 1d'),
+      'The policy states no yearly limit. A person can lose epsilon 4870 at delta 10^-6 in a year',
     ],
     [
       'it begins later',

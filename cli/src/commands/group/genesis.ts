@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym } from '@scs/protocol/core';
-import { encodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { encodeGenesis, genesisDigest, lossUnder, yearlyMicroRho, type Genesis } from '@scs/protocol/governance';
 import { ScsError } from '@scs/client/core';
 import { loadGenesis } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
@@ -21,6 +21,7 @@ const describe = (genesis: Genesis): string[] => [
   ...genesis.policy.enclave.measurements.map((m) => `measurement       ${withCommit(m, genesis)}`),
   ...(genesis.policy.enclave.hostData ?? []).map((digest) => `host data         ${withCommit(digest, genesis)}`),
   `semantic version  ${semanticVersion(genesis.catalogue)}`,
+  `yearly loss       ${lossUnder(genesis.policy, yearlyMicroRho(genesis.policy))} a person${genesis.policy.privacy.demo ? ': a demo, NOT for real people' : ''}`,
   `max epsilon       ${formatEpsilon(genesis.policy.privacy.maxEpsilonPerTask)} a task`,
   ...genesis.masters.map((m, i) => `master ${i}          ${m.publicKey}`),
   ...genesis.actors.map((a) => `${a.role.padEnd(10)}        ${a.name}, ${a.address}, ${formatSym(a.allocation)} SYM`),
@@ -41,7 +42,7 @@ export const genesisBuild: CliCommand = {
 Collects the masters' and first actors' public keys, the policy, the catalogue and the chain into one file of canonical
 bytes. Its digest is in every certificate. Both charts take the file.
 
-  -f, --file FILE       configuration (see examples/demo/genesis.yaml)
+  -f, --file FILE       configuration (see examples/production/genesis.yaml)
   --out FILE            where to write
 ${ALLOW_HELP}; repeatable
   --measurement HEX     allow this enclave measurement (48 bytes) too; repeatable`,

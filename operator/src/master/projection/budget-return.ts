@@ -1,23 +1,24 @@
 /**
  * Tells the submitter of a task that ran out of budget when it is replenished (rules B2, B4, C5).
  */
+import { versionHas } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
 import type { TaskRecord } from '@scs/protocol/task';
-import { nextReplenished, replenishmentText } from '@scs/protocol/rules';
+import { replenishmentText, replenishmentTime } from '@scs/protocol/rules';
 
 type Exhausted = Extract<NonNullable<TaskRecord['rejection']>, { readonly code: 'BudgetExhausted' }>;
 
 const adviceFor = ({ usage, vault }: Exhausted, epoch: number, state: State, policy: Policy): string => {
-  const last = nextReplenished(epoch, policy);
-  const start = state.get('epoch', String(epoch))?.start;
-  const end =
-    last === undefined || start === undefined ? undefined : start + (last - epoch + 1) * policy.epoch.lengthMs;
+  const record = state.get('epoch', String(epoch));
+  const end = record && replenishmentTime(record, policy);
+  const isShareOfEpoch =
+    policy.privacy.actorShareBasisPoints < 10_000 && !versionHas(state.must('meta').protocolVersion, 'lastingShares');
   const every = state.get('vault', vault)?.limits?.find((own) => own.usage === usage)?.replenishEvery ?? 1;
   return [
     `Lower epsilon, or wait: budgets for ${usage} ${replenishmentText(epoch, policy)}${end ? `, at about ${new Date(end).toISOString().slice(0, 16)}Z` : ''}.`,
     ...(every > 1 ? [`Vault ${vault} follows only every ${every} times.`] : []),
-    ...(policy.privacy.actorShareBasisPoints < 10_000 ? ["An actor's share of them comes back with each epoch."] : []),
+    ...(isShareOfEpoch ? ["An actor's share of them comes back with each epoch."] : []),
   ].join(' ');
 };
 

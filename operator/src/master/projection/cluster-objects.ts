@@ -10,6 +10,7 @@ import {
   creditOf,
   offeringIndex,
   policyInForce,
+  plannedEnd,
   policyOf,
 } from '@scs/protocol/rules';
 import type { ScpKind } from '../../kube/kinds.ts';
@@ -70,6 +71,8 @@ const policyVersion = ({ genesis, state, leaf }: ProjectionSources, name: string
       privacy: {
         minimumResultCardinality: policy.privacy.minimumResultCardinality,
         maxEpsilonPerTask: formatEpsilon(policy.privacy.maxEpsilonPerTask),
+        ...(policy.privacy.yearlyLimit && { yearlyEpsilon: formatEpsilon(policy.privacy.yearlyLimit.epsilon) }),
+        ...(policy.privacy.demo && { demo: true }),
         subjectLimits: usages.map((usage) => ({ usage, microRho: String(policy.privacy.subjectLimitMicroRho[usage]) })),
         actorShareBasisPoints: policy.privacy.actorShareBasisPoints,
         ...(policy.privacy.vaultsPerPerson && { vaultsPerPerson: policy.privacy.vaultsPerPerson }),
@@ -102,7 +105,7 @@ const epoch = ({ genesis, state, leaf }: ProjectionSources, name: string): Desir
       observedGeneration: 1,
       state: end === null ? 'Open' : 'Closed',
       ...(end !== null && { end: iso(end) }),
-      until: iso(end ?? start + policyOf({ genesis, state }, version).epoch.lengthMs),
+      until: iso(end ?? plannedEnd(start, policyOf({ genesis, state }, version))),
       ...(closedBy && { closedBy }),
       tasks,
       ...proofField(leaf(`epoch/${number}`)),

@@ -1,7 +1,7 @@
 /**
  * Applies `task.cancel`, which follows the deletion of a Task (rule T4). It stops all further
- * releases. A task without any release is rejected for free. With fewer releases than its quorum,
- * it is rejected and pays for them (rule K10). Otherwise it continues with what was released.
+ * releases. With fewer releases than its quorum, a task is rejected, and pays for each Vault whose
+ * budget it spent (rule K10). Otherwise it continues with what was released.
  */
 import { fault, type Fault, type RuleContext } from '../common/context.ts';
 import type { TaskRecord } from '../../task/task-record.ts';

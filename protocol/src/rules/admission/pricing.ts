@@ -8,8 +8,8 @@ export const priceOf = (policy: Policy, vaults: readonly PricedVault[], plan: Pr
   totalOf(rulesOfPlan(plan).price(policy, vaults, plan));
 
 /**
- * Returns the charge for a task without a result (rule K10). It pays only for the Vaults that
- * released output and for the privacy that they spent, so the charge never exceeds the quote.
+ * Returns the charge for a task without a result (rule K10). It pays only for the work of these
+ * Vaults and for the privacy that they spent, so the charge never exceeds the quote.
  */
-export const failedPrice = (policy: Policy, released: readonly PricedVault[], plan: PricedPlan): bigint =>
-  released.length === 0 ? 0n : rulesOfPlan(plan).price(policy, released, plan).work;
+export const failedPrice = (policy: Policy, charged: readonly PricedVault[], plan: PricedPlan): bigint =>
+  charged.length === 0 ? 0n : rulesOfPlan(plan).price(policy, charged, plan).work;

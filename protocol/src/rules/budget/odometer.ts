@@ -52,9 +52,28 @@ export interface BudgetHeadroom {
 const ownLimit = (state: ReadableState, { vault, usage }: OdometerKey) =>
   state.get('vault', vault)?.limits?.find((own) => own.usage === usage);
 
+type Shares = Pick<OdometerRecord, 'byActor' | 'reservedBy'>;
 /**
- * Brings a stored odometer up to date. A replenishment resets the spent amount, and a new epoch
- * resets the actors' shares (rules B2, B4).
+ * A reservation outlives a replenishment, and so it counts against the next share. Before
+ * `lastingShares`, each epoch resets the shares.
+ */
+const currentShares = (
+  state: ReadableState,
+  { byActor, reservedBy, epoch }: OdometerRecord,
+  isBack: boolean,
+): Shares => {
+  if (!has(state, 'lastingShares')) return { byActor: epoch === state.must('meta').epoch ? byActor : {} };
+  if (!reservedBy) return { byActor: {}, reservedBy: {} };
+  return { byActor: isBack ? reservedBy : byActor, reservedBy };
+};
+const plus = (amounts: Shares['byActor'], actor: string, more: bigint): Shares['byActor'] => ({
+  ...amounts,
+  [actor]: (amounts[actor] ?? 0n) + more,
+});
+
+/**
+ * Brings a stored odometer up to date. A replenishment resets the spent amount and the actors'
+ * shares (rules B2, B4).
  */
 const currentOf = (state: ReadableState, { usage, ...rest }: OdometerKey): OdometerRecord => {
   const record = state.get('odometer', nameOf({ usage, ...rest })) ?? EMPTY;
@@ -69,7 +88,7 @@ const currentOf = (state: ReadableState, { usage, ...rest }: OdometerKey): Odome
   return {
     reserved: record.reserved,
     spent,
-    byActor: record.epoch === epoch ? record.byActor : {},
+    ...currentShares(state, record, isBack),
     epoch,
     ...(count > 0 && { replenished: count }),
     ...(!isBack && record.spentIn !== undefined && { spentIn: record.spentIn }),
@@ -117,7 +136,7 @@ export interface OdometerView {
   readonly limit: bigint;
   readonly reserved: bigint;
   readonly spent: bigint;
-  /** The micro-rho that each actor has used in this epoch. `share` is the maximum per actor. */
+  /** The micro-rho that each actor has taken of this budget. `share` is the most per actor. */
   readonly byActor: Readonly<Record<string, bigint>>;
   readonly share: bigint;
   /** The Vault follows every nth replenishment of the masters (rule C5). */
@@ -189,32 +208,47 @@ export const minHeadroom = (
 export const reserveOdometers = (draft: Draft, use: OdometerUse, actor: string): void => {
   for (const key of keysOf(use)) reserveOdometer(draft, key, actor, use.plan.microRho);
 };
-export const settleOdometers = (draft: Draft, use: OdometerUse, by: Parameters<typeof settleOdometer>[2]): void => {
+export const settleOdometers = (draft: Draft, use: OdometerUse, by: Settling): void => {
   for (const key of keysOf(use)) settleOdometer(draft, key, by);
 };
 
 const reserveOdometer = (draft: Draft, key: OdometerKey, actor: string, microRho: bigint): void => {
   const record = currentOf(draft, key);
-  const byActor = { ...record.byActor, [actor]: (record.byActor[actor] ?? 0n) + microRho };
-  draft.put('odometer', nameOf(key), { ...record, byActor, reserved: record.reserved + microRho });
-};
-
-/**
- * Ends a reservation made in `epoch`. It commits `spent` and returns the rest to the odometer and
- * to the actor's share.
- */
-const settleOdometer = (
-  draft: Draft,
-  key: OdometerKey,
-  by: { readonly actor: string; readonly epoch: number; readonly reserved: bigint; readonly spent: bigint },
-): void => {
-  const record = currentOf(draft, key);
-  const back = by.epoch === record.epoch ? by.reserved - by.spent : 0n;
-  const byActor =
-    back === 0n ? record.byActor : { ...record.byActor, [by.actor]: (record.byActor[by.actor] ?? 0n) - back };
   draft.put('odometer', nameOf(key), {
     ...record,
-    byActor,
+    byActor: plus(record.byActor, actor, microRho),
+    ...(record.reservedBy && { reservedBy: plus(record.reservedBy, actor, microRho) }),
+    reserved: record.reserved + microRho,
+  });
+};
+
+/** The end of a reservation that was made in `epoch`. */
+interface Settling {
+  readonly actor: string;
+  readonly epoch: number;
+  readonly reserved: bigint;
+  readonly spent: bigint;
+}
+const settledShares = ({ byActor, reservedBy, epoch }: OdometerRecord, by: Settling): Shares => {
+  if (!reservedBy) {
+    const back = by.epoch === epoch ? by.reserved - by.spent : 0n;
+    return { byActor: back === 0n ? byActor : plus(byActor, by.actor, -back) };
+  }
+  // A reservation from before `lastingShares` is not in `reservedBy`.
+  const { [by.actor]: held = 0n, ...others } = reservedBy;
+  const rest = held > by.reserved ? held - by.reserved : 0n;
+  return {
+    byActor: plus(byActor, by.actor, by.spent - (held - rest)),
+    reservedBy: { ...others, ...(rest > 0n && { [by.actor]: rest }) },
+  };
+};
+
+/** Commits `spent`, and returns the rest to the odometer and to the actor's share. */
+const settleOdometer = (draft: Draft, key: OdometerKey, by: Settling): void => {
+  const record = currentOf(draft, key);
+  draft.put('odometer', nameOf(key), {
+    ...record,
+    ...settledShares(record, by),
     reserved: record.reserved - by.reserved,
     spent: record.spent + by.spent,
     ...(by.spent > 0n && has(draft, 'failedSlicesPay') && { spentIn: replenishments(draft, key.usage) }),

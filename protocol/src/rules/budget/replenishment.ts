@@ -1,12 +1,14 @@
 /**
  * Replenishment resets what subjects have spent on a usage, but keeps reservations (rules B2, G5).
  * It happens at the end of an epoch, on the policy's schedule or when two masters approve it with
- * their durable keys. The record `replenishment/<usage>` counts replenishments. An odometer catches
- * up when it is next read, and a Vault with its next task.
+ * their durable keys. Under a yearly limit the calendar alone decides. The record
+ * `replenishment/<usage>` counts replenishments. An odometer catches up when it is next read, and a
+ * Vault with its next task.
  */
 import type { Command } from '../../log/commands.ts';
 import { usages, type Policy, type Usage } from '../../governance/policy.ts';
-import type { ReplenishmentRecord } from '../../log/state.ts';
+import { nextQuarterStart } from '../../governance/quarters.ts';
+import type { EpochRecord, ReplenishmentRecord } from '../../log/state.ts';
 import { approvalFault } from '../common/approvals.ts';
 import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
@@ -24,9 +26,18 @@ export const ownReplenishments = (count: number, every = 1): number => Math.floo
 
 /** Applies `budget.replenish`, which schedules a replenishment for the end of the current epoch. */
 export const approveReplenishment = (draft: Draft, command: Replenish, ctx: RuleContext): Fault | undefined =>
-  approvalFault('budget.replenish', command, ctx) ?? stageReplenishment(draft, command.statement);
+  approvalFault('budget.replenish', command, ctx) ?? stageReplenishment(draft, command.statement, policyInForce(ctx));
 
-export const stageReplenishment = (draft: Draft, { usage, epoch }: Replenish['statement']): Fault | undefined => {
+export const stageReplenishment = (
+  draft: Draft,
+  { usage, epoch }: Replenish['statement'],
+  policy: Policy,
+): Fault | undefined => {
+  if (policy.privacy.yearlyLimit)
+    return fault(
+      'ChangeInvalid',
+      'under a yearly limit, budgets come back only with each quarter; propose a larger privacy.yearlyLimit.epsilon',
+    );
   const { epoch: present } = draft.must('meta');
   if (epoch !== present)
     return fault(epoch < present ? 'TooLate' : 'NotDue', `epoch ${present} is open, the approval is for ${epoch}`);
@@ -37,28 +48,33 @@ export const stageReplenishment = (draft: Draft, { usage, epoch }: Replenish['st
   return undefined;
 };
 
-/**
- * Returns the first epoch, from `epoch` on, at whose end the policy replenishes budgets. Returns
- * undefined if the policy has no schedule.
- */
-export const nextReplenished = (epoch: number, { privacy: { replenishEpochs: every } }: Policy): number | undefined =>
+/** Returns the first epoch, from `epoch` on, at whose end `replenishEpochs` brings budgets back. */
+const nextReplenished = (epoch: number, { privacy: { replenishEpochs: every } }: Policy): number | undefined =>
   every && Math.ceil((epoch + 1) / every) * every - 1;
+
+type OpenEpoch = Pick<EpochRecord, 'number' | 'start'>;
+/** Returns about when budgets next come back, or undefined if the policy has no schedule. */
+export const replenishmentTime = ({ number, start }: OpenEpoch, policy: Policy): number | undefined => {
+  if (policy.privacy.yearlyLimit) return nextQuarterStart(start);
+  const last = nextReplenished(number, policy);
+  return last === undefined ? undefined : start + (last - number + 1) * policy.epoch.lengthMs;
+};
 
 /** Completes the sentence "budgets for ..." for a user whose task finds no budget in `epoch`. */
 export const replenishmentText = (epoch: number, policy: Policy): string => {
+  if (policy.privacy.yearlyLimit) return 'come back with the next quarter';
   const last = nextReplenished(epoch, policy);
   return last === undefined ? 'come back only when two masters approve it' : `come back at the end of epoch ${last}`;
 };
 
-const isDue = ({ approved }: ReplenishmentRecord, closing: number, policy: Policy): boolean =>
-  approved === closing || nextReplenished(closing, policy) === closing;
-
-/** Runs at the end of epoch `closing`, under that epoch's policy. */
-export const replenishDue = (draft: Draft, closing: number, ctx: RuleContext): void => {
+/** Runs at the end of the epoch, under that epoch's policy. */
+export const replenishDue = (draft: Draft, { number, start }: OpenEpoch, ctx: RuleContext): void => {
   const policy = policyInForce(ctx);
+  const isScheduled = policy.privacy.yearlyLimit
+    ? ctx.time >= nextQuarterStart(start)
+    : nextReplenished(number, policy) === number;
   for (const usage of usages) {
-    const record = recordOf(draft, usage);
-    if (isDue(record, closing, policy))
-      draft.put('replenishment', usage, { count: record.count + 1, epoch: closing + 1 });
+    const { count, approved } = recordOf(draft, usage);
+    if (isScheduled || approved === number) draft.put('replenishment', usage, { count: count + 1, epoch: number + 1 });
   }
 };

@@ -3,6 +3,7 @@
  * output is charged and settles in a batch like any other task, without changing the task's state.
  */
 import type { Rejection } from '../../core/rejection.ts';
+import type { Policy } from '../../governance/policy.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { isReleased, wasResolved, type ResolvedTask } from '../../task/task-stages.ts';
 import { policyOf, type RuleContext } from '../common/context.ts';
@@ -42,6 +43,21 @@ export const withoutReservation = (
   return { ...part, state: end };
 };
 
+/**
+ * Lists the parts that a task without a result pays for. A submitter that cancels, or sets a
+ * deadline within the time that slices may take, also pays for budget that is spent without output.
+ */
+const chargedParts = (
+  draft: Draft,
+  task: TaskRecord,
+  { code }: Rejection,
+  { windows }: Policy,
+): readonly VaultPart[] => {
+  const isHurried = code === 'DeadlineExceeded' && task.spec.deadlineSeconds * 1000 < windows.executionMs;
+  const isCutShort = has(draft, 'paidCancellation') && (code === 'Cancelled' || isHurried);
+  return task.parts.filter((part) => isReleased(part) || (isCutShort && part.state === 'ready'));
+};
+
 /** Ends the task as `rejected` or `timed_out`. In both cases the rejection gives the reason. */
 export const endTask = (
   draft: Draft,
@@ -51,7 +67,7 @@ export const endTask = (
   ctx: RuleContext,
 ): void => {
   const policy = policyOf(ctx, task.policyVersion);
-  const charge = task.plan ? failedPrice(policy, task.parts.filter(isReleased), task.plan) : 0n;
+  const charge = task.plan ? failedPrice(policy, chargedParts(draft, task, rejection, policy), task.plan) : 0n;
   const parts = wasResolved(task)
     ? task.parts.map((part) => withoutReservation(draft, task, part, part.state === 'asked' ? 'absent' : 'late'))
     : task.parts;

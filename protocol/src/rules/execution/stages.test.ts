@@ -278,7 +278,7 @@ describe('B3, M4: releases', () => {
 
 describe('T4: cancel', () => {
   const cancel = (uid: string) => ({ type: 'task.cancel', uid }) as const;
-  test('before any release: rejected(Cancelled), free, and no release after it', () => {
+  test('before any release: rejected(Cancelled), pays for the budgets spent, and no release after it', () => {
     const { world, uid } = dispatched();
     world.ready(uid);
     const release = releaseCommand(world, world.task(uid), alder, 9n);
@@ -286,8 +286,8 @@ describe('T4: cancel', () => {
     expect(world.task(uid)).toMatchObject({
       state: 'rejected',
       rejection: { code: 'Cancelled' },
-      charge: 0n,
-      locked: 0n,
+      charge: parseSym('4.25'),
+      locked: parseSym('4.25'),
     });
     expect(world.faultOf(release)).toBe('TooLate');
     expect(world.faultOf(cancel(uid))).toBe('AlreadyDecided');
@@ -305,13 +305,13 @@ describe('T4: cancel', () => {
     world.settle();
     expect(world.task(uid)).toMatchObject({ state: 'completed', charge: parseSym('4.5') });
   });
-  test('with fewer released: rejected, pays for those, and settles with its state unchanged (K10)', () => {
+  test('with fewer released: rejected, pays for each enclave, and settles with its state unchanged (K10)', () => {
     const { world, uid } = dispatched();
     world.ready(uid);
     world.release(uid, [alder]);
     world.block(cancel(uid));
     world.settle();
-    expect(world.task(uid)).toMatchObject({ state: 'rejected', charge: parseSym('2.75'), locked: 0n, batch: 1n });
+    expect(world.task(uid)).toMatchObject({ state: 'rejected', charge: parseSym('4.25'), locked: 0n, batch: 1n });
     expect(world.task(uid).transaction).toBeDefined();
   });
   test('after verification it changes nothing', () => {

@@ -12,11 +12,14 @@ import {
   canForceReplenishment,
   SHARES_WITHOUT_OVERLAP_PROBLEM,
   sharesWithoutOverlap,
+  usages,
   type Policy,
 } from '../../governance/policy.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import type { GroupState } from '../common/context.ts';
 import { bondedBy, economyIn } from '../settlement/chain-leaves.ts';
+import { vaultLimit } from '../budget/odometer.ts';
+import { has } from '../common/versions.ts';
 import { AGGREGATORS } from '../common/members.ts';
 
 /** Lists the policy's problems in one area. */
@@ -79,6 +82,16 @@ const privacy: Check = ({ privacy: { actorShareBasisPoints, subjectLimitMicroRho
     'every limit of privacy.subjectLimitMicroRho is below what one task costs at least, so nobody could ask anything',
 ];
 
+/** Returns undefined if a submitter's share of some Vault's budget pays for the smallest task. */
+export const shareProblem = (policy: Policy): string | undefined => {
+  const { actorShareBasisPoints, leastMicroRhoPerTask = 1n } = policy.privacy;
+  const shares = usages.map((usage) => (vaultLimit(policy, usage, 1) * BigInt(actorShareBasisPoints)) / 10_000n);
+  return shares.some((share) => share >= leastMicroRhoPerTask)
+    ? undefined
+    : "a submitter's share of a Vault's budget is below privacy.leastMicroRhoPerTask, so nobody could ask anything";
+};
+const share: Check = (policy, { state }) => [has(state, 'lastingShares') && (shareProblem(policy) ?? false)];
+
 const capacity: Check = (policy) => [canForceReplenishment(policy) && FORCED_REPLENISHMENT_PROBLEM];
 
 const noise: Check = (policy) => [sharesWithoutOverlap(policy) && SHARES_WITHOUT_OVERLAP_PROBLEM];
@@ -100,7 +113,7 @@ const bands: Check = (policy, { genesis }) => [
 ];
 
 const problemsOf = (policy: Policy, group: GroupState): readonly string[] =>
-  [stakes, amounts, times, privacy, capacity, noise, enclaves, bands]
+  [stakes, amounts, times, privacy, share, capacity, noise, enclaves, bands]
     .flatMap((check) => check(policy, group))
     .filter((found) => found !== false);
 

@@ -28,6 +28,7 @@ const EVERYTHING = {
     maxEpsilonPerTask: '0.4',
     leastMicroRhoPerTask: 9,
     deltaExponent: 9,
+    demo: 'true',
   }),
   ...under('privacy', {
     replenishEpochs: 12,
@@ -96,13 +97,17 @@ const outcome = (world: World, uid: string) => {
   };
 };
 
-test('G1: these tests change every parameter but the size bands, and each reads back as it was written', () => {
+test('G1: these tests change every parameter but the size bands and the yearly limit, and each reads back', () => {
   const world = aWorld();
   const name = enact(world, { kind: 'policy', set: EVERYTHING });
-  expect(world.state.must('proposal', name).difference).toHaveLength(Object.keys(EVERYTHING).length);
+  expect(world.state.must('proposal', name).difference.filter((line) => /^[\w.]+: /.test(line))).toHaveLength(
+    Object.keys(EVERYTHING).length,
+  );
   enact(world, { kind: 'policy', set: STRICTER });
   const written = Object.entries({ ...EVERYTHING, ...STRICTER, 'economy.dividends.subjectBits': '10,14,17,20' });
-  const read = parameters().map((parameter) => `${parameter.name}=${printedValue(policyInForce(world), parameter)}`);
+  const read = parameters()
+    .filter(({ name }) => !name.includes('yearlyLimit'))
+    .map((parameter) => `${parameter.name}=${printedValue(policyInForce(world), parameter)}`);
   expect(read.toSorted()).toEqual(written.map((pair) => pair.join('=')).toSorted());
 });
 
@@ -147,7 +152,7 @@ test('G1: a policy says in words what it allows, by which programs, since when, 
     .join(' ');
   for (const words of [
     'fewer than 50 people',
-    '1.2 for marketing',
+    'at delta 10^-9 for marketing',
     'comes back every day',
     `commit ${NEXT_IMAGE.source}`,
     'with epoch 1',

@@ -2,8 +2,10 @@
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { ProtocolFeature } from '../../core/protocol-version.ts';
 import { changedPolicy, policyDifference } from '../../governance/policy-change.ts';
-import type { Policy } from '../../governance/policy.ts';
+import { usages, type Policy } from '../../governance/policy.ts';
 import type { ChangeOf } from '../../governance/proposal.ts';
+import { ceilingProblem, lossUnder, noYearlyLimitWarning, yearlyMicroRho } from '../../governance/yearly-limit.ts';
+import { grantedWith } from '../budget/granted.ts';
 import { policyInForce, type GroupState } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { lockoutProblem } from './lockout.ts';
@@ -18,6 +20,9 @@ const FEATURE_OF_PARAMETER: Readonly<Record<string, ProtocolFeature>> = {
   'epoch.retention': 'forgetting',
   'privacy.vaultsPerPerson': 'vaultsPerPerson',
   'privacy.colludingEnterprises': 'sharedNoise',
+  'privacy.demo': 'yearlyLimits',
+  'privacy.yearlyLimit.epsilon': 'yearlyLimits',
+  ...Object.fromEntries(usages.map((usage) => [`privacy.yearlyLimit.shares.${usage}`, 'yearlyLimits'] as const)),
   'windows.grace': 'graceBeyondQuorum',
   'enclave.amdRevoked': 'azureAndRevocations',
   'enclave.azure.paravisors': 'azureAndRevocations',
@@ -27,6 +32,26 @@ const FEATURE_OF_PARAMETER: Readonly<Record<string, ProtocolFeature>> = {
 const nextVersion = ({ state }: Pick<GroupState, 'state'>): number => state.must('meta').policyVersion + 1;
 const latestPolicy = (group: GroupState): Policy =>
   group.state.get('policy', String(nextVersion(group)))?.policy ?? policyInForce(group);
+
+/** Only a demo may go above the ceiling, or give up its yearly limit. */
+const limitProblem = (before: Policy, after: Policy): string | undefined =>
+  before.privacy.yearlyLimit && !after.privacy.yearlyLimit && !after.privacy.demo
+    ? 'privacy.yearlyLimit can be changed, but only a policy with privacy.demo set to true may remove it'
+    : ceilingProblem(after);
+
+/** Tells the voters what a change of the privacy limits means for a person. */
+const lossLines = (before: Policy, after: Policy, changes: readonly string[], group: GroupState): readonly string[] => {
+  const isChanged =
+    yearlyMicroRho(before) !== yearlyMicroRho(after) ||
+    changes.some((line) => /^privacy\.(yearlyLimit|subjectLimitMicroRho|demo)/.test(line));
+  if (!isChanged || !has(group.state, 'yearlyLimits')) return [];
+  const warning = noYearlyLimitWarning(after);
+  return [
+    `a person's privacy loss in a year: ${lossUnder(before, yearlyMicroRho(before))} -> ${lossUnder(after, yearlyMicroRho(after))}`,
+    `a person's privacy loss so far, with this change: at most ${lossUnder(after, grantedWith(group, after).microRho)}`,
+    ...(warning ? [warning] : []),
+  ];
+};
 
 export const policyKind: ProposalKindRules<ChangeOf<'policy'>> = {
   about: ({ set = {}, allow = [], retire = [], allowHostData, retireHostData }) => [
@@ -54,18 +79,27 @@ export const policyKind: ProposalKindRules<ChangeOf<'policy'>> = {
     if (encodeCanonical(record).length > MAX_BYTES)
       return 'the next policy version has no room for more proposals; wait for the next epoch';
     draft.put('policy', String(version), record);
-    return lockoutProblem(before, after, ctx);
+    return limitProblem(before, after) ?? lockoutProblem(before, after, ctx);
   },
   difference: (_, change, ctx) => {
-    const after = changedPolicy(latestPolicy(ctx), change);
-    return typeof after === 'string' ? [] : policyDifference(latestPolicy(ctx), after);
+    const before = latestPolicy(ctx);
+    const after = changedPolicy(before, change);
+    if (typeof after === 'string') return [];
+    const changes = policyDifference(before, after);
+    return [...changes, ...lossLines(before, after, changes, ctx)];
   },
 };
 
 /** Activates the next policy, after the closed epoch's rewards were paid under the old one. */
-export const adoptPolicy = (draft: Draft): void => {
+export const adoptPolicy = (draft: Draft, { genesis }: Pick<GroupState, 'genesis'>): void => {
   const policyVersion = nextVersion({ state: draft });
-  if (!draft.get('policy', String(policyVersion))) return;
+  const record = draft.get('policy', String(policyVersion));
+  if (!record) return;
+  if (has(draft, 'yearlyLimits'))
+    draft.put('policy', String(policyVersion), {
+      ...record,
+      granted: grantedWith({ genesis, state: draft }, record.policy),
+    });
   const meta = draft.must('meta');
   draft.put('meta', '', { ...meta, policyVersion });
   draft.put('epoch', String(meta.epoch), { ...draft.must('epoch', String(meta.epoch)), policyVersion });

@@ -3,6 +3,7 @@
  * approve by hand.
  */
 import type { CatalogueChange } from '../../catalogue/catalogue-change.ts';
+import { INTRODUCED_IN } from '../../core/protocol-version.ts';
 import { fromUtf8 } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -48,7 +49,12 @@ const membership = ({ enterprise }: { readonly enterprise: string }): string[] =
 const protocolKind: ProposalKindRules<Pick<ChangeOf<'protocol'>, 'version'>> = {
   about: () => ['the version of the protocol'],
   enact: (draft, { version }) => stageVersion(draft, version)?.message,
-  difference: (state, { version }) => [`protocol version: ${state.must('meta').protocolVersion} -> ${version}`],
+  difference: (state, { version }) => [
+    `protocol version: ${state.must('meta').protocolVersion} -> ${version}`,
+    ...(version === INTRODUCED_IN.lastingShares
+      ? ['privacy.actorShareBasisPoints then counts until budgets come back, and no longer for each epoch']
+      : []),
+  ],
 };
 const versionsOf = ({ protocol }: ChangeOf<'policy'>): { version: number }[] =>
   protocol === undefined ? [] : [{ version: protocol }];
@@ -81,7 +87,8 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
   },
   replenish: {
     about: ({ usage }) => [`the budgets for ${usage}`],
-    enact: (draft, { usage }) => stageReplenishment(draft, { usage, epoch: draft.must('meta').epoch })?.message,
+    enact: (draft, { usage }, ctx) =>
+      stageReplenishment(draft, { usage, epoch: draft.must('meta').epoch }, policyInForce(ctx))?.message,
     difference: (_, { usage }) => [
       `what people have spent of their privacy budgets for ${usage} counts from nothing again`,
     ],

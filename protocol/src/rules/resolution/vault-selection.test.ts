@@ -45,7 +45,10 @@ describe('C1: which Vaults are asked', () => {
 const inactive = aGenesis({
   actors: aGenesis().actors.map((a) => (a.name === 'cedar' ? { ...a, state: 'active' } : a)),
 });
-const shares = aGenesis({ policy: { ...aPolicy(), privacy: { ...aPolicy().privacy, actorShareBasisPoints: 5000 } } });
+const shares = aGenesis({
+  protocolVersion: 4,
+  policy: { ...aPolicy(), privacy: { ...aPolicy().privacy, actorShareBasisPoints: 5000 } },
+});
 
 describe('T6: each reason why too few Vaults can serve', () => {
   test.each`
@@ -95,7 +98,7 @@ describe('B1, B4: the odometer', () => {
     expect(resolved(world, aTask().usage('analytics').maxFee('6')).state).toBe('resolving');
   });
 
-  test("B4: an actor's share of an epoch is a limit of its own, and comes back with the next epoch; the odometer does not", () => {
+  test("B4, X4: under version 4 an actor's share comes back with the next epoch, and the odometer does not", () => {
     const world = worldWith(all, shares);
     for (let i = 0; i < 2; i++) world.runTo(world.submit(aTask().maxFee('6')), 'completed');
     expect(resolved(world, aTask().maxFee('6')).rejection).toMatchObject({

@@ -63,7 +63,7 @@ describe('pots', () => {
   });
   test('K10: of a failed task, the Vaults whose output left', () => {
     const world = settled([first]);
-    expect(pot(world, first).amount).toBe(41_250_000n); // 15 % of 2.75 SYM
+    expect(pot(world, first).amount).toBe(63_750_000n); // 15 % of 4.25 SYM
     expect(world.state.get('pot', potName(0, second))).toBeUndefined();
   });
   test('are fixed when their epoch closes', () => {

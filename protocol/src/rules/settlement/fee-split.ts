@@ -55,6 +55,13 @@ export const sharesOfEnterprises = (
 /** Splits the submitter's payment. A forfeited share changes nobody else's amount. */
 export const feeSplitOf = (task: TaskRecord, shares: FeeShares, genesis: Genesis): FeeSplit => {
   const [contributors, forfeited] = [contributorsOf(task, genesis), forfeitedShares(task)];
+  // Without output there is no pot for dividends, so the treasury gets their share.
+  if (contributors.operators.length === 0 && forfeited.length === 0)
+    return splitFee(
+      paidOf(task),
+      { ...shares, dividends: 0, treasury: shares.treasury + shares.dividends },
+      contributors,
+    );
   if (forfeited.length === 0) return splitFee(paidOf(task), shares, contributors);
   const { credits, dividends, treasury } = splitFee(fullPriceOf(task), shares, contributors);
   const kept = mergeTransfers([...credits, ...forfeited.map(({ account, amount }) => ({ account, amount: -amount }))]);

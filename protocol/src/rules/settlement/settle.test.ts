@@ -131,8 +131,8 @@ describe('P3, K3: what a batch says', () => {
     const evidence = [{ vault: 'alder/shoppers', evidence: task.parts[0]!.release!.evidence }];
     expect(settlementLeafOf(task)).toMatchObject({
       quote: parseSym('5.25'),
-      charge: parseSym('2.75'),
-      refund: parseSym('2.5'),
+      charge: parseSym('4.25'),
+      refund: parseSym('1'),
     });
     expect(settlementLeafOf(task).evidence).toBe(evidenceDigest(encodeCanonical(evidence)));
     world.settle();

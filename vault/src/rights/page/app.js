@@ -9,7 +9,7 @@ import { at, button, doing, download, element, moveTo, save, say } from './show.
 import { showRules, showUses } from './uses.js';
 import { domainText, keeperOf, matchingText, timeText, usageText } from './words.js';
 
-const showConsents = (session, { consents }, { matching }) => {
+const showConsents = (session, { consents }, { matching }, { odds }) => {
   const row = ({ usage, state }) => {
     const box = element('input', {
       type: 'checkbox',
@@ -30,7 +30,9 @@ const showConsents = (session, { consents }, { matching }) => {
       doing(change, `${usageText(usage)} – ${wanted}.`);
     });
     const detail =
-      usage === 'matching' && matching ? [element('br'), element('small', {}, matchingText(matching))] : [];
+      usage === 'matching' && matching
+        ? [element('br'), element('small', {}, `${matchingText(matching)} ${odds}`)]
+        : [];
     return element('li', { class: 'consent' }, box, element('label', { for: box.id }, usageText(usage), ...detail));
   };
   at('consents').replaceChildren(...consents.map(row));
@@ -74,7 +76,7 @@ const refresh = async (session, service) => {
   const [consents, held, uses, keys, words, receipts] = await Promise.all(
     names.map((name) => session.ask('GET', `/v1/${name}`)),
   );
-  showConsents(session, consents, service);
+  showConsents(session, consents, service, words);
   if (receipts) showReceipts(session, receipts, () => refresh(session, service));
   showEarned(session, receipts);
   showHeld(session, held, {

@@ -34,7 +34,8 @@ export const showUses = ({ uses, budgets, accesses }, keeper) => {
   );
 };
 
-export const showRules = ({ policy }) => {
+export const showRules = ({ policy, limit }) => {
+  at('limit').replaceChildren(...limit.map((sentence) => element('p', {}, sentence)));
   at('rules').parentElement.hidden = policy.length === 0;
   const rowOf = ({ heading, sentences }) =>
     opening(heading, ...sentences.map((sentence) => element('p', {}, sentence)));

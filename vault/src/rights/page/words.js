@@ -42,7 +42,7 @@ const keepersText = (vaults) => LIST.format(new Set(vaults.map((vault) => keeper
 const IDENTIFIERS = { email: 'e-mail address', phone: 'phone number' };
 const identifierText = (name) => IDENTIFIERS[lastPart(name)] ?? domainText(name);
 export const matchingText = ({ identifiers, partners }) =>
-  `With ${keepersText(partners)}, by your ${EITHER.format(identifiers.map(identifierText))}, and only for the purposes that you allow. The answers are totals, and name nobody.`;
+  `With ${keepersText(partners)}, by your ${EITHER.format(identifiers.map(identifierText))}, and only for the purposes that you allow. The answers are totals with random noise in them.`;
 export const joinText = ({ identifier, partners }) =>
   `Your ${identifierText(identifier)} was compared with those at ${keepersText(partners)}. This Vault is not told whether it matched.`;
 

@@ -1,0 +1,39 @@
+# A genesis for real people. Replace the keys, members, chain and hardware by yours (docs/operate/install.md).
+# Paths are relative to this file.
+name: production
+protocolVersion: 5
+masters: [keys/master-0, keys/master-1, keys/master-2]
+recoveryKeys: [keys/recovery-0, keys/recovery-1, keys/recovery-2]
+# Give each enterprise its `chips` (docs/operate/hardware.md).
+enterprises:
+  - { keys: keys/enterprise-alder, namespace: alder, contributesCompute: true, allocation: 1000 }
+  - { keys: keys/enterprise-birch, namespace: birch, contributesCompute: true, allocation: 1000 }
+  - { keys: keys/enterprise-cedar, namespace: cedar, contributesCompute: true, allocation: 1000 }
+submitters:
+  - { keys: keys/submitter-roastery, kubernetesUsers: [roastery], allocation: 10000 }
+chain: { chainId: 1, publisher: keys/publisher, treasuryReserve: 1000, escrowDelay: 2d, escrowWindow: 7d }
+# The vendor's root certificate.
+enclave: { kind: hardware, roots: [ark.pem] }
+catalogue: catalogue.yaml
+policy:
+  fees:
+    query: { base: 1, perVault: 0.5, perSizeBand: [0.1, 0.25, 0.5, 1], perEpsilon: 4 }
+    shares: { operators: 4000, executors: 2500, verifiers: 1500, dividends: 1500, treasury: 500 }
+  # docs/concepts/privacy.md says what these numbers promise, and what they answer.
+  privacy:
+    # In a calendar year a person loses at most epsilon 5 at delta 10^-6. Each quarter gets a fourth of the budget.
+    # A usage without a share has no budget: give `training` or `personal` one if you need them.
+    yearlyLimit: { epsilon: 5, shares: { analytics: 6000, marketing: 4000 } }
+    deltaExponent: 6
+    # The limit holds for a person in up to 3 Vaults.
+    vaultsPerPerson: 3
+    # One submitter may use half of a Vault's budget in a quarter.
+    actorShareBasisPoints: 5000
+    maxEpsilonPerTask: 0.15
+    leastMicroRhoPerTask: 10
+    minimumResultCardinality: 20
+  windows: { answer: 2m, execution: 10m, verification: 2m, challenge: 1h, clockBound: 400ms, maxTask: 2h, aggregatorReplace: 2m }
+  settlement: { maxTasks: 100, maxDelay: 10m, maxEscrowAge: 5m }
+  epoch: { length: 1d }
+  # Write the lowest firmware that you trust in place of 0, and name your initdata (docs/operate/hardware.md).
+  enclave: { minimumTcb: 0, initdata: [] }

@@ -1,0 +1,78 @@
+/** The privacy loss that a policy allows in a year, and has allowed so far (rule B1, ADR 0101). */
+import { largestRhoWithin } from '../privacy/accounting.ts';
+import { deltaOf, lossText, privacyLoss } from '../privacy/privacy-loss.ts';
+import { usages, type Policy, type Usage } from './policy.ts';
+import type { PolicyRecord } from './proposal.ts';
+import { quarterOf, QUARTERS_A_YEAR } from './quarters.ts';
+
+type Privacy = Policy['privacy'];
+
+const YEAR_MS = 365 * 86_400_000;
+/** At delta 10^-6. It is compared in rho, so a larger delta does not loosen it. */
+const CEILING_EPSILON = 10n;
+
+/** Returns each usage's limit for a quarter, in micro-rho, rounded down. */
+export const quarterlyLimits = (
+  { epsilon, shares }: NonNullable<Privacy['yearlyLimit']>,
+  deltaExponent: number | undefined,
+): Privacy['subjectLimitMicroRho'] => {
+  const year = largestRhoWithin(epsilon, deltaOf(deltaExponent));
+  const limit = (usage: Usage): bigint => (year * BigInt(shares[usage] ?? 0)) / BigInt(10_000 * QUARTERS_A_YEAR);
+  return {
+    personal: limit('personal'),
+    marketing: limit('marketing'),
+    analytics: limit('analytics'),
+    training: limit('training'),
+  };
+};
+
+/** Returns the budgets of all usages together, from one replenishment to the next. */
+export const periodMicroRho = ({ privacy }: Policy): bigint =>
+  usages.reduce((sum, usage) => sum + privacy.subjectLimitMicroRho[usage], 0n);
+
+const periodMs = ({ privacy, epoch }: Policy): number => (privacy.replenishEpochs ?? Infinity) * epoch.lengthMs;
+
+/**
+ * Returns the sum of the budgets that the schedule begins in one year. It reads the limits that are
+ * enforced, and not the one that is stated.
+ */
+export const yearlyMicroRho = (policy: Policy): bigint => {
+  const periods = policy.privacy.yearlyLimit ? QUARTERS_A_YEAR : Math.max(1, Math.ceil(YEAR_MS / periodMs(policy)));
+  return BigInt(periods) * periodMicroRho(policy);
+};
+
+/**
+ * Returns the sum of all budgets up to `now`, under the policy in force. Without a yearly limit, it
+ * lacks those that votes have brought forward under this version. A version that protocol version 4
+ * adopted knows nothing of the versions before it.
+ */
+export const totalMicroRho = ({ policy, epoch, time, granted }: PolicyRecord, now: number): bigint => {
+  const { yearlyLimit, replenishEpochs } = policy.privacy;
+  const until = Math.max(time, now);
+  const epochs = (epoch % (replenishEpochs ?? 1)) + (until - time) / policy.epoch.lengthMs;
+  const since = yearlyLimit ? quarterOf(until) - quarterOf(time) : Math.floor(epochs / (replenishEpochs ?? Infinity));
+  return (granted?.microRho ?? periodMicroRho(policy)) + BigInt(since) * periodMicroRho(policy);
+};
+
+/** Returns a text such as "epsilon 5 at delta 10^-6". */
+export const lossUnder = ({ privacy }: Policy, microRho: bigint): string =>
+  lossText(privacyLoss({ microRho, vaults: 1 }, privacy.deltaExponent));
+
+/** Returns undefined for a demo, and for a policy without a yearly limit, which only warns. */
+export const ceilingProblem = (policy: Policy): string | undefined => {
+  if (!policy.privacy.yearlyLimit || policy.privacy.demo) return undefined;
+  const microRho = yearlyMicroRho(policy);
+  if (microRho <= largestRhoWithin(CEILING_EPSILON * 1_000_000n, deltaOf())) return undefined;
+  const loss = lossText(privacyLoss({ microRho, vaults: 1 }));
+  return `privacy.yearlyLimit allows ${loss}, and the ceiling is epsilon ${CEILING_EPSILON}. Lower it, or set privacy.demo to true if the group holds no real people`;
+};
+
+/** Returns undefined for a policy with a yearly limit, and for a demo. */
+export const noYearlyLimitWarning = (policy: Policy): string | undefined => {
+  const { yearlyLimit, demo } = policy.privacy;
+  if (yearlyLimit || demo) return undefined;
+  return `The policy states no yearly limit. A person can lose ${lossUnder(policy, yearlyMicroRho(policy))} in a year, and more if the masters bring budgets back by vote. Set privacy.yearlyLimit, or privacy.demo if the group holds no real people.`;
+};
+
+export const BESIDE_YEARLY_LIMIT_PROBLEM =
+  'privacy.yearlyLimit sets the budgets and brings them back each quarter, so leave out privacy.subjectLimitMicroRho and privacy.replenishEpochs';

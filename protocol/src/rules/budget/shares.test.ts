@@ -1,0 +1,131 @@
+/** No submitter empties a Vault's budget alone, or for free (rules B4, K10, ADR 0102). */
+import { describe, expect, test } from 'vitest';
+import { parseSym } from '../../core/amounts.ts';
+import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { aGenesis, vaultNames } from '../../testing/genesis.ts';
+import { actorKey } from '../../testing/keys.ts';
+import { accept, closeEpoch, enact } from '../../testing/proposals.ts';
+import { aPolicyWith } from '../../testing/shared-noise.ts';
+import { anOffer, registerCommand } from '../../testing/statements.ts';
+import { aTask } from '../../testing/task.ts';
+import { approveVersion } from '../../testing/version-change.ts';
+import { World } from '../../testing/world.ts';
+
+const BIRCH = 'birch/shoppers';
+const limits = (each: bigint) => ({ personal: each, marketing: each, analytics: each, training: each });
+/** A submitter's share is one task of epsilon 1, which is half of a Vault's budget. */
+const HALVES = {
+  subjectLimitMicroRho: limits(3_000_000n),
+  vaultsPerPerson: 3,
+  leastMicroRhoPerTask: 200n,
+  actorShareBasisPoints: 5000,
+};
+const aWorld = (privacy: Partial<Policy['privacy']> = {}, protocolVersion = 5): World => {
+  const world = World.ready(aGenesis({ protocolVersion, policy: aPolicyWith({ ...HALVES, ...privacy }) }));
+  const actors = ['roastery', 'stranger'].map((name) => actorKey(name).address);
+  world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, actors }))));
+  return world;
+};
+const wholeShare = () => aTask().by('stranger').epsilon('1').quorum(1).choosing(BIRCH);
+const withEnclave = (world: World, task = wholeShare()): string => {
+  const uid = world.submit(task);
+  world.answer(uid);
+  world.ready(uid);
+  return uid;
+};
+const cancel = (world: World, uid: string) => {
+  world.block({ type: 'task.cancel', uid });
+  return world.task(uid);
+};
+const refusalOf = (world: World, task = wholeShare()) => world.task(world.submit(task)).rejection?.code;
+
+describe('B4: a share', () => {
+  test('lasts over the epochs, so the others keep their half', () => {
+    const world = aWorld();
+    cancel(world, withEnclave(world));
+    closeEpoch(world);
+    expect(refusalOf(world)).toBe('BudgetExhausted');
+    expect(refusalOf(world, aTask().epsilon('1').quorum(3))).toBeUndefined();
+  });
+
+  test('comes back with the budget', () => {
+    const world = aWorld();
+    cancel(world, withEnclave(world));
+    enact(world, { kind: 'replenish', usage: 'marketing' });
+    expect(refusalOf(world)).toBeUndefined();
+  });
+
+  test('counts what was reserved before the budget came back, and spent after it', () => {
+    const world = aWorld({ replenishEpochs: 1 });
+    const uid = withEnclave(world);
+    closeEpoch(world);
+    expect(refusalOf(world)).toBe('BudgetExhausted');
+    world.release(uid);
+    expect(refusalOf(world)).toBe('BudgetExhausted');
+    closeEpoch(world);
+    expect(refusalOf(world)).toBeUndefined();
+  });
+
+  test('gets back a reservation of an earlier epoch that was never used', () => {
+    const world = aWorld();
+    const uid = world.submit(wholeShare());
+    closeEpoch(world);
+    expect(cancel(world, uid).charge).toBe(0n);
+    expect(refusalOf(world)).toBeUndefined();
+  });
+
+  test.each([1, 2, 4])("of a quarter's budget pays for a count at epsilon 0.1, among %i submitters", (submitters) => {
+    const actorShareBasisPoints = 10_000 / submitters;
+    const world = aWorld({ subjectLimitMicroRho: limits(62_500n), replenishEpochs: 91, actorShareBasisPoints });
+    expect(refusalOf(world, aTask().epsilon('0.1').quorum(3))).toBeUndefined();
+  });
+
+  test("can't be voted below the least charge", () => {
+    expect(() => accept(aWorld(), { kind: 'policy', set: { 'privacy.actorShareBasisPoints': 1 } })).toThrow(
+      'below privacy.leastMicroRhoPerTask, so nobody could ask anything',
+    );
+  });
+
+  test('X4: is of one epoch under version 4, and a task that runs across the upgrade counts once', () => {
+    const world = aWorld({}, 4);
+    expect(cancel(world, withEnclave(world)).charge).toBe(0n);
+    closeEpoch(world);
+    const uid = withEnclave(world);
+    approveVersion(world, 5);
+    closeEpoch(world);
+    world.release(uid);
+    expect(world.state.must('odometer', `${BIRCH}/marketing/retail.purchase`)).toMatchObject({
+      spent: 1_000_000n,
+      reserved: 0n,
+      byActor: { [world.address('stranger')]: 500_000n },
+    });
+  });
+});
+
+describe('K10: a task whose enclave has spent a budget', () => {
+  /** One Vault, its size band, and epsilon 1. */
+  const WORK = parseSym('4.75');
+
+  test('pays for that when it is cancelled, and the charge settles without dividends', () => {
+    const world = aWorld();
+    const uid = withEnclave(world);
+    expect(cancel(world, uid)).toMatchObject({ rejection: { code: 'Cancelled' }, charge: WORK });
+    world.settle();
+    expect(decodeBatch(world.state.map.get(batchKey(world.task(uid).batch!))!)).toMatchObject({
+      debits: [{ account: world.address('stranger'), amount: WORK }],
+      dividends: 0n,
+    });
+    expect(world.task(uid).locked).toBe(0n);
+  });
+
+  test.each([
+    ['pays if its own deadline cut the slice short', 10, WORK],
+    ['is free if the slice missed the time that the policy gives it', 600, 0n],
+  ])('%s', (_, seconds, charge) => {
+    const world = aWorld();
+    const uid = withEnclave(world, wholeShare().deadline(seconds));
+    world.advance(world.genesis.policy.windows.executionMs);
+    expect(world.task(uid).charge).toBe(charge);
+  });
+});
