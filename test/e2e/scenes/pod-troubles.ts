@@ -57,8 +57,10 @@ export const podTroubles = scene('what goes wrong with pods and nodes is said, a
       await wholeResultOf('node-away');
     });
 
-  // The last scene shows that it was not charged.
-  test('T4: a deleted task is cancelled, and its slices go', async () => {
+  // Without a TEE node no enclave spends budget, so the last scene shows that it was not charged.
+  test('T4: a deleted task is cancelled, and its slices go', async ({ onTestFinished }) => {
+    await system.kubectl('label', 'nodes', '--all', `${TEE_LABEL}-`);
+    onTestFinished(async () => void (await labelNodes()));
     await ask('cancelled', small());
     await system.kubectl('delete', 'task', '-n', 'roastery', 'cancelled', '--timeout=300s');
     await until(
