@@ -16,6 +16,7 @@ const LATE_PACKAGES = [
   '@scs/client/release-4-planner',
   'hyparquet',
   'libpg-query',
+  'libphonenumber-js/min',
   'pgsql-deparser',
   'socks-proxy-agent',
 ];

@@ -735,6 +735,21 @@ spec:
                               minLength: 1
                               maxLength: 200
                               description: Name of a column.
+                          exportedAt:
+                            description: "Time of the decisions that have none: that of the export, such as 2026-03-01T09:00:00Z."
+                            type: string
+                            maxLength: 25
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2})$
+                          validFrom:
+                            description: Columns in which a time to come means that a grant does not hold yet. A file may lack them.
+                            minItems: 1
+                            maxItems: 4
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 200
+                              description: Name of a column.
                           revokedAt:
                             description: Columns in which a past time means that the consent has ended. A file may lack them.
                             minItems: 1

@@ -37,11 +37,26 @@ export const UNIX_TIMES: ReadonlyMap<string | undefined, number> = new Map([
 export const STATE_EXPECTED = 'a state that the mapping lists as granted, revoked or ignored';
 export const TIME_EXPECTED =
   'a time between 1970 and now, as 2024-03-01T21:30:00-05:00; for another form, give the mapping a timeFormat';
+/** A time before February 1970 is a zero, or seconds that were read as milliseconds. */
+export const EARLIEST_TIME = Date.UTC(1970, 1);
+export const REAL_TIME_EXPECTED =
+  'a real time, but this one is before February 1970. It may be a zero that stands for none, or seconds where timeFormat says unix-millis';
+const GRANT_TIME_EXPECTED =
+  "a time for this grant. Name its column in the mapping's time, or give the time of the export as exportedAt";
+const NO_YEAR = '(0000|0001|1753|1899|1900|9999)';
+/** Matches what systems write for "no end", in lower case. It means the same in RE2. */
+export const NO_END = [
+  '\\+?infinity|never|none|n/?a|nat|-|-1|0+(\\.0+)?|99991231',
+  `${NO_YEAR}[-/.]\\d\\d?[-/.]\\d.*`,
+  `\\d\\d?[-/.]\\d\\d?[-/.]${NO_YEAR}([ ,].*)?`,
+].join('|');
 export const ZONE_EXPECTED =
   'a time with its offset from UTC. If the file has local times, give the mapping a timeZone, such as America/New_York';
 
 const problemOf = (mapping: ConsentMapping): string | undefined => {
-  const { purpose, defaultState, revokedAt, timeFormat } = mapping;
+  const { purpose, defaultState, revokedAt, timeFormat, exportedAt } = mapping;
+  if (exportedAt !== undefined && !(Date.parse(exportedAt) >= EARLIEST_TIME && Date.parse(exportedAt) <= Date.now()))
+    return `exportedAt ${exportedAt}: expected the time of the export, which has passed`;
   for (const { usage, purposes, state } of usageReadings(mapping)) {
     if ((purpose === undefined) !== !purposes?.length)
       return `usage ${usage}: purposes lists values of the column that purpose names, so set both or neither`;
@@ -60,6 +75,10 @@ const problemOf = (mapping: ConsentMapping): string | undefined => {
     : `timeFormat ${timeFormat}: write it as %m/%d/%Y %H:%M, or as unix-seconds or unix-millis`;
 };
 
+const boundsOf = ({ validFrom = [], revokedAt = [] }: ConsentMapping): readonly string[] => [
+  ...validFrom,
+  ...revokedAt,
+];
 /** Returns a field for each column, the subject's first. Throws ImportError MappingInvalid. */
 export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[] => {
   const problem = problemOf(mapping);
@@ -69,7 +88,7 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
     mapping.purpose,
     ...readings.flatMap(({ state, time }) => [state, ...(time.length === 1 ? time : [])]),
   ];
-  const all = new Set([...required, ...readings.flatMap(({ time }) => time), ...(mapping.revokedAt ?? [])]);
+  const all = new Set([...required, ...readings.flatMap(({ time }) => time), ...boundsOf(mapping)]);
   return [
     // Only these mark a missing name, because a subject named NULL or NA must be able to revoke.
     { name: 'subject', from: mapping.subject, kind: 'name', markers: ['', '\\N'] },
@@ -92,21 +111,27 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
 export const columnsNamed = (mapping: ConsentMapping, field: 'state' | 'time'): string => {
   const columns = [
     ...usageReadings(mapping).flatMap((reading) => reading[field] ?? []),
-    ...(field === 'time' ? (mapping.revokedAt ?? []) : []),
+    ...(field === 'time' ? boundsOf(mapping) : []),
   ];
-  return [...new Set(columns)].join(' or ') || field;
+  return [...new Set(columns)].join(' or ') || `(${field})`;
+};
+/** Says where a grant lacks its time. Without any column of times, that is the state's column. */
+export const untimedGrant = (mapping: ConsentMapping): { readonly column: string; readonly expected: string } => {
+  const readings = usageReadings(mapping);
+  const times = readings.flatMap(({ time }) => time);
+  const columns = times.length > 0 ? times : readings.map(({ state }) => state ?? mapping.subject);
+  return { column: [...new Set(columns)].join(' or '), expected: GRANT_TIME_EXPECTED };
 };
 
+const IF_AGAIN =
+  'only if they come again after it: in a changed file, or when a database or table is read on a later day';
 /** The notes on a file of consents. `absent` lists the mapping's columns that the file lacks. */
 export const consentNotes = (
   absent: readonly string[],
-  counts: { readonly silent: number; readonly ending: number },
+  counts: { readonly silent: number; readonly early: number; readonly ending: number },
 ): readonly string[] => [
   ...(absent.length > 0 ? [`the file has no column ${absent.join(', ')}`] : []),
   ...(counts.silent > 0 ? [`${counts.silent} rows are of another purpose, or have an empty or ignored state`] : []),
-  ...(counts.ending > 0
-    ? [
-        `${counts.ending} rows grant until a time to come, and are revoked only if they come again after it: in a changed file, or when a database or table is read on a later day`,
-      ]
-    : []),
+  ...(counts.early > 0 ? [`${counts.early} rows grant from a time to come, and count ${IF_AGAIN}`] : []),
+  ...(counts.ending > 0 ? [`${counts.ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`] : []),
 ];

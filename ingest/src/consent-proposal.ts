@@ -1,10 +1,10 @@
 /**
- * Proposes a mapping for an export of consents. It knows the words of Klaviyo, OneTrust, Mailchimp
- * and Salesforce, and a person reviews its guess. A state that it does not know is never granted.
+ * Proposes a mapping for an export of consents. It knows the words of Klaviyo, OneTrust, Mailchimp,
+ * Salesforce and Shopify, and a person reviews its guess. An unknown state is never granted.
  */
 import type { ConsentKind, ConsentMapping } from '@scs/protocol/resources';
 import { EMPTY_CELLS } from './consent-mapping.ts';
-import { cellText, timeReader } from './consent-rows.ts';
+import { cellText, isEnd, timeReader } from './consent-rows.ts';
 import type { Sample } from './propose.ts';
 import { guessSubjectKind } from './subject-names.ts';
 
@@ -98,11 +98,10 @@ const proposeUsages = (purpose: Column | undefined, ask: (question: string) => v
   return found.length > 0 ? found : [{ usage: 'marketing', purposes: purpose.cells.slice(0, 1) }];
 };
 const proposeTimeFormat = (
-  columns: readonly Column[],
+  cells: readonly string[],
   timeZone: string | undefined,
   ask: (question: string) => void,
 ): Pick<ConsentMapping, 'timeFormat' | 'timeZone'> => {
-  const cells = columns.flatMap((column) => column.cells);
   const fitting = [undefined, ...TIME_FORMATS].filter((format) =>
     cells.map(timeReader(format)).every((time) => time && time.about > 1e11 && time.about < 1e13),
   );
@@ -156,7 +155,8 @@ export const proposeConsents = (
   const ends = columns.filter(
     (column) => isTimely(column) && (NEGATED.test(column.bare) || /effectiveto|expir|cleantime/.test(column.bare)),
   );
-  const starts = columns.filter((column) => isTimely(column) && !ends.includes(column));
+  const beginnings = columns.filter((column) => /^(effective|valid)from/.test(column.bare)).slice(0, 4);
+  const starts = columns.filter((column) => isTimely(column) && ![...ends, ...beginnings].includes(column));
   // Mailchimp exports one file for each state, and only the columns tell them apart.
   const signUps = state
     ? []
@@ -188,12 +188,23 @@ export const proposeConsents = (
     ask('No column has a state, so each row revokes. If these people consent, write defaultState: granted.');
   if (state && listed?.granted.length === 0)
     ask(`No value of ${state.name} is known to grant. Which one does? Write it as granted.`);
-  if (state && time.length === 0)
-    ask('Which column has the time of the decision? A grant needs one. Write it as time.');
+  const isUntimed = state !== undefined && time.length + beginnings.length === 0;
+  if (isUntimed)
+    ask(
+      'A grant needs a time. Write its column as time, or the time of this export as exportedAt: 2026-03-01T09:00:00Z.',
+    );
+  if (isUntimed && listed!.revoked.length > 0)
+    ask(
+      `Does ${listed!.revoked.join(' or ')} in ${state.name} revoke, even a consent that another source gave? If it only means that the person never signed up here, move it from revoked to ignored.`,
+    );
   if (otherStates.length > 0)
     ask(
       `Do these columns decide on a usage too: ${otherStates.map(({ name }) => name).join(', ')}? Each usage can name its own state and time.`,
     );
+  const timeCells = [
+    ...[...time, ...beginnings].flatMap(({ cells }) => cells),
+    ...ends.flatMap(({ cells }) => cells.filter(isEnd)),
+  ];
   return {
     questions,
     mapping: {
@@ -202,8 +213,9 @@ export const proposeConsents = (
       usages: proposeUsages(purpose, ask),
       ...(state ? { state: state.name, ...listed } : { defaultState: signUps.length > 0 ? 'granted' : 'revoked' }),
       ...(time.length > 0 && { time: time.map(({ name }) => name) }),
+      ...(beginnings.length > 0 && { validFrom: beginnings.map(({ name }) => name) }),
       ...(revokedAt.length > 0 && { revokedAt }),
-      ...proposeTimeFormat([...time, ...ends], timeZone, ask),
+      ...proposeTimeFormat(timeCells, timeZone, ask),
       unmatched: 'refuse',
     },
   };

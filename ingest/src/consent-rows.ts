@@ -3,18 +3,22 @@
  * only to the day. `vault/src/import/delivery/consents.test.ts` checks that both readers agree.
  */
 import type { ConsentMapping } from '@scs/protocol/resources';
-import { cellReader } from './cells.ts';
+import { cellReader, fullMatchRegex } from './cells.ts';
 import { SHOWN_RECORDS, type RejectedRows } from './check.ts';
 import {
   columnsNamed,
   consentFieldsOf,
   consentNotes,
+  EARLIEST_TIME,
   EMPTY_CELLS,
   foldCell,
+  NO_END,
+  REAL_TIME_EXPECTED,
   STATE_EXPECTED,
   statesOf,
   TIME_EXPECTED,
   UNIX_TIMES,
+  untimedGrant,
   usageReadings,
   ZONE_EXPECTED,
   type UsageReading,
@@ -60,12 +64,17 @@ export const timeReader = (format: string | undefined): ((text: string) => Time 
   return (text) => dayStart(day(text), !format.includes('%z')) ?? isoTime(text);
 };
 
+const noEnd = fullMatchRegex(NO_END);
+export const isEnd = (text: string | undefined): boolean => text !== undefined && !noEnd.test(text.toLowerCase());
+
 type Cells = (column: string | undefined) => string | undefined;
 type Fault = Pick<RejectedRows, 'column' | 'reason' | 'expected'>;
 interface Decision {
   readonly state: string;
   readonly time: string;
   readonly isEnding: boolean;
+  /** The grant does not hold yet. */
+  readonly isEarly: boolean;
 }
 const decisionReader = (mapping: ConsentMapping, now: number) => {
   const [states, readTime] = [Object.entries(statesOf(mapping)), timeReader(mapping.timeFormat)];
@@ -81,20 +90,25 @@ const decisionReader = (mapping: ConsentMapping, now: number) => {
   };
   return (reading: UsageReading, cell: Cells): Decision | Fault | undefined => {
     if (reading.purposes && !reading.purposes.includes(foldCell(cell(mapping.purpose) ?? ''))) return undefined;
-    const [start, end] = [reading.time, mapping.revokedAt ?? []].map((columns) => columns.map(cell).find(Boolean));
+    const [start, from] = [reading.time, mapping.validFrom ?? []].map((columns) => columns.map(cell).find(Boolean));
+    const end = mapping.revokedAt?.map(cell).find(isEnd);
     const hasEnded = end !== undefined && (readTime(end)?.about ?? 0) <= now;
     const state = hasEnded ? 'revoked' : stateOf(reading, cell);
     if (state === 'ignored') return undefined;
     if (state === undefined)
       return { column: columnsNamed(mapping, 'state'), reason: 'ValueUnknown', expected: STATE_EXPECTED };
-    const time = hasEnded ? end : start;
-    if (time === undefined) return state === 'revoked' ? { state, time: 'now', isEnding: false } : timeFault('Missing');
+    const begins = state === 'granted' && from !== undefined ? (readTime(from)?.about ?? NaN) : 0;
+    if (Number.isNaN(begins)) return timeFault('TypeInvalid');
+    const decision = { state, isEarly: begins > now, isEnding: state === 'granted' && end !== undefined };
+    if (decision.isEarly) return { ...decision, time: from! };
+    const time = hasEnded ? end : (start ?? (state === 'granted' ? from : undefined) ?? mapping.exportedAt);
+    if (time === undefined)
+      return state === 'revoked' ? { ...decision, time: 'now' } : { reason: 'Missing', ...untimedGrant(mapping) };
     const read = readTime(time);
     if (!read) return timeFault('TypeInvalid');
     if (read.isLocal && mapping.timeZone === undefined) return timeFault('TypeInvalid', ZONE_EXPECTED);
-    return read.about > now
-      ? timeFault('OutOfRange')
-      : { state, time, isEnding: state === 'granted' && end !== undefined };
+    if (read.about < EARLIEST_TIME) return timeFault('OutOfRange', REAL_TIME_EXPECTED);
+    return read.about > now ? timeFault('OutOfRange') : { ...decision, time };
   };
 };
 
@@ -117,7 +131,7 @@ export const tryConsents = async (
     usageReadings(mapping),
   ];
   const [counts, losses] = [new Map<string, ConsentTrial['counts'][number]>(), new Map<string, RejectedRows>()];
-  const [first, others] = [[] as string[][], { silent: 0, ending: 0 }];
+  const [first, others] = [[] as string[][], { silent: 0, early: 0, ending: 0 }];
   let number = 0;
   const lose = (fault: Fault): void => {
     const loss = losses.get(fault.column + fault.expected) ?? { ...fault, rows: '0', firstRow: String(number) };
@@ -135,7 +149,8 @@ export const tryConsents = async (
       if (decided.length === 0) others.silent++;
       const subject = readSubject(textOf(mapping.subject)) ?? '';
       for (const { usage, said } of decided) {
-        if (typeof subject !== 'string')
+        if ('isEarly' in said && said.isEarly) others.early++;
+        else if (typeof subject !== 'string')
           lose({
             column: mapping.subject,
             reason: subject.reason,

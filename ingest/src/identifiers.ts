@@ -1,13 +1,14 @@
 /**
  * Turns an e-mail address, a phone number or a shared code into the digest by which joins match a
  * person: the first half of the SHA-256 of its normal form, written as a UUID. Stored digests and
- * the partners' own hashes depend on these rules, so they never change (docs/adr/0080).
+ * the partners' own hashes depend on these rules (docs/adr/0080, 0107).
  */
 import { hash } from 'node:crypto';
 import type { IdentifierForm } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
+import { isNationalNumber } from './phone-numbers.ts';
 import { DOUBTFUL_MARKERS, MARKERS, ROUNDED } from './spelling.ts';
-import { normalizeEmail, normalizeSubject } from './subject-names.ts';
+import { asSeen, formerSubject, normalizeEmail, normalizeSubject } from './subject-names.ts';
 
 export interface IdentifierReading extends Pick<Mapping['attributes'][number], 'hashed' | 'countryCode'> {
   readonly identifier: IdentifierForm;
@@ -20,12 +21,23 @@ export interface Misread {
 /** The hosts at which a mailbox's dots, and a plus with all that follows it, don't count. */
 const DOTLESS_HOSTS = { uid2: ['gmail.com'], google: ['gmail.com', 'googlemail.com'], meta: [] } as const;
 
-const normalFormOf = (text: string, { identifier, countryCode }: IdentifierReading): string | undefined => {
+/** With `isFormer`, by the rules of release 4. */
+const normalFormOf = (
+  text: string,
+  { identifier, countryCode }: IdentifierReading,
+  isFormer = false,
+): string | undefined => {
   const { kind, normalization = 'uid2' } = identifier;
   if (kind === 'code') return text;
-  if (kind === 'email')
-    return normalizeEmail(normalization === 'google' ? text.replaceAll(/\s/g, '') : text, DOTLESS_HOSTS[normalization]);
-  return normalizeSubject(text, { kind, countryCode })?.slice(normalization === 'meta' ? 1 : 0);
+  if (kind === 'phone')
+    return (isFormer ? formerSubject : normalizeSubject)(text, { kind, countryCode })?.slice(
+      normalization === 'meta' ? 1 : 0,
+    );
+  const address = isFormer ? text : asSeen(text);
+  return normalizeEmail(
+    normalization === 'google' ? address.replaceAll(/\s/g, '') : address,
+    DOTLESS_HOSTS[normalization],
+  );
 };
 
 const asUuid = (hex: string): string => hex.slice(0, 32).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
@@ -46,13 +58,14 @@ export const placeholderDigests = (): ReadonlySet<string> =>
     ].map(digestOf),
   ));
 
+const known = (digest: string): string | null => (placeholderDigests().has(digest) ? null : digest);
+
 const NOT_HASHED = 'a SHA-256 in hex or Base64, as hashed says; MD5, SHA-1 and plain values would match nobody';
 const rounded = new RegExp(`^(?:${ROUNDED})$`);
 const misreadPlain = (text: string, { identifier: { kind }, countryCode }: IdentifierReading): string | undefined => {
   if (normalizeSubject(text, { kind: 'digest' }) !== undefined)
     return `a plain ${kind === 'email' ? 'address' : 'number'}; for hashes, give the attribute hashed: uid2, google or meta`;
-  const isNational = countryCode === undefined && normalizeSubject(text, { kind: 'phone', countryCode: 1 });
-  return kind === 'phone' && isNational && !/^0+$/.test(text)
+  return kind === 'phone' && countryCode === undefined && isNationalNumber(text)
     ? 'a phone number with its calling code; for numbers without one, give the attribute a countryCode'
     : undefined;
 };
@@ -62,7 +75,6 @@ const misreadPlain = (text: string, { identifier: { kind }, countryCode }: Ident
  * error in an address is no reason to lose a purchase.
  */
 export const readIdentifier = (text: string, reading: IdentifierReading): string | null | Misread => {
-  const known = (digest: string): string | null => (placeholderDigests().has(digest) ? null : digest);
   if (reading.hashed) {
     const hex = normalizeSubject(text, { kind: 'digest' });
     return hex?.length === 64 ? known(asUuid(hex)) : { says: NOT_HASHED };
@@ -72,6 +84,12 @@ export const readIdentifier = (text: string, reading: IdentifierReading): string
   if (normal !== undefined) return known(digestOf(normal));
   const says = misreadPlain(text, reading);
   return says === undefined ? null : { says };
+};
+
+/** Returns the digest that release 4 stored for a tidy cell that is not hashed. */
+export const formerIdentifier = (text: string, reading: IdentifierReading): string | null => {
+  const former = normalFormOf(text, reading, true);
+  return former === undefined ? null : known(digestOf(former));
 };
 
 /** Says why a mapping can't be right for its attribute, as the end of a sentence. */

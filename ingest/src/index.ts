@@ -52,11 +52,15 @@ export {
   columnsNamed,
   consentFieldsOf,
   consentNotes,
+  EARLIEST_TIME,
   EMPTY_CELLS,
+  NO_END,
+  REAL_TIME_EXPECTED,
   STATE_EXPECTED,
   statesOf,
   TIME_EXPECTED,
   UNIX_TIMES,
+  untimedGrant,
   usageReadings,
   ZONE_EXPECTED,
   type UsageReading,
@@ -65,11 +69,20 @@ export { checkConsentFile } from './consent-check.ts';
 export { proposeConsents } from './consent-proposal.ts';
 export { tryConsents, type ConsentTrial } from './consent-rows.ts';
 export { changedKeyMessage, lastRowNote, parsePeriod, replacesProblem } from './corrections.ts';
-export { CODES, describeSubjects, guessSubjectKind, normalizeSubject } from './subject-names.ts';
+export { plainPhonePatterns } from './phone-numbers.ts';
+export {
+  CODES,
+  describeSubjects,
+  formerSubject,
+  guessSubjectKind,
+  NAMING_RULES,
+  normalizeSubject,
+} from './subject-names.ts';
 export { bytesReading, CONTROL_CHARACTER, inspectParquet } from './formats/parquet.ts';
 export type { FileRows } from './formats/rows.ts';
 export { textRows } from './formats/text-rows.ts';
 export {
+  formerIdentifier,
   MAX_SHARING_SUBJECTS,
   placeholderDigests,
   readIdentifier,

@@ -12,7 +12,7 @@ export const CELL_NOTES = {
   inUtc: 'are instants in UTC, and have their day there; for the local day, set mapping.timeZone',
   ownOffset: 'have an offset other than UTC, and keep their day as written; mapping.timeZone does not move them',
   rounded: 'are rounded',
-  unidentified: 'have a placeholder or a garbled value, and are stored without this identifier',
+  unidentified: 'have a placeholder, or a garbled or impossible value, and are stored without this identifier',
 } as const;
 export type CellNote = keyof typeof CELL_NOTES;
 const SUM_ROW =

@@ -7,6 +7,7 @@ import type { Mapping } from '@scs/protocol/resources';
 import { cellReader } from './cells.ts';
 import { foldColumnName, INSTANT_TYPE, unreadColumns, type ImportAttribute, type FileColumn } from './fields.ts';
 import { readIdentifier } from './identifiers.ts';
+import { isNationalNumber } from './phone-numbers.ts';
 import { DOUBTFUL_MARKERS, MARKERS, normalizeName, offsetPatterns, type CellFormat } from './spelling.ts';
 
 export interface Sample {
@@ -122,11 +123,10 @@ const proposeIdentifier = (
   const ways = [{ hashed }, {}, ...(identifier.kind === 'phone' ? [{ countryCode: 1 }] : [])] as const;
   for (const column of columns.filter(isNamed)) {
     const cells = present(column);
-    const way = ways.find(
-      (reading) =>
-        2 * cells.filter((cell) => typeof readIdentifier(cell, { ...reading, identifier }) === 'string').length >
-        cells.length,
-    );
+    const fits = (reading: (typeof ways)[number]) => (cell: string) =>
+      typeof readIdentifier(cell, { ...reading, identifier }) === 'string' ||
+      ('countryCode' in reading && isNationalNumber(cell));
+    const way = ways.find((reading) => 2 * cells.filter(fits(reading)).length > cells.length);
     if (!way) continue;
     const mapped = { attribute, column: column.name, ...way, values: [] };
     if ('countryCode' in way)

@@ -1,11 +1,15 @@
 /**
  * The normal form of a person's name, so that all its spellings are one subject (rules B5, C4).
  * E-mail addresses and phone numbers follow "Normalization and Encoding" of Unified ID 2.0. Stored
- * names and hashes depend on these rules, so they never change (docs/adr/0073).
+ * names and hashes depend on these rules (docs/adr/0073, 0107).
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
+import { formerPhoneNumber } from './legacy/former-phone-numbers.ts';
+import { readPhoneNumber } from './phone-numbers.ts';
 import { normalizeName } from './spelling.ts';
 
+/** Names these rules. A Vault that last ran under others reads its subjects' names again. */
+export const NAMING_RULES = '2, libphonenumber-js 1.13.18';
 /** A Vault that does not say how its subjects are named treats the names as codes. */
 export const CODES: SubjectNaming = { kind: 'code' };
 
@@ -21,39 +25,13 @@ export const normalizeEmail = (text: string, dotless: readonly string[]): string
 };
 const email = (text: string): string | undefined => normalizeEmail(text, ['gmail.com']);
 
-/** The digits that are dialled before a national number, where they are not a single 0. */
-const TRUNK_PREFIXES: ReadonlyMap<number, RegExp> = new Map([
-  [7, /^8(?=\d{10}$)/],
-  [36, /^06/],
-  [39, /^/],
-]);
-/**
- * The fewest digits of a number that has its calling code but no plus. Denmark, Norway and
- * Singapore have short numbers, and Brazil has an area code that equals its calling code.
- */
-const leastDigits = (digits: string): number => {
-  if (/^(45|47|65)/.test(digits)) return 10;
-  return digits.startsWith('55') ? 12 : 11;
-};
-const withCallingCode = (digits: string, countryCode: number | undefined): string => {
-  if (digits.startsWith('+')) return digits;
-  const exit = (countryCode === 1 ? /^011/ : /^00/).exec(digits)?.[0];
-  if (exit !== undefined) return `+${digits.slice(exit.length)}`;
-  if (digits.startsWith(String(countryCode ?? '')) && digits.length >= leastDigits(digits)) return `+${digits}`;
-  return countryCode === undefined
-    ? ''
-    : `+${countryCode}${digits.replace(TRUNK_PREFIXES.get(countryCode) ?? /^0/, '')}`;
-};
-const phone = (text: string, { countryCode }: SubjectNaming): string | undefined => {
-  // Spreadsheets keep the plus by an apostrophe, and "+44 (0)20" shows a digit that is not dialled.
-  const digits = text
-    .normalize('NFKC')
-    .replace(/^'/, '')
-    .replace(/^((?:\+|00)\d{1,3})[\s-]*\(0\)/, '$1')
-    .replaceAll(/[\s()./\p{Pd}\p{Cf}]/gu, '');
-  const number = withCallingCode(digits, countryCode);
-  return /^\+[1-9]\d{6,14}$/.test(number) ? number : undefined;
-};
+/** Text that was pasted brings invisible characters, and East Asian keyboards full-width ones. */
+export const asSeen = (text: string): string =>
+  /^[!-~]*$/.test(text)
+    ? text
+    : normalizeName(
+        text.replaceAll(/\p{Cf}|\p{DI}/gu, '').replaceAll(/[\uff01-\uff5e]/g, (wide) => wide.normalize('NFKC')),
+      );
 
 /** UID2 writes a SHA-256 in Base64, SQL Server puts 0x before it, and PostgreSQL \x. */
 const digest = (text: string): string | undefined =>
@@ -61,11 +39,17 @@ const digest = (text: string): string | undefined =>
     ? Buffer.from(text, 'base64').toString('hex')
     : /^(?:0x|\\x)?((?:[0-9a-f]{8}){4,16})$/i.exec(text)?.[1]!.toLowerCase();
 
-const KINDS = { email, phone, digest, code: (text: string): string | undefined => text } as const;
-
 /** Returns the name's normal form, or undefined if it is no name of this kind. */
-export const normalizeSubject = (text: string, naming: SubjectNaming): string | undefined =>
-  KINDS[naming.kind](normalizeName(text), naming);
+export const normalizeSubject = (text: string, { kind, countryCode }: SubjectNaming): string | undefined => {
+  const name = normalizeName(text);
+  if (kind === 'code') return name;
+  return kind === 'phone' ? readPhoneNumber(name, countryCode) : { email, digest }[kind](asSeen(name));
+};
+/** Returns the normal form that release 4 gave an address or a phone number. */
+export const formerSubject = (text: string, { kind, countryCode }: SubjectNaming): string | undefined => {
+  if (kind === 'phone') return formerPhoneNumber(normalizeName(text), countryCode);
+  return kind === 'email' ? email(normalizeName(text)) : undefined;
+};
 
 /** Describes the valid names, for error messages. */
 export const describeSubjects = ({ kind, countryCode }: SubjectNaming): string =>
@@ -73,16 +57,16 @@ export const describeSubjects = ({ kind, countryCode }: SubjectNaming): string =
     email: 'an e-mail address',
     phone:
       countryCode === undefined
-        ? 'a phone number with its calling code, unless countryCode gives one'
-        : 'a phone number',
+        ? 'a possible phone number with its calling code, unless countryCode gives one'
+        : 'a possible phone number',
     digest: 'a hash in hex or Base64',
     code: 'a code',
   })[kind] + ", as the Vault's spec.subjects says";
 
 /** Returns the kind that a name looks like. Digits alone may be a code, so they count as one. */
 export const guessSubjectKind = (text: string): SubjectNaming['kind'] => {
-  const name = normalizeName(text);
+  const name = asSeen(normalizeName(text));
   if (email(name) !== undefined) return 'email';
   if (digest(name) !== undefined) return 'digest';
-  return name.startsWith('+') && phone(name, CODES) !== undefined ? 'phone' : 'code';
+  return name.startsWith('+') && readPhoneNumber(name, undefined) !== undefined ? 'phone' : 'code';
 };

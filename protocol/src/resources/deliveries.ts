@@ -88,6 +88,13 @@ export const consentFields = {
   ignored: cells('States that say nothing, beside an empty cell. Any other state does not map.'),
   defaultState: z.enum(['granted', 'revoked']).optional().describe('State of all rows, in place of `state`.'),
   time: consentTime,
+  exportedAt: z
+    .string()
+    .regex(/^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2})$/)
+    .max(25)
+    .optional()
+    .describe('Time of the decisions that have none: that of the export, such as 2026-03-01T09:00:00Z.'),
+  validFrom: columns('Columns in which a time to come means that a grant does not hold yet. A file may lack them.'),
   revokedAt: columns('Columns in which a past time means that the consent has ended. A file may lack them.'),
   timeFormat: z
     .string()

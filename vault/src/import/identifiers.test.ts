@@ -84,6 +84,8 @@ test.each<[Name, How, Record<string, string | null>]>([
       'Jane.Saoirse+Work@example.com': 'jane.saoirse+work@example.com',
       'j.s@googlemail.com': 'j.s@googlemail.com',
       'Zoë@Example.com': 'zoë@example.com',
+      '\u202ajane\u200bsaoirse@gmail.com\u202c': JANE,
+      'Ｊａｎｅ.saoirse＠ｇｍａｉｌ．ｃｏｍ': JANE,
       'None@example.org': null,
       'jane at home': null,
       'N/A': null,
@@ -106,6 +108,8 @@ test.each<[Name, How, Record<string, string | null>]>([
   ],
   ['phone', { countryCode: 65 }, { '1234 5678': NUMBER, '+65 (1234) 5678': NUMBER, [NUMBER]: NUMBER, '12': null }],
   ['phone', {}, { '1 (234) 567-8901': '+12345678901', '+1 999 999 9999': null, '0000000000': null }],
+  ['phone', { countryCode: 1 }, { '4155550132.0': '+14155550132', '555-0132': null, '+15550132': null }],
+  ['phone', {}, { '+4407700900123': '+447700900123', '+3606201234567': '+36201234567' }],
   ['meta_phone', {}, { [NUMBER]: '6512345678', '0065 1234 5678': '6512345678' }],
   ['phone', { hashed: 'google' }, { [sha256(NUMBER)]: NUMBER }],
   ['card', {}, { '="0045"': '0045', aB7: 'aB7', 'a+b': 'a+b', '0': null, UNKNOWN: null }],
@@ -144,6 +148,7 @@ describe('a column that would match nobody is refused, with the way out', () => 
     ['email', { hashed: 'uid2' }, hash('md5', JANE), /row 1: expected a SHA-256 in hex or Base64/],
     ['email', { hashed: 'uid2' }, JANE, /row 1: expected a SHA-256/],
     ['phone', {}, '(234) 567-8901', /row 1: .* give the attribute a countryCode/],
+    ['phone', {}, '07700 900123', /row 1: .* give the attribute a countryCode/],
     ['card', {}, '4.5E+15', /row 1: .* export the column as text/],
     ['phone', { hashed: 'meta' }, sha256('6512345678'), /only meta leaves out the plus/],
     ['email', { hashed: 'exact' }, sha256(JANE), /uid2, google or meta/],
@@ -155,7 +160,7 @@ describe('a column that would match nobody is refused, with the way out', () => 
 
 test('notes say what will match nobody, and quote no value', async () => {
   expect((await load('email', [JANE, 'test@test.com', 'jane at home', ''])).notes).toEqual([
-    'column id: 2 rows have a placeholder or a garbled value, and are stored without this identifier',
+    'column id: 2 rows have a placeholder, or a garbled or impossible value, and are stored without this identifier',
   ]);
   expect((await load('email', [sha256(JANE)], { hashed: 'meta' })).notes).toEqual([
     expect.stringMatching(/rules of meta, .* uid2: addresses at gmail.com with a dot or a plus will match nobody$/),
@@ -178,6 +183,20 @@ test('C4: Parquet gives the same digests from numbers, and a subject sees only t
   await importRecords(store, DOMAIN, { path, format: 'parquet' }, () => undefined, { mapping });
   const record = { 'person.phone': digestOf(NUMBER), attributesFilled: '0/3' };
   expect((await readSubjectView(store, 'ann'))?.records[DOMAIN]).toMatchObject([record, record]);
+});
+
+test.each<[string, Given, bigint]>([
+  ['keyed', { key: 'k' }, 0n],
+  ['cumulative', { cumulative: true }, 0n],
+  ['corrected', { key: 'k', changed: 'replace' }, 3n],
+])("a %s file that repeats release 4's records adds only its new row", async (who, more, replaced) => {
+  const deliver = async (cells: readonly string[], how: How) => {
+    const file = await csvOf(['who,k,id', ...cells.map((cell, k) => `${who},${k},${cell}`)].join('\n'));
+    return importRecords(store, DOMAIN, file, () => undefined, { mapping: mappingOf('phone', how, more) });
+  };
+  await deliver([sha256('+141555501320'), sha256('+15550132'), sha256('+10447700900123')], { hashed: 'uid2' });
+  const result = await deliver(['4155550132.0', '555-0132', '0044 7700 900123', '415 555 0199'], { countryCode: 1 });
+  expect(result).toMatchObject({ rows: 1n + replaced, duplicates: 3n - replaced, replaced });
 });
 
 test('a check proposes the column that names the subject as identifier too, and asks about hashes', async () => {

@@ -3,6 +3,7 @@
  * (`ingest/src/identifiers.ts`). SQL hashes the cells that are plainly in their normal form.
  */
 import {
+  formerIdentifier,
   ImportError,
   MAX_SHARING_SUBJECTS,
   normalizeName,
@@ -13,10 +14,14 @@ import {
   type ImportField,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
-import { needsNormalizingSql } from '../store/subjects/spellings.ts';
+import { hasRows } from '../store/database/tables.ts';
+import { isPlainPhoneSql, needsNormalizingSql } from '../store/subjects/spellings.ts';
 import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './columns.ts';
 
-/** The temporary table of each identifier's distinct cells, with their digests or problems. */
+/**
+ * The temporary table of each identifier's distinct cells, with their digests or problems. `former`
+ * is release 4's digest if that was another, and empty if that release stored none.
+ */
 const DIGESTS = 'digests';
 const CELLS_PER_PAGE = 50_000;
 
@@ -33,7 +38,7 @@ const plainlyNormal = ({ identifier, hashed }: IdentifierReading): readonly [hol
     ];
   }
   const digits = identifier.normalization === 'meta' ? 'written[2:]' : 'written';
-  return [regexMatchSql('written', '[+][1-9][0-9]{6,14}'), `sha256(${digits})`];
+  return [isPlainPhoneSql('written'), `sha256(${digits})`];
 };
 
 /** Adds the cells that SQL passed over, and returns what the invalid ones were expected to be. */
@@ -45,13 +50,17 @@ const readDoubtful = async (sql: Sql, name: string, reading: IdentifierReading):
     );
     const cells = page.map((row) => {
       const written = String(row['written']);
-      const read = readIdentifier(normalizeName(written), reading);
-      if (read === null || typeof read === 'string') return [written, read, null];
+      const tidy = normalizeName(written);
+      const read = readIdentifier(tidy, reading);
+      if (read === null || typeof read === 'string') {
+        const former = reading.hashed ? read : formerIdentifier(tidy, reading);
+        return [written, read, null, former === read ? null : (former ?? '')];
+      }
       expectations.add(read.says);
       return [written, null, read.says];
     });
     await sql.run(
-      `INSERT INTO ${DIGESTS} SELECT $name, c[1], c[2], c[3] FROM unnest(from_json($cells, '[["VARCHAR"]]')) t(c)`,
+      `INSERT INTO ${DIGESTS} SELECT $name, c[1], c[2], c[3], c[4] FROM unnest(from_json($cells, '[["VARCHAR"]]')) t(c)`,
       { name, cells: JSON.stringify(cells) },
     );
     isFull = page.length === CELLS_PER_PAGE;
@@ -68,6 +77,8 @@ export interface IdentifierInput {
 export interface DigestReader extends FieldReader {
   /** Brings the digests beside the cells. */
   readonly join: string;
+  /** The SQL expression of release 4's digest, if that is another for any cell. */
+  readonly former: string | undefined;
 }
 
 /** Fills `digests` from the rows of `source`, and returns a reader for each field, by its name. */
@@ -78,7 +89,9 @@ export const digestReaders = async (
 ): Promise<ReadonlyMap<string, DigestReader>> => {
   const readers = new Map<string, DigestReader>();
   if (inputs.length === 0) return readers;
-  await sql.run(`CREATE OR REPLACE TEMP TABLE ${DIGESTS} (field VARCHAR, written VARCHAR, digest UUID, says VARCHAR)`);
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE ${DIGESTS} (field VARCHAR, written VARCHAR, digest UUID, says VARCHAR, former VARCHAR)`,
+  );
   for (const { field, cell, type } of inputs) {
     const [{ name }, reading] = [field, { ...field, identifier: field.identifier! }];
     const [isNormal, hex] = plainlyNormal(reading);
@@ -87,7 +100,7 @@ export const digestReaders = async (
          FROM (SELECT DISTINCT ${asText(`(${cell})`, type)} AS written FROM ${source}) WHERE written IS NOT NULL`,
     );
     await sql.run(
-      `INSERT INTO ${DIGESTS} SELECT $name, written, digest, NULL FROM (SELECT written, left(${hex}, 32)::UUID AS digest FROM spelled WHERE is_normal)
+      `INSERT INTO ${DIGESTS} SELECT $name, written, digest, NULL, NULL FROM (SELECT written, left(${hex}, 32)::UUID AS digest FROM spelled WHERE is_normal)
          WHERE digest NOT IN (SELECT unnest(string_split($placeholders, ','))::UUID)`,
       { name, placeholders: [...placeholderDigests()].join() },
     );
@@ -96,9 +109,13 @@ export const digestReaders = async (
     );
     const expectations = await readDoubtful(sql, name, reading);
     await sql.run('DROP TABLE spelled; DROP TABLE doubtful');
-    const [written, digest, says] = ['written', 'digest', 'says'].map((part) => quoteIdentifier(`${part}/${name}`));
+    const [written, digest, says, was] = ['written', 'digest', 'says', 'was'].map((part) =>
+      quoteIdentifier(`${part}/${name}`),
+    );
+    const isReread = await hasRows(sql, `${DIGESTS} WHERE field = $name AND former IS NOT NULL`, { name });
     readers.set(name, {
       value: digest!,
+      former: isReread ? `if(${was} IS NULL, ${digest}, try_cast(${was} AS UUID))` : undefined,
       checks: [
         ...readField({ ...field, kind: 'string' }, type).checks,
         ...expectations.map((text) => ({
@@ -107,7 +124,7 @@ export const digestReaders = async (
           says: text,
         })),
       ],
-      join: `LEFT JOIN (SELECT written AS ${written}, digest AS ${digest}, says AS ${says} FROM ${DIGESTS} WHERE field = ${quoteLiteral(name)})
+      join: `LEFT JOIN (SELECT written AS ${written}, digest AS ${digest}, says AS ${says}, former AS ${was} FROM ${DIGESTS} WHERE field = ${quoteLiteral(name)})
         ON ${written} = ${asText(cellOf(name), type)}`,
     });
   }

@@ -53,11 +53,16 @@ export interface StagedFile {
   /** Whether cells were normalized. If so, `originalColumn` names the original subject and key. */
   readonly tidied: boolean;
   readonly losses: readonly RejectedRows[];
+  /** The rows that are left out, because their subject is a phone number that can't exist. */
+  readonly impossible?: UnmatchedCount;
+  /** The identifiers that release 4 read otherwise in some cell. See `formerColumn`. */
+  readonly reread: readonly string[];
   readonly unread: readonly string[];
   readonly notes: readonly string[];
   readonly local: readonly LocalCount[];
 }
 export const originalColumn = (field: string): string => quoteIdentifier(`written/${field}`);
+export const formerColumn = (field: string): string => quoteIdentifier(`former/${field}`);
 
 /** A field, with the SQL expression and type of its raw cell. */
 interface FieldInput {
@@ -154,6 +159,7 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
   const values = [
     ...reads.map(({ field }) => `${valueOf(field.name)} AS ${quoteIdentifier(field.name)}`),
     ...names.map(({ field }) => originalColumn(field.name)),
+    ...[...digests].flatMap(([name, { former }]) => (former ? [`${former} AS ${formerColumn(name)}`] : [])),
     ...remarks.map(({ ofRow }, i) => `${ofRow} AS "remark/${i}"`),
   ];
   await sql.run(
@@ -278,6 +284,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
           expected: says ?? describeExpected(field),
         };
       }),
+      reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
       unread: unread.map(({ name }) => name),
       notes: [...notes, ...(tidied ? await cellNotes(sql, table, pass) : []), ...checked.notes],
       local: others === 'report' ? await countLocal(sql, table.source, notCanonical) : [],

@@ -1,6 +1,6 @@
 /** The columns of a file of consents (rule C4). */
 import { consentKinds } from '@scs/protocol/resources';
-import { INSTANT_TYPE } from '@scs/ingest';
+import { EARLIEST_TIME, INSTANT_TYPE, REAL_TIME_EXPECTED } from '@scs/ingest';
 import { quoteLiteral } from '../../store/database/database.ts';
 import { cellOf, regexMatchSql, type CellCheck, type ExpectedField, type FieldReader } from '../columns.ts';
 import { instantSql, type UtcOffsetRange } from '../local-time.ts';
@@ -78,12 +78,17 @@ const timeOf = (
       ...(offsets === undefined ? [withoutOffset] : []),
       ...(type === 'VARCHAR' ? [abbreviated] : []),
       { reason: 'TypeInvalid', wrong: `NOT coalesce(isfinite(${zoned}), false)`, ...says },
-      { reason: 'OutOfRange', wrong: `coalesce(NOT ${instant} BETWEEN 0 AND ${now}, true)`, ...says },
+      {
+        reason: 'OutOfRange',
+        wrong: `coalesce(NOT ${instant} BETWEEN ${EARLIEST_TIME} AND ${now}, true)`,
+        special: { when: `epoch_ms(${zoned}) < ${EARLIEST_TIME}`, says: REAL_TIME_EXPECTED },
+        ...says,
+      },
     ],
   };
 };
 
-/** Times after `now` are rejected. Without `offsets`, local times are rejected too. */
+/** Times after `now` or before February 1970 are rejected, and without `offsets` local ones. */
 export const consentColumns = (
   now: number,
   offsets: readonly UtcOffsetRange[] | undefined,

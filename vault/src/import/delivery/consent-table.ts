@@ -12,22 +12,25 @@ import {
   columnsNamed,
   consentFieldsOf,
   consentNotes,
+  EARLIEST_TIME,
   EMPTY_CELLS,
   INSTANT_TYPE,
   isTime,
   matchColumns,
+  NO_END,
   STATE_EXPECTED,
   statesOf,
   TIME_EXPECTED,
   UNIX_TIMES,
+  untimedGrant,
   usageReadings,
   ZONE_EXPECTED,
   type UsageReading,
 } from '@scs/ingest';
 import { quoteLiteral, type Sql } from '../../store/database/database.ts';
-import { countRows, dropTables } from '../../store/database/tables.ts';
+import { countRows, deleteRows, dropTables } from '../../store/database/tables.ts';
 import { normalizeNameSql } from '../../store/subjects/spellings.ts';
-import { asText, inUtcSql } from '../columns.ts';
+import { asText, inUtcSql, regexMatchSql } from '../columns.ts';
 import type { UtcOffsetRange } from '../local-time.ts';
 import { stage, type StagedFile } from '../staging.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from '../table.ts';
@@ -61,11 +64,19 @@ const isoTimeOf = (text: string, format: string): string => {
 /** Maps the name of a column in the file to its name and type in the table `exported`. */
 type Cells = ReadonlyMap<string | undefined, { readonly name: string; readonly type: string }>;
 
-/** Gives the first of these columns that a row has filled, as text. */
-const firstTimeSql = ({ timeFormat }: ConsentMapping, cells: Cells, columns: readonly string[] = []): string => {
+/** Gives the first of these columns that a row has filled, as text. `none` matches empty ones. */
+const firstTimeSql = (
+  { timeFormat }: ConsentMapping,
+  cells: Cells,
+  columns: readonly string[] = [],
+  none?: string,
+): string => {
   const times = columns
     .flatMap((column) => cells.get(column) ?? [])
-    .map(({ name, type }) => (timeFormat === undefined || isTime(type) ? name : isoTimeOf(name, timeFormat)));
+    .map(({ name, type }) => {
+      const time = timeFormat === undefined || isTime(type) ? name : isoTimeOf(name, timeFormat);
+      return none === undefined ? time : `CASE WHEN NOT ${regexMatchSql(`lower(${name})`, none)} THEN ${time} END`;
+    });
   return `coalesce(${[...times, 'NULL::VARCHAR'].join(', ')})`;
 };
 
@@ -81,16 +92,19 @@ const statedSql = (mapping: ConsentMapping, cells: Cells, column: string | undef
 };
 
 /**
- * Selects one usage's decisions. A row may have a state, a start (`mapping.time`) and an end
- * (`mapping.revokedAt`). If it is June now, rows become these decisions:
+ * Selects one usage's decisions. A row may have a state, a start (`mapping.time`), a beginning of
+ * its validity (`validFrom`) and an end (`revokedAt`). If it is June now, rows become these:
  *
- *   stated   start  end       state    time
- *   granted  March            granted  March
- *   granted  March  May       revoked  May     the end has passed
- *   granted  March  December  granted  March   with `ends_later`, which the import's notes count
- *   granted  May    March     revoked  May     an end before the start counts from the start
- *   revoked                   revoked  June    a revocation without a time counts from now
- *            March                             no decision
+ *   stated   start  from   end       state    time
+ *   granted  March                   granted  March
+ *   granted  March  April            granted  March   so a revocation in between still counts
+ *   granted         April            granted  April
+ *   granted  March  July             granted          with `is_early`: counted, and not stored
+ *   granted  March         May       revoked  May     the end has passed
+ *   granted  March         December  granted  March   with `ends_later`, which a note counts
+ *   granted  May           March     revoked  May     an end before the start counts from the start
+ *   revoked                          revoked  June    without a time or `exportedAt`: from now
+ *            March                                    no decision
  */
 const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageReading, cells: Cells): string => {
   const { usage, purposes } = reading;
@@ -98,26 +112,37 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
   const texts = `SELECT number, subject,
       ${statedSql(mapping, cells, reading.state)} AS stated,
       ${firstTimeSql(mapping, cells, reading.time)} AS start_text,
-      ${firstTimeSql(mapping, cells, mapping.revokedAt)} AS end_text
+      if(stated = 'granted', ${firstTimeSql(mapping, cells, mapping.validFrom)}, NULL) AS from_text,
+      ${firstTimeSql(mapping, cells, mapping.revokedAt, NO_END)} AS end_text
     FROM exported WHERE ${isOfUsage}`;
 
-  // The instants serve only to judge an end. Staging parses and checks the text that is chosen.
-  const instantOf = (text: string): string => (mapping.revokedAt ? earliestSql(text, offsets) : 'NULL::BIGINT');
-  const instants = `SELECT *, ${instantOf('start_text')} AS start_ms, ${instantOf('end_text')} AS end_ms FROM (${texts})`;
+  // The instants serve only to judge the bounds. Staging parses and checks the text that is chosen.
+  const instantOf = (text: string, bound: unknown): string => (bound ? earliestSql(text, offsets) : 'NULL::BIGINT');
+  const instants = `SELECT *,
+      ${instantOf('start_text', mapping.revokedAt)} AS start_ms,
+      ${instantOf('from_text', mapping.validFrom)} AS from_ms,
+      ${instantOf('end_text', mapping.revokedAt)} AS end_ms
+    FROM (${texts})`;
 
-  // An end that is no time counts as past, so that its row is refused and does not grant.
+  // A bound that is no real time becomes the row's time, so that the row is refused.
   const judged = `SELECT *,
       end_text IS NOT NULL AND coalesce(end_ms <= ${now}, true) AS has_ended,
-      coalesce(end_ms < start_ms, false) AS ends_before_start
+      coalesce(end_ms >= ${EARLIEST_TIME} AND end_ms < start_ms, false) AS ends_before_start
     FROM (${instants})`;
 
+  const { exportedAt } = mapping;
+  const untimed =
+    exportedAt === undefined
+      ? `if(stated = 'revoked', '${new Date(now).toISOString()}', NULL)`
+      : quoteLiteral(exportedAt);
   const time = `CASE
     WHEN has_ended AND NOT ends_before_start THEN end_text
-    WHEN start_text IS NOT NULL THEN start_text
-    WHEN stated = 'revoked' THEN '${new Date(now).toISOString()}' END`;
+    WHEN NOT has_ended AND from_text IS NOT NULL AND from_ms IS NULL THEN from_text
+    ELSE coalesce(start_text, from_text, ${untimed}) END`;
   return `SELECT number, subject, '${usage}' AS usage,
       if(has_ended, 'revoked', stated) AS state,
       ${time} AS time,
+      NOT has_ended AND coalesce(from_ms > ${now}, false) AS is_early,
       end_text IS NOT NULL AND NOT has_ended AS ends_later
     FROM (${judged}) WHERE has_ended OR stated IS NOT NULL`;
 };
@@ -145,6 +170,7 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
     const decisions = usageReadings(mapping).map((usage) => decisionsSql(reading, usage, cells));
     await sql.run(`CREATE OR REPLACE TEMP TABLE decisions AS ${decisions.join(' UNION ALL ')}`);
     const silent = await countRows(sql, 'exported WHERE number NOT IN (SELECT number FROM decisions)');
+    const early = await deleteRows(sql, 'decisions WHERE is_early');
     const ending = await countRows(sql, "decisions WHERE ends_later AND state = 'granted'");
     await dropTables(sql, 'exported');
 
@@ -170,11 +196,16 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
       .slice(1)
       .filter((_, i) => !others[i])
       .map(({ from }) => from);
-    const notes = [...table.notes, ...consentNotes(absent, { silent: Number(silent), ending: Number(ending) })];
+    const counts = { silent: Number(silent), early: Number(early), ending: Number(ending) };
+    const notes = [...table.notes, ...consentNotes(absent, counts)];
     const { rows: _stated, ...file } = table;
-    return stage(
+    const staged = await stage(
       sql,
       { ...file, source: 'decisions', number: 'number', columns, notes },
       { expected, others: 'ignore', unmatched: mapping.unmatched },
     );
+    const losses = staged.losses.map((loss) =>
+      loss.reason === 'Missing' && loss.expected === TIME_EXPECTED ? { ...loss, ...untimedGrant(mapping) } : loss,
+    );
+    return { ...staged, losses };
   });

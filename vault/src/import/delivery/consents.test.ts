@@ -1,6 +1,6 @@
 /**
- * Exports in the shapes of Klaviyo, OneTrust, Mailchimp and Salesforce load with the mapping that
- * is proposed for them, and the plugin's check agrees with the Vault (rule C4).
+ * Exports in the shapes of Klaviyo, OneTrust, Mailchimp, Salesforce and Shopify load with the
+ * mapping that is proposed for them, and the plugin's check agrees with the Vault (rule C4).
  */
 import { expect, test } from 'vitest';
 import type { z } from 'zod';
@@ -11,7 +11,7 @@ import { parquetOf } from '../../testing/a-store.ts';
 import { storeForFiles } from '../../testing/files-for-test.ts';
 import { deliver, importConsents } from '../import.ts';
 
-const { store, put } = await storeForFiles();
+const { store, put, load: buy } = await storeForFiles();
 const NOW = Date.parse('2026-06-01T12:00:00Z');
 const quiet = (): void => undefined;
 const sampleOf = (lines: readonly string[]) => {
@@ -86,9 +86,18 @@ test.each<[string, string[], string[]]>([
       '1;ann;Email;OptIn;2026-01-05T10:00:00.000+0000;;;2026-05-01T10:00:00.000+0000',
       '2;bob;Email;OptIn;2026-01-05T10:00:00.000+0000;;2026-04-01T00:00:00.000+0000;2026-05-01T10:00:00.000+0000',
       '3;cem;Email;NotSeen;2026-01-05T10:00:00.000+0000;;;2026-05-01T10:00:00.000+0000',
-      '4;dan;Email;OptOut;2026-02-05T10:00:00.000Z;;;2026-05-01T10:00:00.000+0000',
+      '4;dan;Email;OptOut;2026-02-05T10:00:00.000Z;2027-06-01T00:00:00.000Z;;2026-05-01T10:00:00.000+0000',
+      '5;eve;Email;OptIn;2026-03-05T10:00:00.000Z;2027-06-01T00:00:00.000Z;;2026-05-01T10:00:00.000+0000',
+      '6;fay;Email;OptIn;2026-03-05T10:00:00.000Z;2026-04-01T00:00:00.000Z;;2026-05-01T10:00:00.000+0000',
+      '7;gus;Email;OptIn;;2026-04-01T00:00:00.000Z;;2026-05-01T10:00:00.000+0000',
     ],
-    ['ann marketing yes 01-05 10:00', 'bob marketing no 04-01 00:00', 'dan marketing no 02-05 10:00'],
+    [
+      'ann marketing yes 01-05 10:00',
+      'bob marketing no 04-01 00:00',
+      'dan marketing no 02-05 10:00',
+      'fay marketing yes 03-05 10:00',
+      'gus marketing yes 04-01 00:00',
+    ],
   ],
   [
     "Salesforce's report of contacts",
@@ -130,7 +139,9 @@ const given = (more: Partial<z.input<typeof ConsentMapping>> = {}): ConsentMappi
   });
 test.each([
   ['ann;maybe;2026-01-05T10:00:00Z;', 'said', 'a state that the mapping lists'],
-  ['ann;yes;;', 'when or until', 'a time between 1970 and now'],
+  ['ann;yes;;', 'when', 'a time for this grant'],
+  ['ann;no;1970-01-21T12:13:20Z;', 'when or until', 'before February 1970'],
+  ['ann;yes;2026-01-05T10:00:00Z;1970-01-01T00:00:00Z', 'when or until', 'before February 1970'],
   ['ann;yes;2027-01-05T10:00:00Z;', 'when or until', 'a time between 1970 and now'],
   ['ann;yes;5.1.2026;', 'when or until', 'give the mapping a timeFormat'],
   ['ann;yes;2026-01-05 10:00;', 'when or until', 'give the mapping a timeZone'],
@@ -141,6 +152,108 @@ test.each([
   const expected = expect.stringContaining(says) as unknown;
   await expect(load(lines, given())).rejects.toThrow(new RegExp(`^column ${column}, row 2: expected .*${says}`));
   expect((await checked(lines, given())).losses).toMatchObject([{ column, firstRow: '2', expected }]);
+});
+
+test('C4: a grant from a time to come is counted, and holds when its row comes again', async () => {
+  await forget();
+  const [head, row] = ['who;said;when;from', 'ann;yes;2026-01-05T10:00:00Z;2026-06-02T00:00:00Z'];
+  const mapping = given({ validFrom: ['from'] });
+  expect((await load([head, row], mapping)).notes).toContainEqual(
+    expect.stringMatching(/^1 rows grant from a time to come/),
+  );
+  expect(await decisions()).toEqual([]);
+  await load([head, row, 'bob;;;'], mapping, NOW + 86_400_000);
+  expect(await decisions()).toEqual(['ann marketing yes 01-05 10:00']);
+  const garbled = [head, 'cem;yes;2026-01-05T10:00:00Z;soon'];
+  await expect(load(garbled, mapping)).rejects.toThrow('column when or from or until, row 1');
+  expect((await checked(garbled, mapping)).losses).toMatchObject([{ column: 'when or from or until' }]);
+});
+
+test('C4: "no end" has its usual spellings', async () => {
+  await forget();
+  const ends = [
+    'infinity',
+    'Never',
+    'N/A',
+    '0',
+    '0000-00-00 00:00:00',
+    '0001-01-01T00:00:00Z',
+    '1/1/1900',
+    '9999-12-31',
+  ];
+  const lines = ['who;said;when;until', ...ends.map((end, i) => `c${i};yes;2026-01-05T10:00:00Z;${end}`)];
+  expect((await load(lines, given())).notes.join()).not.toContain('time to come');
+  expect(await decisions()).toEqual(ends.map((_, i) => `c${i} marketing yes 01-05 10:00`));
+  expect(await checked(lines, given())).toMatchObject({ counts: [{ state: 'granted', rows: ends.length }], notes: [] });
+  expect(proposeConsents(sampleOf(['who;status;time;expiry_date', 'a;yes;1767607200;0'])).mapping.timeFormat).toBe(
+    'unix-seconds',
+  );
+
+  await forget();
+  const select =
+    "SELECT 'ann' AS who, 'yes' AS said, TIMESTAMPTZ '2026-01-05 10:00:00Z' AS \"when\", 'infinity'::TIMESTAMPTZ AS until";
+  await importConsents(store, { path: await parquetOf(store, select), format: 'parquet' }, NOW, quiet, {
+    mapping: given(),
+  });
+  expect(await decisions()).toEqual(['ann marketing yes 01-05 10:00']);
+});
+
+test.each(['1772000000', '0'])('C4: the time %s under unix-millis is refused', async (time) => {
+  const [lines, mapping] = [['who;said;when', `ann;no;${time}`], given({ timeFormat: 'unix-millis' })];
+  await expect(load(lines, mapping)).rejects.toThrow(/row 1: .* before February 1970.* unix-millis/);
+  expect((await checked(lines, mapping)).losses).toMatchObject([{ reason: 'OutOfRange' }]);
+});
+
+test("C4: Shopify's export states its own time, and whether no revokes", async () => {
+  await forget();
+  const lines = [
+    'Customer ID;Email;Accepts Email Marketing;Total Spent',
+    '1;ann@example.org;yes;9.50',
+    '2;bob@example.org;no;0.00',
+  ];
+  const { mapping, questions } = proposeConsents(sampleOf(lines));
+  expect(questions.join('\n')).toMatch(/exportedAt[^]*Does no in Accepts Email Marketing revoke/);
+  await expect(load(lines, mapping)).rejects.toThrow(
+    /^column Accepts Email Marketing, row 1: expected a time for this grant.* exportedAt$/,
+  );
+  await expect(load(lines, { ...mapping, exportedAt: '2999-01-01T00:00Z' })).rejects.toMatchObject({
+    code: 'MappingInvalid',
+  });
+
+  const dated = ConsentMapping.parse({ ...mapping, exportedAt: '2026-03-01T10:00+01:00' });
+  await load(lines, { ...dated, revoked: [], ignored: ['no'] });
+  expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00']);
+  await load(lines, dated);
+  expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00', 'bob marketing no 03-01 09:00']);
+  expect((await checked(lines, dated)).counts.map(({ state }) => state)).toEqual(['granted', 'revoked']);
+
+  // Exports that recur have their day in the name of their folder.
+  const file = { path: await put('d.csv', lines.join('\n')), format: 'csv' } as const;
+  const consents = { ...mapping, time: ['exported'], timeZone: 'UTC' };
+  await deliver(store, { path: 'shop/', consents }, file, quiet, { name: 'shop/exported=2026-04-01/customers.csv' });
+  expect(await decisions()).toEqual(['ann marketing yes 04-01 00:00', 'bob marketing no 04-01 23:59']);
+});
+
+test('C4: an import counts the revocations that do nothing, and says why', async () => {
+  await forget();
+  await buy('who,what\numa,tea\nvic,tea\nwim,tea\n');
+  const mapping = given({ unmatched: 'skip', revokedAt: undefined });
+  await load(['who;said;when', ...['uma', 'vic', 'wim'].map((who) => `${who};yes;2026-02-05T10:00:00Z`)], mapping);
+  const lines = [
+    'who;said;when',
+    'vic;no;2026-03-05T10:00:00Z',
+    'uma;no;2025-11-05T10:00:00Z',
+    'wim;no;soon',
+    'xia;no;',
+    'yun;yes;soon',
+  ];
+  // The second export repeats all rows.
+  for (const more of [[], ['zoe;;']])
+    expect((await load([...lines, ...more], mapping)).notes.filter((note) => note.includes('revocations'))).toEqual([
+      expect.stringMatching(/^1 revocations, first row 3, are left out/),
+      expect.stringMatching(/^1 revocations, first row 2, have no effect, .* a grant with a later time/),
+      expect.stringMatching(/^1 revocations, first row 4, name subjects without records/),
+    ]);
 });
 
 test('a nightly export stores only what is new, and an export without a mapping is pointed to the check', async () => {

@@ -1,13 +1,13 @@
 /** Stores the staged rows of a file of consents (rule C4). */
-import { guessSubjectKind } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { countRows, deleteRows, dropTables, hasRows } from '../../store/database/tables.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { isAnyErased, LAST_ERASURES } from '../../store/subjects/erasures.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
-import { findCarriedRevocations, withRecordsSql } from '../../store/subjects/twins.ts';
+import { findCarriedRevocations } from '../../store/subjects/twins.ts';
 import type { UnmatchedCount } from '../staging.ts';
+import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
 import type { ImportStep, Loaded } from './import-once.ts';
 import { columnOf, countLeftOut, stagedRowsSql } from './staged-people.ts';
 
@@ -72,48 +72,13 @@ const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
     : [`${count} subjects are revoked, because they revoked under another spelling of their name`];
 };
 
-const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
-/** Says how many of the file's subjects have no records, and the likely cause. */
-const unmatchedNotes = async (sql: Sql): Promise<readonly string[]> => {
-  await sql.run(
-    `CREATE OR REPLACE TEMP TABLE strangers AS SELECT DISTINCT id, name FROM people WHERE id NOT IN (${await withRecordsSql(sql, 'SELECT id FROM people')})`,
-  );
-  const [strangers, all] = [
-    await countRows(sql, 'strangers'),
-    await countRows(sql, '(SELECT DISTINCT id FROM people)'),
-  ];
-  const notes =
-    strangers === 0n
-      ? []
-      : [`${strangers} of ${all} subjects have no records here, so their consents match nobody yet`];
-  const [similar] =
-    strangers === 0n
-      ? []
-      : await sql.rows(
-          `SELECT count(*) AS subjects, min(name) AS name FROM strangers
-             SEMI JOIN (SELECT ${bare('subject')} AS bare FROM subjects ANTI JOIN strangers USING (id)) ON bare = ${bare('name')}`,
-        );
-  if (similar && similar['subjects'] !== 0n) {
-    const kind = guessSubjectKind(String(similar['name']));
-    const remedy =
-      kind === (await namingOf(sql)).kind
-        ? 'export the names as the records have them'
-        : `set the Vault's spec.subjects to { kind: ${kind} }`;
-    notes.push(
-      `${String(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
-    );
-  }
-  await dropTables(sql, 'strangers');
-  return notes;
-};
-
 /** Entries from before an erasure are left out, and so are grants that a subject has revoked. */
 export const loadConsents = async ({ sql, staged, subjectKey }: ImportStep, now: number): Promise<Loaded> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE spoken AS SELECT number, written, usage, state = 'granted' AS granted, epoch_ms(time) AS time
        FROM ${stagedRowsSql(staged)} SEMI JOIN people USING (written)`,
   );
-  const notes = [...(await applyToOtherCase(sql))];
+  const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql))];
   // An undated revocation would pass for newer than the erasure, and bring the name back.
   const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.time = ${now} AND NOT s.granted AND e.id IN (SELECT id FROM nameless)))`;
   const mayOverrule = (await isAnyErased(sql)) || (await hasRows(sql, 'own_revocations'));
@@ -133,11 +98,15 @@ export const loadConsents = async ({ sql, staged, subjectKey }: ImportStep, now:
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE entries AS SELECT id, usage, granted, time FROM spoken JOIN people USING (written)',
   );
+  await sql.run(
+    'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage FROM spoken JOIN people USING (written) WHERE NOT granted',
+  );
   await dropTables(sql, 'spoken');
   const duplicates = await dropRepeats(sql, now);
   const rows = await countRows(sql, 'entries');
   await addConsents(sql, 'entries');
-  notes.push(...(await carryRevocations(sql)), ...(await unmatchedNotes(sql)));
+  notes.push(...(await carryRevocations(sql)), ...(await idleConsentNotes(sql)));
+  await dropTables(sql, 'revocations');
   return {
     rows,
     duplicates,

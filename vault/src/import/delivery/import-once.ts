@@ -174,14 +174,17 @@ export const importOnce = async (
       await saveLocalCounts(sql, domain, staged.local);
       await recordImported(sql, kind, seen, sequence);
     }
-    const losses = again ? [] : staged.losses.map(({ expected: _said, ...count }) => count);
+    const lost = [
+      ...staged.losses.map(({ expected: _said, ...count }) => count),
+      ...(staged.impossible ? [staged.impossible] : []),
+    ];
     const result = {
       ...loaded,
       fresh: true,
-      unmatched: [...losses, ...loaded.unmatched],
+      unmatched: [...(again ? [] : lost), ...loaded.unmatched],
       notes: [...staged.notes, ...loaded.notes],
     };
-    const read = staged.losses.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
+    const read = lost.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
     await recordReport(
       sql,
       { id: step.id, time: Date.now(), kind, ...seen, file: name, source, reading, again, days, read },

@@ -5,6 +5,7 @@ import { insertRecords } from '../../store/records.ts';
 import { accountBatches, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { firstSeen, isAnyErased, PENDING, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { enrol, subjectPartitions } from '../../store/subjects/people.ts';
+import { keepFormerDigests } from '../legacy/former-digests.ts';
 import type { UnmatchedCount } from '../staging.ts';
 import { damaged, type ImportFile } from '../table.ts';
 import type { Loaded } from './import-once.ts';
@@ -84,6 +85,8 @@ const merge = async (step: RecordStep, replacement: Replacement | undefined): Pr
     });
   const read = await countRows(sql, 'incoming');
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
+  // A delivery that replaces records mends their digests.
+  if (!replacement && mapping.changed !== 'replace') await keepFormerDigests(step);
   const period = replacement && (await replacePeriod(step, replacement));
   if (period) changes.push(period);
   if (isKeyed(staged)) changes.push(...(await applyKeys(step)));

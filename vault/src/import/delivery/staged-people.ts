@@ -38,15 +38,21 @@ export const leaveOut = async (
   return counts;
 };
 
-/** Creates `people`. A row whose name is not of the Vault's kind does not map. */
+const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount): string =>
+  `column ${column}: ${rows} rows, first row ${firstRow}, have a phone number that can't exist, and are left out; check it and spec.subjects.countryCode`;
+/**
+ * Creates `people`. A row whose name is not of the Vault's kind does not map. An impossible phone
+ * number is a typing error, which is counted and refuses no file, unless no row is left.
+ */
 export const identifyStaged = async (sql: Sql, staged: StagedFile, subjectKey: string): Promise<StagedFile> => {
   const naming = await identify(sql, stagedRowsSql(staged), subjectKey, staged.subjects);
+  const isTypingError = !(await hasRows(sql, 'people WHERE unfit AND former IS NULL'));
   const [unfit] = await leaveOut(sql, staged, 'unfit', 'TypeInvalid');
   if (!unfit) return staged;
-  const losses = [...staged.losses, { ...unfit, expected: describeSubjects(naming) }];
-  return {
-    ...staged,
-    rows: staged.rows - BigInt(unfit.rows),
-    losses: losses.toSorted((a, b) => Number(a.firstRow) - Number(b.firstRow)),
-  };
+  const rows = staged.rows - BigInt(unfit.rows);
+  const loss = { ...unfit, expected: describeSubjects(naming) };
+  if (isTypingError && rows > 0n)
+    return { ...staged, rows, impossible: unfit, notes: [...staged.notes, impossibleNote(unfit)] };
+  const losses = [...staged.losses, loss];
+  return { ...staged, rows, losses: losses.toSorted((a, b) => Number(a.firstRow) - Number(b.firstRow)) };
 };

@@ -33,9 +33,10 @@ export const markSetter = async (store: VaultStore, place: string) => {
     setMark(sql, place, (await returnsSoFar(sql)) === before ? mark : undefined);
 };
 
-/** A consent ends only when its row is read after its end, and the row may never change again. */
+/** A consent begins or ends only when its row is read after that, and the row may never change. */
 export const isRereadDaily = ({ consents, postgres, format }: Partial<Source>): boolean =>
-  consents?.revokedAt !== undefined && (postgres !== undefined || format === 'delta' || format === 'iceberg');
+  (consents?.revokedAt ?? consents?.validFrom) !== undefined &&
+  (postgres !== undefined || format === 'delta' || format === 'iceberg');
 
 /** Reads a mark that is JSON, and returns it with a function that builds the step to move it. */
 export const positionAt = async <Position>(

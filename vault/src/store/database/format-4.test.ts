@@ -20,11 +20,20 @@ import type { VaultStore } from '../vault-store.ts';
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: Date.parse('2026-12-27T00:00:00Z') }));
 afterAll(() => void vi.useRealTimers());
 
-const opened = async (open: (folder: string) => Promise<VaultStore>, shown: string): Promise<VaultStore> => {
+interface Shown {
+  readonly subjects: Record<string, { consents: { usage: string; granted: boolean }[]; history: object[] }>;
+}
+const opened = async (
+  open: (folder: string) => Promise<VaultStore>,
+  shown: string,
+  mend?: (before: Shown) => void,
+): Promise<VaultStore> => {
   const { folder, remove } = await aFolder();
   const store = await open(folder);
   onTestFinished(() => store.close().then(remove));
-  expect(await shownBy(store)).toMatchObject(JSON.parse(await readFile(join(FORMAT_4, shown), 'utf8')) as object);
+  const before = JSON.parse(await readFile(join(FORMAT_4, shown), 'utf8')) as Shown;
+  mend?.(before);
+  expect(await shownBy(store)).toMatchObject(before);
   expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
   return store;
 };
@@ -87,15 +96,22 @@ test.each([
 });
 
 test('a Vault of phone numbers shows all that it showed, and finds each subject as its files spell it', async () => {
-  const store = await opened((folder) => openVolume('phone', folder), 'phone/shown.json');
+  // C4: the revocation that was written with a trunk zero takes effect.
+  const revoke = ({ subjects }: Shown): void => {
+    const { consents, history } = subjects['+4407700900123']!;
+    Object.assign(subjects['07700 900123']!, { consents, history });
+  };
+  const store = await opened((folder) => openVolume('phone', folder), 'phone/shown.json', revoke);
   const goodsOf = (subject: string) => recordsOf(store, subject, 'purchase.commodity');
   expect(await goodsOf('+44 07700 900456')).toEqual(['jam']);
   expect(await goodsOf('07700\u200b900321')).toEqual(['rum']);
+  expect(await goodsOf('07700 900456')).toEqual(['jam']);
   expect(await goodsOf('+44 1234 567')).toEqual(['oil']);
 
   const erased = '7700900789.0';
-  await fill(store, [bought(erased)], []);
-  expect(await marketingSpentBy(store, erased)).toMatchObject({ spent: 7n });
+  await fill(store, [bought(erased), bought('01234 567')], []);
+  for (const name of [erased, '07700 900789']) expect(await marketingSpentBy(store, name)).toMatchObject({ spent: 7n });
+  expect(await goodsOf('+441234567')).toHaveLength(2);
 
   await store.consent({ subject: '+44 07700 900456', usage: 'marketing', state: 'revoked', time: Date.now() });
   expect(await reserve(store, 73n)).toMatchObject({ ok: true });

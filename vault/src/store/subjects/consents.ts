@@ -88,17 +88,24 @@ export const eraseSubject = async (
 ): Promise<boolean> => {
   const reached = await accountsReachedBy(sql, name, 'erasure');
   for (const { id, subject } of reached)
-    await eraseNow(sql, id, await hashesOfNormalForms(sql, subject, subjectKey), recordTables, now);
+    await eraseNow(sql, id, await hashesOfNormalForms(sql, id, subject, subjectKey), recordTables, now);
   return reached.length > 0;
 };
 /**
  * An erased account is also known by the hashes of its name's normal forms, so that every spelling
  * finds the spent budget. That includes the form of a kind that the Vault may declare later.
  */
-const hashesOfNormalForms = async (sql: Sql, subject: string, subjectKey: string): Promise<readonly string[]> => {
+const hashesOfNormalForms = async (
+  sql: Sql,
+  id: bigint,
+  subject: string,
+  subjectKey: string,
+): Promise<readonly string[]> => {
   const guessed = normalizeSubject(subject, { kind: guessSubjectKind(subject) }) ?? subject;
+  const spelled = await sql.rows('SELECT name FROM spellings WHERE id = $id::BIGINT', { id });
+  const forms = [normalizeName(subject), normalFormOf(subject, await namingOf(sql)), guessed];
   const hashes: string[] = [];
-  for (const name of new Set([subject, normalizeName(subject), normalFormOf(subject, await namingOf(sql)), guessed])) {
+  for (const name of new Set([subject, ...forms, ...spelled.map((row) => String(row['name']))])) {
     const [row] = await sql.rows(`SELECT ${subjectHashSql('$name')} AS hash`, { name, subjectKey });
     hashes.push(String(row!['hash']));
   }

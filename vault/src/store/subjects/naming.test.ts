@@ -125,3 +125,32 @@ test('B5, B8, C4: a Vault that learns its kind keeps subjects and budgets, and s
     ['Pat.Lee@gmail.com', 'cem@example.org'],
   );
 });
+
+test("C4: release 4's misread numbers keep their accounts, and impossible new ones are counted", async () => {
+  const vault = await aReceiver();
+  // Release 4 stored 301234567.0 and 301111111.0 with another zero.
+  await vault.load('+493012345670,tea,1;+493011111110,ale,2');
+  for (const who of ['+493012345670', '+493011111110']) await vault.say(who, 'granted', 2020);
+  await vault.store.database.write((sql) => sql.run("DELETE FROM meta WHERE key = 'subjects/naming'"));
+  await vault.restart({ kind: 'phone', countryCode: 49 });
+
+  await vault.store.consent({ subject: '301111111.0', usage: 'marketing', state: 'revoked', time: 1 });
+  expect(await vault.load('301234567.0,jam,3;+1 555 0132,rum,4;030 22222220,oil,5')).toMatchObject({
+    unmatched: [{ column: 'who', reason: 'TypeInvalid', rows: '1', firstRow: '2' }],
+    notes: expect.arrayContaining([expect.stringContaining("a phone number that can't exist")]) as unknown,
+  });
+  expect(await vault.consenting()).toEqual(['+493012345670']);
+  await vault.say('030 1234567', 'revoked', 2021);
+  expect(await vault.consenting()).toEqual([]);
+
+  // The number with another zero came after the upgrade, and is somebody else's.
+  await vault.load('302222222.0,gin,6');
+  expect(await vault.held()).toEqual([
+    '+493011111110:ale',
+    '+493012345670:jam',
+    '+493012345670:tea',
+    '+493022222220:oil',
+    '+49302222222:gin',
+  ]);
+  await expect(vault.load('+1 555 0132,rum,7')).rejects.toThrow('row 1: expected a possible phone number');
+});

@@ -3,11 +3,11 @@
  * keeps its records, consents and spent budget (rules B5, C4).
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
-import { CODES } from '@scs/ingest';
+import { CODES, NAMING_RULES } from '@scs/ingest';
 import type { Database, Sql } from '../database/database.ts';
 import { dropTables, hasRows } from '../database/tables.ts';
 import { appendJournal } from '../journaling/table.ts';
-import { NO_ACCOUNT_RANGE } from './accounts.ts';
+import { lastAccount, NO_ACCOUNT_RANGE } from './accounts.ts';
 import { addConsents, addedConsents } from './consents.ts';
 import { respell, savedNaming, saveNaming } from './spellings.ts';
 import { findCarriedRevocations, withRecordsSql } from './twins.ts';
@@ -49,15 +49,16 @@ const carryRevocations = async (sql: Sql): Promise<void> => {
   await dropTables(sql, 'carried');
 };
 
-/** Builds `spellings` anew, and applies the revocations that were stored under another spelling. */
-const adoptNaming = async (sql: Sql, naming: SubjectNaming): Promise<void> => {
-  await saveNaming(sql, naming);
+/**
+ * Brings `spellings` up to date, and applies the revocations that were stored under another
+ * spelling. If only the rules have changed, the names that the earlier ones gave stay in use.
+ */
+const respellSubjects = async (sql: Sql, naming: SubjectNaming, isSameNaming: boolean): Promise<void> => {
   await respell(sql, '(SELECT subject AS written FROM subjects)', naming);
-  await sql.run('DELETE FROM spellings');
-  await sql.run(
-    `INSERT INTO spellings SELECT id, subject, coalesce(name, tidy), false FROM subjects JOIN respelled ON written = subject
-       WHERE coalesce(name, tidy) <> subject`,
-  );
+  const spelled = `(SELECT id, subject, coalesce(name, former, tidy) AS normal FROM subjects JOIN respelled ON written = subject
+    WHERE normal <> subject)`;
+  await sql.run(`DELETE FROM spellings ${isSameNaming ? `WHERE id IN (SELECT id FROM ${spelled})` : ''}`);
+  await sql.run(`INSERT INTO spellings SELECT *, false FROM ${spelled}`);
   await dropTables(sql, 'respelled');
   await markIdleAccounts(sql);
   await carryRevocations(sql);
@@ -67,12 +68,18 @@ interface Store {
   readonly database: Database;
   write(step: string, work: (sql: Sql) => Promise<void>): Promise<void>;
 }
-/** Runs at each start, and costs a pass over the subjects only if the naming has changed. */
+/** Runs at each start, and costs a pass over the subjects only if naming or rules have changed. */
 export const useNaming = async (store: Store, naming = CODES): Promise<void> => {
   const [saved, hasSubjects] = await store.database.read(
     async (sql) => [await savedNaming(sql), await hasRows(sql, 'subjects')] as const,
   );
-  if (saved?.kind === naming.kind && saved.countryCode === naming.countryCode) return;
-  if (hasSubjects) await store.write('naming', (sql) => adoptNaming(sql, naming));
-  else await store.database.write((sql) => saveNaming(sql, naming));
+  const isSameNaming = saved?.kind === naming.kind && saved.countryCode === naming.countryCode;
+  if (isSameNaming && saved.rules === NAMING_RULES) return;
+  const save = async (sql: Sql): Promise<void> =>
+    saveNaming(sql, { ...naming, formerAccounts: saved?.formerAccounts ?? Number(await lastAccount(sql)) });
+  if (!hasSubjects || (isSameNaming && naming.kind === 'code')) return store.database.write(save);
+  await store.write('naming', async (sql) => {
+    await save(sql);
+    await respellSubjects(sql, naming, isSameNaming);
+  });
 };

@@ -4,10 +4,11 @@
  * that account has no name, `spelling` is the form whose hash led to it.
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
+import { CODES } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { dropTables, hasRows } from '../database/tables.ts';
 import { lastAccount, subjectHashSql, type AccountRange } from './accounts.ts';
-import { nameCodeSql, namingOf, respell } from './spellings.ts';
+import { nameCodeSql, respell, savedNaming } from './spellings.ts';
 
 /** Subjects are processed in partitions of about this size, to bound memory. */
 const SUBJECTS_PER_PARTITION = 2_000_000;
@@ -17,21 +18,24 @@ export const subjectPartitions = (estimate: number, column: string): readonly st
   return parts <= 1 ? ['true'] : Array.from({ length: parts }, (_, part) => `hash(${column}) % ${parts} = ${part}`);
 };
 
+const FORMER_RANK = 2;
 const SPELLED = `(SELECT written, written AS spelling, 0 AS rank FROM mentioned
   UNION ALL SELECT written, tidy, 1 FROM respelled WHERE tidy <> written
-  UNION ALL SELECT written, name, 2 FROM respelled WHERE name <> tidy)`;
-const NORMALIZED = `(SELECT written, coalesce(name, tidy, written) AS name, tidy IS NOT NULL AND name IS NULL AS unfit
+  UNION ALL SELECT written, former, ${FORMER_RANK} FROM respelled WHERE former <> tidy AND name IS NOT NULL
+  UNION ALL SELECT written, coalesce(name, former) AS normal, 3 FROM respelled WHERE normal <> tidy)`;
+const NORMALIZED = `(SELECT written, coalesce(name, former, tidy, written) AS name, former, tidy IS NOT NULL AND name IS NULL AS unfit
   FROM mentioned LEFT JOIN respelled USING (written))`;
 const BEST = '(rank::BIGINT << 48) + id';
 
 /**
  * Creates `people` for the column `written` of `source`. A name leads to the account of its exact
- * spelling, else of its normal form, else of another spelling. An account without a name, after an
- * erasure or a restore, is found by its hash. `id` is NULL for a newcomer, who is `unfit` if the
- * name is not of the Vault's kind. `estimate` is the approximate number of names.
+ * spelling, else to the one that release 4 made of it, else to that of its normal form, else of
+ * another spelling. An account without a name, after an erasure or a restore, is found by its hash.
+ * `id` is NULL for a newcomer, who is `unfit` if the name is not of the Vault's kind. An unfit name
+ * with a `former` form is an impossible phone number. `estimate` is about the number of names.
  */
 export const identify = async (sql: Sql, source: string, subjectKey: string, estimate = 1): Promise<SubjectNaming> => {
-  const naming = await namingOf(sql);
+  const { formerAccounts = 0, ...naming } = (await savedNaming(sql)) ?? { ...CODES, formerAccounts: 0 };
   await sql.run('CREATE OR REPLACE TEMP TABLE mentioned (written VARCHAR)');
   for (const part of subjectPartitions(estimate, 'written'))
     await sql.run(`INSERT INTO mentioned SELECT DISTINCT written FROM ${source} WHERE ${part}`);
@@ -48,14 +52,16 @@ export const identify = async (sql: Sql, source: string, subjectKey: string, est
          SELECT *, ${subjectHashSql('spelling')} AS hash FROM ${SPELLED} ANTI JOIN known USING (written, rank)) JOIN nameless USING (hash)`,
       { subjectKey },
     );
+  // Release 4's form of this name may be the true name of somebody who came later.
+  if (isRespelled) await sql.run(`DELETE FROM known WHERE rank = ${FORMER_RANK} AND id > ${formerAccounts}`);
   if (isRespelled || (await hasRows(sql, 'spellings')))
     await sql.run(
-      `INSERT INTO known SELECT written, spelling, 3, id FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written)) JOIN (
+      `INSERT INTO known SELECT written, spelling, 4, id FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written)) JOIN (
          SELECT name, NULL AS spelling, id FROM spellings WHERE NOT idle
          UNION ALL SELECT name, spelling, id FROM known JOIN respelled USING (written)) USING (name)`,
     );
   await sql.run(
-    `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
+    `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
        SELECT written, arg_min(id, ${BEST}) AS id, arg_min(spelling, ${BEST}) AS spelling FROM known GROUP BY written) USING (written)`,
   );
   await dropTables(sql, 'mentioned', 'respelled', 'known');
@@ -73,6 +79,15 @@ const restoreNames = async (sql: Sql): Promise<void> => {
   await dropTables(sql, 'renamed');
 };
 /**
+ * Release 4 stored `4155550132.0` as +141555501320. Only a file shows whom such a name meant. From
+ * then on the true number leads to that account too, and so does its revocation.
+ */
+const learnSpellings = (sql: Sql): Promise<void> =>
+  sql.run(
+    `INSERT INTO spellings SELECT id, subject, min(name), false FROM (FROM people WHERE former <> name) JOIN subjects USING (id)
+       WHERE subject = former AND id NOT IN (SELECT id FROM spellings) GROUP BY id, subject`,
+  );
+/**
  * Gives everybody in `people` an account and a name. An erased subject gets their old account back,
  * with its spent budget (C4). The caller must journal the new accounts.
  */
@@ -80,6 +95,7 @@ export const enrol = async (sql: Sql, subjectKey: string, estimate = 1): Promise
   const first = (await lastAccount(sql)) + 1n;
   let last = first - 1n;
   if (await hasRows(sql, 'people WHERE spelling IS NOT NULL')) await restoreNames(sql);
+  if (await hasRows(sql, 'people WHERE former <> name')) await learnSpellings(sql);
   if (!(await hasRows(sql, 'people WHERE id IS NULL'))) return { first, last };
   for (const part of subjectPartitions(estimate, 'name')) {
     // IDs are assigned in hash order, so they reveal nothing about the file.

@@ -3,8 +3,18 @@
  * in their normal form. A name that was stored in another form keeps its account, and the table
  * `spellings` leads there from its normal form (docs/adr/0073).
  */
+import * as z from 'zod';
 import { SubjectNaming } from '@scs/protocol/resources';
-import { CODES, FORMULA, normalizeName, normalizeSubject, SPACES } from '@scs/ingest';
+import {
+  CODES,
+  formerSubject,
+  FORMULA,
+  NAMING_RULES,
+  normalizeName,
+  normalizeSubject,
+  plainPhonePatterns,
+  SPACES,
+} from '@scs/ingest';
 import { quoteLiteral, type Row, type Sql } from '../database/database.ts';
 
 const trimmed = (text: string): string => `trim(${text}, ${quoteLiteral(SPACES)})`;
@@ -27,39 +37,57 @@ export const needsNormalizingSql = (text: string): string =>
 export const nameCodeSql = (name: string): string => `(md5_number_lower(lower(${name})) >> 32)::UINTEGER`;
 
 const NAMING_KEY = 'subjects/naming';
-export const saveNaming = (sql: Sql, naming: SubjectNaming): Promise<void> =>
+const SavedNaming = SubjectNaming.extend({
+  /** Release 4 saved neither of these. */
+  rules: z.string().optional(),
+  /** The accounts up to this ID may have the name that release 4 gave them (docs/adr/0107). */
+  formerAccounts: z.int().optional(),
+});
+type SavedNaming = z.infer<typeof SavedNaming>;
+export const saveNaming = (sql: Sql, naming: SavedNaming): Promise<void> =>
   sql.run('INSERT OR REPLACE INTO meta VALUES ($key, encode($naming))', {
     key: NAMING_KEY,
-    naming: JSON.stringify(naming),
+    naming: JSON.stringify({ ...naming, rules: NAMING_RULES }),
   });
 /** Returns the naming that `spellings` was built for, or undefined if it was never built. */
-export const savedNaming = async (sql: Sql): Promise<SubjectNaming | undefined> => {
+export const savedNaming = async (sql: Sql): Promise<SavedNaming | undefined> => {
   const [row] = await sql.rows('SELECT decode(value) AS naming FROM meta WHERE key = $key', { key: NAMING_KEY });
-  return row && SubjectNaming.parse(JSON.parse(String(row['naming'])));
+  return row && SavedNaming.parse(JSON.parse(String(row['naming'])));
 };
-export const namingOf = async (sql: Sql): Promise<SubjectNaming> => (await savedNaming(sql)) ?? CODES;
-/** A name that is not of the Vault's kind, such as an account address, is treated as a code. */
+/** Returns the naming as the manifest has it. */
+export const namingOf = async (sql: Sql): Promise<SubjectNaming> =>
+  SubjectNaming.parse((await savedNaming(sql)) ?? CODES);
+/**
+ * An impossible phone number has the form that release 4 gave it. Any other name that is not of the
+ * Vault's kind, such as an account address, is treated as a code.
+ */
 export const normalFormOf = (name: string, naming: SubjectNaming): string =>
-  normalizeSubject(name, naming) ?? normalizeName(name);
+  normalizeSubject(name, naming) ?? formerSubject(name, naming) ?? normalizeName(name);
 
+/** Holds only for phone numbers in their normal form. It may miss some of those. */
+export const isPlainPhoneSql = (text: string): string => {
+  const { possible, prefixed } = plainPhonePatterns();
+  return `(regexp_matches(${text}, ${quoteLiteral(possible)}) AND NOT regexp_matches(${text}, ${quoteLiteral(prefixed)}))`;
+};
 /** Conditions that hold only for names in their normal form. They may miss some of those. */
-const SURELY_NORMAL: Readonly<Record<SubjectNaming['kind'], string>> = {
-  email: `regexp_full_match(written, '[a-z0-9._+-]+@[a-z0-9.-]+') AND NOT (suffix(written, '@gmail.com') AND regexp_matches(written, '[.+].*@'))`,
-  phone: `regexp_full_match(written, '[+][1-9][0-9]{6,14}')`,
-  digest: `strlen(written) IN (32, 40, 64) AND regexp_full_match(written, '[0-9a-f]+')`,
-  code: `NOT ${needsNormalizingSql('written')}`,
+const SURELY_NORMAL: Readonly<Record<SubjectNaming['kind'], () => string>> = {
+  email: () =>
+    `regexp_full_match(written, '[a-z0-9._+-]+@[a-z0-9.-]+') AND NOT (suffix(written, '@gmail.com') AND regexp_matches(written, '[.+].*@'))`,
+  phone: () => isPlainPhoneSql('written'),
+  digest: () => `strlen(written) IN (32, 40, 64) AND regexp_full_match(written, '[0-9a-f]+')`,
+  code: () => `NOT ${needsNormalizingSql('written')}`,
 };
 const NAMES_PER_PAGE = 50_000;
 /**
- * Creates the temporary table `respelled` (written, tidy, name) of the names in `source` (column
- * `written`) that are not in their normal form, and returns whether it has any. `name` is NULL for
- * a name of another kind. The rules exist once, in JavaScript, and SQL only spares them the names
- * that are plainly normal.
+ * Creates the temporary table `respelled` (written, tidy, name, former) of the names in `source`
+ * (column `written`) that are not in their normal form, and returns whether it has any. `name` is
+ * NULL for a name of another kind, and `former` is release 4's form if that is another. The rules
+ * exist once, in JavaScript, and SQL only spares them the names that are plainly normal.
  */
 export const respell = async (sql: Sql, source: string, naming: SubjectNaming): Promise<boolean> => {
-  await sql.run('CREATE OR REPLACE TEMP TABLE respelled (written VARCHAR, tidy VARCHAR, name VARCHAR)');
+  await sql.run('CREATE OR REPLACE TEMP TABLE respelled (written VARCHAR, tidy VARCHAR, name VARCHAR, former VARCHAR)');
   await sql.run(
-    `CREATE OR REPLACE TEMP TABLE doubtful AS SELECT row_number() OVER () AS number, written FROM ${source} WHERE NOT (${SURELY_NORMAL[naming.kind]})`,
+    `CREATE OR REPLACE TEMP TABLE doubtful AS SELECT row_number() OVER () AS number, written FROM ${source} WHERE NOT (${SURELY_NORMAL[naming.kind]()})`,
   );
   let found = false;
   for (let from = 1, isFull = true; isFull; from += NAMES_PER_PAGE) {
@@ -68,11 +96,14 @@ export const respell = async (sql: Sql, source: string, naming: SubjectNaming): 
     );
     const names = page
       .map((row) => String(row['written']))
-      .map((written) => [written, normalizeName(written), normalizeSubject(written, naming) ?? null])
+      .map((written) => {
+        const [name = null, former = null] = [normalizeSubject(written, naming), formerSubject(written, naming)];
+        return [written, normalizeName(written), name, former === name ? null : former];
+      })
       .filter(([written, , name]) => name !== written);
     if (names.length > 0)
       await sql.run(
-        `INSERT INTO respelled SELECT n[1], n[2], n[3] FROM unnest(from_json($names, '[["VARCHAR"]]')) t(n)`,
+        `INSERT INTO respelled SELECT n[1], n[2], n[3], n[4] FROM unnest(from_json($names, '[["VARCHAR"]]')) t(n)`,
         {
           names: JSON.stringify(names),
         },
@@ -98,22 +129,26 @@ export interface Namesakes {
 }
 /** Finds all accounts that a name may mean, in one pass over the subjects. */
 export const namesakesOf = async (sql: Sql, written: string): Promise<Namesakes> => {
-  const naming = await namingOf(sql);
-  const names = { written, tidy: normalizeName(written), name: normalFormOf(written, naming) };
+  const naming = (await savedNaming(sql)) ?? { ...CODES, formerAccounts: 0 };
+  const [tidy, name] = [normalizeName(written), normalFormOf(written, naming)];
+  const former = (naming.formerAccounts ? formerSubject(written, naming) : undefined) ?? name;
+  const underFormerName = `UNION ALL SELECT id, subject, $name, false, 2 FROM subjects
+    WHERE name_code = ${nameCodeSql('$former')} AND subject = $former AND id <= ${naming.formerAccounts}`;
   const rows = await sql.rows(
     `SELECT id, subject, name, idle FROM (
        SELECT id, subject, name, idle, 0 AS place FROM spellings
-       UNION ALL SELECT id, subject, subject, false, 1 FROM subjects WHERE name_code = ${nameCodeSql('$name')})
+       UNION ALL SELECT id, subject, subject, false, 1 FROM subjects WHERE name_code = ${nameCodeSql('$name')}
+       ${former === name ? '' : underFormerName})
      WHERE lower(name) = lower($name) ORDER BY id, place`,
-    names,
+    { name, former },
   );
   const accountsIn = (found: readonly Row[]): readonly NamedAccount[] =>
     found
       .filter(({ id }, i) => id !== found[i - 1]?.['id'])
       .map((row) => ({ id: row['id'] as bigint, subject: String(row['subject']), idle: row['idle'] === true }));
   const rank = ({ subject, idle }: NamedAccount): number =>
-    idle ? 4 : [...Object.values(names), subject].indexOf(subject);
-  const own = accountsIn(rows.filter(({ name }) => name === names.name)).toSorted((a, b) => rank(a) - rank(b));
+    idle ? 5 : [written, tidy, former, name, subject].indexOf(subject);
+  const own = accountsIn(rows.filter((row) => row['name'] === name)).toSorted((a, b) => rank(a) - rank(b));
   const others = naming.kind === 'code' ? rows.filter((row) => !own.some(({ id }) => id === row['id'])) : [];
   return { own, caseTwins: accountsIn(others) };
 };

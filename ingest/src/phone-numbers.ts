@@ -1,0 +1,121 @@
+/**
+ * Reads phone numbers by the rules of libphonenumber (docs/adr/0107). A number must be possible: it
+ * has a calling code that exists, and a length that occurs there. It need not be in service.
+ */
+import {
+  getCountries,
+  getCountryCallingCode,
+  Metadata,
+  parsePhoneNumberFromString,
+  type CountryCode,
+  type NumberingPlan,
+} from 'libphonenumber-js/min';
+
+interface Plan {
+  readonly lengths: readonly number[];
+  /** The pattern of what is dialled before a national number, such as a trunk zero. */
+  readonly trunk: string | undefined;
+  readonly atTrunk: RegExp;
+  /** Matches what is dialled before the calling code of another country. */
+  readonly atExit: RegExp;
+}
+/** The library's types omit this method, and that a calling code selects its main country. */
+type FullPlan = NumberingPlan & { nationalPrefixForParsing(): string | undefined };
+/** E.164 allows 15 digits. Fewer than 7 would reach only a service within a country. */
+const isDiallable = (digits: number): boolean => digits >= 7 && digits <= 15;
+const planOf = (code: string): Plan => {
+  const metadata = new Metadata();
+  metadata.selectNumberingPlan(code as CountryCode);
+  const plan = metadata.numberingPlan as FullPlan;
+  const trunk = plan.nationalPrefixForParsing() || undefined;
+  return {
+    lengths: plan.possibleLengths().filter((length) => isDiallable(code.length + length)),
+    trunk,
+    atTrunk: new RegExp(`^(?:${trunk ?? ''})`),
+    atExit: new RegExp(`^(?:${plan.IDDPrefix()})(?=[1-9])`),
+  };
+};
+
+const tablesOfLibrary = () => {
+  const plans = new Map(
+    getCountries().map((country) => [getCountryCallingCode(country), planOf(getCountryCallingCode(country))]),
+  );
+  const possible = [...plans].map(
+    ([code, { lengths }]) => `${code}[1-9](?:${lengths.map((n) => `\\d{${n - 1}}`).join('|')})`,
+  );
+  const prefixed = [...plans].flatMap(([code, { trunk = '0' }]) => (trunk === '0' ? [] : [`${code}(?:${trunk})`]));
+  const patterns = { possible: `^\\+(?:${possible.join('|')})$`, prefixed: `^\\+(?:${prefixed.join('|')})` };
+  return { plans, patterns, possible: new RegExp(patterns.possible), prefixed: new RegExp(patterns.prefixed) };
+};
+let loaded: ReturnType<typeof tablesOfLibrary> | undefined;
+const tables = () => (loaded ??= tablesOfLibrary());
+
+/**
+ * A number that matches `possible` and not `prefixed` is in its normal form. Both patterns come
+ * from the library's tables, and mean the same in RE2. They spare most numbers its parser, which
+ * takes several times as long.
+ */
+export const plainPhonePatterns = (): { readonly possible: string; readonly prefixed: string } => tables().patterns;
+const isPlain = (number: string): boolean => tables().possible.test(number) && !tables().prefixed.test(number);
+
+/**
+ * The fewest digits of a number that has its calling code but no plus. Fewer are likelier a
+ * national number. Denmark, Norway and Singapore have short numbers, and Brazil has an area code
+ * that equals its calling code.
+ */
+const leastDigits = (digits: string): number => {
+  if (/^(45|47|65)/.test(digits)) return 10;
+  return digits.startsWith('55') ? 12 : 11;
+};
+const hasCallingCode = (digits: string): boolean =>
+  /^(\+|00)/.test(digits) || (!digits.startsWith('0') && digits.length >= leastDigits(digits));
+
+const parse = (digits: string, defaultCallingCode?: string): string | undefined => {
+  const parsed = parsePhoneNumberFromString(digits, {
+    extract: false,
+    ...(defaultCallingCode && { defaultCallingCode }),
+  });
+  if (!parsed?.isPossible() || !isDiallable(parsed.number.length - 1)) return undefined;
+  // A zero after the calling code belongs to the number in a few countries only, such as Italy.
+  return !parsed.nationalNumber.startsWith('0') || parsed.isValid() ? parsed.number : undefined;
+};
+const readInternational = (digits: string): string | undefined =>
+  isPlain(`+${digits}`) ? `+${digits}` : parse(`+${digits}`);
+const readDialled = (digits: string, code: string): string | undefined => {
+  const plan = tables().plans.get(code);
+  const exit = plan?.atExit.exec(digits) ?? /^00/.exec(digits);
+  // The library would read 4915123456789 in Germany as a national number, which may be as long.
+  const skipped = exit?.[0].length ?? (digits.startsWith(code) && hasCallingCode(digits) ? 0 : undefined);
+  const international = skipped === undefined ? undefined : readInternational(digits.slice(skipped));
+  if (international !== undefined || !plan) return international;
+  const hasTrunkDigit = plan.atTrunk.exec(digits)?.[0].length === 1;
+  const guess = `+${code}${hasTrunkDigit ? digits.slice(1) : digits}`;
+  return (hasTrunkDigit || !digits.startsWith(code)) && isPlain(guess) ? guess : parse(digits, code);
+};
+
+/** Spreadsheets keep the plus by an apostrophe, and data frames turn numbers into floats. */
+const digitsOf = (text: string): string =>
+  text
+    .normalize('NFKC')
+    .replaceAll(/\p{Cf}|\p{DI}/gu, '')
+    .replace(/^'/, '')
+    .replace(/^(\+?\d{7,})\.0{1,2}$/, '$1')
+    .replaceAll(/[\s()./\p{Pd}]/gu, '');
+const read = (digits: string, countryCode: number | undefined): string | undefined => {
+  // The library would drop an extension, and so make one person of all behind a switchboard.
+  if (!/^\+?\d{4,20}$/.test(digits)) return undefined;
+  if (countryCode !== undefined && !digits.startsWith('+')) return readDialled(digits, String(countryCode));
+  return hasCallingCode(digits) ? readInternational(digits.replace(/^(\+|00)/, '')) : undefined;
+};
+
+/** Returns the number in E.164, or undefined if it is impossible. */
+export const readPhoneNumber = (text: string, countryCode: number | undefined): string | undefined =>
+  read(digitsOf(text), countryCode) ??
+  // "+34 (0)91" shows a trunk zero, although Spain has none.
+  (text.includes('(0)') ? read(digitsOf(text.replace('(0)', '')), countryCode) : undefined);
+
+/** Checks whether a text looks like a phone number without its calling code. */
+export const isNationalNumber = (text: string): boolean => {
+  const digits = digitsOf(text);
+  return /^\d{6,14}$/.test(digits) && !hasCallingCode(digits);
+};

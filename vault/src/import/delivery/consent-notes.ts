@@ -1,0 +1,82 @@
+/** Says which decisions of an import did nothing, so that no revocation is lost in silence (C4). */
+import { guessSubjectKind } from '@scs/ingest';
+import type { Sql } from '../../store/database/database.ts';
+import { countRows, dropTables, hasRows } from '../../store/database/tables.ts';
+import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
+import { namingOf } from '../../store/subjects/spellings.ts';
+import { withRecordsSql } from '../../store/subjects/twins.ts';
+import type { StagedFile } from '../staging.ts';
+
+/** Counts the revocations in `from`, which has their rows' `number`. */
+const revocationNote = async (sql: Sql, from: string, what: string): Promise<readonly string[]> => {
+  const [row] = await sql.rows(`SELECT count(*) AS rows, min(number) AS first FROM ${from}`);
+  const { rows, first } = row as { rows: bigint; first: bigint | null };
+  return rows === 0n ? [] : [`${rows} revocations, first row ${first}, ${what}`];
+};
+
+/** Counts the revocations in rows that do not map. It needs the table `spoken` of those that do. */
+export const lostRevocationNotes = async (sql: Sql, { losses, impossible }: StagedFile): Promise<readonly string[]> =>
+  losses.length === 0 && !impossible
+    ? []
+    : revocationNote(
+        sql,
+        "(FROM checked WHERE state = 'revoked') ANTI JOIN spoken USING (number, usage)",
+        'are left out, because their rows do not map; those subjects may still consent, so mend the rows',
+      );
+
+/** Counts the revocations whose subjects consent all the same. */
+const overruledNotes = (sql: Sql): Promise<readonly string[]> =>
+  revocationNote(
+    sql,
+    `revocations SEMI JOIN (
+       SELECT id, usage FROM consents SEMI JOIN revocations USING (id, usage) GROUP BY ALL HAVING ${LATEST_CONSENT_SQL}) USING (id, usage)`,
+    'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
+  );
+
+const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
+/** Says how many of the file's subjects have no records, and the likely cause. */
+const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE strangers AS SELECT DISTINCT id, name FROM people WHERE id NOT IN (${await withRecordsSql(sql, 'SELECT id FROM people')})`,
+  );
+  const [strangers, all] = [
+    await countRows(sql, 'strangers'),
+    await countRows(sql, '(SELECT DISTINCT id FROM people)'),
+  ];
+  const notes =
+    strangers === 0n
+      ? []
+      : [`${strangers} of ${all} subjects have no records here, so their consents match nobody yet`];
+  notes.push(
+    ...(await revocationNote(
+      sql,
+      'revocations SEMI JOIN strangers USING (id)',
+      'name subjects without records here; they are kept, but stop nobody whose records have another name',
+    )),
+  );
+  const [similar] =
+    strangers === 0n
+      ? []
+      : await sql.rows(
+          `SELECT count(*) AS subjects, min(name) AS name FROM strangers
+             SEMI JOIN (SELECT ${bare('subject')} AS bare FROM subjects ANTI JOIN strangers USING (id)) ON bare = ${bare('name')}`,
+        );
+  if (similar && similar['subjects'] !== 0n) {
+    const kind = guessSubjectKind(String(similar['name']));
+    const remedy =
+      kind === (await namingOf(sql)).kind
+        ? 'export the names as the records have them'
+        : `set the Vault's spec.subjects to { kind: ${kind} }`;
+    notes.push(
+      `${String(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
+    );
+  }
+  await dropTables(sql, 'strangers');
+  return notes;
+};
+
+/** Needs `people` and `revocations` (number, id, usage), after the entries are stored. */
+export const idleConsentNotes = async (sql: Sql): Promise<readonly string[]> => [
+  ...((await hasRows(sql, 'revocations')) ? await overruledNotes(sql) : []),
+  ...(await strangerNotes(sql)),
+];
