@@ -278,10 +278,10 @@ export interface ObservedPod {
   readonly role: string;
   readonly containers: readonly string[];
 }
-/** Lists the current pods of slices. */
+/** Lists the current pods of slices. A reader of receipts is left out: it stays with its Vault. */
 export const slicePods = async ({ kubectl }: DemoSystem): Promise<ObservedPod[]> => {
   const { items } = await objectReaderFor(kubectl).list<Pod>(kinds.Pod, {
-    labelSelector: 'app.kubernetes.io/name=scs-slice',
+    labelSelector: 'app.kubernetes.io/name=scs-slice,app.kubernetes.io/component!=reader',
   });
   return items.map(({ metadata, spec }) => ({
     namespace: metadata.namespace ?? '',
