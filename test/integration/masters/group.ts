@@ -113,8 +113,9 @@ export class InProcessGroup {
       protocolVersion,
       ...more,
     });
-    const { genesis, identities: tls } = await certify(plain);
-    const group = new InProcessGroup(plane, genesis, tls, ports);
+    // The usual enterprises get certificates even if the genesis lacks them, to join later.
+    const [{ genesis, identities }, usual] = await Promise.all([certify(plain), certify(aGenesis())]);
+    const group = new InProcessGroup(plane, genesis, new Map([...usual.identities, ...identities]), ports);
     for (const definition of definitions) await group.admin.apply(customResourceDefinition(definition) as KubeObject);
     for (const namespace of ['scs-system', 'roastery'])
       await group.admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
