@@ -106,7 +106,8 @@ const checkSources = (
     );
 };
 
-const privacyOf = (privacy: GenesisConfig['policy']['privacy']): Policy['privacy'] => {
+/** Throws ScsError. */
+export const privacyOf = (privacy: GenesisConfig['policy']['privacy']): Policy['privacy'] => {
   const { yearlyLimit, subjectLimitMicroRho, replenishEpochs, deltaExponent } = privacy;
   if (yearlyLimit) {
     if (subjectLimitMicroRho || replenishEpochs) throw new ScsError(CODE, `policy.${BESIDE_YEARLY_LIMIT_PROBLEM}.`);
