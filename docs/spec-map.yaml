@@ -200,7 +200,7 @@ T3:
 T4:
   says: >-
     A task that is completed, rejected or timed out stays so. Deleting a Task cancels it: no further
-    output leaves a Vault, and the submitter pays for what had left.
+    output leaves a Vault, and the submitter pays for each Vault whose budget was spent.
   code:
     - protocol/src/rules/admission/cancel.ts#cancelTask
   test:
@@ -506,8 +506,11 @@ B1:
     A person has one privacy budget for each usage, over all Vaults and domains together. Each
     domain has a fixed number of places for Vaults, and each Vault that serves the usage holds an
     equal part of the person's budget. If the policy says that a person is in at most m Vaults, each
-    holds the budget divided by m, and the budget holds for any m of them.
+    holds the budget divided by m, and the budget holds for any m of them. If the policy states a
+    yearly limit, the budgets follow from it, and only a demo may exceed the ceiling.
   code:
+    - protocol/src/governance/yearly-limit.ts#quarterlyLimits
+    - protocol/src/governance/yearly-limit.ts#ceilingProblem
     - protocol/src/governance/policy.ts#overlapOf
     - protocol/src/rules/budget/vault-share.ts#budgetShareOfVault
     - protocol/src/rules/budget/odometer.ts#vaultLimit
@@ -528,7 +531,7 @@ B2:
   says: >-
     A task reserves budget before it runs. The reservation is spent when the Vault's output leaves,
     or when an enclave may have read the data, and goes back otherwise; spent budget returns only at
-    the end of an epoch.
+    the end of an epoch, and under a yearly limit only when a quarter begins.
   code:
     - protocol/src/rules/budget/odometer.ts#settleOdometers
     - protocol/src/rules/budget/replenishment.ts#replenishDue
@@ -557,7 +560,8 @@ B4:
   says: >-
     Every subject whose records could have changed a result pays for it, whether they matched or
     not. Subjects without consent or budget are left out silently, and refusals, quotes and dry runs
-    follow from public figures alone.
+    follow from public figures alone. One submitter may use only its share of a Vault's budget, until
+    that budget returns.
   code:
     - protocol/src/rules/budget/odometer.ts#headroomFor
     - vault/src/tasks/task-checks.ts#taskRefusal
@@ -1177,6 +1181,8 @@ K10:
     A task that ends without a result costs nothing if no output left a Vault. Otherwise the
     submitter pays for the Vaults whose output left and the privacy that they spent, and the task
     settles like any other. A Vault that was left out of the sum for its slice's fault is not paid.
+    A submitter that cancels, or whose own short deadline passes, also pays for each Vault whose
+    enclave was ready.
   code:
     - protocol/src/rules/admission/pricing.ts#failedPrice
     - protocol/src/rules/execution/ending.ts#endTask

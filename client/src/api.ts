@@ -27,7 +27,7 @@ export interface ConnectOptions {
 export interface Spending {
   /** In SYM, such as '12.5'. */
   readonly fee: string;
-  /** In percent of the privacy budget that an epoch allows you. */
+  /** In percent of your budget. */
   readonly budget: number;
 }
 
@@ -47,7 +47,7 @@ export interface Progress {
 
 export interface AskOptions extends WaitOptions {
   /**
-   * In percent of what an epoch allows you. Without it, a question spends what an error of 5 %
+   * In percent of your budget. Without it, a question spends what an error of 5 %
    * takes, and at most 10.
    */
   readonly budget?: number | undefined;
@@ -203,7 +203,7 @@ export interface Explanation {
   readonly quorum: number;
   /** In SYM. */
   readonly price: string;
-  /** In each Vault: the most that it costs, what an epoch allows you, and what is left of that. */
+  /** In each Vault: the most that it costs, your budget, and what is left of that. */
   readonly budget: {
     readonly rho: number;
     readonly epochRho: number;

@@ -78,8 +78,8 @@ test('how many more such tasks the odometers allow', async () => {
   const { code, out, err } = await budget();
   expect([code, err]).toEqual([0, '']);
   expect(out.split('\n').slice(-4)).toEqual([
-    "such tasks now    2 with the quorum, the submitter's share of the epoch not counted",
-    ...vaultNames.map((vault) => `                  ${vault}: 250000 micro-rho left, 2 such tasks`),
+    "such tasks now    2 with the quorum, the submitter's share not counted",
+    ...vaultNames.map((vault) => `                  ${vault}: 2 such tasks`),
   ]);
 });
 test('as JSON', async () => {

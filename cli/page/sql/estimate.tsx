@@ -52,7 +52,7 @@ export const Estimate = (estimate: SqlEstimate) => {
           {findsBounds && ' A small task finds the bounds first.'}
         </Figure>
         <Figure name="Privacy budget, at most" value={budget.takes}>
-          of what an epoch allows; {budget.left} is left.
+          of your budget; {budget.left} is left.
         </Figure>
         <Figure name="Privacy loss, at most" value={stored ? 'None' : privacyLoss.figure}>
           {stored ? 'Nobody is asked again.' : `${privacyLoss.meaning}.`}

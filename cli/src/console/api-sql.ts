@@ -23,7 +23,7 @@ export interface SqlQuestion {
   readonly sql: string;
   readonly namespace: string;
   readonly usage: string;
-  /** In percent of what an epoch allows. */
+  /** In percent of your budget. */
   readonly budget: string;
   /** A share such as `2%`, or a number in the column's unit. */
   readonly within: string;
@@ -60,7 +60,7 @@ export interface SqlEstimate {
   readonly stored: boolean;
   readonly findsBounds: boolean;
   readonly quorum: number;
-  /** Shares of what an epoch allows, such as "10%". */
+  /** Shares of your budget, such as "10%". */
   readonly budget: { readonly takes: string; readonly left: string };
   readonly privacyLoss: { readonly figure: string; readonly meaning: string };
   readonly suppressedBelow: number;

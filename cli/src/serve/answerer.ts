@@ -29,7 +29,7 @@ export type AskingSession = Pick<Session, 'rules' | 'tables' | 'quote' | 'ask' |
 export interface Caps {
   /** In base units of SYM. */
   readonly fee: bigint;
-  /** In percent of what an epoch allows. */
+  /** In percent of your budget. */
   readonly budget: number;
 }
 

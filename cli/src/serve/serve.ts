@@ -18,7 +18,7 @@ const REFRESH_MS = 60_000;
 const capsLine = ({ fee, budget }: Caps): string =>
   fee === 0n
     ? 'It pays nothing: looking, EXPLAIN and stored answers work. Give --cap SYM to ask new questions.'
-    : `It pays at most ${formatSym(fee)} SYM, and spends at most ${budget}% of the budget that an epoch allows.`;
+    : `It pays at most ${formatSym(fee)} SYM, and spends at most ${budget}% of your budget.`;
 
 /** Throws ScsError if it can't start. */
 export const runServer = async (invocation: Invocation, port: number, caps: Caps): Promise<void> => {

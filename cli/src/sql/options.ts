@@ -54,7 +54,7 @@ const whole = (most: number) => (text: string, problem: string) =>
 
 /** Throws UsageError. */
 export const percentOption = (invocation: Given, name: string, most: number): number | undefined =>
-  option(invocation, name, 'a share of what an epoch allows, such as 5%', (text, problem) =>
+  option(invocation, name, 'a share of your budget, such as 5%', (text, problem) =>
     positive(text.endsWith('%') ? text.slice(0, -1).trim() : '', problem, most),
   );
 

@@ -88,7 +88,7 @@ test('B7: what all tasks together may tell of a subject, once, at the delta of t
     Math.ceil(Number(epsilonOfRho(microRho, { numerator: 1n, denominator: 1_000_000n })) / 1e4) / 100,
   );
   expect(resolvedLines(told).join('\n')).toMatch(
-    /limit +\d+ micro-rho a subject until replenishment: epsilon \d+\.\d+ at delta 10\^-6/,
+    /limit +epsilon \d+\.\d+ at delta 10\^-6 a subject until replenishment/,
   );
   expect(resolved(aTask()).limit).toEqual({ microRho });
 });
@@ -161,10 +161,10 @@ describe('kubectl symphony resolve', () => {
       'cell              under_45: household.age in (19-24, 25-34, 35-44)',
       'cell              45_and_over: household.age in (45-54, 55-64, 65+)',
       'cell              unknown: any other household.age',
-      "epsilon           0.5 a Vault: 125000 micro-rho of each eligible subject's budget",
+      'epsilon           0.5 a Vault',
       'privacy loss      at most epsilon 1.5 at delta 0 for a person in all 3 Vaults',
       'budget            what is spent comes back only when two masters approve it',
-      'your share        500000 micro-rho of each Vault an epoch, which is 100 % of its budget; this task takes 25 % of that',
+      "your share        100 % of each Vault's budget; this task takes 25 % of that",
       'suppressed        cells whose noisy count is below 60 (20 times overlap bound 3)',
       'expected error    ±10 on each count, in 95 of 100 cases',
       'quorum            all Vaults must answer',
@@ -184,7 +184,7 @@ describe('kubectl symphony resolve', () => {
       "measure           mean of purchase.cents, each subject's total clipped to 0..10000",
       'audience          kept by each Vault for 3600 s, for its operator alone',
       'cells a subject   2: noise grows with it',
-      "epsilon           0.5 a Vault, 0.25 for the count and for each measure: 62500 micro-rho of each eligible subject's budget",
+      'epsilon           0.5 a Vault, 0.25 for the count and for each measure',
     ]);
   });
   test('JSON has the whole plan', async () => {

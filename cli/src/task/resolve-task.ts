@@ -8,6 +8,7 @@ import {
   formatEpsilon,
   formatSym,
   NEWEST_PROTOCOL,
+  percentText,
   parseEpsilon,
   parseSym,
   versionHas,
@@ -100,7 +101,7 @@ export interface ResolvedTask {
    * delta (B1, B7).
    */
   readonly limit: { readonly microRho: bigint; readonly epsilon?: string; readonly deltaExponent?: number };
-  /** The micro-rho that one submitter may use of each Vault's budget in an epoch, at most (B4). */
+  /** The micro-rho that one submitter may use of each Vault's budget, at most (B4). */
   readonly share: { readonly microRho: bigint; readonly basisPoints: number };
   /**
    * How often the budget is replenished. Absent if two masters must approve each replenishment
@@ -252,7 +253,7 @@ const shareOf = (policy: Policy, { usage, overlapBound }: Plan): ResolvedTask['s
   return { microRho: (vaultLimit(policy, usage, overlapBound) * BigInt(basisPoints)) / 10_000n, basisPoints };
 };
 const aboveShareWarning = ({ microRho }: Plan, share: ResolvedTask['share']): string =>
-  `The task will be rejected: it takes ${microRho} micro-rho, and your share of an epoch is ${share.microRho}. Lower epsilon.`;
+  `The task will be rejected: it takes ${percentText(microRho, share.microRho)} of your share. Lower epsilon.`;
 
 /** Returns the size bands of the largest set of Vaults that could be asked. */
 const largestBands = ({ coordination }: TaskSpec, { policy, catalogue }: Genesis, plan: Plan): number[] => {
@@ -349,7 +350,7 @@ const describeReplenishment = ({ replenishment, policy }: ResolvedTask): string 
 };
 
 const shareText = ({ share: { microRho, basisPoints }, plan }: ResolvedTask): string =>
-  `${microRho} micro-rho of each Vault an epoch, which is ${basisPoints / 100} % of its budget${microRho > 0n ? `; this task takes ${Number((Number(100n * plan.microRho) / Number(microRho)).toPrecision(3))} % of that` : ''}`;
+  `${basisPoints / 100} % of each Vault's budget; this task takes ${percentText(plan.microRho, microRho)} of that`;
 
 /** Twice the Vaults lose twice the rho, or four times where the noise is shared (B1, B9). */
 const beyondLines = ({ plan, policy, expected: { vaults, noiseShares, mayShareNoise } }: ResolvedTask): string[] => {
@@ -408,7 +409,7 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
     ...(plan.cellsPerSubject > 1 ? [line('cells a subject', `${plan.cellsPerSubject}: noise grows with it`)] : []),
     line(
       'epsilon',
-      `${formatEpsilon(plan.epsilon)} a Vault${plan.measures ? `, ${formatEpsilon(epsilonShare(plan))} for the count and for each measure` : ''}: ${plan.microRho} micro-rho of each eligible subject's budget`,
+      `${formatEpsilon(plan.epsilon)} a Vault${plan.measures ? `, ${formatEpsilon(epsilonShare(plan))} for the count and for each measure` : ''}`,
     ),
     ...(expected.noiseShares ? [line('shared noise', noiseSharesText(expected.noiseShares, expected.vaults))] : []),
     ...(expected.mayShareNoise ? [line('shared noise', 'if the Vaults allow it; the error may then be smaller')] : []),
@@ -419,7 +420,7 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
       : [
           line(
             'limit',
-            `${limit.microRho} micro-rho a subject until replenishment: ${lossText({ epsilon: limit.epsilon, delta: Number(`1e-${limit.deltaExponent}`) })}, of all tasks and Vaults together`,
+            `${lossText({ epsilon: limit.epsilon, delta: Number(`1e-${limit.deltaExponent}`) })} a subject until replenishment, of all tasks and Vaults together`,
           ),
         ]),
     line('budget', describeReplenishment(resolved)),

@@ -1,12 +1,13 @@
-/** People choose budgets by the tables of the page on privacy, so each number is recomputed. */
+/** People choose budgets by the tables of the pages on privacy, so each number is recomputed. */
 import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
-import { privacyLoss } from '@scs/protocol/privacy';
+import { quarterlyLimits } from '@scs/protocol/governance';
+import { bestGuessPercent, privacyLoss } from '@scs/protocol/privacy';
 import { tablesIn } from '@scs/protocol/testing/document-tables.ts';
 import { expect, test } from 'vitest';
 import { noiseHalfWidth } from './interval.ts';
 
 const VAULTS = 3;
-const { rowsOf } = tablesIn('concepts/privacy.md');
+const { rowsOf } = tablesIn('reference/privacy-units.md');
 const microRhoIn = (cell: string): bigint => BigInt(cell.replaceAll(',', ''));
 const costOf = (epsilon: string): bigint => rhoOfEpsilon(parseEpsilon(epsilon));
 
@@ -26,3 +27,17 @@ test.each(rowsOf('What a budget allows', 1))('B7: a count has the cost and error
   expect(microRhoIn(row['micro-rho in each Vault']!)).toBe(costOf(epsilon));
   expect(row['95 % error of a count']).toBe(`±${noiseHalfWidth(1, Number(epsilon), VAULTS)}`);
 });
+
+test.each(tablesIn('concepts/privacy.md').rowsOf('What a partner can learn'))(
+  'B1: a yearly limit gives the odds that the page says: %j',
+  (row) => {
+    const epsilon = parseEpsilon(row['yearly epsilon at delta 10^-6']!);
+    const year = 4n * quarterlyLimits({ epsilon, shares: { analytics: 10_000 } }, 6).analytics;
+    const oddsAfter = (years: bigint): string => String(bestGuessPercent((years * year) / BigInt(VAULTS)));
+    expect(row).toMatchObject({
+      'right in 100 cases, after one year': oddsAfter(1n),
+      'after three years': oddsAfter(3n),
+      'epsilon of three years': privacyLoss({ microRho: 3n * year, vaults: 1 }).epsilon,
+    });
+  },
+);

@@ -28,13 +28,13 @@ test('B4: as many as the quorum of Vaults has room for', () => {
     { vault: 'c', left: 0n, tasks: 0n },
   ]);
 });
-test("B4: the submitter's share of the epoch counts where it is known", () => {
+test("B4: the submitter's share counts where it is known", () => {
   const odometers = [odometer('a', '100', { reserved: '30', actorShare: '250', actors: [{ actor, taken: '130' }] })];
   expect(estimateBudget(odometers, plan, 1, actor)).toMatchObject({ tasks: 1n, vaults: [{ left: 120n }] });
   expect(estimateBudget(odometers, plan, 1)).toMatchObject({ tasks: 2n, vaults: [{ left: 250n }] });
   expect(estimateLines(estimateBudget(odometers, plan, 1))).toEqual([
-    "such tasks now    2 with the quorum, the submitter's share of the epoch not counted",
-    '                  a: 250 micro-rho left, 2 such tasks',
+    "such tasks now    2 with the quorum, the submitter's share not counted",
+    '                  a: 2 such tasks',
   ]);
 });
 test('an odometer beyond its limit leaves nothing, not less', () =>
@@ -52,5 +52,5 @@ test('S4, B1: across domains, the least of each Vault, within what the larger ov
 });
 test('C5: a Vault that follows fewer replenishments says so', () =>
   expect(estimateLines(estimateBudget([odometer('a', '0', { replenishEvery: 2 })], plan, 1))[1]).toBe(
-    '                  a: 500 micro-rho left, 4 such tasks; comes back with every 2 replenishments',
+    '                  a: 4 such tasks; comes back with every 2 replenishments',
   ));

@@ -16,7 +16,7 @@ export interface BudgetEstimate {
     readonly tasks: bigint;
     readonly replenishEvery?: number;
   }[];
-  /** Whether the estimate accounts for the submitter's share of the epoch. */
+  /** Whether the estimate accounts for the submitter's share. */
   readonly share: boolean;
 }
 
@@ -83,10 +83,10 @@ export const estimateBudget = (
 };
 
 export const estimateLines = ({ tasks, vaults, share }: BudgetEstimate): string[] => [
-  `${'such tasks now'.padEnd(18)}${tasks} with the quorum${share ? '' : ", the submitter's share of the epoch not counted"}`,
+  `${'such tasks now'.padEnd(18)}${tasks} with the quorum${share ? '' : ", the submitter's share not counted"}`,
   ...vaults.map(
-    ({ vault, left, tasks: own, replenishEvery }) =>
-      `${''.padEnd(18)}${vault}: ${left} micro-rho left, ${own} such tasks${replenishEvery === undefined ? '' : `; comes back with every ${replenishEvery} replenishments`}`,
+    ({ vault, tasks: own, replenishEvery }) =>
+      `${''.padEnd(18)}${vault}: ${own} such tasks${replenishEvery === undefined ? '' : `; comes back with every ${replenishEvery} replenishments`}`,
   ),
 ];
 /** Numbers are strings, because they may exceed the precision of JSON readers. */

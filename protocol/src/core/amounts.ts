@@ -38,3 +38,9 @@ export const formatEpsilon = (epsilon: bigint): string => formatDecimal(epsilon,
 
 /** Converts a pure epsilon to its cost in the ledger: epsilon^2 / 2, rounded up (B7). */
 export const rhoOfEpsilon = (epsilon: bigint): MicroRho => ((epsilon * epsilon + 1_999_999n) / 2_000_000n) as MicroRho;
+
+/** Returns a part of a privacy budget to three digits, such as "12.5 %". */
+export const percentText = (part: bigint, whole: bigint): string => {
+  if (whole === 0n) return part === 0n ? '0 %' : 'more than all';
+  return `${Number(((100 * Number(part)) / Number(whole)).toPrecision(3))} %`;
+};

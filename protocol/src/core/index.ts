@@ -1,5 +1,5 @@
 /** The basics that all rules use: encodings, amounts, keys, Merkle maps, certificates and codes. */
-export { formatEpsilon, formatSym, parseEpsilon, parseSym, rhoOfEpsilon, U64_MAX } from './amounts.ts';
+export { formatEpsilon, formatSym, parseEpsilon, parseSym, percentText, rhoOfEpsilon, U64_MAX } from './amounts.ts';
 export {
   certificateFault,
   committeeIn,

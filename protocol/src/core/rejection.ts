@@ -2,7 +2,7 @@
  * The reasons for rejecting a task (rule T6). Each has a stable code, its figures, and a sentence
  * that says what to change. All codes are defined here.
  */
-import { formatEpsilon, formatSym } from './amounts.ts';
+import { formatEpsilon, formatSym, percentText } from './amounts.ts';
 
 export type Rejection =
   | { readonly code: 'SignatureInvalid'; readonly submitter: string }
@@ -151,7 +151,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   ActorNotPermitted: (r) =>
     `Vaults ${r.vaults.join(', ')} do not permit actor ${r.submitter}. Ask their operators to list it in spec.actors.`,
   BudgetExhausted: (r) =>
-    `Vault ${r.vault} has ${r.left} of ${r.limit} micro-rho left for ${r.usage}; the task asks for ${r.asked}. ${r.advice ?? 'Lower epsilon, or wait until the budget comes back.'}`,
+    `Vault ${r.vault} has ${percentText(r.left > 0n ? r.left : 0n, r.limit)} of the budget for ${r.usage} left; the task takes ${percentText(r.asked, r.limit)} of it. ${r.advice ?? 'Lower epsilon, or wait until the budget comes back.'}`,
   QuorumUnreachable: (r) => `Only ${r.possible} Vaults can deliver, the quorum is ${r.quorum}: ${r.why}.`,
   NoAggregator: () => 'No enterprise other than the submitter or its own contributes compute, so nobody may aggregate.',
   JoinNotApproved: (r) =>

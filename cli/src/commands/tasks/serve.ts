@@ -33,7 +33,7 @@ questions that were answered before are free. No statement can raise the caps, w
 
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --cap SYM             the most to pay for all questions together (default 0: only what is free)
-  --cap-budget PERCENT  the most to spend of what an epoch allows you, likewise (default ${DEFAULT_CAP_PERCENT}%)
+  --cap-budget PERCENT  the most of your budget to spend, likewise (default ${DEFAULT_CAP_PERCENT}%)
   --hide-noise          give NULL for a number that is mostly noise; pandas and dashboards show no warnings
   --port PORT           port on 127.0.0.1 (default: any free one)
   --password-file FILE  keep the password in this file, which is made if it is missing (default: a new password)

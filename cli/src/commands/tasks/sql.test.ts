@@ -60,7 +60,7 @@ test('--explain shows price, budget, privacy loss and errors from a genesis alon
   ]);
   expect(out).toMatch(/^Tasks +2: /m);
   expect(out).toMatch(/^price +at most [\d.]+ SYM$/m);
-  expect(out).toMatch(/^budget +25% of what an epoch allows \(rho 0.125 in each Vault\)$/m);
+  expect(out).toMatch(/^budget +25% of your budget$/m);
   expect(out).toMatch(/^privacy loss +at most epsilon 4.\d+ at delta 10\^-6 for a person in all 3 Vaults$/m);
   expect(out).toMatch(/^cents +±13,976 cents, where one person adds at most 1,000$/m);
   expect(out).toMatch(/^avg +from count\(quantity\) ±14 times the most that one person adds$/m);
@@ -68,7 +68,7 @@ test('--explain shows price, budget, privacy loss and errors from a genesis alon
 
 test.each([
   [[], 'Give one statement in quotes, or -f FILE.'],
-  [[SPEND, '--budget', '5'], '--budget takes a share of what an epoch allows, such as 5%.'],
+  [[SPEND, '--budget', '5'], '--budget takes a share of your budget, such as 5%.'],
   [[SPEND, '--budget', '101%'], '--budget takes'],
   [[SPEND, '--budget', '5%', '--epsilon', '1'], 'not both'],
   [[SPEND, '--within', '0'], '--within takes a number above 0'],

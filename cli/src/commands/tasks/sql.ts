@@ -109,13 +109,13 @@ kubectl symphony sql --check --catalogue FILE "SELECT ..."
 
 Asks PostgreSQL's SQL about a table of "kubectl symphony tables". All statements of a file are one Task and share one budget.
 Where bounds must be found, one small Task comes first. A question that was answered before is free.
-A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of what an epoch allows you.
+A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.
 
   -f, --file FILE       statements, separated by semicolons; - reads standard input
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
 ${QUESTIONS_HELP}
-  --budget PERCENT      spend this share of what an epoch allows you
+  --budget PERCENT      spend this share of your budget
   --epsilon E           in place of --budget: epsilon of the whole report in each Vault
 ${BOUND_HELP}
   --fresh               ask anew, although an answer and its bounds are stored

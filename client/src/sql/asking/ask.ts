@@ -242,7 +242,7 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
         : 'Wait until budget comes back.';
     throw new ScsError(
       'AccuracyUnreachable',
-      `An accuracy of ${budgetRequest.within} takes rho ${rho.toPrecision(3)} in each Vault, and ${Math.max(0, available).toPrecision(3)} can be spent. ${advice}`,
+      `An accuracy of ${budgetRequest.within} takes more budget than can be spent. ${advice}`,
     );
   }
   // The sampler needs a millionth of rho for each sum, however coarse the accuracy that is wanted.

@@ -91,7 +91,7 @@ export const budgetRequestOf = (options: AskOptions, quoteContext: QuoteContext)
   if (given !== undefined && given > taskRho)
     throw new ScsError(
       'EpsilonAboveMaximum',
-      `One Task may take at most ${percentOfEpoch(taskRho, quoteContext)} of what an epoch allows (rho ${taskRho}). Ask for less.`,
+      `One Task may take at most ${percentOfEpoch(taskRho, quoteContext)} of your budget. Ask for less.`,
     );
   const bounds = new Map(Object.entries(options.bounds ?? {}));
   const usual = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho);

@@ -7,7 +7,7 @@ import type { TaskRequest } from './runner.ts';
 export interface Spent {
   /** In base units of SYM. */
   readonly fee: bigint;
-  /** In percent of what an epoch allows. */
+  /** In percent of your budget. */
   readonly budget: number;
 }
 export type Cap = { readonly [K in keyof Spent]?: Spent[K] | undefined };
@@ -43,7 +43,7 @@ export class Tally {
     if (cap.budget === undefined || rounded(this.#budget + budget) <= cap.budget) return undefined;
     const percent = (value: number): string => `${Number(Math.max(0, rounded(value)).toPrecision(3))}%`;
     const left = percent(cap.budget - this.#budget);
-    return refusal(`takes ${percent(budget)} of what an epoch allows`, left, percent(cap.budget));
+    return refusal(`takes ${percent(budget)} of your budget`, left, percent(cap.budget));
   }
 
   /** Counts `planned` at once. The function that it returns puts the real cost in its place. */

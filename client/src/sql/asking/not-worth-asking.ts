@@ -48,7 +48,7 @@ const leastChargeRefusal = ({ ration, leastCharge, epochRho }: Aiming, tasks: nu
   ration && tasks * leastCharge > ration.cap
     ? new ScsError(
         'AccuracyUnreachable',
-        `The policy charges this at least ${percent((tasks * leastCharge) / epochRho)} of what an epoch allows, and one of ${ration.questions} questions may take ${percent(ration.cap / epochRho)}. Lower --questions, and ask several statements as one report.`,
+        `The policy charges this at least ${percent((tasks * leastCharge) / epochRho)} of your budget, and one of ${ration.questions} questions may take ${percent(ration.cap / epochRho)}. Lower --questions, and ask several statements as one report.`,
       )
     : undefined;
 
@@ -73,7 +73,7 @@ export const notWorthAsking = (preparation: Preparation): ScsError | undefined =
     const taker = aiming.ration ? `one of ${aiming.ration.questions} questions` : 'it';
     return new ScsError(
       'AccuracyUnreachable',
-      `${subject} would ${outcome} with the ${percent(budgetRequest.rho / aiming.epochRho)} of an epoch's budget that ${taker} may take. ${adviceFor(limit, aiming.error, aiming, preparation)}`,
+      `${subject} would ${outcome} with the ${percent(budgetRequest.rho / aiming.epochRho)} of your budget that ${taker} may take. ${adviceFor(limit, aiming.error, aiming, preparation)}`,
     );
   }
   return undefined;

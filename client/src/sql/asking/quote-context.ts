@@ -57,7 +57,7 @@ export interface QuoteContext {
   /** Set if the Vaults will share their noise. */
   readonly noiseShares?: NoiseShares | undefined;
   readonly setting: Setting;
-  /** The rho that one submitter may spend in a Vault in an epoch. */
+  /** The rho that one submitter may spend in a Vault until budgets come back. */
   readonly epochRho: number;
   /** The rho that a quorum of the Vaults still has for this submitter. */
   readonly leftRho: number;
@@ -224,7 +224,7 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
     const instead = left > 0 ? `Ask with --budget ${left}% or less, or wait` : 'Wait';
     return new ScsError(
       'BudgetExhausted',
-      `This takes ${percentOfEpoch(rho, quoteContext)} of what an epoch allows, and ${left}% is left. ${instead} until budget comes back.`,
+      `This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${left}% is left. ${instead} until budget comes back.`,
     );
   }
   if (terms.maxFee !== undefined && price > terms.maxFee && availability) {

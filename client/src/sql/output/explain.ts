@@ -80,7 +80,7 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
     line('price', `${availability && !isOpen ? '' : 'at most '}${formatSym(price)} SYM`),
     line(
       'budget',
-      `${isOpen ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of what an epoch allows (rho ${rho} in each Vault)${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
+      `${isOpen ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of your budget${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
     ),
     ...aimLines(preparation, quoteContext),
     ...(noiseShares ? [line('shared noise', noiseSharesText(noiseShares, vaults.length))] : []),

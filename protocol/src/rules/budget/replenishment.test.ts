@@ -140,7 +140,7 @@ test('B5: what is reserved over the boundary stays reserved, and is spent in the
   expect(odometer(world)).toMatchObject({ reserved: 0n, spent: 125_000n });
 });
 
-test("B4: what is left is the smaller of the odometer's and the actor's share of the epoch", () => {
+test("B4: what is left is the smaller of the odometer's and the actor's share", () => {
   const halves = { ...policy, privacy: { ...policy.privacy, actorShareBasisPoints: 5_000 } };
   const world = World.ready(aGenesis({ policy: halves }));
   const key = { vault: vaultNames[0]!, usage: 'marketing', domain: 'retail.purchase' } as const;
