@@ -124,6 +124,17 @@ test.each<[string, Partial<VaultRecord>]>([
 test('a revision above the generation is no reason to register again', () =>
   expect(decide({ certified: { ...certified, revision: 9 } }).register).toBeUndefined());
 
+test('A4, J2: a Vault that allows joins in a simulated group says what its partners could read', () => {
+  const matching = { identifiers: ['person.email'], partners: ['birch/shoppers'], hosts: ['cedar'] };
+  const said = (simulated: boolean, spec: Vault['spec']) =>
+    decide({ simulated, vault: { ...vault, spec } }).status.conditions?.find(({ type }) => type === 'JoinsPrivate');
+  expect(said(true, { ...vault.spec, matching })).toMatchObject({
+    status: 'False',
+    message: expect.stringContaining('which named people') as unknown,
+  });
+  expect([said(false, { ...vault.spec, matching }), said(true, vault.spec)]).toEqual([undefined, undefined]);
+});
+
 test('B8: says where the journal is', () => {
   const reason = (spec: Vault['spec']) =>
     decide({ vault: { ...vault, spec } }).status.conditions?.find(({ type }) => type === 'JournalCopied')?.reason;

@@ -56,6 +56,8 @@ export interface VaultInput {
   readonly subjectRights: boolean;
   /** Whether the certificate that `spec.rights` names exists. */
   readonly hasCertificate: boolean;
+  /** Whether the genesis names simulated enclaves. */
+  readonly simulated?: boolean | undefined;
 }
 export interface VaultDecision {
   readonly status: VaultStatus;
@@ -94,7 +96,14 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   const copied = journalCopied(input);
   const backups = { vault, health, ready, hasJournalCopy: copied.status === 'True' };
   const [backupTime, lastRestore] = [lastBackupTime(backups), health ? health.lastRestore : vault.status?.lastRestore];
-  const said = [ready, copied, restorableCondition(backups), ...subjectsServed(input), ...manifestApplied(input)];
+  const said = [
+    ready,
+    copied,
+    restorableCondition(backups),
+    ...subjectsServed(input),
+    ...joinsPrivate(input),
+    ...manifestApplied(input),
+  ];
   const sources = health?.sources?.sources ?? vault.status?.sources ?? [];
   // Drop the conditions that do not apply any more.
   const before = (vault.status?.conditions as Condition[] | undefined)?.filter((c) =>
@@ -148,6 +157,20 @@ const subjectsServed = ({ vault, subjectRights, hasCertificate }: VaultInput): N
   const message = `Subjects are served on port 443 of Service ${rightsObjectName(vault.metadata.name)}, with the certificate in Secret ${rights.tlsSecret}.`;
   return [{ type, status: 'True', reason: 'Configured', message }];
 };
+
+/** This condition exists only where simulated enclaves would hold the rows of joins (A4, J2). */
+const joinsPrivate = ({ vault: { spec }, simulated }: VaultInput): NewCondition[] =>
+  simulated && spec.matching
+    ? [
+        {
+          type: 'JoinsPrivate',
+          status: 'False',
+          reason: 'SimulatedJoiner',
+          message:
+            "This group's enclaves are simulated. An enterprise in spec.matching.hosts can read, under pseudonyms, the exact row of each person who consents to matching. A partner that hosts the joiner, or works with its host, can also tell which named people this Vault knows, and read their rows. List only those whom you trust with that.",
+        },
+      ]
+    : [];
 
 /** This condition exists only while part of the manifest has no effect. */
 const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>

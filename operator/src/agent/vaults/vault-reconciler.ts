@@ -89,6 +89,7 @@ export const reconcileVault = async (
       unapplied,
       hasJournalClaim: hasJournalClaim(vault, pod, config.journalClaims && unapplied?.reason !== 'ClaimRefused'),
       subjectRights: config.subjectRights,
+      simulated: context.simulated,
       hasCertificate: isOurs && (await hasCertificate(context, vault, signal)),
     },
     context.now(),
