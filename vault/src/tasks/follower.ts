@@ -18,11 +18,10 @@ import { vaultBudgetLimit, nonceOf, localReplenishments, readingOf, taskPolicy, 
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
 import { rowsRefusal } from './ranges/join-rows.ts';
-import { refusal, type Refusal } from './refusal.ts';
+import { refusal } from './refusal.ts';
 import { cachedRollbackRefusal } from './rollback-check.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
 import { StoreError } from '../store/database/database.ts';
-import { lastAccount } from '../store/subjects/accounts.ts';
 import type { ReserveOutcome, ReserveRequest } from '../store/task-steps.ts';
 import { sendAnswer, type ReservationAnswer } from './statements.ts';
 import { versionRefusal } from './version-check.ts';
@@ -112,7 +111,7 @@ export class TaskFollower {
   }
 
   async #decide(record: TaskRecord): Promise<ReservationAnswer | undefined> {
-    const { store, log } = this.#options;
+    const { store, manifest, log } = this.#options;
     if (partOf(record, store.vault)!.key !== store.keys.publicKey) {
       log.error(
         { task: record.uid, vault: store.vault },
@@ -123,7 +122,7 @@ export class TaskFollower {
     const refused =
       taskRefusal(record, this.#options) ??
       (await versionRefusal(record.plan!, this.#options.masters)) ??
-      (await this.#rowsRefusal(record)) ??
+      rowsRefusal(record, store.vault, taskPolicy(record, this.#options)!, manifest.segments !== undefined) ??
       (await cachedRollbackRefusal(this.#options));
     if (refused) return { kind: 'refused', ...refused };
     const plan = record.plan!;
@@ -161,19 +160,6 @@ export class TaskFollower {
         ? 'the authorization’s nonce was used for another task: sign this task with a new one'
         : `the task asks for ${plan.microRho} micro-rho of ${plan.usage}; of this Vault's limit of ${limit}, ${reserved.left} are left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`;
     return { kind: 'refused', code: reserved.code, message };
-  }
-
-  async #rowsRefusal(record: TaskRecord): Promise<Refusal | undefined> {
-    const { store, manifest } = this.#options;
-    if (!record.plan?.join) return undefined;
-    const accounts = Number(await store.database.read(lastAccount));
-    return rowsRefusal(
-      record,
-      store.vault,
-      accounts,
-      taskPolicy(record, this.#options)!,
-      manifest.segments !== undefined,
-    );
   }
 
   /**

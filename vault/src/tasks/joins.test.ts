@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { outputLength } from '@scs/protocol/plan';
 import { joinSetOf } from '@scs/protocol/task';
 import { aJoin, ALDER, BIRCH, CEDAR, joiningWorld, matchingOf, offer } from '@scs/protocol/testing/joins.ts';
-import { attributionPlan, BRAND, EMAIL, joinCatalogue, overlapPlan } from '@scs/protocol/testing/sql-join.ts';
+import { attributionPlan, BRAND, EMAIL, joinCatalogue, liftPlan, overlapPlan } from '@scs/protocol/testing/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importRecords } from '../import/import.ts';
@@ -41,21 +41,23 @@ test.each([
   expect(taskRefusal(world.task(world.submit(aJoin())), judge)?.code).toBe(code);
 });
 
-test('J3: a side that is too large for the masters is refused before it costs budget, unless there is a bucket', () => {
-  const code = (plan: ReturnType<typeof overlapPlan>, subjects: number, hasBucket = false) => {
-    const world = joiningWorld();
-    const record = world.task(world.submit(aJoin(undefined, plan)));
-    return rowsRefusal(record, BIRCH, subjects, world.genesis.policy, hasBucket)?.code;
+test.each([
+  ['an overlap', 2, false, undefined],
+  ['an overlap', 3, false, 'NoBucket'],
+  ['an overlap', 3, true, undefined],
+  ['an attribution', 1, false, undefined],
+  ['an attribution', 2, false, 'NoBucket'],
+  ['a lift over 128 days', 3, true, 'JoinTooLarge'],
+] as const)('J3, B4: for %s, size band %i and a bucket (%s) alone decide on %s', (what, sizeBand, hasBucket, code) => {
+  const plans = {
+    'an overlap': overlapPlan,
+    'an attribution': attributionPlan,
+    'a lift over 128 days': () => liftPlan(128),
   };
-  expect([code(overlapPlan(), 100_000), code(overlapPlan(), 1_000_000), code(attributionPlan(), 100_001)]).toEqual([
-    undefined,
-    'NoBucket',
-    'NoBucket',
-  ]);
-  expect([code(overlapPlan(), 10 ** 7, true), code(attributionPlan(), 10 ** 7, true)]).toEqual([
-    undefined,
-    'JoinTooLarge',
-  ]);
+  const world = joiningWorld();
+  const record = world.task(world.submit(aJoin(undefined, plans[what]())));
+  const parts = record.parts.map((part) => (part.vault === BIRCH ? { ...part, sizeBand } : part));
+  expect(rowsRefusal({ ...record, parts }, BIRCH, world.genesis.policy, hasBucket)?.code).toBe(code);
 });
 
 test('a list of customers lends its identifiers to their purchases, and a new address reaches the next join', async () => {

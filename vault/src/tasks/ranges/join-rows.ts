@@ -17,6 +17,7 @@ import {
   pseudonymRanges,
   type TaskRecord,
 } from '@scs/protocol/task';
+import { partOf } from '../duty.ts';
 import { admitEnclave } from '../open-slice.ts';
 import { refusal, type Refusal } from '../refusal.ts';
 import type { ReleaseContext } from '../release.ts';
@@ -24,30 +25,30 @@ import type { RowUrls, SegmentBucket } from './segment-bucket.ts';
 
 const NO_BUCKET = refusal(
   'NoBucket',
-  "this Vault's rows are too large to pass through the masters; its operator may give it a bucket, in spec.segments.s3",
+  'the rows of a Vault of this size band may be too large to pass through the masters; its operator may give it a bucket, in spec.segments.s3',
 );
 
 const TOO_LARGE = refusal(
   'JoinTooLarge',
-  "this Vault's rows would exceed the 1 GiB that a slice holds; ask for fewer columns or events",
+  'the rows of a Vault of this size band may exceed the 1 GiB that a slice holds; ask for fewer columns or events',
 );
 
 /**
- * Refuses a join whose rows might be too large, or need a bucket that the Vault lacks. `accounts`
- * counts everybody whom the Vault ever held, so that the refusal says nothing of who consents or
- * would match (B4).
+ * Refuses a join whose rows might be too large, or need a bucket that the Vault lacks. A refusal is
+ * free, so it goes by the most subjects that the Vault's public size band allows (B4).
  */
 export const rowsRefusal = (
-  { plan, parts }: TaskRecord,
+  record: TaskRecord,
   vault: string,
-  accounts: number,
   policy: Policy,
   hasBucket: boolean,
 ): Refusal | undefined => {
+  const { plan, parts } = record;
   if (!plan?.sql || !isJoin(plan.sql)) return undefined;
   const side = plan.sql.sides.findIndex(({ domain }) => domain === planOfVault(plan, vault).domain);
   const ranges = pseudonymRanges(Math.max(...parts.map(({ sizeBand }) => bandSubjects(policy, sizeBand))));
-  const size = { sizeClass: joinSizeClass(accounts), ranges, fields: rowLayout(plan.sql, side).length };
+  const most = bandSubjects(policy, partOf(record, vault)!.sizeBand);
+  const size = { sizeClass: joinSizeClass(most), ranges, fields: rowLayout(plan.sql, side).length };
   if (joinSideBytes(size) > MAX_JOIN_SIDE_BYTES) return TOO_LARGE;
   return hasBucket || passesThroughMasters(size) ? undefined : NO_BUCKET;
 };
