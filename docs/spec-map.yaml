@@ -856,14 +856,16 @@ J2:
     - protocol/src/rules/joins/withdrawal.ts#endWithdrawnJoins
     - protocol/src/resources/matching.ts#matchingRefusal
     - vault/src/tasks/task-checks.ts#joinRefusal
+    - vault/src/tasks/bind-join.ts#bindJoin
   test:
+    - vault/src/tasks/bind-join.test.ts
     - protocol/src/rules/joins/joins.test.ts
     - vault/src/tasks/joins.test.ts
 J3:
   says: >-
     Once all Vaults have released, their slices seal padded rows to an attested joiner, under pseudonyms
     whose key only they know. The joiner's memory accesses and messages follow from public sizes. Each
-    new set of enclaves takes a new key.
+    task has a key of its own.
   code:
     - protocol/src/task/join.ts#joinSetOf
     - protocol/src/sql/join/circuit.ts#circuitOf
@@ -900,6 +902,20 @@ J5:
     - test/privacy/joins.test.ts
     - protocol/src/rules/joins/joins.test.ts
     - vault/src/store/subjects/matching.test.ts
+J6:
+  says: >-
+    A join gives one answer. Each Vault lets its noise be added to one plan and one set of all sides' rows, and
+    remembers which. The joiner gives no result and no finding for any other. This holds from version 5 of the
+    protocol on.
+  code:
+    - enclave-sidecar/src/join/binding.ts#bindingOf
+    - enclave-sidecar/src/join/joiner.ts#joinSet
+    - vault/src/tasks/bind-join.ts#bindJoin
+    - vault/src/store/join-bindings.ts#bindOnce
+  test:
+    - enclave-sidecar/src/join/binding.test.ts
+    - vault/src/tasks/bind-join.test.ts
+    - vault/src/store/journaling/journal-copy.test.ts
 I1:
   says: >-
     A training task has rounds, and each round has one slice for each Vault. Each of them is an

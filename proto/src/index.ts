@@ -99,6 +99,7 @@ export {
 } from './gen/scs/v1/reading_pb.ts';
 export {
   ClaimRangeReplySchema,
+  BindJoinReplySchema,
   HandInSumReplySchema,
   HealthReplySchema,
   RangeChunkSchema,
@@ -108,6 +109,8 @@ export {
   VaultNode,
   type ClaimRangeReply,
   type ClaimRangeRequest,
+  type BindJoinReply,
+  type BindJoinRequest,
   type HandInSumReply,
   type HandInSumRequest,
   type HealthReply,

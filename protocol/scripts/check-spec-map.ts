@@ -19,7 +19,7 @@ export const GROUPS = {
   B: ['Privacy budget', 9],
   A: ['Enclaves and evidence', 5],
   M: ['Multi-Vault coordination', 5],
-  J: ['Joins', 5],
+  J: ['Joins', 6],
   I: ['Composite tasks', 3],
   H: ['Challenges', 5],
   P: ['Settlement', 5],

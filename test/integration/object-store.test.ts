@@ -169,5 +169,5 @@ test('J3: large rows of a join go sealed through the bucket, which the joiner mu
   await expect(forbidden.ended).rejects.toMatchObject({ code: 'BucketNotPermitted' });
   expect(await (await group.aggregator({ joinBuckets: [server.endpoint] })).ended).toBe('TaskEnded');
   expect((await joins.openJoin(group)).exact).toEqual(joins.liftTruth(1000, 600, 9000));
-  expect(group.masters.put.filter((name) => name.startsWith(`slice/${birch}/`) && !name.endsWith('/0'))).toEqual([]);
+  expect(group.masters.put.filter((name) => name.startsWith(`slice/${birch}/`) && /[/][1-9]$/.test(name))).toEqual([]);
 });

@@ -76,6 +76,7 @@ const vaultPort = (
     claimRange: unused,
     handInSum: unused,
     signRowUrls: unused,
+    bindJoin: unused,
     release: async ({ evidence = new Uint8Array(), sealedOutput = new Uint8Array(), enc = new Uint8Array() }) => {
       seen.note('sizes from the slice', [evidence.length, sealedOutput.length]);
       const released = await storeAndRelease({ task: uid, evidence, sealedOutput, enc }, vault);

@@ -8,6 +8,7 @@ import { Server, status, type sendUnaryData, type ServerUnaryCall, type ServerWr
 import {
   callerIdentity,
   channelOptions,
+  BindJoinReplySchema,
   ClaimRangeReplySchema,
   enterpriseIdentity,
   HandInSumReplySchema,
@@ -20,6 +21,8 @@ import {
   SignRowUrlsReplySchema,
   VaultNode,
   type Authorities,
+  type BindJoinReply,
+  type BindJoinRequest,
   type ClaimRangeReply,
   type ClaimRangeRequest,
   type HandInSumReply,
@@ -46,6 +49,7 @@ import { openSlice, type OpenedSlice } from './tasks/open-slice.ts';
 import { RangeDealer } from './tasks/ranges/range-dealer.ts';
 import { rangesOfTask, readRange } from './tasks/ranges/read-range.ts';
 import { readSubjects } from './tasks/ranges/read-subjects.ts';
+import { bindJoin } from './tasks/bind-join.ts';
 import { signRowUrls } from './tasks/ranges/join-rows.ts';
 import type { SegmentBucket } from './tasks/ranges/segment-bucket.ts';
 import { addReaderService } from './receipts/reader-service.ts';
@@ -149,6 +153,12 @@ class VaultService {
     return create(SignRowUrlsReplySchema, urls);
   }
 
+  async bindJoin(request: BindJoinRequest): Promise<BindJoinReply> {
+    const refused = await bindJoin(request, this.#options);
+    if (refused) throw new CallRefused(refused);
+    return create(BindJoinReplySchema);
+  }
+
   async release(request: ReleaseRequest): Promise<ReleaseReply> {
     if (request.sealedOutput.length > MAX_SEALED_OUTPUT)
       return reply('EvidenceInvalid', 'the sealed output is too large');
@@ -235,6 +245,7 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
     claimRange: unary('ClaimRange', (request: ClaimRangeRequest) => service.claimRange(request)),
     handInSum: unary('HandInSum', (request: HandInSumRequest) => service.handInSum(request)),
     signRowUrls: unary('SignRowUrls', (request: SignRowUrlsRequest) => service.signRowUrls(request)),
+    bindJoin: unary('BindJoin', (request: BindJoinRequest) => service.bindJoin(request)),
     release: unary<ReleaseRequest, ReleaseReply>(
       'Release',
       (request) => service.release(request),

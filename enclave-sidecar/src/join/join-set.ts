@@ -1,12 +1,10 @@
 /** The checks and messages that the slices of a join and its joiner share (rules J3, J4). */
-import { hkdfSync } from 'node:crypto';
 import * as z from 'zod';
 import { attestationFault } from '@scs/protocol/attestation';
 import {
   decodeCanonical,
   encodeCanonical,
   encodePadded,
-  fromHex,
   sha256Hex,
   stripPadding,
   verifyStatement,
@@ -31,7 +29,6 @@ import { backOff } from '../back-off.ts';
 import { taskPolicy, type EnclaveSession } from '../session.ts';
 import { policyFor } from '../task-view.ts';
 import { fieldCount } from './side.ts';
-import { openPart, sealPart } from './sealed-parts.ts';
 
 /** The work for one set. The session's signal aborts when the set is replaced. */
 export interface Joining<Session extends EnclaveSession = EnclaveSession> {
@@ -84,26 +81,6 @@ export const persist = async <T>(
   }
 };
 
-const KEY_BYTES = 32;
-/** Only this enclave and the one with that seal key can derive it. */
-const keyWith = ({ session, set }: Joining, sealKey: string, purpose: string): Uint8Array =>
-  new Uint8Array(hkdfSync('sha256', session.keys.secretWith(sealKey), fromHex(set.mailbox), purpose, KEY_BYTES));
-
-/** The first member derives the key of the pseudonyms from a secret that it shares with nobody. */
-export const ownPseudonymKey = (joining: Joining): Uint8Array =>
-  keyWith(joining, joining.session.keys.sealKey, 'SCS::join::pseudonyms');
-const wrappingKey = (joining: Joining, member: number): Uint8Array =>
-  keyWith(joining, joining.set.members[member]!.sealKey, 'SCS::join::wrapping');
-
-/** The key for each member in turn. The joiner is no member. */
-export const wrapPseudonymKey = (joining: Joining): Uint8Array =>
-  Buffer.concat(joining.set.members.map((_, i) => sealPart(wrappingKey(joining, i), 0, ownPseudonymKey(joining))));
-/** Throws unless the first member has wrapped it for this member of this set. */
-export const unwrapPseudonymKey = (joining: Joining, member: number, wrapped: Uint8Array): Uint8Array => {
-  const bytes = wrapped.length / joining.set.members.length;
-  return openPart(wrappingKey(joining, 0), 0, wrapped.subarray(member * bytes, (member + 1) * bytes));
-};
-
 const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 /** A slice's message to the joiner, which it sends once its rows are stored. */
 const JoinHead = z.strictObject({
@@ -112,6 +89,8 @@ const JoinHead = z.strictObject({
   sizeClass: z.int().min(1).max(SUBJECT_ID_LIMIT),
   /** It opens the parts. */
   key: hex32,
+  /** The only inputs to which this noise may be added. Under version 4 there is none (J6). */
+  binding: hex32.exactOptional(),
   /** One for each part, unless the masters hold them. */
   urls: z.array(z.url({ protocol: /^https?$/ })).max(MAX_BUCKET_PARTS),
 });

@@ -1,4 +1,5 @@
 /** The joiner's whole computation, apart from how the rows reach it. */
+import type { Hash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { circuitOf, type ResolvedJoin } from '@scs/protocol/sql';
 import type { JoinedVault } from '@scs/protocol/plan';
@@ -13,6 +14,8 @@ export interface JoinSide extends JoinedVault {
   /** The Vault's whole noise for the answer. */
   readonly noise: readonly bigint[];
   readonly read: ReadPart;
+  /** It takes in exactly the bytes that are joined. */
+  readonly hash?: Hash;
 }
 
 /**
@@ -28,7 +31,10 @@ export const joinSides = async (
   const readers = sides.map(({ size, read }) => partReader(size, read));
   using join = new ObliviousJoin(programOf(plan, circuitOf(plan, sides)), sizes, instantiate);
   for (let range = 0; range < sizes[0]!.ranges; range++) {
-    for (const [side, fill] of readers.entries()) await fill(join.inboxes[side]!);
+    for (const [side, fill] of readers.entries()) {
+      await fill(join.inboxes[side]!);
+      sides[side]!.hash?.update(join.inboxes[side]!);
+    }
     join.addRange();
     await setImmediate();
     signal?.throwIfAborted();

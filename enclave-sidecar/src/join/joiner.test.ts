@@ -30,7 +30,7 @@ const replayed = async (group: TestGroup, all = liftSubjects): Promise<Record<st
   return Object.fromEntries(taskOf(group).reviews!.map(({ step, finding }) => [step, finding]));
 };
 
-test('J3, J4, C2: a join leaves out who revoked meanwhile, and its replay under a new key matches', async () => {
+test('J3, J4, C2: a join leaves out who revoked meanwhile, and its replay matches', async () => {
   await using group = await startJoin(plan);
   // The brand's last two members revoke, and both have bought.
   group.vaults.get(alder)!.replies.push({ code: 'ConsentChanged' }, { code: 'ConsentChanged' });
@@ -84,6 +84,6 @@ test("C5: a joiner gets no rows unless its measurement is in the Vault's own lis
   const [, second] = await startSides(group);
   await group.aggregator();
   await expect(second!.ended).rejects.toMatchObject({ code: 'AttestationInvalid' });
-  await group.until(() => hasHead(group, alder));
+  await group.until(() => group.masters.put.some((name) => name.startsWith(`slice/${alder}/`)));
   expect(group.masters.put.filter((name) => name.startsWith(`slice/${birch}/`))).toEqual([]);
 });

@@ -1,7 +1,8 @@
 /**
- * The joiner's part in a set of a join, in a run as in a replay (rules J3, J4; ADR 0079):
+ * The joiner's part in a set of a join, in a run as in a replay (rules J3, J4, J6; ADR 0079):
  *
  *   check the enclaves -> collect the heads -> hold them against the releases -> join the rows
+ *   -> hold what was read against the Vaults' bindings
  */
 import { fromHex } from '@scs/protocol/core';
 import { outputLength } from '@scs/protocol/plan';
@@ -22,6 +23,7 @@ import { open, unpackSealed } from '@scs/proto';
 import { combine } from '../aggregator/combine.ts';
 import { EnclaveFault } from '../fault.ts';
 import type { EnclaveSession } from '../session.ts';
+import { bindingOf, sideHash } from './binding.ts';
 import { getObject } from './bucket.ts';
 import { decodeHead, isAttested, persist, sizeOf, type Joining, type JoinHead } from './join-set.ts';
 import { joinSides, type JoinSide } from './join-sides.ts';
@@ -73,7 +75,7 @@ const mustBePermitted = ({ joinBuckets = [] }: EnclaveSession, vault: string, ur
     );
 };
 
-const sideOf = (joining: Joining, { vault, domain }: Member, head: JoinHead): JoinSide => {
+const sideOf = (joining: Joining, { vault, domain }: Member, head: JoinHead): Required<JoinSide> => {
   const { session, set } = joining;
   const { masters, task, signal } = session;
   mustBePermitted(session, vault, head.urls);
@@ -87,7 +89,7 @@ const sideOf = (joining: Joining, { vault, domain }: Member, head: JoinHead): Jo
       const sealed = await sealedPart(part);
       return sealed && openPart(fromHex(head.key), part, sealed);
     });
-  return { vault, domain, size, noise: head.output.cells, read };
+  return { vault, domain, size, noise: head.output.cells, read, hash: sideHash(head.output, size) };
 };
 
 const join = async (joining: Joining): Promise<JoinOutcome | undefined> => {
@@ -98,6 +100,14 @@ const join = async (joining: Joining): Promise<JoinOutcome | undefined> => {
   if (vaults.length > 0) return { kind: 'misfit', vaults };
   const sides = set.members.map((member, i) => sideOf(joining, member, heads[i]!));
   const numbers = await joinSides(joinPlanOf(record.plan!), sides, session);
+  const binding = bindingOf(
+    record,
+    sides.map(({ hash }) => hash.digest()),
+  );
+  if (heads.some((head) => (head.binding ?? binding) !== binding)) {
+    session.log.warn({ code: 'JoinChanged' }, 'a Vault has bound its noise to other inputs; nothing is joined');
+    return undefined;
+  }
   const outputs = heads.map(({ output }) => output);
   return {
     kind: 'joined',

@@ -1,43 +1,39 @@
 /**
- * A slice's part in a set of a join, in a run as in a replay (rules J3, J4; ADR 0079):
+ * A slice's part in a set of a join, in a run as in a replay (rules J3, J4, J6; ADR 0079, 0103):
  *
- *   check the enclaves -> agree on the pseudonyms' key -> store the sealed rows -> store the head
+ *   check the enclaves -> agree on the pseudonyms' key -> store the sealed rows
+ *   -> exchange their digests -> have the Vault bind the join -> store the head
  */
 import { randomBytes } from 'node:crypto';
 import { guestOf } from '@scs/protocol/attestation';
-import { hex } from '@scs/protocol/core';
+import { fromHex, hex, taggedHash } from '@scs/protocol/core';
 import {
-  joinBlobName,
   joinSetOf,
   joinSizeClass,
   passesThroughMasters,
   sliceOutputAad,
   type SlicePayload,
+  type SnapshotInput,
   type TaskRecord,
 } from '@scs/protocol/task';
 import { packSealed, seal } from '@scs/proto';
 import { EnclaveFault } from '../fault.ts';
+import { VaultFault } from '../slice/sealed-input.ts';
 import { VaultLink, type SliceSession } from '../slice/vault-link.ts';
+import { bindingOf, hashedInto, sideHash } from './binding.ts';
 import { putObject } from './bucket.ts';
-import {
-  encodeHead,
-  isAttested,
-  ownPseudonymKey,
-  persist,
-  sizeOf,
-  unwrapPseudonymKey,
-  wrapPseudonymKey,
-  type Joining,
-} from './join-set.ts';
+import { exchange, keyWith, putBlob } from './exchange.ts';
+import { encodeHead, isAttested, persist, sizeOf, type Joining } from './join-set.ts';
 import { pseudonymousRanges } from './pseudonyms.ts';
 import { partCount, sealedParts } from './sealed-parts.ts';
 import { poolingOf } from './side.ts';
 import type { SubjectRows } from './subject-rows.ts';
 
 type Sending = Joining<SliceSession>;
+type JoinInput = Pick<SnapshotInput, 'envelope' | 'plan' | 'noiseSeed' | 'joinerMeasurements' | 'bindsJoin'>;
 export interface ReleasedRows extends Pick<SlicePayload, 'output' | 'evidence'> {
   readonly rows: SubjectRows;
-  readonly joinerMeasurements?: readonly string[] | undefined;
+  readonly input: JoinInput;
 }
 
 /** A joiner sees exact rows, so the Vault's own list of programs holds for it too (C5). */
@@ -50,21 +46,36 @@ const mustBeAccepted = ({ set: { joiner } }: Sending, measurements: readonly str
     );
 };
 
-const putBlob = ({ session, set }: Sending, part: number | 'key', blob: Uint8Array): Promise<unknown> => {
-  const { masters, task, subject, signal } = session;
-  return persist(session, 'a part of the join could not be stored', () =>
-    masters.putBlob(task, joinBlobName(subject, set.mailbox, part), blob, { signal }).then(() => true),
-  );
+/**
+ * A bound join has the same key in every set, or its rows could not be compared. Each Vault's seed
+ * gives one share, so no Vault knows the key. Under version 4 the first member makes one for a set.
+ */
+const pseudonymKey = async (sending: Sending, { bindsJoin, noiseSeed }: JoinInput): Promise<Uint8Array> => {
+  if (bindsJoin) {
+    const shares = await exchange(sending, 'key', taggedHash('SCS::join::key-share', fromHex(noiseSeed)));
+    return taggedHash('SCS::join::key', ...shares);
+  }
+  const own = keyWith(sending, sending.session.keys.sealKey, 'SCS::join::pseudonyms');
+  return (await exchange(sending, 'key', own, 1))[0]!;
 };
 
-const pseudonymKey = async (sending: Sending, member: number): Promise<Uint8Array> => {
-  const { masters, task, signal } = sending.session;
-  if (member === 0) return putBlob(sending, 'key', wrapPseudonymKey(sending)).then(() => ownPseudonymKey(sending));
-  const name = joinBlobName(sending.set.members[0]!.vault, sending.set.mailbox, 'key');
-  return persist(sending.session, 'the key of the pseudonyms could not be taken', async () => {
-    const wrapped = await masters.getBlob(task, name, { signal });
-    return wrapped && unwrapPseudonymKey(sending, member, wrapped);
-  });
+/**
+ * Returns undefined if the Vault refuses. That is no fault of this enclave, which must stay: a
+ * reviewer that ends would count as its Vault's missed review.
+ */
+const bindAtVault = async (sending: Sending, own: Uint8Array): Promise<string | undefined> => {
+  const { session, record, set } = sending;
+  const binding = bindingOf(record, await exchange(sending, 'digest', own));
+  using vault = new VaultLink(session, record);
+  const request = { task: session.task, sealKey: session.keys.sealKey, mailbox: set.mailbox, binding };
+  try {
+    await vault.retry((options) => vault.port.bindJoin(request, options));
+    return binding;
+  } catch (error) {
+    if (!(error instanceof VaultFault)) throw error;
+    session.log.warn({ code: error.code }, 'the Vault refuses this set of the join; nothing is joined');
+    return undefined;
+  }
 };
 
 /** Returns the URLs from which the joiner gets the parts. */
@@ -86,31 +97,35 @@ const putIntoBucket = async (
   return getUrls;
 };
 
-const send = async (sending: Sending, released: ReleasedRows): Promise<void> => {
-  const { rows, output, evidence } = released;
+const send = async (sending: Sending, { rows, output, evidence, input }: ReleasedRows): Promise<void> => {
   const { session, record, set } = sending;
-  const member = set.members.findIndex(({ sealKey }) => sealKey === session.keys.sealKey);
-  if (member < 0 || !(await isAttested(sending))) return;
-  mustBeAccepted(sending, released.joinerMeasurements);
+  if (!set.members.some(({ sealKey }) => sealKey === session.keys.sealKey) || !(await isAttested(sending))) return;
+  mustBeAccepted(sending, input.joinerMeasurements);
   const size = sizeOf(sending, session.subject, joinSizeClass(rows.count));
   const pool = poolingOf(record.plan!, session.subject);
-  const key = randomBytes(32);
-  const parts = sealedParts(
-    pseudonymousRanges(rows.ranges, await pseudonymKey(sending, member), size, pool),
-    key,
-    size,
-  );
+  const ranges = pseudonymousRanges(rows.ranges, await pseudonymKey(sending, input), size, pool);
+  const [key, hash] = [randomBytes(32), sideHash(output, size)];
+  const parts = sealedParts(hashedInto(hash, ranges), key, size);
   const urls = passesThroughMasters(size) ? [] : await putIntoBucket(sending, parts, partCount(size));
   let place = 0;
   if (passesThroughMasters(size)) for (const part of parts) await putBlob(sending, ++place, part);
-  const head = encodeHead(sending, { output, evidence, sizeClass: size.sizeClass, key: hex(key), urls });
+  // Only the head opens the parts.
+  const binding = input.bindsJoin && (await bindAtVault(sending, hash.digest()));
+  if (input.bindsJoin && !binding) return;
+  const head = { output, evidence, sizeClass: size.sizeClass, key: hex(key), urls, ...(binding && { binding }) };
   const aad = sliceOutputAad(record.envelope!, session.subject);
-  await putBlob(sending, 0, packSealed(await seal(set.joiner.sealKey, 'join-head', head, aad)));
+  await putBlob(sending, 0, packSealed(await seal(set.joiner.sealKey, 'join-head', encodeHead(sending, head), aad)));
   session.log.info({ parts: partCount(size), bucket: urls.length > 0 }, 'rows sealed to the joiner');
 };
 
 /** Ends early when the session's signal aborts. Throws EnclaveFault on a permanent failure. */
-export const sendRows = (session: SliceSession, record: TaskRecord, released: ReleasedRows): Promise<void> =>
-  send({ session, record, set: joinSetOf(record)! }, released).catch((error: unknown) => {
+export const sendRows = async (session: SliceSession, certified: TaskRecord, released: ReleasedRows): Promise<void> => {
+  // The Vault has checked this plan, and lying masters could certify another one later.
+  const record = { ...certified, envelope: released.input.envelope, plan: released.input.plan };
+  const set = joinSetOf(record);
+  try {
+    if (set) await send({ session, record, set }, released);
+  } catch (error) {
     if (!session.signal.aborted) throw error;
-  });
+  }
+};

@@ -19,7 +19,7 @@ import { seal } from '@scs/proto';
 import { errorCode, monotonic } from '@scs/runtime';
 import { backOff } from '../back-off.ts';
 import { EnclaveFault } from '../fault.ts';
-import type { SubjectRows } from '../join/subject-rows.ts';
+import type { ReleasedRows } from '../join/send-rows.ts';
 import { outputOf, type ReleasedOutput } from './output.ts';
 import { countSnapshot, subtractRevoked } from './ranges/count-snapshot.ts';
 import { RangeCounter } from './ranges/range-counter.ts';
@@ -44,10 +44,7 @@ const PERMANENT_REFUSALS = new Set(['AttestationInvalid', 'EnvelopeMismatch', 'E
 const RELEASES_BEFORE_HOLD = 3;
 
 /** The output that the Vault has stored, and for a join the rows that it commits to. */
-export interface Produced extends SlicePayload {
-  readonly rows?: SubjectRows | undefined;
-  readonly joinerMeasurements?: SnapshotInput['joinerMeasurements'];
-}
+export type Produced = SlicePayload | ReleasedRows;
 /** An output that waits for its release, with the input from which it was computed. */
 interface Computed extends ReleasedOutput {
   readonly input: SnapshotInput;
@@ -153,12 +150,12 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
     });
     if (!exact) continue;
     const computed = compute(vault, opened.input, exact, attestation);
-    const [{ released, joinerMeasurements }, { rows }] = [opened.input, exact];
-    if (released && rows) return { ...recomputed(computed, released), rows, joinerMeasurements };
+    const [{ input }, { rows }] = [opened, exact];
+    if (input.released && rows) return { ...recomputed(computed, input.released), rows, input };
     const { code, message } = await askRelease(vault, computed);
     session.log.info({ verdict: code || 'released', vault: expected.vault }, 'release asked');
     if (code === '' || code === 'AlreadyDecided')
-      return { ...payloadOf(computed, opened.input), ...(rows && { rows, joinerMeasurements }) };
+      return { ...payloadOf(computed, input), ...(rows && { rows, input }) };
     if (code === 'TooLate') return 'TaskEnded';
     if (code === 'ConsentChanged') {
       overtaken++;

@@ -71,8 +71,7 @@ const replay = async (session: SliceSession, record: TaskRecord, own: Attestatio
     if (!tally) return undefined;
     const exact = tally.result(opened.eligible);
     const { output, audience } = outputOf(opened.input, exact, true);
-    const { released, joinerMeasurements } = opened.input;
-    joined = exact.rows && { output, evidence: released!, rows: exact.rows, joinerMeasurements };
+    joined = exact.rows && { output, evidence: opened.input.released!, rows: exact.rows, input: opened.input };
     return [outputCommitment(output), audience && audienceCommitment(audience)].join();
   };
   const first = await run();

@@ -98,10 +98,9 @@ const runReady = async (
   if (typeof payload === 'string') return payload;
   session.enter('waiting');
   if (!(await session.view.until(isReleasedAs(session.subject, payload), wanted))) return currentEnding(session);
-  const { rows } = payload;
   session.enter('delivering');
   await forEachMailbox({ ...session, signal: wanted }, (current, now, mailbox) =>
-    rows ? sendRows(current, now, { ...payload, rows }) : deliver(current, now, mailbox, payload),
+    'rows' in payload ? sendRows(current, now, payload) : deliver(current, now, mailbox, payload),
   );
   return currentEnding(session);
 };

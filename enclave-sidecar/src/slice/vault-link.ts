@@ -59,7 +59,14 @@ export const TEMPORARY_REFUSALS: ReadonlySet<string> = new Set([
   'Unavailable',
 ]);
 /** The same call would fail again. */
-const FINAL_FAULTS: ReadonlySet<string> = new Set(['InputsGone', 'NoBucket', 'ScratchFull', 'SnapshotReplaced']);
+const FINAL_FAULTS: ReadonlySet<string> = new Set([
+  'HostNotPermitted',
+  'InputsGone',
+  'JoinChanged',
+  'NoBucket',
+  'ScratchFull',
+  'SnapshotReplaced',
+]);
 
 /** The Vault was restored, and has made the task a new snapshot. */
 export const isSnapshotReplaced = (error: unknown): boolean =>

@@ -14,6 +14,7 @@ import {
   signStatement,
   utf8,
   verifyStatement,
+  versionHas,
 } from '@scs/protocol/core';
 import {
   audienceCommitment,
@@ -34,6 +35,7 @@ import {
 } from '@scs/protocol/task';
 import { digestOf, vaultKey } from '@scs/protocol/testing/keys.ts';
 import {
+  BindJoinReplySchema,
   generateSealKey,
   open,
   RangeChunkSchema,
@@ -43,6 +45,8 @@ import {
   serviceDefinition,
   SignRowUrlsReplySchema,
   VaultNode,
+  type BindJoinReply,
+  type BindJoinRequest,
   type OpenSliceRequest,
   type RangeChunk,
   type ReadRangeRequest,
@@ -92,6 +96,8 @@ export class FakeVault implements ListeningVault, Disposable {
   features: string | undefined;
   stored: { readonly output: SliceOutput; readonly evidence: SignedSliceEvidence } | undefined;
   joinerMeasurements: string[] | undefined;
+  /** The first binding of a join, which is the only one that it accepts. */
+  binding: string | undefined;
   readonly opened: string[] = [];
   /** For each OpenSlice, whether it asked for a hold. */
   readonly holds: boolean[] = [];
@@ -144,6 +150,8 @@ export class FakeVault implements ListeningVault, Disposable {
       fileBytes: this.#eligible.bytes.length,
       vaultSealKey: this.#seal.publicKey,
       ...(this.joinerMeasurements && { joinerMeasurements: this.joinerMeasurements }),
+      ...(record.plan!.join &&
+        versionHas(this.masters.world.genesis.protocolVersion, 'boundJoins') && { bindsJoin: true }),
       ...(this.stored && { released: this.stored.evidence }),
     };
   }
@@ -207,6 +215,11 @@ export class FakeVault implements ListeningVault, Disposable {
     void answer();
   };
 
+  readonly #bindJoin: handleUnaryCall<BindJoinRequest, BindJoinReply> = ({ request }, reply) =>
+    (this.binding ??= request.binding) === request.binding
+      ? reply(null, create(BindJoinReplySchema))
+      : reply({ code: status.FAILED_PRECONDITION, details: 'JoinChanged: these are other rows' });
+
   async #accept(request: ReleaseRequest): Promise<{ height?: bigint; code?: string; message?: string }> {
     const record = this.masters.world.task(request.task);
     const sealed = { enc: request.enc, ciphertext: request.sealedOutput };
@@ -266,6 +279,7 @@ export class FakeVault implements ListeningVault, Disposable {
       readSubjects: this.#readSubjects,
       release: unary(async (request: ReleaseRequest) => create(ReleaseReplySchema, await this.#accept(request))),
       signRowUrls: this.#signRowUrls,
+      bindJoin: this.#bindJoin,
     });
     this.address = await listen(this.#server, parties.tlsOf(enterpriseOf(this.vault)), parties.genesis);
     return this;

@@ -8,10 +8,17 @@ import { WorldGroup } from '@scs/proto/testing/group.ts';
 import { certify, type CertifiedParties } from '@scs/proto/testing/parties.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import type { Tee } from '../attestation/tee.ts';
-import { cannedExecutor, eagerClock, startEnclave, type CannedAnswer, type TestEnclave } from './enclave.ts';
+import {
+  cannedExecutor,
+  eagerClock,
+  startEnclave,
+  type CannedAnswer,
+  type SliceOptions,
+  type TestEnclave,
+} from './enclave.ts';
 import { FakeVault } from './fake-vault.ts';
 
-interface Overrides extends Partial<CannedAnswer> {
+interface Overrides extends Partial<CannedAnswer>, Pick<SliceOptions, 'run'> {
   readonly role?: 'slice' | 'review';
   readonly tee?: Tee;
   readonly joinBuckets?: readonly string[];
@@ -67,9 +74,9 @@ export class TestGroup extends WorldGroup {
     };
   }
 
-  async slice(vault: string, { role = 'slice', tee, idle, ...answer }: Overrides = {}): Promise<TestEnclave> {
+  async slice(vault: string, { role = 'slice', tee, idle, run, ...answer }: Overrides = {}): Promise<TestEnclave> {
     const executor = idle ? undefined : cannedExecutor({ cells: () => [100n, 50n, 3n], ...answer });
-    const options = { role, tee, vault: this.vaults.get(vault)!, executor, executorMemoryBytes: 100_000_000n };
+    const options = { role, tee, run, vault: this.vaults.get(vault)!, executor, executorMemoryBytes: 100_000_000n };
     return this.use(await startEnclave(this, { ...this.#watched(false), ...options }));
   }
 

@@ -1,5 +1,6 @@
 /** For tests: a join of a brand and two retailers, dispatched by the real rules. */
 import type { Digest } from '@scs/protocol/core';
+import type { Genesis } from '@scs/protocol/governance';
 import { encodeSqlPlan, formatDay, outputSize, unitsOf, type JoinPlan } from '@scs/protocol/sql';
 import { decodeTaskResult, envelopeAad, resultBlobName, type TaskResult } from '@scs/protocol/task';
 import { enterprises, vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -32,10 +33,10 @@ export const joining = (plan: JoinPlan, task: TaskBuilder, world: World): TaskBu
     .maxFee('50');
 };
 
-export const startJoin = (plan: JoinPlan): Promise<TestGroup> =>
+export const startJoin = (plan: JoinPlan, changes: Partial<Genesis> = {}): Promise<TestGroup> =>
   TestGroup.start(
     (task, world) => joining(plan, task, world),
-    (genesis) => ({ ...genesis, catalogue: joinCatalogue() }),
+    (genesis) => ({ ...genesis, catalogue: joinCatalogue(), ...changes }),
   );
 
 /** Starts the enclave of a slice or its review, whose executor hands in these subjects' rows. */

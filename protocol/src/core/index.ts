@@ -24,7 +24,7 @@ export {
 export { dayNumber, instantMs } from './dates.ts';
 export { concat, equalBytes, fromHex, fromUtf8, hex, utf8 } from './encoding/bytes.ts';
 export { decodeCanonical, decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';
-export { digest, sha256Hex, sha3, taggedHash, type Digest } from './encoding/hash.ts';
+export { digest, isDigest, sha256Hex, sha3, taggedHash, type Digest } from './encoding/hash.ts';
 export { addressOf, publicKeyOf, sign, signerOf, verifySignature } from './keys.ts';
 export { leafKinds, type LeafKind } from './leaf-kinds.ts';
 export {

@@ -41,6 +41,7 @@ export {
 } from './evidence.ts';
 export {
   joinBlobName,
+  type JoinPart,
   joinedCommitment,
   joinedResult,
   joinSetOf,

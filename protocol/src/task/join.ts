@@ -2,8 +2,8 @@
  * The enclaves of a join, the names of their messages, and the commitment to its result (rules J3,
  * J4; ADR 0078). A run and its replay in a challenge take the same way:
  *
- *   first member --key--> other members
- *   each member --head, rows--> joiner --> commitment (and in a run, the sealed result)
+ *   each member --share of the key, then digest of its rows--> other members
+ *   each member --rows, head--> joiner --> commitment (and in a run, the sealed result)
  */
 import type { Attestation } from '../attestation/attestation.ts';
 import type { ValidityPeriod } from '../attestation/guest.ts';
@@ -21,8 +21,9 @@ import { periodOf } from './task-stages.ts';
 export const MAX_JOIN_CHUNKS = 8;
 export const MAX_JOIN_BLOB_BYTES = 2 * 1024 * 1024;
 
-/** `part` is 0 for a member's head, from 1 on for its rows, and `key` for the pseudonyms' key. */
-export const joinBlobName = (vault: string, mailbox: string, part: number | 'key'): string =>
+/** 0 is a member's head, and its rows follow. The other two are for the other members. */
+export type JoinPart = number | 'key' | 'digest';
+export const joinBlobName = (vault: string, mailbox: string, part: JoinPart): string =>
   `${sliceBlobName(vault, mailbox)}/${part}`;
 
 export interface JoinEnclave extends EnclaveRecord {

@@ -84,6 +84,8 @@ export const SliceInput = z.discriminatedUnion('kind', [
     vaultSealKey: digestHex,
     /** The measurements to which the Vault's manifest narrows the policy's, for a joiner (C5). */
     joinerMeasurements: z.array(z.hex().length(96)).min(1).max(32).exactOptional(),
+    /** The slice sends a joiner nothing to work with before the Vault has bound the join (J6). */
+    bindsJoin: z.literal(true).exactOptional(),
     /** For a review: the evidence of the run that is replayed (H3). */
     released: SignedSliceEvidence.exactOptional(),
   }),

@@ -2,6 +2,7 @@
  * One process of the benchmark of joins: an executor, a slice's sidecar or the joiner. Files stand
  * in for the socket and the bucket between them. It prints a `StepReport`.
  */
+import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { outputSize, rowLayout } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass, pseudonymRanges, SubjectSet, type JoinSideSize } from '@scs/protocol/task';
 import { liftPlan, membersOf, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
 import { partialShapes, rowPooling, subjectsParquet } from '@scs/proto';
+import { hashedInto } from '@scs/enclave-sidecar/internal/join/binding.ts';
 import { joinSides } from '@scs/enclave-sidecar/internal/join/join-sides.ts';
 import { pseudonymousRanges } from '@scs/enclave-sidecar/internal/join/pseudonyms.ts';
 import { openPart, sealedParts } from '@scs/enclave-sidecar/internal/join/sealed-parts.ts';
@@ -69,7 +71,8 @@ const sidecar = (): void => {
   rows.digest();
   let place = 0;
   const padded = pseudonymousRanges(rows.ranges, KEY, size, rowPooling(partialShapes(plan, side)));
-  for (const part of sealedParts(padded, KEY.with(0, side), size)) writeFileSync(fileOf('sealed', side, place++), part);
+  for (const part of sealedParts(hashedInto(createHash('sha256'), padded), KEY.with(0, side), size))
+    writeFileSync(fileOf('sealed', side, place++), part);
 };
 
 const joiner = (): Promise<bigint[]> =>
@@ -78,6 +81,7 @@ const joiner = (): Promise<bigint[]> =>
     membersOf(plan).map((member, of) => ({
       ...member,
       size: sizeOf(of),
+      hash: createHash('sha256'),
       noise: Array.from({ length: outputSize(plan) }, () => 0n),
       read: async (part) => openPart(KEY.with(0, of), part, await readFile(fileOf('sealed', of, part))),
     })),

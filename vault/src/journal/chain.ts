@@ -33,6 +33,7 @@ export type JournalKind =
   | 'reserve'
   | 'refresh'
   | 'output'
+  | 'join'
   | 'commit'
   | 'release'
   | 'replenish'

@@ -16,6 +16,7 @@ import type { RightsSpec } from '@scs/protocol/resources';
 import type { ConsentEntry } from '@scs/protocol/rules';
 import type { SubjectSet } from '@scs/protocol/task';
 import type { JournalCopy } from '../journal/copy.ts';
+import { bindOnce, type JoinBinding } from './join-bindings.ts';
 import { syncAtStartup, moveCopy, assertNoCopyNeeded } from './journaling/sync.ts';
 import { appendAccessLog, type AccessKind } from './subjects/access-log.ts';
 import { WORDS_PER_STEP, type TaskStepContext } from './attempts.ts';
@@ -324,6 +325,11 @@ export class VaultStore {
    */
   commit(task: string, used: bigint, height?: bigint): Promise<void> {
     return this.#runStep('commit', (step) => commitTask(step, task, used, height));
+  }
+
+  /** Returns the binding of that task's join, which is the given one unless it had one (J6). */
+  bindJoin(given: JoinBinding): Promise<JoinBinding> {
+    return this.#runStep('join', (step) => bindOnce(step, given));
   }
 
   /** Returns the reserved budget (B2). Does nothing after a commit. */

@@ -1,5 +1,6 @@
 /** Reads the certified records that a Vault acts on. The masters' client verifies each leaf. */
 import { fromHex } from '@scs/protocol/core';
+import type { Actor } from '@scs/protocol/governance';
 import { decodeRecord, taskOfLeaf, type TaskReading } from '@scs/protocol/log';
 import { decodeEnvelope, envelopeDigest, envelopeKey, type TaskEnvelope, type TaskRecord } from '@scs/protocol/task';
 import type { MastersCallOptions, MastersPort } from '@scs/proto';
@@ -34,6 +35,11 @@ export const certifiedEnvelope = async (
   if (!leaf) return undefined;
   const envelope = decodeEnvelope(fromHex(leaf.value));
   return envelopeDigest(envelope) === record.envelope && envelope.uid === record.uid ? envelope : undefined;
+};
+/** Returns undefined if nobody is registered at the address. Throws MastersUnavailable. */
+export const certifiedActor = async (masters: CertifiedLeafReader, address: string): Promise<Actor | undefined> => {
+  const leaf = await masters.getLeaf(`actor/${address}`, READ_OPTIONS);
+  return leaf && decodeRecord('actor', leaf.value);
 };
 /** Returns the protocol version in force. Throws MastersUnavailable. */
 export const certifiedProtocolVersion = async (masters: CertifiedLeafReader): Promise<number | undefined> => {

@@ -3,8 +3,17 @@
  * enclave's attestation itself (rules A2, A5, C5).
  */
 import { attestationFault, guestOf } from '@scs/protocol/attestation';
+import type { Actor } from '@scs/protocol/governance';
 import { identityOf } from '@scs/protocol/rules';
-import { periodOf, runningReview, type EnclaveRecord, type HelperEnclave, type TaskRecord } from '@scs/protocol/task';
+import {
+  JOIN,
+  type JoinSet,
+  periodOf,
+  runningReview,
+  type EnclaveRecord,
+  type HelperEnclave,
+  type TaskRecord,
+} from '@scs/protocol/task';
 import { partOf } from './duty.ts';
 import { policyUnknown, taskPolicy, type TaskCheckContext } from './task-checks.ts';
 import { refusal, type Refusal } from './refusal.ts';
@@ -51,6 +60,20 @@ export const reviewerRefusal = async (
   return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
 };
 
+/** Checks that the joiner of this set runs on a machine of `host` (J2). Throws as above. */
+export const joinerRefusal = async (
+  record: TaskRecord,
+  { joiner, isReplay }: JoinSet,
+  host: Actor,
+  judge: TaskCheckContext,
+): Promise<Refusal | undefined> => {
+  const { policyVersion } = (isReplay ? runningReview(record, JOIN)?.judged : undefined) ?? record;
+  await judge.policies?.learn(policyVersion);
+  const enclave = { ...joiner, task: record.uid, role: isReplay ? 'review' : 'aggregator' } as const;
+  const refused = attestationRefusal(enclave, { ...record, policyVersion }, judge, joiner.period, host);
+  return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
+};
+
 const attestationsRefusal = (
   enclave: EnclaveRecord,
   helper: HelperEnclave | undefined,
@@ -63,13 +86,14 @@ const attestationRefusal = (
   record: TaskRecord,
   judge: TaskCheckContext,
   period: ReturnType<typeof periodOf>,
+  member?: Actor,
 ): Refusal | undefined => {
   const { genesis, genesisDigest, manifest } = judge;
   const { attestation } = enclave;
   if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');
   const policy = taskPolicy(record, judge);
   if (!policy) return policyUnknown(record);
-  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period);
+  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period, member);
   if (bad) return refusal(bad.code, bad.problem);
   const guest = guestOf(attestation, period);
   return manifest.measurements.length === 0 ||

@@ -4,7 +4,7 @@
  * already released, it receives only that output. A join's rows are too large to store, so its
  * enclave receives the released output's inputs again (J4).
  */
-import { decodeCanonical, hex } from '@scs/protocol/core';
+import { decodeCanonical, hex, versionHas } from '@scs/protocol/core';
 import { encodePlan, planOfVault, type Plan } from '@scs/protocol/plan';
 import {
   decodeSliceOutput,
@@ -28,6 +28,7 @@ import { decideRelease, type ReleaseContext } from './release.ts';
 import { cachedRollbackRefusal } from './rollback-check.ts';
 import { decodeReadSet, encodeReadSet, withoutKept } from '../store/snapshots/read-set.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
+import { hasBoundJoin } from '../store/join-bindings.ts';
 import { commitmentsOf } from '../store/task-steps.ts';
 
 export type { SealedPart };
@@ -45,7 +46,7 @@ export interface OpenOptions {
 }
 
 const NOT_RESERVED = refusal('NotReserved', 'this Vault holds no reservation for the task');
-const INPUTS_GONE = refusal('InputsGone', "this Vault has lost the task's snapshot");
+export const INPUTS_GONE = refusal('InputsGone', "this Vault has lost the task's snapshot");
 /** Another caller's refresh may change the list between two reads. */
 const LIST_READS = 8;
 
@@ -208,13 +209,23 @@ const rangeToSend = ({ from, below, segments }: SnapshotRange): SnapshotRange =>
   })),
 });
 
+/**
+ * Under version 4, a partner may run a release that binds no join. Lying masters could claim that
+ * version, so a Vault that knows better does not ask them (J6).
+ */
+const bindsJoin = async (record: TaskRecord, { genesis, store, masters }: ReleaseContext): Promise<boolean> =>
+  versionHas(genesis.protocolVersion, 'boundJoins') ||
+  (await store.database.read(hasBoundJoin)) ||
+  versionHas((await certifiedEnvelope(masters, record))?.protocolVersion ?? Infinity, 'boundJoins');
+
 const sealSnapshot = async (
   { record, reservation, stored }: Admitted,
   eligible: SubjectSet,
   sealKey: string,
-  { store, manifest: { measurements } }: ReleaseContext,
+  context: ReleaseContext,
   { held, helper, readsRanges = true }: OpenOptions,
 ): Promise<AsyncGenerator<SealedPart, void>> => {
+  const [{ store }, { measurements }] = [context, context.manifest];
   const snapshot = await store.snapshot(reservation.snapshot);
   const { snapshot: commitment, consent } = commitmentsOf(reservation, snapshot);
   const [envelope, vault, receipt] = [record.envelope!, store.vault, hex(reservation.receipt)];
@@ -239,6 +250,7 @@ const sealSnapshot = async (
     noiseSeed: noiseSeed(store.keys.noiseKey, { envelope, snapshotCommitment: commitment, list, vault }),
     vaultSealKey: store.keys.sealKey,
     ...(record.plan!.join && measurements.length > 0 && { joinerMeasurements: measurements }),
+    ...(record.plan!.join && (await bindsJoin(record, context)) && { bindsJoin: true }),
     ...(released && { released }),
   };
   return readsRanges

@@ -66,17 +66,20 @@ test('a letter that a peer has brought is not sent back, but another one of its 
 
 test("J3: a side of a join has a few large blobs, which a new set's first one replaces", async () => {
   const { world, disk, blobs } = setup(undefined, aggregating(joiningWorld(), aJoin()));
-  const put = (part: number | 'key', size = 1, by = blobs): Promise<string> =>
+  const put = (part: number | 'key' | 'digest', size = 1, by = blobs): Promise<string> =>
     refusal(
       by.put(address('alder'), uid, joinBlobName(ALDER, mailboxOf(world.task(uid))!, part), new Uint8Array(size)),
     );
-  expect([await put('key'), await put(0), await put(MAX_JOIN_CHUNKS, MAX_JOIN_BLOB_BYTES)]).toEqual(
-    Array(3).fill('stored'),
-  );
+  expect([
+    await put('key'),
+    await put('digest'),
+    await put(0),
+    await put(MAX_JOIN_CHUNKS, MAX_JOIN_BLOB_BYTES),
+  ]).toEqual(Array(4).fill('stored'));
   expect(await put(MAX_JOIN_CHUNKS + 1)).toMatch(/no such kind/);
   expect(await put(1, MAX_JOIN_BLOB_BYTES + 1)).toMatch(/at most/);
   expect(await put(1, 1, setup().blobs)).toMatch(/takes no blobs/);
-  expect(disk.blobSizes(uid)).toHaveLength(3);
+  expect(disk.blobSizes(uid)).toHaveLength(4);
   world.aggregatorReady(uid, 1);
   expect([await put(1), disk.blobSizes(uid).length]).toEqual(['stored', 1]);
 });

@@ -33,7 +33,7 @@ type BlobName =
   | { readonly kind: 'slice'; readonly vault: string; readonly mailbox: string; readonly isOfJoin: boolean }
   | { readonly kind: 'result'; readonly digest: string };
 const parseName = (name: string): BlobName | undefined => {
-  const slice = /^slice\/([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63})\/([0-9a-f]{64})(?:\/(key|0|[1-9]\d?))?$/.exec(name);
+  const slice = /^slice\/([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63})\/([0-9a-f]{64})(?:\/(key|digest|0|[1-9]\d?))?$/.exec(name);
   if (slice) {
     const [, vault = '', mailbox = '', part] = slice;
     return Number(part) > MAX_JOIN_CHUNKS ? undefined : { kind: 'slice', vault, mailbox, isOfJoin: part !== undefined };

@@ -110,10 +110,13 @@ describe.each(['folder', 'bucket'] as const)('in a %s', (where) => {
     await copied(store, 'backup');
     store = await start('a');
     await live(store);
+    const bound = await store.bindJoin({ task: 't1', binding: '1'.repeat(64), hosts: ['birch'] });
     const before = await stateOf(store);
     await stop(store);
     const restored = await start('backup');
     expect(await stateOf(restored)).toEqual(before);
+    // J6: it still knows to which rows its noise was added.
+    expect(await restored.bindJoin({ ...bound, binding: '2'.repeat(64) })).toEqual(bound);
     expect(await restored.journal()).toEqual(await copyOf(restored.keys).head());
     // The erasure is replayed (C4), and so is the odometer (B4).
     expect(await restored.erase('cem')).toBe(false);

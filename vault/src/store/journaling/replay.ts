@@ -23,6 +23,7 @@ import { AppendBuffer } from '../database/append-buffer.ts';
 import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
 import { recordOwnDecision } from '../subjects/own-revocations.ts';
+import { JoinBinding, recordBinding } from '../join-bindings.ts';
 import { listAllKeptParts } from '../kept-parts.ts';
 import { applyReplenishment } from '../budget/replenish.ts';
 import { quotaUseRow } from '../budget/quota-uses.ts';
@@ -133,6 +134,7 @@ const Entry = z.discriminatedUnion('kind', [
       ])
       .exactOptional(),
   }),
+  JoinBinding.extend({ kind: z.literal('join') }),
   z.object({ kind: z.literal('batch'), task, key: z.string(), members: z.string() }),
   z.object({ kind: z.literal('activate'), task, time: amount, members: z.string() }),
   /** `height` is the release's height. It is absent if the task was charged without a release. */
@@ -296,6 +298,8 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
           height: undefined,
         }),
       ]);
+    case 'join':
+      return recordBinding(sql, e);
     case 'commit':
       if (e.height !== undefined) await listAllKeptParts(sql, await requireReservation(sql, e.task));
       await settleReservation(sql, e.task, 'committed', e.used);

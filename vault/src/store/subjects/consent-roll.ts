@@ -28,6 +28,7 @@ const UNRELATED: readonly JournalKind[] = [
   'reserve',
   'refresh',
   'output',
+  'join',
   'commit',
   'release',
   'replenish',

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/vault.proto.
  */
 export const file_scs_v1_vault: GenFile = /*@__PURE__*/
-  fileDesc("ChJzY3MvdjEvdmF1bHQucHJvdG8SBnNjcy52MSJ0ChBPcGVuU2xpY2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDAoEaGVsZBgDIAEoCRIUCgxyZWFkc19yYW5nZXMYBCABKAgSDAoEaG9sZBgFIAEoCBIOCgZoZWxwZXIYBiABKAwiVQoQUmVhZFJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEg0KBXJhbmdlGAMgASgNEhIKCnRha2VzX3VybHMYBCABKAgiKQoKUmFuZ2VDaHVuaxINCgVieXRlcxgBIAEoDBIMCgR1cmxzGAIgAygJIlkKE1JlYWRTdWJqZWN0c1JlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzZWFsX2tleRgCIAEoCRIQCghzbmFwc2hvdBgDIAEoCRIQCghzdWJqZWN0cxgEIAMoDSJ1ChFDbGFpbVJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEgwKBGxlYWQYAyABKAkSEAoIc2VhbF9rZXkYBCABKAkSDwoHY291bnRlZBgFIAMoDRIPCgd3YWl0X21zGAYgASgNIj0KD0NsYWltUmFuZ2VSZXBseRISCgVyYW5nZRgBIAEoDUgAiAEBEgwKBHN1bXMYAiADKAxCCAoGX3JhbmdlIk0KEEhhbmRJblN1bVJlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzbmFwc2hvdBgCIAEoCRIMCgRsZWFkGAMgASgJEgsKA3N1bRgEIAEoDCIQCg5IYW5kSW5TdW1SZXBseSI8CgtTZWFsZWRDaHVuaxILCgNlbmMYASABKAwSEgoKY2lwaGVydGV4dBgCIAEoDBIMCgRsYXN0GAMgASgIIlQKDlJlbGVhc2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIZXZpZGVuY2UYAiABKAwSFQoNc2VhbGVkX291dHB1dBgDIAEoDBILCgNlbmMYBCABKAwiPQoMUmVsZWFzZVJlcGx5Eg4KBmhlaWdodBgBIAEoBBIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiVAoSU2lnblJvd1VybHNSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDwoHbWFpbGJveBgDIAEoCRINCgVwYXJ0cxgEIAEoDSI2ChBTaWduUm93VXJsc1JlcGx5EhAKCHB1dF91cmxzGAEgAygJEhAKCGdldF91cmxzGAIgAygJIg8KDUhlYWx0aFJlcXVlc3QilAIKC0hlYWx0aFJlcGx5Eg0KBXJlYWR5GAEgASgIEg4KBnJlYXNvbhgCIAEoCRIPCgdtZXNzYWdlGAMgASgJEhIKCnB1YmxpY19rZXkYBCABKAkSHAoUbm9pc2Vfa2V5X2NvbW1pdG1lbnQYBSABKAkSGAoQam91cm5hbF9zZXF1ZW5jZRgGIAEoBBIUCgxqb3VybmFsX2hlYWQYByABKAkSGAoQbG9jYWxfYXR0cmlidXRlcxgIIAEoDBIdChBsYXN0X2JhY2t1cF90aW1lGAkgASgJSACIAQESFAoMbGFzdF9yZXN0b3JlGAogASgJEg8KB3NvdXJjZXMYCyABKAlCEwoRX2xhc3RfYmFja3VwX3RpbWUy/wMKCVZhdWx0Tm9kZRI8CglPcGVuU2xpY2USGC5zY3MudjEuT3BlblNsaWNlUmVxdWVzdBoTLnNjcy52MS5TZWFsZWRDaHVuazABEjsKCVJlYWRSYW5nZRIYLnNjcy52MS5SZWFkUmFuZ2VSZXF1ZXN0GhIuc2NzLnYxLlJhbmdlQ2h1bmswARJCCgxSZWFkU3ViamVjdHMSGy5zY3MudjEuUmVhZFN1YmplY3RzUmVxdWVzdBoTLnNjcy52MS5TZWFsZWRDaHVuazABEkAKCkNsYWltUmFuZ2USGS5zY3MudjEuQ2xhaW1SYW5nZVJlcXVlc3QaFy5zY3MudjEuQ2xhaW1SYW5nZVJlcGx5Ej0KCUhhbmRJblN1bRIYLnNjcy52MS5IYW5kSW5TdW1SZXF1ZXN0GhYuc2NzLnYxLkhhbmRJblN1bVJlcGx5EjcKB1JlbGVhc2USFi5zY3MudjEuUmVsZWFzZVJlcXVlc3QaFC5zY3MudjEuUmVsZWFzZVJlcGx5EkMKC1NpZ25Sb3dVcmxzEhouc2NzLnYxLlNpZ25Sb3dVcmxzUmVxdWVzdBoYLnNjcy52MS5TaWduUm93VXJsc1JlcGx5EjQKBkhlYWx0aBIVLnNjcy52MS5IZWFsdGhSZXF1ZXN0GhMuc2NzLnYxLkhlYWx0aFJlcGx5YgZwcm90bzM");
+  fileDesc("ChJzY3MvdjEvdmF1bHQucHJvdG8SBnNjcy52MSJ0ChBPcGVuU2xpY2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDAoEaGVsZBgDIAEoCRIUCgxyZWFkc19yYW5nZXMYBCABKAgSDAoEaG9sZBgFIAEoCBIOCgZoZWxwZXIYBiABKAwiVQoQUmVhZFJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEg0KBXJhbmdlGAMgASgNEhIKCnRha2VzX3VybHMYBCABKAgiKQoKUmFuZ2VDaHVuaxINCgVieXRlcxgBIAEoDBIMCgR1cmxzGAIgAygJIlkKE1JlYWRTdWJqZWN0c1JlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzZWFsX2tleRgCIAEoCRIQCghzbmFwc2hvdBgDIAEoCRIQCghzdWJqZWN0cxgEIAMoDSJ1ChFDbGFpbVJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEgwKBGxlYWQYAyABKAkSEAoIc2VhbF9rZXkYBCABKAkSDwoHY291bnRlZBgFIAMoDRIPCgd3YWl0X21zGAYgASgNIj0KD0NsYWltUmFuZ2VSZXBseRISCgVyYW5nZRgBIAEoDUgAiAEBEgwKBHN1bXMYAiADKAxCCAoGX3JhbmdlIk0KEEhhbmRJblN1bVJlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzbmFwc2hvdBgCIAEoCRIMCgRsZWFkGAMgASgJEgsKA3N1bRgEIAEoDCIQCg5IYW5kSW5TdW1SZXBseSI8CgtTZWFsZWRDaHVuaxILCgNlbmMYASABKAwSEgoKY2lwaGVydGV4dBgCIAEoDBIMCgRsYXN0GAMgASgIIlQKDlJlbGVhc2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIZXZpZGVuY2UYAiABKAwSFQoNc2VhbGVkX291dHB1dBgDIAEoDBILCgNlbmMYBCABKAwiPQoMUmVsZWFzZVJlcGx5Eg4KBmhlaWdodBgBIAEoBBIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiVAoSU2lnblJvd1VybHNSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDwoHbWFpbGJveBgDIAEoCRINCgVwYXJ0cxgEIAEoDSI2ChBTaWduUm93VXJsc1JlcGx5EhAKCHB1dF91cmxzGAEgAygJEhAKCGdldF91cmxzGAIgAygJIlMKD0JpbmRKb2luUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNlYWxfa2V5GAIgASgJEg8KB21haWxib3gYAyABKAkSDwoHYmluZGluZxgEIAEoCSIPCg1CaW5kSm9pblJlcGx5Ig8KDUhlYWx0aFJlcXVlc3QilAIKC0hlYWx0aFJlcGx5Eg0KBXJlYWR5GAEgASgIEg4KBnJlYXNvbhgCIAEoCRIPCgdtZXNzYWdlGAMgASgJEhIKCnB1YmxpY19rZXkYBCABKAkSHAoUbm9pc2Vfa2V5X2NvbW1pdG1lbnQYBSABKAkSGAoQam91cm5hbF9zZXF1ZW5jZRgGIAEoBBIUCgxqb3VybmFsX2hlYWQYByABKAkSGAoQbG9jYWxfYXR0cmlidXRlcxgIIAEoDBIdChBsYXN0X2JhY2t1cF90aW1lGAkgASgJSACIAQESFAoMbGFzdF9yZXN0b3JlGAogASgJEg8KB3NvdXJjZXMYCyABKAlCEwoRX2xhc3RfYmFja3VwX3RpbWUyuwQKCVZhdWx0Tm9kZRI8CglPcGVuU2xpY2USGC5zY3MudjEuT3BlblNsaWNlUmVxdWVzdBoTLnNjcy52MS5TZWFsZWRDaHVuazABEjsKCVJlYWRSYW5nZRIYLnNjcy52MS5SZWFkUmFuZ2VSZXF1ZXN0GhIuc2NzLnYxLlJhbmdlQ2h1bmswARJCCgxSZWFkU3ViamVjdHMSGy5zY3MudjEuUmVhZFN1YmplY3RzUmVxdWVzdBoTLnNjcy52MS5TZWFsZWRDaHVuazABEkAKCkNsYWltUmFuZ2USGS5zY3MudjEuQ2xhaW1SYW5nZVJlcXVlc3QaFy5zY3MudjEuQ2xhaW1SYW5nZVJlcGx5Ej0KCUhhbmRJblN1bRIYLnNjcy52MS5IYW5kSW5TdW1SZXF1ZXN0GhYuc2NzLnYxLkhhbmRJblN1bVJlcGx5EjcKB1JlbGVhc2USFi5zY3MudjEuUmVsZWFzZVJlcXVlc3QaFC5zY3MudjEuUmVsZWFzZVJlcGx5EkMKC1NpZ25Sb3dVcmxzEhouc2NzLnYxLlNpZ25Sb3dVcmxzUmVxdWVzdBoYLnNjcy52MS5TaWduUm93VXJsc1JlcGx5EjoKCEJpbmRKb2luEhcuc2NzLnYxLkJpbmRKb2luUmVxdWVzdBoVLnNjcy52MS5CaW5kSm9pblJlcGx5EjQKBkhlYWx0aBIVLnNjcy52MS5IZWFsdGhSZXF1ZXN0GhMuc2NzLnYxLkhlYWx0aFJlcGx5YgZwcm90bzM");
 
 /**
  * @generated from message scs.v1.OpenSliceRequest
@@ -423,6 +423,53 @@ export const SignRowUrlsReplySchema: GenMessage<SignRowUrlsReply> = /*@__PURE__*
   messageDesc(file_scs_v1_vault, 12);
 
 /**
+ * `binding` is the digest of the envelope, the plan and the rows of all sides, in hex.
+ *
+ * @generated from message scs.v1.BindJoinRequest
+ */
+export type BindJoinRequest = Message<"scs.v1.BindJoinRequest"> & {
+  /**
+   * @generated from field: string task = 1;
+   */
+  task: string;
+
+  /**
+   * @generated from field: string seal_key = 2;
+   */
+  sealKey: string;
+
+  /**
+   * @generated from field: string mailbox = 3;
+   */
+  mailbox: string;
+
+  /**
+   * @generated from field: string binding = 4;
+   */
+  binding: string;
+};
+
+/**
+ * Describes the message scs.v1.BindJoinRequest.
+ * Use `create(BindJoinRequestSchema)` to create a new message.
+ */
+export const BindJoinRequestSchema: GenMessage<BindJoinRequest> = /*@__PURE__*/
+  messageDesc(file_scs_v1_vault, 13);
+
+/**
+ * @generated from message scs.v1.BindJoinReply
+ */
+export type BindJoinReply = Message<"scs.v1.BindJoinReply"> & {
+};
+
+/**
+ * Describes the message scs.v1.BindJoinReply.
+ * Use `create(BindJoinReplySchema)` to create a new message.
+ */
+export const BindJoinReplySchema: GenMessage<BindJoinReply> = /*@__PURE__*/
+  messageDesc(file_scs_v1_vault, 14);
+
+/**
  * @generated from message scs.v1.HealthRequest
  */
 export type HealthRequest = Message<"scs.v1.HealthRequest"> & {
@@ -433,7 +480,7 @@ export type HealthRequest = Message<"scs.v1.HealthRequest"> & {
  * Use `create(HealthRequestSchema)` to create a new message.
  */
 export const HealthRequestSchema: GenMessage<HealthRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_vault, 13);
+  messageDesc(file_scs_v1_vault, 15);
 
 /**
  * @generated from message scs.v1.HealthReply
@@ -512,7 +559,7 @@ export type HealthReply = Message<"scs.v1.HealthReply"> & {
  * Use `create(HealthReplySchema)` to create a new message.
  */
 export const HealthReplySchema: GenMessage<HealthReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_vault, 14);
+  messageDesc(file_scs_v1_vault, 16);
 
 /**
  * What a slice's enclave sidecar asks of the Vault beside it. The Vault trusts only the certified task record, the
@@ -589,6 +636,17 @@ export const VaultNode: GenService<{
     methodKind: "unary";
     input: typeof SignRowUrlsRequestSchema;
     output: typeof SignRowUrlsReplySchema;
+  },
+  /**
+   * J6: a slice asks before it gives a joiner its noise. The Vault checks the joiner's host, and accepts one binding for
+   * a task. The refusals are HostNotPermitted and JoinChanged.
+   *
+   * @generated from rpc scs.v1.VaultNode.BindJoin
+   */
+  bindJoin: {
+    methodKind: "unary";
+    input: typeof BindJoinRequestSchema;
+    output: typeof BindJoinReplySchema;
   },
   /**
    * @generated from rpc scs.v1.VaultNode.Health

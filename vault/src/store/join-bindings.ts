@@ -1,0 +1,36 @@
+/** The one set of inputs to which the Vault's noise for a join is added (rule J6, ADR 0103). */
+import * as z from 'zod';
+import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
+import type { Sql } from './database/database.ts';
+import type { WriterTransaction } from './writer.ts';
+
+export const JoinBinding = z.object({
+  task: z.string(),
+  binding: z.string().regex(/^[0-9a-f]{64}$/),
+  /** The hosts that the manifest listed then. They may replay the join. */
+  hosts: z.array(z.string()),
+});
+export type JoinBinding = z.infer<typeof JoinBinding>;
+
+export const bindingOfTask = async (sql: Sql, task: string): Promise<JoinBinding | undefined> => {
+  const [row] = await sql.rows('SELECT value FROM meta WHERE key = $key', { key: `join/${task}` });
+  return row && JoinBinding.parse(decodeCanonical(Uint8Array.from(row['value'] as Uint8Array)));
+};
+
+export const hasBoundJoin = async (sql: Sql): Promise<boolean> =>
+  (await sql.rows("SELECT 1 FROM meta WHERE key LIKE 'join/%' LIMIT 1")).length > 0;
+
+export const recordBinding = (sql: Sql, { task, binding, hosts }: JoinBinding): Promise<void> =>
+  sql.run('INSERT INTO meta VALUES ($key, $value)', {
+    key: `join/${task}`,
+    value: encodeCanonical({ task, binding, hosts }),
+  });
+
+/** Returns the task's binding. The first one is final. */
+export const bindOnce = async ({ sql, journal }: WriterTransaction, given: JoinBinding): Promise<JoinBinding> => {
+  const known = await bindingOfTask(sql, given.task);
+  if (known) return known;
+  await recordBinding(sql, given);
+  journal('join', given);
+  return given;
+};

@@ -1,0 +1,76 @@
+/**
+ * The Vault's last word before its rows and its noise go to a joiner (rules J2, J6, C5; ADR 0103).
+ * It checks the joiner's host, and lets its noise be added to one set of inputs only. No refusal
+ * depends on who matches.
+ */
+import { isDigest } from '@scs/protocol/core';
+import type { Actor } from '@scs/protocol/governance';
+import { joinSetOf, type JoinSet, type TaskRecord } from '@scs/protocol/task';
+import { bindingOfTask } from '../store/join-bindings.ts';
+import { certifiedActor } from './certified.ts';
+import { joinerRefusal } from './enclave-check.ts';
+import { admitEnclave, INPUTS_GONE } from './open-slice.ts';
+import { refusal, type Refusal } from './refusal.ts';
+import type { ReleaseContext } from './release.ts';
+import { joinRefusal } from './task-checks.ts';
+
+export interface BindJoinRequest {
+  readonly task: string;
+  readonly sealKey: string;
+  readonly mailbox: string;
+  readonly binding: string;
+}
+
+const JOIN_CHANGED = refusal(
+  'JoinChanged',
+  "this Vault's noise was added to other rows or another plan before, and a join gives one answer: submit a new task",
+);
+
+/** The genesis says who its enterprises are, and no record of the masters takes their place. */
+const enterpriseAt = async (address: string, { genesis, masters }: ReleaseContext): Promise<Actor | undefined> => {
+  const founders = genesis.actors.filter(({ enterprise }) => enterprise);
+  const founder = founders.find((actor) => actor.address === address);
+  if (founder) return founder;
+  const member = await certifiedActor(masters, address);
+  return founders.some(({ enterprise }) => enterprise?.namespace === member?.enterprise?.namespace)
+    ? undefined
+    : member;
+};
+
+const hostRefusal = async (
+  record: TaskRecord,
+  set: JoinSet,
+  hosts: readonly string[],
+  context: ReleaseContext,
+): Promise<Refusal | undefined> => {
+  const { subject } = set.joiner;
+  const host = await enterpriseAt(subject, context);
+  const namespace = host?.enterprise?.namespace;
+  return host && namespace !== undefined && hosts.includes(namespace)
+    ? joinerRefusal(record, set, host, context)
+    : refusal('HostNotPermitted', `the joiner runs at ${namespace ?? subject}, which is not in spec.matching.hosts`);
+};
+
+/** Returns undefined if the slice may go on. Throws MastersUnavailable and StoreError. */
+export const bindJoin = async (
+  { task, sealKey, mailbox, binding }: BindJoinRequest,
+  context: ReleaseContext,
+): Promise<Refusal | undefined> => {
+  const { store, manifest } = context;
+  if (!isDigest(binding)) return refusal('RequestInvalid', 'a binding has 64 hex digits');
+  const admitted = await admitEnclave(task, sealKey, context);
+  if ('code' in admitted) return admitted;
+  const { record, stored } = admitted;
+  const set = joinSetOf(record);
+  if (set?.mailbox !== mailbox)
+    return refusal('NotReady', 'the masters have not shown this set of enclaves to the Vault');
+  if (!stored) return INPUTS_GONE;
+  const hosts = manifest.matching?.hosts ?? [];
+  // A Vault that has dropped a partner or a host since still answers a challenge (H5).
+  const replayed = set.isReplay ? await store.database.read((sql) => bindingOfTask(sql, task)) : undefined;
+  const refused =
+    (replayed ? undefined : joinRefusal(record, context)) ??
+    (await hostRefusal(record, set, [...hosts, ...(replayed?.hosts ?? [])], context));
+  if (refused) return refused;
+  return (await store.bindJoin({ task, binding, hosts })).binding === binding ? undefined : JOIN_CHANGED;
+};
