@@ -634,6 +634,7 @@ B7:
     - executor/src/measures.test.ts
     - protocol/src/privacy/accounting.test.ts
     - protocol/src/privacy/privacy-audit.test.ts
+    - test/privacy/exact.test.ts
     - protocol/src/sql/mechanism.test.ts
     - executor/src/sql/report.test.ts
 B8:
@@ -680,7 +681,7 @@ B9:
     - protocol/src/rules/resolution/shared-noise.test.ts
     - protocol/src/plan/shared-mechanism.test.ts
     - vault/src/tasks/refuses-certified.test.ts
-    - test/privacy/neighbours.test.ts
+    - test/privacy/shared-noise.test.ts
 
 A1:
   says: >-
@@ -900,6 +901,7 @@ J5:
   test:
     - protocol/src/sql/join/circuit.test.ts
     - test/privacy/joins.test.ts
+    - test/privacy/join-probe.test.ts
     - protocol/src/rules/joins/joins.test.ts
     - vault/src/store/subjects/matching.test.ts
 J6:

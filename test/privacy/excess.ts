@@ -1,16 +1,15 @@
 /** Compares a task's releases on two neighbouring data sets with the ledger's charge (B5, B7). */
 import { isDeepStrictEqual } from 'node:util';
 import { selectBest, selectionSeed, tieBreakersOf } from '@scs/protocol/privacy';
-import { outputParts, thresholdEpsilon } from '@scs/protocol/plan';
-import { noisedOutput } from '@scs/enclave-sidecar/internal/slice/output.ts';
-import { additiveMeter, lossOverCharge, seedOf, thresholdMeter, type LossMeter } from './measured-loss.ts';
+import { thresholdEpsilon } from '@scs/protocol/plan';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { differenceOf, exactLoss, rhoOf } from './exact-loss.ts';
+import { sampledLeak, thresholdMeter, type LossMeter } from './measured-loss.ts';
 import { ANN } from './people.ts';
+import { statedOutput } from './stated-noise.ts';
 import type { ObservedRelease } from './whole-task.ts';
 
 type Pair = readonly [ObservedRelease, ObservedRelease];
-
-const noiseOf = ({ input, exact }: ObservedRelease, noiseSeed: string): number[] =>
-  noisedOutput({ ...input, noiseSeed }, exact).cells.map((cell, i) => Number(cell - exact[i]!));
 
 /**
  * Ann's charge represents everybody's, so all subjects of the executor must be charged the same.
@@ -22,14 +21,10 @@ const ledgerProblem = ({ eligible, charges, certifiedMicroRho }: ObservedRelease
     `the ledger took ${charges.get(odd.subject) ?? 0n} of ${odd.subject}, and the masters count ${certifiedMicroRho}`
   );
 };
-/** The noise that is sampled must be the noise that was released, whatever the data are. */
-const noiseProblem = (release: ObservedRelease, other: ObservedRelease): string | undefined => {
-  if (!isDeepStrictEqual(noisedOutput(release.input, release.exact).cells, release.released))
-    return 'the release has other noise than its seed gives';
-  return isDeepStrictEqual(noiseOf(release, seedOf(0)), noiseOf(other, seedOf(0)))
+const noiseProblem = ({ input, exact, released }: ObservedRelease): string | undefined =>
+  isDeepStrictEqual(statedOutput(input, exact), released)
     ? undefined
-    : 'the noise depends on the data';
-};
+    : 'the release has other noise than its plan states';
 
 const tiesOf = ({ eligible, input }: ObservedRelease): ReadonlyMap<string, number> => {
   const drawn = tieBreakersOf(selectionSeed(input.noiseSeed), eligible.length);
@@ -75,16 +70,14 @@ const takesPart = ({ eligible, ranking }: ObservedRelease): boolean =>
  * Each side has drawn its own threshold. At the same threshold, Ann adds at most herself to the
  * count.
  */
-const differenceOf = (pair: Pair): number[] =>
-  pair[0].ranking ? [Number(pair.some(takesPart))] : pair[0].exact.map((cell, i) => Number(cell - pair[1].exact[i]!));
+const changesOf = (pair: Pair): bigint[] =>
+  pair[0].ranking ? [BigInt(pair.some(takesPart))] : differenceOf(pair[0].exact, pair[1].exact);
 
-const metersOf = (pair: Pair, difference: readonly number[]): LossMeter[] => {
-  const [one, other] = pair;
-  const numbers = additiveMeter((seed) => noiseOf(one, seed), difference, outputParts(one.input.plan));
-  if (!one.ranking) return [numbers];
+const thresholdMeters = ([one, other]: Pair): LossMeter[] => {
+  if (!one.ranking) return [];
   const ties = tiesOf(one);
   const selectors = [selector(one, ties), selector(other, ties)] as const;
-  return [numbers, thresholdMeter((seed, side) => selectors[side](seed).filter((subject) => subject !== ANN).length)];
+  return [thresholdMeter((seed, side) => selectors[side](seed).filter((subject) => subject !== ANN).length)];
 };
 
 /**
@@ -95,15 +88,17 @@ export const excess = (pair: Pair, steps: number, mayCount: boolean): number | s
   const problem = [pair, pair.toReversed()]
     .map(
       ([one, other]) =>
-        ledgerProblem(one!) ??
-        noiseProblem(one!, other!) ??
-        (one!.ranking ? thresholdProblem : keptProblem)(one!, other!),
+        ledgerProblem(one!) ?? noiseProblem(one!) ?? (one!.ranking ? thresholdProblem : keptProblem)(one!, other!),
     )
     .find(Boolean);
-  const difference = differenceOf(pair);
-  const tells = difference.some((change) => change !== 0) || pair.some(({ kept }) => kept.has(ANN));
-  const charged = Number(pair[0].charges.get(ANN) ?? 0n) / 1e6;
+  const difference = changesOf(pair);
+  const tells = difference.some((change) => change !== 0n) || pair.some(({ kept }) => kept.has(ANN));
+  const charged = rhoOf(pair[0].charges.get(ANN) ?? 0n);
   if (tells && charged <= 0) return `numbers tell of ${ANN}, who was not charged`;
   if (tells && !mayCount) return `numbers tell of ${ANN}, who has no consent or no budget`;
-  return problem ?? (tells ? lossOverCharge(metersOf(pair, difference), steps ** 2 * charged) : 0);
+  if (problem !== undefined || !tells) return problem ?? 0;
+  const { plan, vault } = pair[0].input;
+  const seen = { plan, vaults: [vault], difference, steps, chargedRho: steps ** 2 * charged };
+  const loss = exactLoss(seen);
+  return LONG_RUN && typeof loss === 'number' ? (sampledLeak(seen, ...thresholdMeters(pair)) ?? loss) : loss;
 };

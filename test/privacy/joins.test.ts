@@ -1,10 +1,13 @@
 /** A join reveals no more of a person than the Vaults that hold them charge (J5). */
 import { afterAll, expect, test } from 'vitest';
-import type { JoinerRelation, SumsStatement } from '@scs/protocol/sql';
+import type { JoinerRelation, NormsStatement, SumsStatement } from '@scs/protocol/sql';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, sideOf } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql.ts';
 import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { certifiedPlan, JoinAudit, realNoise, type JoinedRecords, type JoinNoise } from './joins.ts';
+import { exactLoss, leaksIn, type Observation } from './exact-loss.ts';
+import { certifiedPlan, JoinAudit, type JoinedRecords } from './joins.ts';
+import { sampledLeak } from './measured-loss.ts';
 import { ANN } from './people.ts';
 
 const audit = new JoinAudit();
@@ -53,7 +56,7 @@ const leftJoin = (left: number, right: number, matched: string): JoinerRelation 
   matched,
 });
 /** Statements over the full join of brand and retailers. */
-const ofAnybody = (...statements: Pick<SumsStatement, 'dimensions' | 'sums'>[]) =>
+const ofAnybody = (...statements: (Pick<SumsStatement, 'dimensions' | 'sums'> | NormsStatement)[]) =>
   certifiedPlan({
     identifier: EMAIL,
     sides: [BRAND, DOMAIN].map((domain) => sideOf(domain, [scan()], [], [], 1)),
@@ -64,7 +67,7 @@ const ofAnybody = (...statements: Pick<SumsStatement, 'dimensions' | 'sums'>[]) 
       leftJoin(0, 1, 'member'),
       leftJoin(3, 2, 'shopper'),
     ],
-    statements: statements.map((one) => ({ kind: 'sums', input: 4, scaledDown: [], ...one })),
+    statements: statements.map((one) => ('kind' in one ? one : { kind: 'sums', input: 4, scaledDown: [], ...one })),
   });
 
 const people = (weight: number) => sum({ fn: 'people' }, '1', { weight });
@@ -75,28 +78,49 @@ const moving = ofAnybody(
   { dimensions: [], sums: [people(1), sum({ fn: 'sum', value: plusOrMinus }, '10', { weight: 20 })] },
 );
 const counting = ofAnybody({ dimensions: [], sums: [people(1)] });
-const QUESTIONS = [moving, counting, certifiedPlan(attributionPlan(2))];
+const oneOrThousand = call('case', column('shopper'), integer(1000), integer(1));
+/** A mean, whose sum and count share a factor, and the bins of percentiles. */
+const averaging = ofAnybody({
+  dimensions: [{ value: column('member'), cells: [true, false] }],
+  sums: [
+    people(1),
+    sum({ fn: 'count' }, '100', { sharedFactor: 0 }),
+    sum({ fn: 'sum', value: plusOrMinus }, '10', { sharedFactor: 0 }),
+    sum({ fn: 'histogram', value: oneOrThousand, edges: ['10'] }),
+  ],
+});
+const findingBounds = ofAnybody({
+  kind: 'lengths',
+  input: 4,
+  dimensions: [],
+  histograms: [{ of: { fn: 'sum', value: oneOrThousand }, edges: ['10'], weight: 1 }],
+});
+const QUESTIONS = [moving, counting, averaging, findingBounds, certifiedPlan(attributionPlan(2))];
 
 test.each(Object.keys(PEOPLE))(
   'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',
   async (title) => {
-    const losses = [];
-    for (const plan of QUESTIONS) losses.push(...(await audit.losses(plan, PEOPLE[title]!, REMOVALS)));
-    expect(losses.filter((loss) => typeof loss === 'string')).toEqual([]);
-    // Questions in which Ann loses far less than she pays would hide missing noise.
+    const observations: Observation[] = [];
+    for (const plan of QUESTIONS) observations.push(...(await audit.observe(plan, PEOPLE[title]!, REMOVALS)));
+    const losses = observations.map(exactLoss);
+    expect(leaksIn(losses)).toEqual([]);
+    // Questions in which Ann stays far below the bounds would hide missing clipping.
     expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.8);
+    if (LONG_RUN) expect(observations.flatMap((seen) => sampledLeak(seen) ?? [])).toEqual([]);
   },
 );
 
-const withoutReplacement: JoinNoise = (plan, vaults, seed) => {
-  const { statements } = plan.sql!;
-  return realNoise({ ...plan, sql: { domain: DOMAIN, relations: [], sources: [], statements } }, vaults, seed);
-};
-const ofOneVault: JoinNoise = (plan, vaults, seed) => realNoise(plan, vaults.slice(0, 1), seed);
+const withoutReplacement = ({ plan, ...seen }: Observation): Observation => ({
+  ...seen,
+  plan: { ...plan, sql: { domain: DOMAIN, relations: [], sources: [], statements: plan.sql!.statements } },
+});
+const ofOneVault = (seen: Observation): Observation => ({ ...seen, vaults: seen.vaults.slice(0, 1) });
 
 test.each([
-  ['has the noise of a report within one Vault', moving, ONE, [0], withoutReplacement],
-  ['adds the noise of one Vault only', counting, SEVERAL, [0, 1, 2], ofOneVault],
-])('a join that %s is found out', async (_, plan, records, left, noise) => {
-  expect(await audit.losses(plan, records, [left], noise)).toEqual([expect.stringContaining('rho is')]);
+  ['has the noise of a report within one Vault', moving, ONE, [0], withoutReplacement, 'more than their bound'],
+  ['adds the noise of one Vault only', counting, SEVERAL, [0, 1, 2], ofOneVault, 'rho is'],
+])('a join that %s is found out', async (_, plan, records, left, broken, told) => {
+  const seen = broken((await audit.observe(plan, records, [left]))[0]!);
+  expect(exactLoss(seen)).toContain(told);
+  if (LONG_RUN) expect(sampledLeak(seen)).toContain('rho is');
 });

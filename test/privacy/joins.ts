@@ -3,32 +3,22 @@
  * the plan and its charge, and the real executor, pseudonyms and joiner give the exact numbers. The
  * observer knows the noise of every Vault that Ann has not left, as if it were their own.
  */
-import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { outputParts, planOfVault, type Plan } from '@scs/protocol/plan';
+import { planOfVault, type Plan } from '@scs/protocol/plan';
 import type { JoinPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { joinPlanOf } from '@scs/enclave-sidecar/internal/join/side.ts';
-import { noisedOutput } from '@scs/enclave-sidecar/internal/slice/output.ts';
 import { joinedVaults, joining } from '@scs/enclave-sidecar/testing/join-group.ts';
 import { joinRows, type TestRows } from '@scs/enclave-sidecar/testing/join-rows.ts';
 import { snapshotOfRows, type TestRecord, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { additiveMeter, lossOverCharge } from './measured-loss.ts';
+import { differenceOf, rhoOf, type Observation } from './exact-loss.ts';
 import { ANN } from './people.ts';
 
 /** The records of the brand and of two retailers. */
 export type JoinedRecords = readonly (readonly TestRecord[])[];
-/** The noise that these Vaults add together, from one seed. */
-export type JoinNoise = (plan: Plan, vaults: readonly string[], seed: string) => readonly number[];
-
-export const realNoise: JoinNoise = (plan, vaults, seed) => {
-  const zeros = outputParts(plan).flatMap(({ length }) => Array.from({ length }, () => 0n));
-  const noises = vaults.map((vault) => noisedOutput({ plan, vault, noiseSeed: hash('sha256', seed + vault) }, zeros));
-  return zeros.map((_, i) => noises.reduce((sum, { cells }) => sum + Number(cells[i]), 0));
-};
 
 export const certifiedPlan = (plan: JoinPlan): Plan => {
   const world = World.ready(aGenesis({ catalogue: joinCatalogue() }));
@@ -69,32 +59,27 @@ export class JoinAudit implements AsyncDisposable {
   }
 
   /**
-   * Removes Ann from each of these lists of Vaults in turn. Returns her loss divided by what those
-   * Vaults charge her together, or a description of a leak.
+   * Removes Ann from each of these lists of Vaults in turn, which charge her together. Throws if the
+   * joiner's messages differ.
    */
-  async losses(
-    plan: Plan,
-    records: JoinedRecords,
-    removals: readonly (readonly number[])[],
-    noise = realNoise,
-  ): Promise<(number | string)[]> {
+  async observe(plan: Plan, records: JoinedRecords, removals: readonly (readonly number[])[]): Promise<Observation[]> {
     const whole = await this.#joined(plan, records);
-    const losses: (number | string)[] = [];
+    const observations: Observation[] = [];
     for (const left of removals) {
       const rest = await this.#joined(
         plan,
         records.map((own, i) => (left.includes(i) ? own.filter(({ subject }) => subject !== ANN) : own)),
       );
-      const difference = whole.numbers.map((number, i) => Number(number - rest.numbers[i]!));
-      const vaults = left.map((i) => joinedVaults[i]!.vault);
-      const meter = additiveMeter((seed) => noise(plan, vaults, seed), difference, outputParts(plan));
-      if (!isDeepStrictEqual(whole.messages, rest.messages)) losses.push(`the joiner's messages tell of ${ANN}`);
-      else
-        losses.push(
-          difference.some(Boolean) ? lossOverCharge([meter], (left.length * Number(plan.microRho)) / 1e6) : 0,
-        );
+      if (!isDeepStrictEqual(whole.messages, rest.messages)) throw new Error(`the joiner's messages tell of ${ANN}`);
+      observations.push({
+        plan,
+        vaults: left.map((i) => joinedVaults[i]!.vault),
+        difference: differenceOf(whole.numbers, rest.numbers),
+        steps: left.length,
+        chargedRho: left.length * rhoOf(plan.microRho),
+      });
     }
-    return losses;
+    return observations;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

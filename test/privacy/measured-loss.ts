@@ -1,19 +1,22 @@
 /**
- * Measures what a release costs one person, in rho, by sampling its noise (ADR 0059). Nothing here
- * reads a scale, a bound or an epsilon from the code under test. Seeds are fixed, so every run
- * gives the same estimates.
+ * Measures what a release costs one person, in rho, by sampling its noise (ADR 0059). The long run
+ * does so as a second opinion: nothing here reads a scale, a bound or an epsilon from the code
+ * under test. Seeds are fixed, so every run gives the same estimates.
  */
 import { hash } from 'node:crypto';
+import { outputParts } from '@scs/protocol/plan';
+import { noisedOutput } from '@scs/enclave-sidecar/internal/slice/output.ts';
+import { differenceOf, type Observation } from './exact-loss.ts';
 
 /** An estimate of rho, and the variance of that estimate. */
-export interface LossEstimate {
+interface LossEstimate {
   readonly rho: number;
   readonly variance: number;
 }
 /** Draws more samples at each call. Returns the estimate from all samples, or describes a flaw. */
 export type LossMeter = () => LossEstimate | string;
 
-export const seedOf = (run: number): string => hash('sha256', `run ${run}`, 'hex');
+const seedOf = (run: number): string => hash('sha256', `run ${run}`, 'hex');
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const mean = (values: readonly number[]): number => sum(values) / values.length;
 const meanAbsolute = (values: readonly number[]): number => mean(values.map(Math.abs));
@@ -70,7 +73,7 @@ const NUMBERS_PER_BATCH = 2_400;
 /**
  * For noise that is added to numbers. `difference` is what the person changes of the exact ones.
  */
-export const additiveMeter = (
+const additiveMeter = (
   noiseOf: (seed: string) => readonly number[],
   difference: readonly number[],
   parts: readonly Part[],
@@ -122,21 +125,38 @@ const combined = (losses: readonly LossEstimate[]): LossEstimate => ({
 });
 
 /** A loss of this many times the charge is found. Noise that is 8 % too small gives that. */
-export const TOLERANCE = 1.18;
+const TOLERANCE = 1.18;
 const MAX_BATCHES = 30;
 /**
  * Samples until the loss is clearly below `TOLERANCE` times the charge, or clearly above the
- * charge. Returns the loss divided by the charge, or a description of a leak.
+ * charge. Returns a description of a leak, if there is one.
  */
-export const lossOverCharge = (meters: readonly LossMeter[], chargedRho: number): number | string => {
+const leakOf = (meters: readonly LossMeter[], chargedRho: number): string | undefined => {
   for (let batch = 1; ; batch++) {
     const readings = meters.map((meter) => meter());
     const flaw = readings.find((reading) => typeof reading === 'string');
     if (flaw !== undefined) return flaw;
     const { rho, variance } = combined(readings.filter((reading) => typeof reading !== 'string'));
     const [ratio, deviation] = [rho / chargedRho, Math.sqrt(variance) / chargedRho];
-    if (ratio + 3 * deviation < TOLERANCE) return ratio;
+    if (ratio + 3 * deviation < TOLERANCE) return undefined;
     if (ratio - 4.5 * deviation > 1 || batch === MAX_BATCHES)
       return `rho is ${rho.toPrecision(3)}, and ${chargedRho} was charged`;
   }
+};
+
+/** `more` measures what the release tells beside its numbers. */
+export const sampledLeak = (
+  { plan, vaults, difference, chargedRho }: Observation,
+  ...more: readonly LossMeter[]
+): string | undefined => {
+  const zeros = difference.map(() => 0n);
+  const outputOf = (exact: readonly bigint[], vault: string, seed: string): readonly bigint[] =>
+    noisedOutput({ plan, vault, noiseSeed: hash('sha256', seed + vault) }, exact).cells;
+  // Shared noise counts in finer units.
+  const moved = differenceOf(outputOf(difference, vaults[0]!, ''), outputOf(zeros, vaults[0]!, ''));
+  const noiseOf = (seed: string): number[] => {
+    const outputs = vaults.map((vault) => outputOf(zeros, vault, seed));
+    return zeros.map((_, i) => sum(outputs.map((cells) => Number(cells[i]))));
+  };
+  return leakOf([additiveMeter(noiseOf, moved.map(Number), outputParts(plan)), ...more], chargedRho);
 };

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { excess } from './excess.ts';
 import { neighbours, type Neighbours } from './people.ts';
 import { reports, story, type AuditQuestion } from './questions.ts';
-import { realParts, WholeTasks, type AuditAnswer, type ObservedRelease, type ReplaceableParts } from './whole-task.ts';
+import { realParts, WholeTasks, type AuditAnswer, type ReplaceableParts } from './whole-task.ts';
 
 const BEFORE = 60;
 const AFTER = 40;
@@ -24,10 +24,8 @@ const difference = (one: readonly string[], other: readonly string[]): string | 
 export interface Audit {
   /** The first output that distinguishes the data sets by more than was charged. */
   readonly leak: string | undefined;
-  /** For each question up to the leak, the largest measured loss divided by the charge. */
+  /** For each question up to the leak, the largest loss divided by the charge. */
   readonly losses: ReadonlyMap<string, number>;
-  /** The first release of each of these questions, on both sides. */
-  readonly releases: ReadonlyMap<string, readonly [ObservedRelease, ObservedRelease]>;
 }
 
 /** Noise from one seed in two releases could be subtracted. */
@@ -58,7 +56,6 @@ export const audit = async (
   const other = await WholeTasks.open(sides[1], shared);
   cleanup.defer(() => other.close());
   const [losses, seeds] = [new Map<string, number>(), new Set<string>()];
-  const releases = new Map<string, readonly [ObservedRelease, ObservedRelease]>();
   const lossOf = (first: AuditAnswer, second: AuditAnswer): number | string => {
     const problem = seedProblem(seeds, first) ?? seedProblem(seeds, second);
     if (problem !== undefined || !first.release || !second.release) return problem ?? 0;
@@ -72,12 +69,10 @@ export const audit = async (
     const told = difference(one.seen.lines, other.seen.lines) ?? slower;
     const found = told === undefined ? answers[0].map((answer, i) => lossOf(answer, answers[1][i]!)) : [told];
     const leak = found.find((loss) => typeof loss === 'string');
-    if (leak !== undefined) return { leak: `${question.title}: ${leak}`, losses, releases };
-    const [first, second] = answers.map(([answer]) => answer?.release);
-    if (first && second) releases.set(question.title, [first, second]);
+    if (leak !== undefined) return { leak: `${question.title}: ${leak}`, losses };
     losses.set(question.title, Math.max(...found.map(Number)));
   }
-  return { leak: undefined, losses, releases };
+  return { leak: undefined, losses };
 };
 
 const QUESTIONS = 6;

@@ -56,26 +56,48 @@ export const neighbours = (kind: Neighbours['kind'], people: number): fc.Arbitra
   });
 };
 
-const CROWD = 24;
-/**
- * Ann exceeds every bound: she has many expensive records of every kind, in every cell. A
- * question's measured loss then comes close to its charge, so slightly too little noise is
- * detected.
- */
-export const extremeNeighbours = (place: 'first' | 'last', standing?: AnnStanding): Neighbours => {
-  const commodities = ['COFFEE', 'TEAS', 'SOAP'];
-  const hers = ['19-24', '45-54', 'unknown'].flatMap((age) =>
-    commodities.flatMap((commodity) =>
-      ['2017-03-01', '2017-06-15', '2017-11-30'].map((day) => ({ age, commodity, day, cents: 90_000 })),
-    ),
-  );
-  const others = Array.from({ length: CROWD }, (_, i) =>
-    named(
-      `subject ${i}`,
-      commodities
-        .slice(0, 1 + (i % 3))
-        .map((commodity) => ({ commodity, day: '2017-03-01', age: i % 2 ? '19-24' : '45-54', cents: 100 * i })),
-    ),
-  ).flat();
-  return { kind: 'no records', sides: [[...named(ANN, hers), ...others], others], place, standing };
+const COMMODITIES = ['COFFEE', 'TEAS', 'SOAP'];
+const DAYS = ['2017-03-01', '2017-06-15', '2017-11-30'];
+const AGES = ['19-24', '45-54', 'unknown'];
+
+export const crowd: readonly Purchase[] = Array.from({ length: 24 }, (_, i) =>
+  named(
+    `subject ${i}`,
+    COMMODITIES.slice(0, 1 + (i % 3)).map((commodity) => ({
+      commodity,
+      day: '2017-03-01',
+      age: i % 2 ? '19-24' : '45-54',
+      cents: 100 * i,
+    })),
+  ),
+).flat();
+
+const everywhere = AGES.flatMap((age) =>
+  COMMODITIES.flatMap((commodity) => DAYS.map((day) => ({ age, commodity, day, cents: 90_000 }))),
+);
+/** Each of these exceeds the bounds in her own way. */
+export const ANNS = {
+  'many expensive records in every cell': named(ANN, everywhere),
+  'all records in one cell, and no tea': named(
+    ANN,
+    everywhere.map((_, i) => ({
+      age: '45-54',
+      commodity: i % 2 ? 'COFFEE' : 'SOAP',
+      day: '2017-06-15',
+      cents: 10 ** 12,
+    })),
+  ),
+  'refunds that cancel her purchases in other cells': named(
+    ANN,
+    everywhere.map((record) => ({ ...record, cents: 90_000 * (1 - AGES.indexOf(record.age)) })),
+  ),
+  'one record just above a bound of 5000': named(ANN, [{ ...everywhere[0]!, cents: 5001 }]),
 };
+
+/** The first of `ANNS` exceeds every bound, so her loss comes close to the charge. */
+export const extremeNeighbours = (place: 'first' | 'last', standing?: AnnStanding): Neighbours => ({
+  kind: 'no records',
+  sides: [[...ANNS['many expensive records in every cell'], ...crowd], crowd],
+  place,
+  standing,
+});

@@ -1,17 +1,19 @@
 /**
  * Questions over `aCatalogueOfNumbers`, written and generated, and what happens to Ann meanwhile.
- * Any task that the masters admit is a question. To add one, add a row to `everyClass`.
+ * Any task that the masters admit is a question. To add one, add a row to `everyClass`, or
+ * to `everyKindOfReport`.
  */
 import fc from 'fast-check';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Measure, Predicate, Query } from '@scs/protocol/resources';
 import { moduleDigest } from '@scs/protocol/rules';
-import { outputSize, tableOf } from '@scs/protocol/sql';
+import { outputSize, tableOf, type Dimension, type SqlPlan } from '@scs/protocol/sql';
 import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
 import { computing, type Computing } from '@scs/protocol/testing/compute.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
-import { column, DOMAIN, planOf, scan, sum } from '@scs/protocol/testing/sql.ts';
+import { call, column, DOMAIN, integer, planOf, scan, sum, text } from '@scs/protocol/testing/sql.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 
 /**
@@ -29,6 +31,25 @@ export interface AuditQuestion {
   readonly task: TaskBuilder;
   readonly event: SubjectEvent;
 }
+
+/** A model of kind items needs an attribute with three buckets. */
+export const aCatalogueWithShelves = (): Catalogue => {
+  const catalogue = aCatalogueOfNumbers();
+  const buckets = ['COFFEE', 'TEAS', 'SOAP'].map((value) => ({ name: value.toLowerCase(), values: [value] }));
+  const derivation = { kind: 'bucket' as const, from: 'purchase.commodity', buckets, otherwise: 'other' };
+  const shelf = {
+    ...catalogue.queryAttributes.find(({ name }) => name === 'product_group')!,
+    name: 'shelf',
+    derivation,
+  };
+  return { ...catalogue, queryAttributes: [...catalogue.queryAttributes, shelf] };
+};
+
+/** A builder changes in place, and several tests ask the same question. */
+export const copyOf = (task: TaskBuilder): TaskBuilder => {
+  const { submitter: _, ...spec } = task.spec();
+  return aTask().with({ query: undefined, ...spec });
+};
 
 export const asking = (asked: Partial<Query>): TaskBuilder =>
   aTask().asking({ where: [], groupBy: undefined, ...asked });
@@ -117,6 +138,64 @@ export const written: readonly AuditQuestion[] = Object.entries(everyClass).map(
   task,
   event: 'nothing',
 }));
+
+const byMonth: Dimension = {
+  value: { op: 'dateTrunc', period: 'month', value: column('purchase_day') },
+  cells: ['2017-03-01', '2017-06-01', '2017-11-01'],
+};
+const records = [scan('age_group', 'product_group', 'purchase_day', 'spend')];
+const counted = { fn: 'count', value: column('spend') } as const;
+const together = { sharedFactor: 0 };
+const meanOf = (mostRecords: string, mostCents: string): SqlPlan =>
+  planOf(records, byAge, [sum(counted, mostRecords, together), sum(spent, mostCents, together)], {
+    scaledDown: [{ sums: [1, 2], weight: 1 }],
+  });
+const isCoffee = call('eq', column('product_group'), text('coffee'));
+
+/** Masters and slices see only plans, so these stand for all that any planner makes of such SQL. */
+const everyKindOfReport: Readonly<Record<string, SqlPlan>> = {
+  'a mean whose sum is too long': meanOf('40', '5000'),
+  'a mean whose count is too long': meanOf('2', '100000000'),
+  'a variance': planOf(records, byAge, [
+    sum(counted, '30', together),
+    sum({ fn: 'sum', value: call('toDecimal', column('spend')) }, '5000.5', together),
+    sum({ fn: 'sum', value: call('multiply', column('spend'), column('spend')) }, '25000000', together),
+  ]),
+  percentiles: planOf(records, byAge, [
+    sum({ fn: 'histogram', value: column('spend'), edges: ['0', '100', '10000'] }, '3'),
+  ]),
+  'a roll-up': {
+    ...planOf(records),
+    statements: [[...byAge, byMonth], byAge, []].flatMap(
+      (cells) => planOf(records, cells, [sum(spent, '5000')]).statements,
+    ),
+  },
+  'signed sums': planOf(records, byAge, [
+    sum({ fn: 'sum', value: call('case', isCoffee, column('spend'), call('negate', column('spend'))) }, '5000'),
+    sum({ fn: 'sum', value: call('subtract', integer(1), column('spend')) }, '0.5', { weight: 7 }),
+  ]),
+  "each person's own totals": planOf(
+    [
+      ...records,
+      {
+        op: 'aggregate',
+        input: 0,
+        keys: ['age_group'],
+        aggregates: [{ name: 'spend', fn: 'sum', value: column('spend') }],
+      },
+    ],
+    byAge,
+    [sum(spent, '5000'), sum({ fn: 'people', filter: call('gt', column('spend'), integer(5000)) })],
+  ),
+};
+export const kindsOfReports: readonly AuditQuestion[] = Object.entries(everyKindOfReport).map(([title, plan]) => ({
+  title,
+  task: aTask().sql(plan),
+  event: 'nothing',
+}));
+
+export const titled = (...titles: readonly string[]): readonly AuditQuestion[] =>
+  titles.map((title) => [...written, ...kindsOfReports].find((one) => one.title === title)!);
 
 const products = fc.uniqueArray(fc.constantFrom('coffee', 'tea', 'other'), { minLength: 1, maxLength: 2 });
 const ages = fc.uniqueArray(fc.constantFrom('under_45', '45_and_over', 'unknown'), { minLength: 1, maxLength: 2 });

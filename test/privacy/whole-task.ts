@@ -4,7 +4,6 @@
  */
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Catalogue } from '@scs/protocol/catalogue';
 import { signStatement } from '@scs/protocol/core';
 import {
   hasThreshold,
@@ -18,7 +17,7 @@ import {
 import { decodeSliceOutput, type SnapshotInput } from '@scs/protocol/task';
 import type { Candidates } from '@scs/protocol/privacy';
 import { nextRound } from '@scs/protocol/rules';
-import { aCatalogueOfNumbers, aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { roundCommand } from '@scs/protocol/testing/rounds.ts';
 import { aggregateCommand, enclaveKey } from '@scs/protocol/testing/statements.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
@@ -39,7 +38,7 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aGroupForAllClasses, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, copiedIn, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { ANN, type Purchase, type AnnStanding } from './people.ts';
-import type { SubjectEvent, AuditQuestion } from './questions.ts';
+import { aCatalogueWithShelves, copyOf, type SubjectEvent, type AuditQuestion } from './questions.ts';
 import { runRealSlice, type ReleasedSlice } from './real-slice.ts';
 import { ObserverView } from './observer-view.ts';
 import { WorkClock } from './work-clock.ts';
@@ -147,23 +146,11 @@ const netOf = (
   return { exact: best.cells, ids, ranking: { scores, parts } };
 };
 
-/** A model of kind items needs an attribute with three buckets. */
-const aCatalogue = (): Catalogue => {
-  const catalogue = aCatalogueOfNumbers();
-  const buckets = ['COFFEE', 'TEAS', 'SOAP'].map((value) => ({ name: value.toLowerCase(), values: [value] }));
-  const derivation = { kind: 'bucket' as const, from: 'purchase.commodity', buckets, otherwise: 'other' };
-  const shelf = {
-    ...catalogue.queryAttributes.find(({ name }) => name === 'product_group')!,
-    name: 'shelf',
-    derivation,
-  };
-  return { ...catalogue, queryAttributes: [...catalogue.queryAttributes, shelf] };
-};
 const genesis = () => {
   const policy = aPolicy();
   const subjectLimitMicroRho = { personal: PLENTY, marketing: PLENTY, analytics: PLENTY, training: PLENTY };
   return aGenesis({
-    catalogue: aCatalogue(),
+    catalogue: aCatalogueWithShelves(),
     policy: { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho } },
   });
 };
@@ -214,7 +201,7 @@ export class WholeTasks {
   /** Gives an answer for the task, or for each round of a training. */
   async ask({ task, event }: AuditQuestion): Promise<readonly AuditAnswer[]> {
     const { world } = this.#masters;
-    const uid = world.submit(task.named(`task-${++this.#tasks}`).maxFee('100'));
+    const uid = world.submit(copyOf(task).named(`task-${++this.#tasks}`).maxFee('100'));
     const { rejection, spec, training } = world.task(uid);
     if (rejection) throw new Error(`the question is refused: ${JSON.stringify(rejection)}`);
     if (!spec.train) return [await this.#run(uid, event)];
@@ -387,7 +374,11 @@ export class WholeTasks {
 }
 
 const opened = async (folder: string, journalIn: string, parts: ReplaceableParts): Promise<VaultStore> => {
-  const store = await openStore(folder, { vault: OURS, catalogue: aCatalogue(), ...copiedIn(journalIn, OURS) });
+  const store = await openStore(folder, {
+    vault: OURS,
+    catalogue: aCatalogueWithShelves(),
+    ...copiedIn(journalIn, OURS),
+  });
   parts.opened(store);
   return store;
 };

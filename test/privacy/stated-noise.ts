@@ -1,0 +1,87 @@
+/**
+ * The scale and the bound that the code states for each run of an output's numbers (ADR 0059).
+ * Neither is believed. A sampler is keyed by its scale, so only the true scale gives the noise that
+ * was released. And one person's real difference is held against the bound.
+ */
+import { fromHex, rhoOfEpsilon } from '@scs/protocol/core';
+import {
+  countEpsilon,
+  histogramVariance,
+  measureBound,
+  measureScale,
+  outputParts,
+  sharedRuns,
+  vectorVariance,
+  type OutputPart,
+  type Plan,
+} from '@scs/protocol/plan';
+import { discreteGaussian, discreteLaplace, fastGaussian, queryScale } from '@scs/protocol/privacy';
+import { isJoin, noisedVectors, replacementFactor } from '@scs/protocol/sql';
+
+interface Mechanism {
+  readonly sampler: keyof typeof SAMPLERS;
+  /** The scale of Laplace noise, or the variance of Gaussian noise. */
+  readonly scale: { readonly numerator: bigint; readonly denominator: bigint };
+  /** One person moves at most `numbers` numbers by `most` each, or a vector by as long a one. */
+  readonly bound: { readonly numbers: bigint; readonly most: bigint };
+}
+export interface NoisedRun extends Mechanism {
+  readonly offset: number;
+  readonly length: number;
+  /** The exact numbers are multiplied by 2^shift before the noise is added. */
+  readonly shift: bigint;
+}
+
+const SAMPLERS = {
+  laplace: (seed, index, length, scale) => Array.from({ length }, (_, i) => discreteLaplace(seed, index + i, scale)),
+  gaussian: discreteGaussian,
+  fastGaussian,
+} satisfies Record<string, typeof fastGaussian>;
+
+const mechanismOf = (plan: Plan, { measure, vector }: OutputPart): Mechanism => {
+  if (vector)
+    return {
+      sampler: 'fastGaussian',
+      scale: vectorVariance(vector),
+      bound: { numbers: 1n, most: BigInt(vector.bound) },
+    };
+  const bound = { numbers: BigInt(plan.cellsPerSubject), most: 1n };
+  if (!measure) return { sampler: 'laplace', scale: queryScale(plan.cellsPerSubject, countEpsilon(plan)), bound };
+  if (measure.kind === 'quantile') return { sampler: 'gaussian', scale: histogramVariance(plan), bound };
+  return { sampler: 'laplace', scale: measureScale(measure, plan), bound: { ...bound, most: measureBound(measure) } };
+};
+
+const mechanismsOf = (plan: Plan): readonly Mechanism[] => {
+  const { sql } = plan;
+  if (!sql) return outputParts(plan).map((part) => mechanismOf(plan, part));
+  return noisedVectors(sql, rhoOfEpsilon(plan.epsilon)).map((vector) => ({
+    sampler: 'fastGaussian',
+    scale: { numerator: vector.variance, denominator: 1n },
+    bound: { numbers: BigInt(isJoin(sql) ? replacementFactor(vector) : 1), most: vector.bound },
+  }));
+};
+
+/** The offsets are counted here, so no two runs can have the same key. */
+export const runsOf = (plan: Plan, vault: string): readonly NoisedRun[] => {
+  const [parts, shares] = [outputParts(plan), sharedRuns(plan)];
+  let end = 0;
+  return mechanismsOf(plan).map((mechanism, i) => {
+    const [{ length }, shared] = [parts[i]!, shares[i]];
+    const run = { ...mechanism, offset: end, length, shift: 0n };
+    end += length;
+    if (!shared) return run;
+    const numerator = plan.sharedNoise?.whole?.includes(vault) ? shared.whole : shared.share;
+    return { ...run, sampler: 'fastGaussian', scale: { numerator, denominator: 1n }, shift: shared.shift };
+  });
+};
+
+/** The numbers that a Vault releases if its noise is as stated. */
+export const statedOutput = (
+  { plan, vault, noiseSeed }: { readonly plan: Plan; readonly vault: string; readonly noiseSeed: string },
+  exact: readonly bigint[],
+): bigint[] =>
+  runsOf(plan, vault).flatMap(({ sampler, offset, length, scale, shift }) =>
+    SAMPLERS[sampler](fromHex(noiseSeed), offset, length, scale).map(
+      (noise, i) => (exact[offset + i]! << shift) + noise,
+    ),
+  );
