@@ -4,12 +4,18 @@
  */
 import type { Plan } from '@scs/protocol/plan';
 import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
+import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { evaluate, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { Purchase } from './people.ts';
 
 /** The inputs that a sidecar gives its executor beside the records. */
 export type ProgramInputs = Pick<PlanInputs, 'module' | 'parameters'>;
+
+export const moduleOf = (task: TaskBuilder): ProgramInputs => {
+  const { module } = task.spec();
+  return module === undefined ? {} : { module: Buffer.from(module, 'base64') };
+};
 
 const LIMITS = { memoryBytes: 2 ** 28, timeoutMs: 60_000, wait: () => Promise.resolve() };
 

@@ -8,7 +8,7 @@ import { aWorldForTraining, roundCommand } from '@scs/protocol/testing/rounds.ts
 import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { differenceOf, exactLoss, leaksIn, rhoOf, type Observation } from './exact-loss.ts';
-import { exactNumbers, snapshotOfPurchases, type ProgramInputs } from './exact-runs.ts';
+import { exactNumbers, moduleOf, snapshotOfPurchases, type ProgramInputs } from './exact-runs.ts';
 import { ANNS, crowd } from './people.ts';
 import { aCatalogueWithShelves, copyOf, kindsOfReports, reports, titled, written } from './questions.ts';
 
@@ -22,10 +22,6 @@ beforeAll(async () => {
 });
 afterAll(() => ending.dispose());
 
-const moduleOf = (task: TaskBuilder): ProgramInputs => {
-  const { module } = task.spec();
-  return module === undefined ? {} : { module: Buffer.from(module, 'base64') };
-};
 const certified = (task: TaskBuilder): Plan => {
   const resolved = resolveTerms(copyOf(task).signed(genesis).spec, genesis.catalogue, genesis.policy, 0);
   if (!resolved.ok) throw new Error(`the question is refused: ${JSON.stringify(resolved.rejection)}`);

@@ -59,8 +59,8 @@ export class JoinAudit implements AsyncDisposable {
   }
 
   /**
-   * Removes Ann from each of these lists of Vaults in turn, which charge her together. Throws if the
-   * joiner's messages differ.
+   * Removes Ann from each of these lists of Vaults in turn, which charge her together. Throws if
+   * the joiner's messages differ.
    */
   async observe(plan: Plan, records: JoinedRecords, removals: readonly (readonly number[])[]): Promise<Observation[]> {
     const whole = await this.#joined(plan, records);

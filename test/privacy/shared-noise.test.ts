@@ -11,7 +11,7 @@ import type { World } from '@scs/protocol/testing/world.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { dropOuts, messageOf, openedSums, type DropOut } from './drop-outs.ts';
 import { differenceOf, exactLoss, leaksIn, rhoOf, type Observation } from './exact-loss.ts';
-import { exactNumbers, snapshotOfPurchases } from './exact-runs.ts';
+import { exactNumbers, moduleOf, snapshotOfPurchases } from './exact-runs.ts';
 import { sampledLeak } from './measured-loss.ts';
 import { extremeNeighbours } from './people.ts';
 import { copyOf, titled, type AuditQuestion } from './questions.ts';
@@ -29,6 +29,7 @@ describe('B9: shared noise, whoever asks', () => {
     'a roll-up',
     'signed sums',
     'a logistic model',
+    "a training's own module",
   );
 
   const ending = new DisposableStack();
@@ -58,10 +59,10 @@ describe('B9: shared noise, whoever asks', () => {
   };
 
   const differences = new Map<AuditQuestion, readonly bigint[]>();
-  /** The observer knows the noise of these shops. Ann is in one, two and four of the other Vaults. */
+  /** The observer knows the noise of these shops. Ann is in one, two and four other Vaults. */
   const observed = async (question: AuditQuestion, plan: Plan, known: readonly string[]): Promise<Observation[]> => {
-    if (!differences.has(question))
-      differences.set(question, differenceOf(await exactNumbers(sides[0]!, plan), await exactNumbers(sides[1]!, plan)));
+    const numbersOf = (side: number) => exactNumbers(sides[side]!, plan, moduleOf(question.task));
+    if (!differences.has(question)) differences.set(question, differenceOf(await numbersOf(0), await numbersOf(1)));
     const honest = vaults.slice(0, QUORUM).filter((vault) => !known.includes(vault.split('/')[0]!));
     return [1, 2, 4].map((steps) => ({
       plan,

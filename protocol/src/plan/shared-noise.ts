@@ -8,6 +8,7 @@ import { NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
 import type { Policy } from '../governance/policy.ts';
 import { sideOf } from '../governance/side.ts';
 import type { Variance } from '../privacy/gaussian.ts';
+import { trainingOf } from './compute-plan.ts';
 import { keepsInVault, type Plan } from './plan.ts';
 
 export interface NoiseAdder {
@@ -53,7 +54,7 @@ export const sharedNoiseOf = (
 ): Plan['sharedNoise'] => {
   if (privacy.colludingEnterprises === undefined || keepsInVault(plan) || plan.join) return undefined;
   // Each operator in a training can read the model, and subtract its own noise without any ally.
-  const observers = plan.compute?.program.kind === 'training' && versionHas(version, 'submittersSide') ? 1 : 0;
+  const observers = trainingOf(plan.compute) && versionHas(version, 'submittersSide') ? 1 : 0;
   const honest = honestVaults(asked, Math.max(privacy.colludingEnterprises, observers));
   const whole = asked.vaults.filter((vault) => !vault.sharesNoise).map(({ vault }) => vault);
   if (honest <= plan.overlapBound || whole.length === asked.vaults.length) return undefined;
