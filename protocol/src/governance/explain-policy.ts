@@ -52,6 +52,9 @@ export const explainLimit = (record: PolicyRecord, now?: number): readonly strin
     'A privacy loss says how much results can tell about one person. It is written as epsilon and delta, and smaller numbers tell less.',
     `In ${year}, all tasks together may cost a person at most ${lossUnder(policy, yearlyMicroRho(policy))}.`,
     oddsSentence(policy),
+    ...(record.epoch > 0
+      ? ['A year in which a vote changed these limits can cost more, because the earlier ones count too.']
+      : []),
     ...(now === undefined ? [] : totalSentences(record, now)),
   ];
 };

@@ -80,7 +80,9 @@ describe('B2: under a yearly limit', () => {
   test('a demo may go above the ceiling, and tells its subjects so', () => {
     const world = aWorld();
     enact(world, setting({ 'yearlyLimit.epsilon': 100, demo: 'true' }));
-    expect(explainLimit(recordIn(world)).join(' ')).toMatch(/^These rules are for a demo.*all but certain\.$/);
+    expect(explainLimit(recordIn(world)).join(' ')).toMatch(
+      /^These rules are for a demo.*all but certain.*can cost more/,
+    );
     expect(() => accept(world, setting({ demo: 'none' }))).toThrow('the ceiling');
   });
 

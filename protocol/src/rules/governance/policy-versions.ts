@@ -14,6 +14,8 @@ import { has, featureInactiveFault } from '../common/versions.ts';
 
 /** The whole record must fit into the status of its PolicyVersion. */
 const MAX_BYTES = 32_768;
+/** `adoptPolicy` adds at most this much. */
+const GRANTED_BYTES = 256;
 
 /** A master of an earlier release can't read a policy that has one of these parameters (X4). */
 const FEATURE_OF_PARAMETER: Readonly<Record<string, ProtocolFeature>> = {
@@ -76,7 +78,7 @@ export const policyKind: ProposalKindRules<ChangeOf<'policy'>> = {
     const version = nextVersion(ctx);
     const proposals = [...(draft.get('policy', String(version))?.proposals ?? []), { name, reason, votes }];
     const record = { policy: { ...after, version }, epoch: draft.must('meta').epoch + 1, time: ctx.time, proposals };
-    if (encodeCanonical(record).length > MAX_BYTES)
+    if (encodeCanonical(record).length + (has(draft, 'yearlyLimits') ? GRANTED_BYTES : 0) > MAX_BYTES)
       return 'the next policy version has no room for more proposals; wait for the next epoch';
     draft.put('policy', String(version), record);
     return limitProblem(before, after) ?? lockoutProblem(before, after, ctx);
