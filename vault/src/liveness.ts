@@ -6,10 +6,6 @@
 /** The progress of the current write transaction. */
 export interface WriteProgress {
   readonly forMs: number;
-  /** The number of finished statements. */
-  readonly done: number;
-  /** The current statement's progress, or a negative number if it is unknown. */
-  readonly percent: number;
   /** Changes whenever the write makes progress. */
   readonly mark: string;
 }
@@ -18,7 +14,7 @@ export interface LivenessOptions {
   readonly now: () => number;
   /** Returns the Unix time at which the loops last made progress. */
   readonly loopsAt: () => number;
-  readonly turn: () => Pick<WriteProgress, 'forMs' | 'mark'> | undefined;
+  readonly turn: () => WriteProgress | undefined;
 }
 const STUCK_MS = 90_000;
 /** Shorter steps do not delay the loops, so their progress does not count. */

@@ -29,7 +29,7 @@ export const forwardedArguments = (invocation: Invocation, names: readonly strin
  * kubectl's standard error has the Vault's `Code: message` if the command ran, and otherwise
  * kubectl's own error.
  */
-const failureOf = (vault: string, stderr: string): ScsError => {
+export const failureOf = (vault: string, stderr: string): ScsError => {
   const [, code, message] =
     /^(?!Warning:)([A-Z]\w+): (.*?)\.?\ncommand terminated with exit code \d+$/ms.exec(stderr) ?? [];
   if (message !== undefined && /^Unknown option|^unknown command/.test(message))
@@ -38,6 +38,11 @@ const failureOf = (vault: string, stderr: string): ScsError => {
       `Vault ${vault} is older than this plugin: ${message.split(/[.;]/)[0]}. Upgrade its chart.`,
     );
   if (code !== undefined) return new ScsError(code, `Vault ${vault}: ${message}.`);
+  if (/exit code 1(37|43)$/.test(stderr.trim()))
+    return new ScsError(
+      'VaultStopped',
+      `Vault ${vault} was stopped before the command was done; see kubectl describe pod vault-${vault}-0. Run the same command again; an import is stored whole or not at all, and never twice.`,
+    );
   const said = stderr.trim().split('\n').at(-1);
   if (stderr.includes('(NotFound)'))
     return new ScsError(

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Transform, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { CodedError, errorCode } from '@scs/runtime';
 import { MAX_FILE_BYTES } from '@scs/ingest';
 import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import { readLimitedBody } from './documents.ts';
@@ -29,6 +30,10 @@ export interface ImportArguments {
   readonly say: (line: string) => void;
 }
 
+class VaultStopped extends CodedError<'VaultStopped'> {}
+const STOPPED =
+  'it stopped before the command was done. Run the same command again; an import is stored whole or not at all, and never twice';
+
 /**
  * Calls the serving process, and passes its progress lines to `say`. Rejects if no Vault is
  * serving.
@@ -41,7 +46,7 @@ const callAdminSocket = (
   method = 'POST',
 ): Promise<AdminOutcome> =>
   new Promise((resolve, reject) => {
-    const cut = (): void => reject(new Error('the Vault ended the connection before it was done; run it again'));
+    const cut = (): void => reject(new VaultStopped('VaultStopped', STOPPED));
     const request = http.request({ socketPath: socketPath(data), path, method }, (response) => {
       let last: string | undefined;
       const lines = createInterface({ input: response });
@@ -49,10 +54,16 @@ const callAdminSocket = (
         if (last !== undefined) say(last);
         last = line;
       });
-      lines.on('close', () => (last?.startsWith('{"ok":') ? resolve(JSON.parse(last) as AdminOutcome) : cut()));
-      response.on('error', cut);
+      lines.on('close', () =>
+        response.complete && last?.startsWith('{"ok":') ? resolve(JSON.parse(last) as AdminOutcome) : cut(),
+      );
+      for (const stream of [response, lines]) stream.on('error', cut);
     });
-    request.on('error', (error) => reject(new Error('no Vault serves here: is the pod up?', { cause: error })));
+    request.on('error', (error) =>
+      /^(ECONNRESET|EPIPE)$/.test(errorCode(error))
+        ? cut()
+        : reject(new Error('no Vault serves here: is the pod up?', { cause: error })),
+    );
     request.end(body);
   });
 

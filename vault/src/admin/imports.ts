@@ -9,6 +9,7 @@ import * as z from 'zod';
 import { changeRules, ConsentMapping, fileFormats, Mapping } from '@scs/protocol/resources';
 import { formatOfFile, ImportError, parsePeriod } from '@scs/ingest';
 import { checkConsents, checkRecords } from '../import/check.ts';
+import { IMPORT_STEPS } from '../import/delivery/import-once.ts';
 import { undoImport } from '../import/delivery/undo.ts';
 import {
   importConsents,
@@ -93,17 +94,17 @@ export const importFile = async (
         'the input is empty; give the file on standard input, and run kubectl exec with -i',
       );
     const file = { path, format: format ?? (await formatOfFile(path)), encoding };
-    let load: () => Promise<ImportResult>;
+    let load: (tell: Progress) => Promise<ImportResult>;
     if (ofConsents) {
       const options = { mapping: await mappingOf(request, ConsentMapping.strict()), name, timeZone };
       if (kind === 'check-consents') return await checkConsents(store, file, say, options).then(() => ({ ok: true }));
-      load = () => importConsents(store, file, Date.now(), say, options);
+      load = (tell) => importConsents(store, file, Date.now(), tell, options);
     } else {
       const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), query);
       if (kind === 'check') return await checkRecords(store, domain!, file, say, options).then(() => ({ ok: true }));
-      load = () => importRecords(store, domain!, file, say, options);
+      load = (tell) => importRecords(store, domain!, file, tell, options);
     }
-    const imported = await withProgressReports(() => store.database.currentWrite, say, load);
+    const imported = await withProgressReports(IMPORT_STEPS, say, load);
     return { ok: true, fresh: imported.fresh, rows: imported.rows.toString() };
   } finally {
     await rm(path, { force: true });
@@ -114,10 +115,6 @@ export const takeImportBack = async (store: VaultStore, url: URL, say: Progress)
   const id = /^#?(\d{1,18})$/.exec(url.searchParams.get('id') ?? '')?.[1];
   if (id === undefined)
     throw new ImportError('UndoRefused', '--undo takes the number of an import, as "vault imports" lists it');
-  await withProgressReports(
-    () => store.database.currentWrite,
-    say,
-    () => undoImport(store, BigInt(id), say),
-  );
+  await withProgressReports(['taking the import back'], say, (tell) => undoImport(store, BigInt(id), tell));
   return { ok: true };
 };

@@ -1,32 +1,27 @@
-import { expect, test } from 'vitest';
-import { aStore } from '../testing/store-for-test.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { withProgressReports } from './progress.ts';
 
-test('a long step is told part by part, and within one by its share', async () => {
-  const { store } = await aStore();
+test('long work says at which of how many steps it is, until it ends', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
   const said: string[] = [];
-  const step = () =>
-    store.write('import records', async (sql) => {
-      await sql.run('CREATE TEMP TABLE many AS FROM range(500000)');
-      return sql.rows('SELECT sum(length(sha256(range::VARCHAR))) AS sum FROM many');
-    });
-  const rows = await withProgressReports(
-    () => store.database.currentWrite,
-    (line) => said.push(line),
-    step,
-    1,
+  const work = async (say: (line: string) => void): Promise<never> => {
+    for (const line of ['reading', 'storing 9 rows', 'note: none']) {
+      say(line);
+      await vi.advanceTimersByTimeAsync(10_000);
+    }
+    throw new Error('torn');
+  };
+  await expect(withProgressReports(['reading', 'storing'], (line) => void said.push(line), work)).rejects.toThrow(
+    'torn',
   );
-  expect(rows).toEqual([{ sum: 32_000_000n }]);
-  expect(said).toContainEqual(expect.stringMatching(/^part 2: \d{1,3} %$/));
-  expect(said.filter((line, i) => line === said[i - 1])).toEqual([]);
-  const { length } = said;
-  await expect(
-    withProgressReports(
-      () => store.database.currentWrite,
-      said.push.bind(said),
-      () => Promise.reject(new Error('torn')),
-      1,
-    ),
-  ).rejects.toThrow('torn');
-  expect(said).toHaveLength(length);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(said).toEqual([
+    'reading',
+    'step 1 of 2, after 10 s: reading',
+    'storing 9 rows',
+    'step 2 of 2, after 20 s: storing 9 rows',
+    'note: none',
+    'step 2 of 2, after 30 s: storing 9 rows',
+  ]);
 });

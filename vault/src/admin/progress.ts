@@ -1,26 +1,28 @@
-/** Reports the progress of a long step, such as a large import, to the admin socket's caller. */
-import type { WriteProgress } from '../liveness.ts';
+/** Tells the admin socket's caller that long work, such as a large import, goes on. */
 
-const EVERY_MS = 5_000;
+const EVERY_MS = 10_000;
+type Say = (line: string) => void;
 
-/** Runs `work`, and periodically reports the current write's progress if it has changed. */
+/**
+ * Runs `work`, and periodically says at which of `steps` it is. A step begins when `work` says a
+ * line that begins with its words. Nobody knows beforehand how long one takes.
+ */
 export const withProgressReports = async <T>(
-  turn: () => WriteProgress | undefined,
-  say: (line: string) => void,
-  work: () => Promise<T>,
-  everyMs = EVERY_MS,
+  steps: readonly string[],
+  say: Say,
+  work: (say: Say) => Promise<T>,
 ): Promise<T> => {
-  let lastLine = '';
-  const report = (): void => {
-    const { done, percent } = turn() ?? {};
-    if (done === undefined || percent === undefined) return;
-    const line = `part ${done + 1}${percent < 0 ? '' : `: ${Math.floor(percent)} %`}`;
-    if (line !== lastLine) say(line);
-    lastLine = line;
-  };
-  const timer = setInterval(report, everyMs);
+  const startedAt = performance.now();
+  let [at, doing] = [0, steps[0]];
+  const report = (): void =>
+    say(`step ${at + 1} of ${steps.length}, after ${Math.round((performance.now() - startedAt) / 1000)} s: ${doing}`);
+  const timer = setInterval(report, EVERY_MS);
   try {
-    return await work();
+    return await work((line) => {
+      const begun = steps.findIndex((step) => line.startsWith(step));
+      if (begun >= at) [at, doing] = [begun, line];
+      say(line);
+    });
   } finally {
     clearInterval(timer);
   }

@@ -54,6 +54,9 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside'> {
   readonly stage: (sql: Sql, table: FileTable) => Promise<StagedFile>;
   readonly load: (step: ImportStep) => Promise<Loaded>;
 }
+/** The words with which an import's progress says that each of its steps begins. */
+export const IMPORT_STEPS = ['reading the file', 'checking columns and values', 'storing'] as const;
+const [READING, CHECKING, STORING] = IMPORT_STEPS;
 const NOTHING: ImportResult = {
   fresh: false,
   rows: 0n,
@@ -139,7 +142,7 @@ export const importOnce = async (
 ): Promise<ImportResult> => {
   const { kind, domain, file, name, origin, rules, readAs, reading, commit } = request;
   const { subjectKey } = store.keys;
-  progress('reading the file');
+  progress(READING);
   const { digest: content, ensureSame } = await contentOf(file.path);
   const seen = await store.database.read((sql) =>
     digestWithPartitions(sql, { domain, digest: digestAs(content, readAs) }, name, rules.expected),
@@ -149,12 +152,12 @@ export const importOnce = async (
     const standing = await standingOf(sql, request, seen);
     if (standing === 'done' || standing === 'taken back') return NOTHING;
     const again = standing === 'again';
-    progress('checking columns and values');
+    progress(CHECKING);
     const checked = await request.stage(sql, table);
     const staged = await withFormatErrors(file, () => identifyStaged(sql, checked, subjectKey));
     // A file that was accepted once is not rejected when one of its subjects returns.
     if (!again) assertLossesAllowed(staged.losses, Number(staged.rows), rules.unmatched);
-    progress(`storing ${staged.rows} rows`);
+    progress(`${STORING} ${staged.rows} rows`);
     const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey };
     const {
       journaled,

@@ -255,8 +255,6 @@ export class Database {
     const { percentage, rows_processed: rows } = connection.progress;
     return {
       forMs: performance.now() - startedAt,
-      done,
-      percent: percentage,
       mark: `${startedAt} ${done} ${percentage} ${rows}`,
     };
   }
