@@ -24,7 +24,7 @@ export const libraryManifest = {
 
 /** The library has no package that the plugin lacks, so the plugin's licence files cover it. */
 export const libraryFiles = async (): Promise<Readonly<Record<string, string>>> => ({
-  'index.mjs': (await bundle('client/src/index.ts', 'esm')).code,
+  'index.mjs': (await bundle('client/src/index.ts', 'esm', { keepsLines: true })).code,
   'index.d.mts': readFileSync(join(import.meta.dirname, '../client/src/api.ts'), 'utf8') + DECLARATIONS,
 });
 

@@ -21,7 +21,7 @@ if (!process.getBuiltinModule) {
  * CommonJS and brings its own Node.
  */
 export const bundlePlugin = (format: 'esm' | 'cjs'): Promise<{ code: string; metafile: Metafile }> =>
-  bundle('cli/src/main.ts', format, VERSION_CHECK);
+  bundle('cli/src/main.ts', format, { prelude: VERSION_CHECK });
 
 /**
  * Writes the plugin to `file` and returns that path. `interpreter` is the absolute path of a Node

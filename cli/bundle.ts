@@ -27,16 +27,20 @@ const options = {
   plugins: [embeddedPostgres, leanBundle],
 } satisfies BuildOptions;
 
-/** `prelude` runs before the code of an ES module. The result has no shebang. */
+/**
+ * `prelude` runs before the code of an ES module. `keepsLines` is for code in another's program,
+ * where Node prints the line that threw an uncaught error. The result has no shebang.
+ */
 export const bundle = async (
   entry: string,
   format: 'esm' | 'cjs',
-  prelude = '',
+  { prelude = '', keepsLines = false } = {},
 ): Promise<{ code: string; metafile: Metafile }> => {
   const olderNode = await olderNodePrelude();
   const late: Metafile['outputs'] = { 'older Node': olderNode.output };
   const { outputFiles, metafile } = await build({
     ...options,
+    ...(keepsLines && { minifyWhitespace: false, minifySyntax: false }),
     entryPoints: [entry],
     format,
     write: false,

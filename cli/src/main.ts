@@ -20,6 +20,11 @@ process.stdout.on('error', (cause: NodeJS.ErrnoException) => {
   if (cause.code !== 'EPIPE') throw cause;
   process.exit(0);
 });
+// Node would print the line of source, which in the bundle has hundreds of kilobytes.
+process.on('uncaughtException', (cause) => {
+  process.stderr.write(`${cause instanceof Error ? cause.stack : String(cause)}\n`);
+  process.exit(70);
+});
 // The Aptos SDK logs through console.info, which would clutter standard error.
 console.info = () => undefined;
 const abort = new AbortController();

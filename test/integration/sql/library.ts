@@ -1,4 +1,5 @@
 /** The library, as the manual's example uses its built package, and under a cap. */
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -34,6 +35,11 @@ export const libraryScenes = (system: () => ConsoleSystem): void => {
     }
     expect(printed).toMatch(/^This costs [\d.]+ SYM\.\n[^]+ holds\.\n$/);
     expect(printed).not.toContain('fails');
+
+    // Node prints the line that threw an uncaught error.
+    writeFileSync(at('project/wrong.mjs'), "import { connect } from 'kubectl-symphony'; await connect({ cop: 1 });");
+    const { stderr } = spawnSync(process.execPath, ['wrong.mjs'], { cwd: at('project'), env, encoding: 'utf8' });
+    expect([stderr.includes('"cop"'), stderr.length < 5000]).toEqual([true, true]);
   });
 
   test('a client pays once for equal questions, also after an abort, and never above its cap', async () => {
