@@ -329,15 +329,27 @@ test('A2: an enterprise can ask for fresh processes, and for fewer tasks in a po
   const config = configOf(await helm.template('scs-enterprise', { set }));
   expect(config).toMatchObject({ freshProcesses: true, tasksPerWarmPod: 3 });
 });
-test('no pod is killed because its node is busy: liveness probes wait for 5 s', async () => {
+test.each<[Chart, string[]]>([
+  ['scs', scs],
+  ['scs-enterprise', ['simulation=true']],
+])('the labels of %s are valid under a version that Flux gives it', async (chart, set) => {
+  const rendered = await helm.template(chart, { set, version: '0.1.0+6cc4b1f0a3d2' });
+  const labels = rendered.flatMap(({ metadata }) => Object.values(metadata.labels ?? {}));
+  expect(labels).toContain(`${chart}-0.1.0_6cc4b1f0a3d2`);
+  expect(JSON.stringify(rendered)).not.toContain('0.1.0+');
+});
+test('no pod is killed because its node is busy: liveness probes wait for 5 s, and for 3 minutes in all', async () => {
   const pods = podsOf([...(await helm.template('scs', { set: scs })), ...(await helm.template('scs-enterprise'))]);
   const waits = pods.flatMap(({ metadata, spec }) =>
     [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
       .filter(({ livenessProbe }) => livenessProbe)
-      .map(({ livenessProbe }) => [metadata.name, livenessProbe?.timeoutSeconds]),
+      .map(({ livenessProbe }) => [
+        metadata.name,
+        [livenessProbe?.timeoutSeconds, livenessProbe?.periodSeconds, livenessProbe?.failureThreshold],
+      ]),
   );
   const names = ['scs-master-0', 'scs-devnet', 'scs-agent', 'vault-shoppers', 'slice', 'aggregator'];
-  expect(Object.fromEntries(waits)).toMatchObject(Object.fromEntries(names.map((name) => [name, 5])));
+  expect(Object.fromEntries(waits)).toMatchObject(Object.fromEntries(names.map((name) => [name, [5, 10, 18]])));
 });
 type MonitorSpec = {
   readonly selector: { readonly matchLabels: Readonly<Record<string, string>> };

@@ -185,8 +185,8 @@ spec:
             {{- end }}
             - { name: SCS_LOG_LEVEL, value: {{ .Values.agent.logLevel | quote }} }
           ports: [{ name: health, containerPort: 8080 }]
-          startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, failureThreshold: 60 }
-          livenessProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 10, timeoutSeconds: 5 }
+          startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, failureThreshold: 300 }
+          livenessProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 18 }
           readinessProbe: { httpGet: { path: /readyz, port: health }, periodSeconds: 3 }
           securityContext:
             allowPrivilegeEscalation: false

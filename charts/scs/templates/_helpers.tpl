@@ -34,7 +34,7 @@ to ask (`helm template`) even kube-system isn't found, and nothing is said.
 app.kubernetes.io/part-of: symphony
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{- end -}}
 
 {{/* host:port of the three masters, in index order. Context: dict root port. */}}

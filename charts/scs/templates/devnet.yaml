@@ -36,7 +36,7 @@ spec:
           ports: [{ name: http, containerPort: 8080 }]
           startupProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 1, failureThreshold: 180 }
           readinessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 3 }
-          livenessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 10, timeoutSeconds: 5 }
+          livenessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 18 }
           securityContext: {{- include "scs.containerSecurity" . | nindent 12 }}
           resources: { requests: { cpu: 50m, memory: 128Mi }, limits: { memory: 1Gi } }
           volumeMounts:

@@ -27,6 +27,8 @@ export type ChartOptions = {
   readonly set?: readonly string[];
   /** Kubernetes that `template` renders for. */
   readonly kubeVersion?: string;
+  /** The version that `template` gives the chart, as Flux does. */
+  readonly version?: string;
   /** Whether `template` renders the objects of `helm test` too. */
   readonly withTests?: true;
 };
@@ -81,10 +83,12 @@ export const openHelm = async (): Promise<Helm> => {
     return [...flags, '--set-file', `genesis=${file}`];
   };
   const template = async (chart: Chart, options: ChartOptions = {}): Promise<Rendered[]> => {
+    const { version } = options;
+    if (version) await helm(['package', chartFolder(chart), '--version', version, '--destination', folder]);
     const args = [
       'template',
       'test',
-      chartFolder(chart),
+      version ? join(folder, `${chart}-${version}.tgz`) : chartFolder(chart),
       ...(options.withTests ? [] : ['--skip-tests']),
       '--kube-version',
       options.kubeVersion ?? KUBE_VERSION,

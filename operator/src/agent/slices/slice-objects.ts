@@ -266,7 +266,7 @@ const sidecarContainer = (
   livenessProbe: httpProbe('/livez', {
     periodSeconds: 10,
     timeoutSeconds: 5,
-    failureThreshold: 6,
+    failureThreshold: 18,
     initialDelaySeconds: 5,
   }),
   ...(task === undefined && { readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }) }),
