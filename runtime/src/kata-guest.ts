@@ -4,17 +4,22 @@ import zlib from 'node:zlib';
 const HYPERVISOR = 'io.katacontainers.config.hypervisor';
 /** By default, the guest does not serve attestation evidence to containers. */
 export const GUEST_ANNOTATIONS = { [`${HYPERVISOR}.kernel_params`]: 'agent.guest_components_rest_api=attestation' };
+/** The webhook of peer pods adds these to a pod. Kata's policy compares only their keys. */
+export const PEER_POD_ANNOTATIONS = { [`${HYPERVISOR}.default_vcpus`]: '2', [`${HYPERVISOR}.default_memory`]: '3072' };
 /** The API server accepts at most 256 KiB of annotations. */
 const MAX_CHARACTERS = 250_000;
 
-/** Throws an Error if the initdata is too large for an annotation. */
-export const guestAnnotations = (initdata: Uint8Array): Readonly<Record<string, string>> => {
+/**
+ * The runtime of peer pods refuses `kernel_params`, and their image serves evidence anyway. Throws
+ * an Error if the initdata is too large for an annotation.
+ */
+export const guestAnnotations = (initdata: Uint8Array, runtimeClass?: string): Readonly<Record<string, string>> => {
   const packed = zlib.gzipSync(initdata).toString('base64');
   if (packed.length > MAX_CHARACTERS)
     throw new Error(
       `hardware.initdata takes ${packed.length} characters when packed, and a pod carries ${MAX_CHARACTERS}.`,
     );
-  return { [`${HYPERVISOR}.cc_init_data`]: packed, ...GUEST_ANNOTATIONS };
+  return { [`${HYPERVISOR}.cc_init_data`]: packed, ...(!runtimeClass?.startsWith('kata-remote') && GUEST_ANNOTATIONS) };
 };
 
 /** Each size of guest has a measurement of its own, so memory grows in large steps. */

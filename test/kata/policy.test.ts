@@ -115,6 +115,29 @@ test("A2: the check's pod carries the initdata, and has the size and so the meas
   expect(check.spec.resources?.limits).toEqual({ cpu: '2', memory: '3Gi' });
 });
 
+test("A2: a peer pod has aa.toml, no kernel_params, and after its webhook only the policy's annotations", async () => {
+  await initdata(generated());
+  const { out } = await symphony([
+    'attest',
+    'pod',
+    '--initdata',
+    at('initdata.toml'),
+    '--runtime-class',
+    'kata-remote',
+  ]);
+  const hypervisor = (name: string): string => `io.katacontainers.config.hypervisor.${name}`;
+  // The runtime takes this one out, and the webhook adds the size of the containers.
+  expect(Object.keys((parse(out) as typeof pod).metadata.annotations)).toEqual([hypervisor('cc_init_data')]);
+  expect(Object.keys(pod.metadata.annotations)).toEqual(
+    expect.arrayContaining(['default_vcpus', 'default_memory'].map(hypervisor)),
+  );
+
+  const [before, after] = readFileSync(at('initdata.toml'), 'utf8').split(`"aa.toml" = '''\n'''\n`);
+  expect(after).toBe('');
+  // Release 4 wrote the rest alone.
+  expect((await readInitdata(put('earlier.toml', before!))).images).toHaveLength(3);
+});
+
 test.each<[string | RegExp, string, string]>([
   ['kernel_params', 'other', 'it lacks the annotation io.katacontainers.config.hypervisor.kernel_params'],
   ['^.*$', '^shoppers-warm-7$', "it fixes the pod's name"],

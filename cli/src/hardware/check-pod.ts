@@ -16,5 +16,7 @@ export const checkPod = async (initdata: string, runtimeClassName: string, memor
       : [{ ...guestContainer(name, image, VARIABLES[name]), ...(name === 'enclave-sidecar' && HAS_EVIDENCE) }],
   );
   const more = { runtimeClassName, restartPolicy: 'Never', resources: guestResources(memoryGib) };
-  return stringify(guestPod('scs-check', containers, guestAnnotations(await readFile(initdata)), more)).trimEnd();
+  return stringify(
+    guestPod('scs-check', containers, guestAnnotations(await readFile(initdata), runtimeClassName), more),
+  ).trimEnd();
 };

@@ -2,7 +2,7 @@
  * Describes all that the agent's pods of enclaves may hold, for Kata's policy (ADR 0088).
  * test/kata.test.ts compares it with those pods.
  */
-import { GUEST_ANNOTATIONS } from '@scs/runtime';
+import { GUEST_ANNOTATIONS, PEER_POD_ANNOTATIONS } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
 
 export const GUEST_USER = 65_532;
@@ -86,7 +86,7 @@ export const guestContainer = (name: ContainerName, image: string, env: Readonly
 export const guestPod = (
   name: string,
   containers: readonly object[],
-  annotations: object = GUEST_ANNOTATIONS,
+  annotations: object = { ...GUEST_ANNOTATIONS, ...PEER_POD_ANNOTATIONS },
   more: object = {},
 ) => ({
   apiVersion: 'v1',

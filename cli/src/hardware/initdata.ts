@@ -30,6 +30,9 @@ const accessLines = ({ authorities, proxy }: RegistryAccess): string => {
   );
 };
 
+/** A peer pod starts no agent without this file. Release 4 did not write it. */
+const AGENT_SETTINGS = `"aa.toml" = '''\n'''\n`;
+
 /**
  * Kata's generated policy ignores which image a guest pulls, so the guest's image puller gets an
  * allowlist too. Throws ScsError.
@@ -57,7 +60,7 @@ ${accessLines(access)}'''
 "policy.rego" = '''
 ${policy.trimEnd()}
 '''
-`;
+${AGENT_SETTINGS}`;
 };
 
 /** Reads `--policy` and the options of a private registry. Throws ScsError. */
@@ -83,8 +86,8 @@ export const writeInitdata = async (
 };
 
 /**
- * Accepts only a file that this module generates byte for byte, because any other could allow more
- * images. Throws ScsError.
+ * Accepts only a file that this module or release 4's generates byte for byte, because any other
+ * could allow more images. Throws ScsError.
  */
 export const readInitdata = async (
   path: string,
@@ -96,7 +99,8 @@ export const readInitdata = async (
     authorities: pemsIn(puller.replaceAll('\\n', '\n')),
     proxy: /^https_proxy = "(.*)"$/m.exec(puller)?.[1],
   };
-  if (!policy || images.length === 0 || hash('sha256', initdataOf(policy, path, images, access), 'hex') !== hostData)
+  const own = policy && images.length > 0 ? initdataOf(policy, path, images, access) : undefined;
+  if (!own || ![own, own.slice(0, -AGENT_SETTINGS.length)].some((text) => hash('sha256', text, 'hex') === hostData))
     throw new ScsError(
       CODE,
       `${path} is not as this plugin writes initdata, so the plugin can't tell which images it allows.`,

@@ -58,7 +58,7 @@ test.each([
   ['another image', /(?<=executor@sha256:)\w+/, '0'.repeat(64), 'ImageForeign'],
   ['any image', '"reject"', '"insecureAcceptAnything"', 'InitdataInvalid'],
   ['a tag', /executor@sha256:\w+/, 'executor:latest', 'InitdataInvalid'],
-  ['a further file', /$/, `"aa.toml" = '''\n'''\n`, 'InitdataInvalid'],
+  ['a further file', /$/, `"agent.toml" = '''\n'''\n`, 'InitdataInvalid'],
 ])("A2: initdata that allows %s is not the release's", async (_, from, to, code) => {
   const written = await measure(...FOR_HARDWARE);
   expect(await measure('--initdata', INITDATA)).toEqual({ ...written, err: '', code: 0 });

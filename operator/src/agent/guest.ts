@@ -7,4 +7,4 @@ import type { AgentConfig } from './config.ts';
 export const withGuest = async (config: AgentConfig): Promise<AgentConfig> =>
   config.initdataFile === undefined
     ? config
-    : { ...config, guest: guestAnnotations(await readFile(config.initdataFile)) };
+    : { ...config, guest: guestAnnotations(await readFile(config.initdataFile), config.runtimeClass) };

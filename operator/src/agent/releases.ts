@@ -59,7 +59,7 @@ export const earlierReleases = (
       const earlier = {
         ...config,
         images: { ...config.images, sidecar, executor, reader: env.get('SCS_IMAGE_READER') ?? config.images.reader },
-        ...(config.guest && initdata && { guest: guestAnnotations(initdata) }),
+        ...(config.guest && initdata && { guest: guestAnnotations(initdata, config.runtimeClass) }),
         // A sidecar of release 3 can't be a helper.
         helpers: { ...config.helpers, mostPods: Number(env.get('SCS_MOST_PODS') ?? 1) },
       };
