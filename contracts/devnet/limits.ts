@@ -1,4 +1,4 @@
-/** The devnet's limits, which match Aptos' wherever it has one. */
+/** The devnet's limits, which are Aptos'. It lacks Aptos' separate limits on execution and IO. */
 
 /** This ratio makes a transfer cost about what it costs on Aptos. */
 export const vmGasPerUnit = 100n;

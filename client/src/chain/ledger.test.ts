@@ -21,6 +21,27 @@ test('P2: the transaction that settled a batch, unless the node has forgotten it
   expect(await ledger.settlementTransaction(1n)).toBeUndefined();
 });
 
+test('P2: a node that prunes during the search gives the transaction that it still has, and no other', async () => {
+  const genesis = aGenesis();
+  const node = new AptosFullnode({ contract: genesis.chain.contract, genesis: genesisDigest(genesis) });
+  const ledger = new Ledger(await node.start(), genesis);
+  onTestFinished(() => node.stop());
+  node.newest += 1_000n;
+  node.settle();
+  node.newest += 1_000n;
+  const second = node.settle();
+  node.newest += 100_000n;
+  const pruneAfterFirstAnswer = (): void => {
+    const { length } = node.asked;
+    const oldest = (): bigint => (node.asked.length > length + 1 ? BigInt(second.version) - 1n : 0n);
+    Object.defineProperty(node, 'oldest', { get: oldest, configurable: true });
+  };
+  pruneAfterFirstAnswer();
+  expect(await ledger.settlementTransaction(2n)).toEqual(second);
+  pruneAfterFirstAnswer();
+  expect(await ledger.settlementTransaction(1n)).toBeUndefined();
+});
+
 test('a hosted node gets the key; a short refusal is ridden out, and a long one or a wrong key is explained', async () => {
   const genesis = aGenesis();
   const node = new AptosFullnode({ contract: genesis.chain.contract, genesis: genesisDigest(genesis) });

@@ -102,6 +102,12 @@ const configOf = (fullnode: string, { signal, err, variable, clock = realClock }
   return Object.assign(config, { fullnode, client });
 };
 
+const unlessPruned = <T>(asked: Promise<T>): Promise<T | undefined> =>
+  asked.catch((cause: unknown) => {
+    if (cause instanceof AptosApiError && cause.status === 410) return undefined;
+    throw cause;
+  });
+
 export class Ledger {
   readonly #aptos: Aptos;
   readonly #contract: string;
@@ -155,14 +161,20 @@ export class Ledger {
   settlementTransaction(number: bigint): Promise<{ readonly hash: string; readonly version: string } | undefined> {
     return this.#ask('the settling transaction', async () => {
       const info = await this.#info();
+      // The node goes on pruning meanwhile, and another behind its address may have kept less.
+      let pruned = -1n;
       const version = await firstVersion({
-        happenedBy: async (at) => (await this.#nextBatch(at)) > number,
+        happenedBy: async (at) => {
+          const next = await unlessPruned(this.#nextBatch(at));
+          if (next === undefined && at > pruned) pruned = at;
+          return next !== undefined && next > number;
+        },
         oldest: parseChainInteger(info.oldest_ledger_version),
         newest: parseChainInteger(info.ledger_version),
       });
-      if (version === undefined) return undefined;
-      const found = await this.#aptos.getTransactionByVersion({ ledgerVersion: version });
-      return isUserTransactionResponse(found) ? { hash: found.hash, version: found.version } : undefined;
+      if (version === undefined || version - 1n <= pruned) return undefined;
+      const found = await unlessPruned(this.#aptos.getTransactionByVersion({ ledgerVersion: version }));
+      return found && isUserTransactionResponse(found) ? { hash: found.hash, version: found.version } : undefined;
     });
   }
   /** Returns 0 for a version from before the contracts were published. */
