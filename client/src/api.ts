@@ -41,6 +41,8 @@ export interface Progress {
   readonly task: string;
   /** The Task's state, or 'waiting for the masters'. */
   readonly state: string;
+  /** The reason why the masters have not decided on it, if they give one. */
+  readonly why?: string;
   /** The time since the waiting for this Task began. */
   readonly seconds: number;
 }

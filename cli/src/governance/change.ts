@@ -27,7 +27,7 @@ ${ALLOW_HELP}
   --protocol VERSION    the next version of the protocol. From 4 on it combines with the three above
   --replenish USAGE     spent privacy budgets of that usage come back
   --dismiss ADDRESS     that enterprise finishes its tasks and leaves
-  --close-epoch         the open epoch ends as soon as this is accepted
+  --close-epoch         the open epoch ends as soon as this is accepted. From version 5 on it combines with the first three
   -f, --file FILE       any change, such as { kind: catalogue, changes: [...] }, or what replace propose wrote`;
 
 const setOf = (pairs: readonly string[]): Readonly<Record<string, string>> => {
@@ -110,13 +110,17 @@ const fromFile = async (invocation: Invocation): Promise<ProposedChange> => {
 export const changeOf = async (invocation: Invocation): Promise<ProposedChange> => {
   const [usage, version] = [invocation.text('replenish'), invocation.text('protocol')];
   const filed = invocation.text('file') !== undefined && (await fromFile(invocation));
-  const policy = policyChange(invocation);
+  const [policy, closeEpoch] = [policyChange(invocation), invocation.flag('close-epoch')];
   const changes = [
-    policy && { ...policy, ...(version !== undefined && { protocol: Number(version) }) },
+    policy && {
+      ...policy,
+      ...(version !== undefined && { protocol: Number(version) }),
+      ...(closeEpoch && { closeEpoch }),
+    },
     usage !== undefined && { kind: 'replenish', usage },
     version !== undefined && !policy && { kind: 'protocol', version: Number(version) },
     invocation.text('dismiss') !== undefined && { kind: 'dismiss', enterprise: invocation.text('dismiss') },
-    invocation.flag('close-epoch') && { kind: 'closeEpoch' },
+    closeEpoch && !policy && { kind: 'closeEpoch' },
     filed,
   ].filter((change) => change !== false);
   if (changes.length !== 1) throw new UsageError(`A proposal makes one kind of change:\n${CHANGE_HELP}`);

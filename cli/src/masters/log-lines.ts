@@ -8,6 +8,10 @@ import { ScsError } from '@scs/client/core';
 export const MAX_LINE_BYTES = MAX_BLOCK_BYTES + 64 * 1024;
 const NEWLINE = 0x0a;
 
+const unended = new WeakSet<Uint8Array>();
+/** Checks whether a line of `logLines` begins as JSON does, and the input ended within it. */
+export const isCutOff = (line: Uint8Array): boolean => unended.has(line) && line[0] === '{'.charCodeAt(0);
+
 /** Throws ScsError `LogMalformed` on a longer line. The last line needs no newline. */
 export const logLines = async function* (chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   let parts: Uint8Array[] = [];
@@ -24,5 +28,8 @@ export const logLines = async function* (chunks: AsyncIterable<Uint8Array>): Asy
       throw new ScsError('LogMalformed', `A line is longer than ${MAX_LINE_BYTES} bytes: that is no log.`);
     if (rest.length > 0) parts.push(rest);
   }
-  if (size > 0) yield Buffer.concat(parts);
+  if (size === 0) return;
+  const last = Buffer.concat(parts);
+  unended.add(last);
+  yield last;
 };

@@ -108,7 +108,7 @@ export class Answerer {
       return await work({
         ...this.#options(settings),
         signal,
-        onProgress: ({ task, state }) => notify(notice(`task/${task} ${state}`)),
+        onProgress: ({ task, state, why }) => notify(notice(`task/${task} ${state}${why ? `: ${why}` : ''}`)),
       });
     } catch (error) {
       signal.throwIfAborted();

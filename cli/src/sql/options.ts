@@ -84,8 +84,8 @@ export const todayOption = ({ text, now }: Given): string => todayOf(text('today
 
 export const progressPrinter =
   ({ err }: Invocation) =>
-  ({ task, state, seconds }: Progress): void =>
-    err(`${seconds.toFixed(1).padStart(6)} s  task/${task} ${state}`);
+  ({ task, state, why, seconds }: Progress): void =>
+    err(`${seconds.toFixed(1).padStart(6)} s  task/${task} ${state}${why ? `: ${why}` : ''}`);
 
 /** Throws UsageError. */
 export const askOptions = (invocation: Given): AskOptions => {

@@ -39,6 +39,8 @@ export const Change = z.discriminatedUnion('kind', [
     retireHostData: z.array(hex(32)).max(32).exactOptional(),
     /** A protocol version that begins together with this policy, so that an upgrade is one vote. */
     protocol: z.int().min(4).exactOptional(),
+    /** The epoch ends as soon as this is accepted. */
+    closeEpoch: z.literal(true).exactOptional(),
   }),
   z.strictObject({ kind: z.literal('catalogue'), changes: z.array(CatalogueChange).min(1).max(MAX_CATALOGUE_CHANGES) }),
   z.strictObject({ kind: z.literal('replenish'), usage: z.enum(usages) }),

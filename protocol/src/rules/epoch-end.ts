@@ -1,5 +1,6 @@
 /** The open epoch closes when its time is up, when it is full, or by a vote (rule G2). */
 import type { Policy } from '../governance/policy.ts';
+import type { Change } from '../governance/proposal.ts';
 import { nextQuarterStart } from '../governance/quarters.ts';
 import type { EpochRecord } from '../log/state.ts';
 import { policyInForce, type GroupState } from './common/context.ts';
@@ -10,9 +11,9 @@ export const epochRoom = (group: GroupState): number =>
   (policyInForce(group).epoch.maxTasks ?? Infinity) -
   group.state.must('epoch', String(group.state.must('meta').epoch)).tasks;
 
+const closesEpoch = (change: Change): boolean => change.kind === 'closeEpoch' || 'closeEpoch' in change;
 export const closesEarly = (group: GroupState): EpochRecord['closedBy'] => {
-  if (proposalsIn(group.state, 'accepted').some(({ proposal }) => proposal.change.kind === 'closeEpoch'))
-    return 'governance';
+  if (proposalsIn(group.state, 'accepted').some(({ proposal }) => closesEpoch(proposal.change))) return 'governance';
   return epochRoom(group) > 0 ? undefined : 'capacity';
 };
 

@@ -11,6 +11,7 @@ const raise = { kind: 'catalogue', changes: [{ kind: 'raiseBound', domain: 'reta
 
 test.each([
   [['--set', 'fees.query.base=0.5'], '', { kind: 'policy', set: { 'fees.query.base': '0.5' } }],
+  [['--set', 'fees.query.base=0.5', '--close-epoch'], '', { kind: 'policy', closeEpoch: true }],
   [['--replenish', 'marketing'], '', { kind: 'replenish', usage: 'marketing' }],
   [['-f', '-'], JSON.stringify(raise), raise],
   [

@@ -48,6 +48,12 @@ describe('X1: replay', () => {
     expect(code).toBe(1);
     expect(err).toContain('Block 6: BlockRefused: the rules refuse it: HeightMismatch');
   });
+  test('a log that was cut off is called that, and one that lacks only its last newline is whole', async () => {
+    const text = lines(log.slice(0, 3));
+    expect((await replay(text.slice(0, -100))).err).toMatch(/breaks off within a line, after block 2.*\(LogCutOff\)/);
+    expect((await replay(`${text.slice(0, -100)}\n`)).err).toContain('Block 3: LogMalformed');
+    expect((await replay(text.slice(0, -1))).code).toBe(0);
+  });
   test.each([
     ['an empty log', '', 'There is no block in it'],
     ['something else', 'apiVersion: v1\n', 'Block 1: LogMalformed'],

@@ -19,7 +19,7 @@ import { errorCode } from '@scs/runtime';
 import { connect, findGenesis, withMastersOf, type FoundGenesis } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { logLines } from '../../masters/log-lines.ts';
+import { isCutOff, logLines } from '../../masters/log-lines.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 
 const PROGRESS_BLOCKS = 1000n;
@@ -33,7 +33,8 @@ export const replay: CliCommand = {
 Reads the log of a master, applies every block again by the rules, and checks that each is certified by two masters and gives
 exactly the state that they certified. Exit code 1 at the first block that does not. Any master's log will do:
 
-  kubectl exec -n scs scs-master-0-0 -- /usr/local/bin/node /app/main.mjs log | kubectl symphony replay --genesis genesis.bin
+  kubectl exec -n scs scs-master-0-0 -- /usr/local/bin/node /app/main.mjs log > log
+  kubectl symphony replay -f log --genesis genesis.bin
 
 A replay can begin at a certified state instead of the genesis. --save writes one, and so does "main.mjs state" in a master.
 "main.mjs log HEIGHT" prints the log from that height on.
@@ -125,6 +126,11 @@ const replayAll = async (invocation: Invocation, { genesis }: FoundGenesis): Pro
       group.genesis = await withMastersOf(invocation, group.genesis, step.fault.generation);
       step = replayNext(at, line, group);
     }
+    if (!step.ok && step.fault.code === 'LogMalformed' && isCutOff(line))
+      throw new ScsError(
+        'LogCutOff',
+        `The log breaks off within a line, after block ${heightOf(at)}. Its copy was probably interrupted. Write it into a file again, and give that with -f.`,
+      );
     if (!step.ok)
       throw new ScsError('ReplayFailed', `Block ${heightOf(at) + 1n}: ${step.fault.code}: ${step.fault.message}.`);
     at = step.replayed;

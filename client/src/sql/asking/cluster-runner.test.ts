@@ -14,7 +14,7 @@ import { ScsError } from '../../errors.ts';
 import { toCliError } from '../../kube/api-errors.ts';
 import { MAX_TASKS, type KubeAccess } from '../../kube/client.ts';
 import { submitterFolder } from '../../testing/settled-task.ts';
-import { clusterRunner, OpenedResults } from './cluster-runner.ts';
+import { clusterRunner, OpenedResults, waitForResult } from './cluster-runner.ts';
 import { quoteContextOf } from './quote-context.ts';
 import type { ReleasedTask, TaskRequest } from './runner.ts';
 import { termsOf } from './budget-request.ts';
@@ -160,4 +160,15 @@ test('a result that the masters have yet to write again is not paid for anew', a
     code: 'NoResult',
     message: expect.stringContaining('delete task/earlier'),
   });
+});
+
+test('the waiting says why the masters have not decided', async () => {
+  const why = 'spec.sql needs version 4 of the protocol';
+  const statuses = [{ conditions: [{ type: 'Accepted', message: why }] }, { state: 'completed', result: {} }];
+  const [metadata, said] = [{ name: 't' }, [] as unknown[]];
+  const kube = { task: () => Promise.resolve({ metadata, status: statuses.shift() }) } as unknown as KubeAccess;
+  const waiting = { kube, signal: new AbortController().signal, now: () => new Date(0) };
+  await waitForResult({ metadata } as Task, { ...waiting, onProgress: (progress) => void said.push(progress) });
+  const progress = { task: 't', state: 'waiting for the masters', seconds: 0 };
+  expect(said).toEqual([progress, { ...progress, why }]);
 });

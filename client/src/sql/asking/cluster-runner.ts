@@ -109,8 +109,12 @@ export const waitForResult = async (created: Task, { kube, signal, now, onProgre
   while (!task.status?.result || hasFailed(task)) {
     const { state = 'waiting for the masters', reason, message } = task.status ?? {};
     if (hasFailed(task)) throw new ScsError(reason ?? state, `task/${name}: ${message ?? `It ended ${state}.`}`);
-    if (state !== shown)
-      onProgress?.({ task: name, state: (shown = state), seconds: (now().getTime() - start) / 1000 });
+    const why = task.status?.state
+      ? undefined
+      : task.status?.conditions?.find(({ type }) => type === 'Accepted')?.message;
+    if (`${state} ${why}` !== shown)
+      onProgress?.({ task: name, state, ...(why && { why }), seconds: (now().getTime() - start) / 1000 });
+    shown = `${state} ${why}`;
     await sleep(POLL_MS, signal);
     if (signal.aborted) throw interrupted();
     task = await kube.task(name).catch((cause: unknown) => {

@@ -16,7 +16,8 @@ import { stageSeat } from '../members/replace-master.ts';
 import { stageReplenishment } from '../budget/replenishment.ts';
 import { stageCatalogue } from './catalogue-versions.ts';
 import { policyInForce } from '../common/context.ts';
-import { stageVersion } from '../common/versions.ts';
+import type { ReadableState } from '../common/draft.ts';
+import { has, stageVersion } from '../common/versions.ts';
 
 const catalogueLine = (change: CatalogueChange, { privacy }: Policy): string => {
   const isPlaces = privacy.vaultsPerPerson !== undefined;
@@ -59,15 +60,32 @@ const protocolKind: ProposalKindRules<Pick<ChangeOf<'protocol'>, 'version'>> = {
 const versionsOf = ({ protocol }: ChangeOf<'policy'>): { version: number }[] =>
   protocol === undefined ? [] : [{ version: protocol }];
 
+/** `closesEarly` ends the epoch while such a proposal is accepted. */
+const closingKind = {
+  about: () => ['the end of the epoch'],
+  enact: () => undefined,
+  difference: (state: ReadableState) => [`epoch ${state.must('meta').epoch} closes at once`],
+};
+const closingProblem = (state: ReadableState, { closeEpoch, protocol = 0 }: ChangeOf<'policy'>): string | undefined =>
+  closeEpoch && !has(state, 'closingProposals') && protocol < INTRODUCED_IN.closingProposals
+    ? `before version ${INTRODUCED_IN.closingProposals} of the protocol, closing the epoch takes a proposal of its own`
+    : undefined;
+
 const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } = {
   policy: {
-    about: (change) => [...policyKind.about(change), ...versionsOf(change).flatMap((one) => protocolKind.about(one))],
+    about: (change) => [
+      ...policyKind.about(change),
+      ...versionsOf(change).flatMap((one) => protocolKind.about(one)),
+      ...(change.closeEpoch ? closingKind.about() : []),
+    ],
     enact: (draft, change, ctx, record) =>
+      closingProblem(draft, change) ??
       policyKind.enact(draft, change, ctx, record) ??
       versionsOf(change).map((one) => protocolKind.enact(draft, one, ctx, record))[0],
     difference: (state, change, ctx) => [
       ...policyKind.difference(state, change, ctx),
       ...versionsOf(change).flatMap((one) => protocolKind.difference(state, one, ctx)),
+      ...(change.closeEpoch ? closingKind.difference(state) : []),
     ],
   },
   admit: { about: membership, enact: admitEnterprise, difference: admissionLines },
@@ -103,11 +121,6 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
       `its rewards go to ${terms.rewardAddress}`,
     ],
   },
-  // `closesEarly` ends the epoch while a proposal of this kind is accepted.
-  closeEpoch: {
-    about: () => ['the end of the epoch'],
-    enact: () => undefined,
-    difference: (state) => [`epoch ${state.must('meta').epoch} closes at once`],
-  },
+  closeEpoch: closingKind,
 };
 export const kindOf = (change: Change): ProposalKindRules<Change> => kinds[change.kind];

@@ -284,3 +284,20 @@ test('G6: votes and the boundary at which they act leave a running task as it is
   expect(policyInForce(world).version).toBe(2);
   expect(world.task(running.uid)).toEqual(running);
 });
+
+test('G5: one proposal allows the next image, activates version 5 and closes the epoch', () => {
+  const world = aWorld(4);
+  const change = { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], closeEpoch: true } satisfies Change;
+  expect(problem(world, change)).toContain('takes a proposal of its own');
+  expect(problem(world, { ...change, protocol: 5 })).toContain('has not announced version 5');
+  for (const master of [0, 1, 2]) {
+    const statement = { master, newest: 5, sequence: 1 };
+    const signature = signStatement(masterKey(master).seed, 'version.announce', world.genesisDigest, statement);
+    world.block({ type: 'version.announce', statement, signature });
+  }
+  const { epoch } = world.state.must('meta');
+  accept(world, { ...change, protocol: 5 });
+  world.followUp();
+  expect(world.state.must('meta')).toMatchObject({ epoch: epoch + 1, protocolVersion: 5 });
+  expect(policyInForce(world).enclave.measurements).toContain(NEXT_IMAGE);
+});
