@@ -856,6 +856,44 @@ spec:
                         required:
                           - bucket
                           - region
+                      catalog:
+                        description: REST catalog that names the current version of an Iceberg table.
+                        type: object
+                        properties:
+                          url:
+                            type: string
+                            maxLength: 300
+                            pattern: ^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$
+                            description: "Address of the catalog, without /v1: https, or http to a Service of the cluster."
+                          table:
+                            type: string
+                            maxLength: 300
+                            pattern: ^[^.]+(\.[^.]+)+$
+                            description: Namespace and name of the table, as shop.sales.
+                          warehouse:
+                            description: Warehouse, if the catalog has several.
+                            type: string
+                            minLength: 1
+                            maxLength: 300
+                          secret:
+                            description: Secret with a token, or an OAuth client's id and secret as username and password; and ca.crt, for an own
+                              authority.
+                            type: string
+                            maxLength: 200
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          tokenUrl:
+                            description: Where the client gets its token; the catalog's /v1/oauth/tokens if absent.
+                            type: string
+                            maxLength: 300
+                            pattern: ^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$
+                          scope:
+                            description: Scope of that token; catalog if absent.
+                            type: string
+                            minLength: 1
+                            maxLength: 300
+                        required:
+                          - url
+                          - table
                       postgres:
                         description: Query of a PostgreSQL database, in place of `format` and `path`.
                         type: object
@@ -908,6 +946,13 @@ spec:
                             minimum: 0
                             maximum: 1000000000
                             format: int64
+                          deletedRows:
+                            description: "With a cursor: what a comparison does with records whose rows are gone. If absent, they stay and the
+                              source differs."
+                            type: string
+                            enum:
+                              - keep
+                              - remove
                         required:
                           - host
                           - database
@@ -931,6 +976,12 @@ spec:
                             description: Hours without anything new, after which the source is late.
                             type: integer
                             minimum: 1
+                            maximum: 10000
+                            format: int64
+                          compareAfterHours:
+                            description: Hours after which a database or table that is read in parts is compared whole; 24 if absent, 0 for never.
+                            type: integer
+                            minimum: 0
                             maximum: 10000
                             format: int64
                         required:
@@ -1227,6 +1278,8 @@ spec:
                         message: a cursor needs mapping.key, because some rows are read twice
                       - rule: "has(self.consents) ? !has(self.domain) && !has(self.mapping) && !has(self.takenBack) : has(self.domain)"
                         message: a source has either a domain, or consents without domain, mapping and takenBack
+                      - rule: "!has(self.catalog) || (has(self.format) && self.format == 'iceberg')"
+                        message: "catalog is for format: iceberg"
                 quotas:
                   default: []
                   description: Limits of what actors may ask for, beside the privacy budget.
@@ -1765,6 +1818,10 @@ spec:
                         description: Why the source is late; absent if it is not.
                         type: string
                         maxLength: 200
+                      differs:
+                        description: What the last whole comparison could not repair; absent if nothing.
+                        type: string
+                        maxLength: 1024
                       message:
                         description: Why the last read failed, as a code and a sentence.
                         type: string

@@ -19,13 +19,16 @@ export type ImportCode =
   | 'KeyChanged'
   | 'IdentifierShared'
   | 'PeriodShrinks'
+  | 'SourceShrinks'
   | 'SourceAmbiguous'
   | 'UndoRefused'
   | 'NothingMapped'
   | 'ScheduleInvalid'
   | 'SourceUnavailable'
   | 'DatabaseRefused'
+  | 'CatalogRefused'
   | 'QueryFailed'
+  | 'CopyDiffers'
   | 'TableUnreadable'
   | 'TimeZoneUnknown';
 export class ImportError extends CodedError<ImportCode> {}

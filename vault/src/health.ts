@@ -63,6 +63,7 @@ export const startHealth = async ({ health, isAlive, sources, ...address }: Heal
   const ofSource = (name: string, help: string) =>
     new Gauge({ name, help, labelNames: ['source'], registers: [registry] });
   const late = ofSource('scs_vault_source_late', '1 when a read is overdue, or nothing new has come in time.');
+  const differs = ofSource('scs_vault_source_differs', '1 when a comparison found what it could not repair.');
   const lastRead = ofSource('scs_vault_source_read_timestamp_seconds', 'When the last read began that succeeded.');
   const server = await serveHealth(
     {
@@ -73,9 +74,10 @@ export const startHealth = async ({ health, isAlive, sources, ...address }: Heal
       },
       metrics: () => {
         ready.set(health().ready ? 1 : 0);
-        for (const gauge of [late, lastRead]) gauge.reset();
-        for (const { name: source, late: why, lastReadTime } of sources?.() ?? []) {
+        for (const gauge of [late, differs, lastRead]) gauge.reset();
+        for (const { name: source, late: why, differs: how, lastReadTime } of sources?.() ?? []) {
           late.set({ source }, Number(why !== undefined));
+          differs.set({ source }, Number(how !== undefined));
           if (lastReadTime !== undefined) lastRead.set({ source }, Date.parse(lastReadTime) / 1000);
         }
         return registry.metrics();

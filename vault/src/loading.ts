@@ -3,6 +3,7 @@
  * again after a failure. One is read at a time, and one that fails holds up no other.
  */
 import type { Source, SourcesReport } from '@scs/protocol/resources';
+import { ImportError } from '@scs/ingest';
 import { errorCode, type Logger } from '@scs/runtime';
 import { sourceNameOf } from './import/delivery/delivery.ts';
 import type { ImportResult, Progress } from './import/import.ts';
@@ -10,6 +11,7 @@ import { isRereadDaily } from './import/readers/marks.ts';
 import { digestOf, type SourceLocations } from './import/readers/reader.ts';
 import { assertNoRival } from './import/rival-sources.ts';
 import {
+  isComparisonDue,
   isUnread,
   nextReadAt,
   nextTime,
@@ -19,7 +21,7 @@ import {
   type SourceHistory,
   type SourceState,
 } from './import/schedule.ts';
-import { readSource } from './import/sources.ts';
+import { readSource, type ReadOptions } from './import/sources.ts';
 import { IMPORTING, sourceFailure } from './readiness.ts';
 import type { VaultHealthStatus } from './grpc-server.ts';
 import { removeFetched } from './store/database/files.ts';
@@ -75,6 +77,42 @@ const summaryOf = (delivered: readonly Delivered[], now: number): NonNullable<So
   };
 };
 
+/** The operator's wishes for a read outside of the schedule. */
+export interface ReadRequest {
+  readonly say: Progress;
+  /** Compares all sources whole. */
+  readonly compare?: boolean | undefined;
+  /** The name of the source that may lose most of its records. */
+  readonly confirm?: string | undefined;
+}
+/** These faults of a comparison pass, or wait for the operator. Any other is a difference. */
+const RETRIED: ReadonlySet<string> = new Set(['SourceUnavailable', 'SourceShrinks']);
+
+/**
+ * Reads what is new, and then all rows if they are to be compared. New rows thus keep coming while
+ * a comparison fails.
+ */
+const readAndCompare = async (
+  state: SourceState,
+  options: ReadOptions,
+  time: number,
+  isAsked: boolean,
+): Promise<void> => {
+  const { source, digest } = state;
+  let outcome = await readSource(source, options);
+  if (outcome.isPartial) {
+    if (!isAsked && !isComparisonDue(state, time)) return;
+    options.progress(`${state.name}: comparing all rows`);
+    outcome = await readSource(source, { ...options, isComparing: true }).catch((error: unknown) => {
+      if (!(error instanceof ImportError) || RETRIED.has(error.code)) throw error;
+      return { isPartial: false, differs: `not all rows could be compared: ${sourceFailure(error)}` };
+    });
+  }
+  const { differs } = outcome;
+  if (differs !== undefined) options.progress(`${state.name}: note: ${differs}`);
+  state.history = { ...state.history, compared: { time, digest, differs } };
+};
+
 export class SourceLoader {
   readonly #options: LoadingOptions;
   readonly #turns = new Mutex();
@@ -101,17 +139,23 @@ export class SourceLoader {
     return this.#readThose((state) => (nextReadAt(state) ?? Infinity) <= this.#options.now());
   }
   /** Reads all sources now, and tells the operator what the log may not. */
-  readAll(say: Progress): Promise<void> {
+  readAll(say: Progress, asked: Omit<ReadRequest, 'say'> = {}): Promise<void> {
     if (this.#states?.some(({ isReading }) => isReading)) say('waiting for the read that is under way');
-    return this.#readThose(() => true, say);
+    return this.#readThose(() => true, { ...asked, say });
   }
 
-  #readThose(isWanted: (state: SourceState) => boolean, say?: Progress): Promise<void> {
+  #readThose(isWanted: (state: SourceState) => boolean, request?: ReadRequest): Promise<void> {
     return this.#turns.run(async () => {
       const { store, signal } = this.#options;
       const [before, states] = [this.#states, await this.#follow()];
+      const { confirm } = request ?? {};
+      if (confirm !== undefined && !states.some(({ source }) => sourceNameOf(source) === confirm))
+        throw new ImportError(
+          'FileMissing',
+          `there is no source ${confirm}; the Vault has ${states.map(({ name }) => name).join(', ')}`,
+        );
       const wanted = states.filter(isWanted);
-      for (const state of wanted) if (!signal.aborted) await this.#read(state, say);
+      for (const state of wanted) if (!signal.aborted) await this.#read(state, request);
       // A download stays while a source may want to resume it.
       const isSettled = !signal.aborted && !states.some(({ failure }) => failure);
       if (isSettled && (wanted.length > 0 || states.length !== before?.length))
@@ -133,20 +177,21 @@ export class SourceLoader {
     return (this.#states = states);
   }
 
-  async #read(state: SourceState, say: Progress | undefined): Promise<void> {
+  async #read(state: SourceState, request: ReadRequest | undefined): Promise<void> {
     const { store, catalogues, places, log, now, signal } = this.#options;
     const { source, digest } = state;
+    const isConfirmed = request?.confirm === sourceNameOf(source);
     const [began, delivered] = [now(), [] as Delivered[]];
     const progress = (line: string): void => {
       signal.throwIfAborted();
-      say?.(line);
+      request?.say(line);
       // Only the operator may see which rows were left out, through the admin socket.
       if (!line.includes(': left out: '))
         log.info({ import: line.replaceAll(/\d+ (of \d+ )?(rows|records|subjects)/g, '$2') }, 'import');
     };
-    const onDelivery = (name: string, result: ImportResult): void => {
+    const onDelivery = (name: string, result: ImportResult, isComparing: boolean): void => {
       // Rows that are only read again bring nothing new.
-      const mayRepeat = source.postgres !== undefined || isRereadDaily(source);
+      const mayRepeat = source.postgres !== undefined || isRereadDaily(source) || isComparing;
       if (result.fresh && (!mayRepeat || changedRows(result) > 0n)) delivered.push({ name, result });
     };
     state.isReading = true;
@@ -157,7 +202,8 @@ export class SourceLoader {
       // A file is imported only once and its non-canonical columns are skipped, so it must be read
       // with the current catalogue (S1).
       await catalogues.learnInForce();
-      await readSource(source, { store, places, progress, signal, onDelivery });
+      const options = { store, places, progress, signal, onDelivery, isConfirmed };
+      await readAndCompare(state, options, began, isConfirmed || request?.compare === true);
       state.history = { ...state.history, lastRead: { time: began, digest } };
       state.failure = undefined;
     } catch (error) {

@@ -11,7 +11,7 @@
  *   erase | subject | documents --subject <s>
  *   document --subject <s> --name <file name> [--domain <d> --record <key>]  < file
  *   document --subject <s> --document <d> [--remove]  > file
- *   sources    (reads the manifest's sources at once)
+ *   sources [--compare] [--confirm <source>]   (reads the manifest's sources at once)
  *   receipts   (reads the manifest's picture folders at once)
  *   activate --task <uid> --message <text>
  *   key --subject <s> --key <Ed25519 public key, hex> [--remove]
@@ -28,7 +28,14 @@ import { Readable } from 'node:stream';
 import { parseArgs } from 'node:util';
 import { fileFormats } from '@scs/protocol/resources';
 import { errorCode, writeTerminationMessage } from '@scs/runtime';
-import { runSubjectCommand, activateFrom, importFrom, runVaultCommand, undoImport } from './admin/client.ts';
+import {
+  runSubjectCommand,
+  activateFrom,
+  importFrom,
+  readSourcesNow,
+  runVaultCommand,
+  undoImport,
+} from './admin/client.ts';
 import { firstLine } from './admin/first-line.ts';
 import { runDocuments } from './admin/run-documents.ts';
 import type { AdminOutcome } from './admin/outcome.ts';
@@ -53,6 +60,8 @@ const options = {
   changed: { type: 'string' },
   replace: { type: 'string' },
   'as-source': { type: 'string' },
+  compare: { type: 'boolean', default: false },
+  confirm: { type: 'string' },
   undo: { type: 'string' },
   'time-zone': { type: 'string' },
   subject: { type: 'string' },
@@ -131,10 +140,11 @@ const run = async (args: readonly string[]): Promise<number> => {
     case 'backups':
     case 'rotate-key':
     case 'imports':
-    case 'sources':
     case 'receipts':
     case 'audiences':
       return finish(await runVaultCommand(data, positionals[0] as 'backup', say));
+    case 'sources':
+      return finish(await readSourcesNow(data, values, say));
     case 'activate':
       return finish(await activateFrom(data, { task: values.task, message: values.message }, say));
     case 'consent':

@@ -51,6 +51,13 @@ spec:
           annotations:
             summary: A Vault's source was not read when it was due, or has brought nothing new in time.
             runbook_url: "{{ $runbook }}#vaultsourcelate"
+        - alert: VaultSourceDiffers
+          expr: scs_vault_source_differs{ {{- $here }}} == 1
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: A Vault's records differ from their source, and the Vault can't repair that by itself.
+            runbook_url: "{{ $runbook }}#vaultsourcediffers"
         - alert: VaultVolumeFilling
           expr: kubelet_volume_stats_available_bytes{ {{- $here }},persistentvolumeclaim=~"data-vault-.*"} / kubelet_volume_stats_capacity_bytes < 0.15
           for: 15m

@@ -50,7 +50,14 @@ export {
 } from './task.ts';
 export { TrainingRound, TrainingStatus, type StopRule } from './train.ts';
 export { changeRules, Replaces, subjectKinds, SubjectNaming } from './deliveries.ts';
-export { fileFormats, SourcesReport, type PostgresSource, type Schedule, type SourceStatus } from './source-reading.ts';
+export {
+  fileFormats,
+  SourcesReport,
+  type IcebergCatalog,
+  type PostgresSource,
+  type Schedule,
+  type SourceStatus,
+} from './source-reading.ts';
 export { ConsentMapping, Mapping, Quota, S3Location, Source } from './vault-storage.ts';
 export {
   largestVaults,

@@ -5,6 +5,11 @@ import { column } from './deliveries.ts';
 export const fileFormats = ['parquet', 'csv', 'jsonl', 'xlsx'] as const;
 export const tableFormats = ['delta', 'iceberg'] as const;
 
+const secretName = z
+  .string()
+  .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
+  .max(200);
+
 export const PostgresSource = z.object({
   host: z
     .string()
@@ -13,11 +18,9 @@ export const PostgresSource = z.object({
     .describe('Name or address of the server.'),
   port: z.int().min(1).max(65_535).default(5432).describe('Port of the server.'),
   database: z.string().min(1).max(63).describe('Name of the database.'),
-  secret: z
-    .string()
-    .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
-    .max(200)
-    .describe('Secret with username and password of a role that only reads; and ca.crt, for an own authority.'),
+  secret: secretName.describe(
+    'Secret with username and password of a role that only reads; and ca.crt, for an own authority.',
+  ),
   sslMode: z
     .enum(['verify-full', 'verify-ca', 'require', 'disable'])
     .default('verify-full')
@@ -32,8 +35,40 @@ export const PostgresSource = z.object({
     .max(1_000_000_000)
     .optional()
     .describe('How far behind the highest cursor each read begins: seconds of a time, or a number. 300 if absent.'),
+  deletedRows: z
+    .enum(['keep', 'remove'])
+    .optional()
+    .describe(
+      'With a cursor: what a comparison does with records whose rows are gone. If absent, they stay and the source differs.',
+    ),
 });
 export type PostgresSource = z.infer<typeof PostgresSource>;
+
+const serviceUrl = z
+  .string()
+  .regex(
+    /^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$/,
+  )
+  .max(300);
+export const IcebergCatalog = z.object({
+  url: serviceUrl.describe('Address of the catalog, without /v1: https, or http to a Service of the cluster.'),
+  table: z
+    .string()
+    .regex(/^[^.]+(\.[^.]+)+$/)
+    .max(300)
+    .describe('Namespace and name of the table, as shop.sales.'),
+  warehouse: z.string().min(1).max(300).optional().describe('Warehouse, if the catalog has several.'),
+  secret: secretName
+    .optional()
+    .describe(
+      "Secret with a token, or an OAuth client's id and secret as username and password; and ca.crt, for an own authority.",
+    ),
+  tokenUrl: serviceUrl
+    .optional()
+    .describe("Where the client gets its token; the catalog's /v1/oauth/tokens if absent."),
+  scope: z.string().min(1).max(300).optional().describe('Scope of that token; catalog if absent.'),
+});
+export type IcebergCatalog = z.infer<typeof IcebergCatalog>;
 
 export const Schedule = z.object({
   cron: z
@@ -53,6 +88,14 @@ export const Schedule = z.object({
     .max(10_000)
     .optional()
     .describe('Hours without anything new, after which the source is late.'),
+  compareAfterHours: z
+    .int()
+    .min(0)
+    .max(10_000)
+    .optional()
+    .describe(
+      'Hours after which a database or table that is read in parts is compared whole; 24 if absent, 0 for never.',
+    ),
 });
 export type Schedule = z.infer<typeof Schedule>;
 
@@ -61,6 +104,11 @@ export const SourceStatus = z.object({
   name: z.string().max(520).describe('Name of the source, or its path.'),
   state: z.enum(['Waiting', 'Reading', 'Current', 'Failed']).describe('Waiting: not read since it was changed.'),
   late: z.string().max(200).optional().describe('Why the source is late; absent if it is not.'),
+  differs: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe('What the last whole comparison could not repair; absent if nothing.'),
   message: z.string().max(1024).optional().describe('Why the last read failed, as a code and a sentence.'),
   lastReadTime: time('When the last read began that succeeded').optional(),
   nextReadTime: time('When the next read is due').optional(),

@@ -4,7 +4,7 @@ import { normalizations } from '../catalogue/catalogue.ts';
 import { usages } from '../governance/policy.ts';
 import { Address, Decimal } from '../core/schemas.ts';
 import { column, consentFields, corrections, SubjectNaming } from './deliveries.ts';
-import { fileFormats, PostgresSource, Schedule, tableFormats } from './source-reading.ts';
+import { fileFormats, IcebergCatalog, PostgresSource, Schedule, tableFormats } from './source-reading.ts';
 
 const region = z
   .string()
@@ -284,6 +284,7 @@ export const Source = z.object({
       'File or table under the import volume, or under the prefix; a / at the end: all files of that format there and below.',
     ),
   s3: S3Location.optional().describe('Bucket that the file is in, instead of the import volume.'),
+  catalog: IcebergCatalog.optional().describe('REST catalog that names the current version of an Iceberg table.'),
   postgres: PostgresSource.optional().describe('Query of a PostgreSQL database, in place of `format` and `path`.'),
   schedule: Schedule.optional().describe('When it is read; without it, at each start and after each change.'),
   mapping: Mapping.optional().describe(

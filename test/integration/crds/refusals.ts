@@ -79,6 +79,11 @@ export const rules: readonly (readonly [what: string, object: KubeObject, answer
       'a cursor needs mapping.key',
     ],
     [
+      'a catalog for files',
+      aVault('x', { importVolumeClaim: 'c', sources: [{ domain: 'retail.purchase', format: 'csv', path: 'a', catalog: { url: 'https://a', table: 'a.b' } }] }),
+      'catalog is for format: iceberg',
+    ],
+    [
       'a source of a domain not offered',
       aVault('x', { importVolumeClaim: 'c', sources: [{ domain: 'other', format: 'csv', path: 'a.csv' }] }),
       'must belong to one of spec.domains',

@@ -3,6 +3,15 @@ import { readdir } from 'node:fs/promises';
 import { beforeEach, expect, test } from 'vitest';
 import { PASSWORD, type Sources } from './system.ts';
 
+const sell = (customer: string, product: string, changed = 'DEFAULT'): string =>
+  `INSERT INTO sales VALUES (DEFAULT, '${customer}', '${product}', ${changed});`;
+const attributesOf = (columns: Readonly<Record<string, string>>) =>
+  Object.entries(columns).map(([name, column]) => ({
+    attribute: `purchase.${name}`,
+    column,
+    ...(name === 'cents' && { scale: 2 }),
+  }));
+
 export const databaseScenes = (system: () => Sources): void => {
   const read = (postgres: object = {}, mapping: object = { key: 'id', changed: 'replace' }): Promise<string> =>
     system().read({
@@ -19,8 +28,6 @@ export const databaseScenes = (system: () => Sources): void => {
       },
       mapping,
     });
-  const sell = (customer: string, product: string, changed = 'DEFAULT'): string =>
-    `INSERT INTO sales VALUES (DEFAULT, '${customer}', '${product}', ${changed});`;
   beforeEach(async () => {
     await system().emptyVault();
     await system().sql(
@@ -69,9 +76,7 @@ export const databaseScenes = (system: () => Sources): void => {
     const { sql, held } = system();
     const query = `SELECT md5(customer)::uuid AS customer, product::char(9), 4.5::numeric AS price, 2::numeric(9, 2) AS n,
       timestamptz '2026-03-01 23:30Z' AS sold, '{}'::jsonb AS more, ARRAY[1] AS tags, 1::money AS tip FROM sales`;
-    const attributes = Object.entries({ commodity: 'product', cents: 'price', quantity: 'n', day: 'sold' }).map(
-      ([name, column]) => ({ attribute: `purchase.${name}`, column, ...(name === 'cents' && { scale: 2 }) }),
-    );
+    const attributes = attributesOf({ commodity: 'product', cents: 'price', quantity: 'n', day: 'sold' });
     const whole = () => read({ query, cursor: undefined }, { attributes, timeZone: 'Asia/Singapore' });
     expect(await whole()).toContain('done: 2 rows');
     await sql("DELETE FROM sales WHERE customer = 'ann'");
@@ -79,6 +84,34 @@ export const databaseScenes = (system: () => Sources): void => {
     expect(await held('"purchase.commodity", "purchase.cents", "purchase.quantity", "purchase.day"')).toEqual([
       '9f9d51bc-70ef-21ca-5c14-f307980a29d8:jam:450:2:2026-03-02',
     ]);
+  });
+
+  test('NaN is missing, JSON loses its quotes, and columns that are not mapped do not matter', async () => {
+    const query = `SELECT to_jsonb(customer) AS customer, to_json(product) AS product, id, id, ARRAY[[1], [2]] AS grid,
+      (CASE id WHEN 1 THEN 'NaN' ELSE '4.5' END)::numeric(9, 2) AS price, (CASE id WHEN 1 THEN '2' ELSE 'NaN' END)::numeric AS n FROM sales`;
+    const attributes = attributesOf({ commodity: 'product', cents: 'price', quantity: 'n' });
+    expect(await read({ query, cursor: undefined }, { attributes })).toContain('done: 2 rows');
+    expect(await system().held('"purchase.commodity", "purchase.cents", "purchase.quantity"')).toEqual([
+      'ann:tea:2',
+      'bob:jam:450',
+    ]);
+  });
+
+  test('rows that row security hides are not taken for deleted', async () => {
+    const { sql, held } = system();
+    await read({ cursor: undefined });
+    await sql('ALTER TABLE sales ENABLE ROW LEVEL SECURITY');
+    expect(await read({ cursor: undefined })).toMatch(/SourceShrinks: shop: row security of table sales .* sees none/);
+    expect(await held()).toEqual(['ann:tea', 'bob:jam']);
+  });
+
+  test('one high value of the cursor hides no later row', async () => {
+    const { sql, held } = system();
+    await sql("INSERT INTO sales VALUES (999999, 'cem', 'ale')");
+    await read({ cursor: 'id' });
+    await sql(sell('dan', 'oil'));
+    expect(await read({ cursor: 'id' })).toContain('note: rows have come behind the cursor id');
+    expect(await held()).toEqual(['ann:tea', 'bob:jam', 'cem:ale', 'dan:oil']);
   });
 
   test('a database that goes away in the middle leaves nothing, and the next read has all', async () => {
@@ -116,7 +149,7 @@ export const databaseScenes = (system: () => Sources): void => {
     for (const [postgres, says] of [
       [{ query: "SELECT nextval('sales_id_seq'), * FROM sales" }, 'one SELECT that changes nothing'],
       [{ query: 'SELECT price FROM sales' }, 'PostgreSQL says: column "price" does not exist'],
-      [{ query: 'SELECT customer::int AS n, * FROM sales' }, 'the query failed; the log of'],
+      [{ query: 'SELECT * FROM sales WHERE customer::int > 0' }, 'the query failed; the log of'],
       [{ host: 'localhost' }, 'has another name; use that as host'],
       [{ secret: 'other' }, 'no username and password from Secret other'],
     ] as const) {

@@ -172,7 +172,7 @@ export const runningVaultScene = (system: () => Sources): void =>
     await expect.poll(settle, LONG).toMatchObject({ state: 'Ready', sources: [{}, {}, read] });
     await sql("UPDATE sales SET status = 'voided', updated_at = now()");
     const records = async () => (await vault.command('subject', '--subject', 'ann')).match(/jam|ale|tea|2026-03-02/g);
-    await vault.command('sources');
+    expect(await vault.command('sources', '--confirm', 'shop')).toContain('shop: comparing all rows');
     expect((await records())?.filter((found) => found === 'tea')).toEqual([]);
     expect(await records()).toEqual(expect.arrayContaining(['ale', 'jam']));
 

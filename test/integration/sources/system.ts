@@ -8,6 +8,8 @@ import { parse } from 'yaml';
 import { Catalogue } from '@scs/protocol/catalogue';
 import { Source } from '@scs/protocol/resources';
 import { S3Bucket } from '@scs/runtime/cloud';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { SourceLoader, type ReadRequest } from '@scs/vault/internal/loading.ts';
 import { importSources } from '@scs/vault/internal/import/sources.ts';
 import { aFolder, DOMAIN, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { extensionsFolder } from '../../../vault/scripts/fetch-extensions.ts';
@@ -30,11 +32,20 @@ const startWriters = async (endpoint: string, folder: string, cleanup: AsyncDisp
   const child = spawn('python3', args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
   cleanup.defer(() => void child.kill('SIGKILL'));
   const replies = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  return async (...call: readonly unknown[]): Promise<void> => {
+  return async (...call: readonly unknown[]): Promise<unknown> => {
     child.stdin.write(`${JSON.stringify(call)}\n`);
-    const failure = JSON.parse(((await replies.next()).value as string | undefined) ?? '"the writers ended"') as string;
-    if (failure !== '') throw new Error(failure);
+    const reply = ((await replies.next()).value as string | undefined) ?? '{"failure": "the writers ended"}';
+    const { failure, result } = JSON.parse(reply) as { failure?: string; result?: unknown };
+    if (failure !== undefined) throw new Error(failure);
+    return result;
   };
+};
+
+type Given = { readonly mapping?: object } & Record<string, unknown>;
+const sourceOf = (given: Given): Source => {
+  const attributes = [{ attribute: 'purchase.commodity', column: 'product' }];
+  const mapping = { subject: 'customer', producer: PRODUCER, attributes, ...given.mapping };
+  return Source.parse({ domain: DOMAIN, ...given, mapping });
 };
 
 export const startSources = async (cleanup: AsyncDisposableStack) => {
@@ -89,14 +100,27 @@ export const startSources = async (cleanup: AsyncDisposableStack) => {
       store = await open();
     },
     /** Reads a source once, and returns what was said, with any refusal as the last line. */
-    read: async (given: { readonly mapping?: object } & Record<string, unknown>): Promise<string> => {
-      const attributes = [{ attribute: 'purchase.commodity', column: 'product' }];
-      const mapping = { subject: 'customer', producer: PRODUCER, attributes, ...given.mapping };
+    read: async (given: Given): Promise<string> => {
       const said: string[] = [];
-      await importSources(store, [Source.parse({ domain: DOMAIN, ...given, mapping })], places, (line) =>
-        said.push(line),
-      ).catch((error: Error & { code?: string }) => said.push(`${error.code}: ${error.message}`));
+      await importSources(store, [sourceOf(given)], places, (line) => said.push(line)).catch(
+        (error: Error & { code?: string }) => said.push(`${error.code}: ${error.message}`),
+      );
       return said.join('\n');
+    },
+    /** Reads a source as a running Vault does at that hour, and returns its status. */
+    follow: async (given: Given, hour: number, asked?: Omit<ReadRequest, 'say'>) => {
+      const loader = new SourceLoader({
+        store,
+        places,
+        catalogues: { learnInForce: () => Promise.resolve() },
+        sources: () => [sourceOf(given)],
+        log: silent,
+        now: () => hour * 3_600_000,
+        signal: new AbortController().signal,
+      });
+      const said: string[] = [];
+      await loader.readAll((line) => said.push(line), asked);
+      return { ...loader.report!.sources[0]!, said: said.join('\n') };
     },
     /** Each record as `customer:product`, or with other values. */
     held: async (values = '"purchase.commodity"'): Promise<readonly unknown[]> => {

@@ -34,6 +34,16 @@ export const tableScenes = (system: () => Sources): void => {
     expect(await held()).toEqual([]);
   });
 
+  test('mapped partition columns keep their values, and a commit that restates a file adds no row', async () => {
+    const { volume, write, read, held } = system();
+    const layout = { mapping: 'name', partitions: ['product', 'day'] };
+    await write('delta_step', join(volume, 'mapped'), layout, 'append', ['ann:tea:2026-03-02', 'bob:jam:']);
+    await read({ format: 'delta', path: 'mapped/' });
+    await write('restate', join(volume, 'mapped'), false);
+    expect(await read({ format: 'delta', path: 'mapped/' })).toContain('done: 0 rows');
+    expect(await held()).toEqual(['ann:tea', 'bob:jam']);
+  });
+
   test('a deletion vector hides its row', async () => {
     const { volume, write, read, held } = system();
     await write('delta', join(volume, 'marked'), 'append', ['ann:tea', 'bob:tea', 'cem:tea']);

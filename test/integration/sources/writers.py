@@ -1,11 +1,11 @@
 """Writes files and tables as their usual libraries do. Each line of the input is a call in JSON."""
-import base64, datetime, decimal, hashlib, json, struct, sys, traceback
+import base64, datetime, decimal, hashlib, json, struct, sys, traceback, uuid
 
 import openpyxl
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pyarrow.parquet.encryption as pe
-from deltalake import DeltaTable, write_deltalake
+from deltalake import DeltaTable, QueryBuilder, write_deltalake
 from pyiceberg.catalog.sql import SqlCatalog
 from pyiceberg.manifest import DataFile, DataFileContent, FileFormat, ManifestContent, ManifestWriterV2
 from pyiceberg.typedef import Record
@@ -101,6 +101,73 @@ def delete_file(url, which):
         snapshot.append_data_file(file)
 
 
+def sales_of(records):
+    """A record is written as customer:product:day, and its day may be empty."""
+    customers, products, days = zip(*(record.split(":") for record in records))
+    days = pa.array([datetime.date.fromisoformat(day) if day else None for day in days], pa.date32())
+    return pa.table({"customer": customers, "day": days, "product": products})
+
+
+def records_of(rows):
+    return sorted(":".join(str(row[name]) for name in ("customer", "product", "day") if row[name]) for row in rows.to_pylist())
+
+
+def restate(path, data_change):
+    """Commits a file of the table again. Spark does so without a change, to recompute statistics."""
+    table = DeltaTable(path)
+    commits = (f"{path}/_delta_log/{version:020}.json" for version in range(table.version() + 1))
+    live = {}
+    for action in (json.loads(line) for commit in commits for line in open(commit)):
+        if "add" in action:
+            live[action["add"]["path"]] = action["add"]
+        elif "remove" in action:
+            live.pop(action["remove"]["path"], None)
+    if live:
+        with open(f"{path}/_delta_log/{table.version() + 1:020}.json", "w") as log:
+            log.write(json.dumps({"add": {**live[min(live)], "dataChange": data_change}}))
+
+
+def delta_step(path, layout, verb, argument=None):
+    """Changes a table, and returns its records as deltalake reads them."""
+    table = DeltaTable(path) if DeltaTable.is_deltatable(path) else None
+    if verb in ("append", "overwrite"):
+        mapping = {"delta.columnMapping.mode": layout["mapping"]} if layout.get("mapping") and not table else None
+        write_deltalake(path, sales_of(argument), mode=verb, partition_by=layout.get("partitions"), configuration=mapping)
+    elif verb == "delete":
+        table.delete(f"customer = '{argument}'")
+    elif verb == "compact":
+        table.optimize.compact()
+    elif verb == "checkpoint":
+        table.create_checkpoint()
+    elif verb == "restate":
+        restate(path, argument)
+    elif verb == "back" and table.version() > 0:
+        table.restore(table.version() - 1)
+    return records_of(pa.table(QueryBuilder().register("sales", DeltaTable(path)).execute("SELECT * FROM sales").read_all()))
+
+
+def iceberg_step(url, verb, argument=None):
+    """Changes a table, and returns its records as PyIceberg reads them."""
+    name = "shop." + url.rsplit("/", 1)[1]
+    table = catalog.create_table_if_not_exists(name, sales_of(["a:b:"]).schema, location=url)
+    if verb in ("append", "overwrite"):
+        getattr(table, verb)(sales_of(argument))
+    elif verb == "delete":
+        table.delete(f"customer = '{argument}'")
+    elif verb == "add file":
+        output = table.io.new_output(f"{url}/2025/{uuid.uuid4()}.parquet")
+        with output.create() as stream:
+            pq.write_table(sales_of(argument[:1]), stream)
+        table.add_files([output.location])
+    elif verb == "partition" and table.spec().is_unpartitioned():
+        table.update_spec().add_identity("product").commit()
+    elif verb == "expire":
+        table.maintenance.expire_snapshots().older_than(datetime.datetime.now(datetime.timezone.utc)).commit()
+    elif verb == "back" and table.snapshot_by_id(table.current_snapshot().parent_snapshot_id):
+        table.manage_snapshots().rollback_to_snapshot(table.current_snapshot().parent_snapshot_id).commit()
+    return records_of(catalog.load_table(name).scan().to_arrow())
+
+
 class PlainKms(pe.KmsClient):
     def wrap_key(self, key, master):
         return base64.b64encode(key)
@@ -151,7 +218,6 @@ def files():
 for line in sys.stdin:
     function, *arguments = json.loads(line)
     try:
-        globals()[function](*arguments)
-        print('""', flush=True)
+        print(json.dumps(dict(result=globals()[function](*arguments))), flush=True)
     except Exception:
-        print(json.dumps(traceback.format_exc()), flush=True)
+        print(json.dumps(dict(failure=traceback.format_exc())), flush=True)

@@ -108,10 +108,18 @@ export const runSubjectCommand = (
 ): Promise<AdminOutcome> => callAdminSocket(data, `/${what}`, JSON.stringify(body), say);
 export const undoImport = (data: string, id: string, say: (line: string) => void): Promise<AdminOutcome> =>
   callAdminSocket(data, `/undo?${new URLSearchParams({ id }).toString()}`, undefined, say);
+export const readSourcesNow = (
+  data: string,
+  { compare, confirm }: { readonly compare: boolean; readonly confirm?: string | undefined },
+  say: (line: string) => void,
+): Promise<AdminOutcome> => {
+  const query = new URLSearchParams({ ...(compare && { compare: 'true' }), ...(confirm !== undefined && { confirm }) });
+  return callAdminSocket(data, `/sources?${query.toString()}`, undefined, say);
+};
 /** Runs a command that concerns the whole Vault, and passes its progress lines to `say`. */
 export const runVaultCommand = (
   data: string,
-  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'sources' | 'receipts' | 'audiences',
+  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'receipts' | 'audiences',
   say: (line: string) => void,
 ): Promise<AdminOutcome> => callAdminSocket(data, `/${what}`, undefined, say);
 /** Adds the input as a document. */

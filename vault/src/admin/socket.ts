@@ -9,7 +9,8 @@
  *   POST /consents?format=...&file=<name>[&timeZone=<zone>]   with a mapping of consents, or none
  *   POST /check-consents?...   like /consents, but stores nothing
  *   POST /undo?id=<number of an import>
- *   POST /backup, /backups, /rotate-key, /imports, /sources, /receipts, /audiences
+ *   POST /backup, /backups, /rotate-key, /imports, /receipts, /audiences
+ *   POST /sources[?compare=true&confirm=<name of a source>]
  *   POST /consent {subject, usage, state}
  *   POST /erase {subject}, /subject {subject}, /key {subject, publicKey, remove}
  *   POST /activate {task, message}
@@ -93,8 +94,15 @@ const changeKey = async (
   );
 };
 
-const readSources = async (loader: SourceLoader | undefined, say: Say): Promise<AdminOutcome> => {
-  await loader?.readAll(say);
+const readSources = async (
+  loader: SourceLoader | undefined,
+  { searchParams }: URL,
+  say: Say,
+): Promise<AdminOutcome> => {
+  await loader?.readAll(say, {
+    compare: searchParams.has('compare'),
+    confirm: searchParams.get('confirm') ?? undefined,
+  });
   const sources = loader?.report?.sources ?? [];
   if (sources.length === 0) return failedOutcome('FileMissing', "the Vault's manifest has no spec.sources");
   const failures = sources.flatMap(({ message }) => message ?? []);
@@ -136,7 +144,7 @@ const answer = async (
       for (const report of await importReports(store)) say(JSON.stringify(report));
       return { ok: true };
     case 'POST /sources':
-      return readSources(sources, say);
+      return readSources(sources, url, say);
     case 'POST /receipts':
       if (!folders)
         return failedOutcome('FileMissing', "the Vault's manifest names no folder in spec.receipts.folders");

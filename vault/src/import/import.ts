@@ -56,13 +56,17 @@ export const importRecords = (
   options: RecordOptions = {},
 ): Promise<ImportResult> => {
   const { mapping, name = '', origin, asSource, version, whole, isUnordered, alongside, commit } = options;
+  const { countsGone, isConfirmed, doubt, notes } = options;
   const rules = rulesOf(store, domain, mapping);
   // A table's new rows are not all the rows of their period.
   const named = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
-  const replaces = whole ? ({ period: 'all' } as const) : named;
+  const replaces: Replaces | undefined = whole ? { period: 'all' } : named;
   const problem = replaces && replacesProblem(replaces);
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
-  const replacement = replaces && { ...replaces, name, origin, asSource, whole, alongside };
+  const replacement = replaces && { ...replaces, name, origin, asSource, whole, alongside, isConfirmed };
+  // The first part of a delivery replaces all parts of the one before.
+  const isGuarded = origin && !isConfirmed && replaces?.delivery !== 'folder';
+  const guard = isGuarded ? { source: origin.name, doubt } : undefined;
   const request: ImportRequest = {
     kind: 'records',
     domain,
@@ -72,6 +76,7 @@ export const importRecords = (
     rules,
     commit,
     alongside,
+    notes,
     readAs: version,
     reading: hash('sha256', JSON.stringify([mapping, replaces])),
     corrects: replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
@@ -79,13 +84,19 @@ export const importRecords = (
     load: (step) =>
       loadRecords(
         { ...step, domain, mapping: mapping ?? {}, isUnordered },
-        { ...file, replacement, isReread: version !== undefined },
+        {
+          ...file,
+          replacement,
+          isReread: version !== undefined,
+          guard,
+          goneFrom: countsGone ? origin?.name : undefined,
+        },
       ),
   };
   return importOnce(store, request, progress);
 };
 
-export interface ConsentOptions extends Pick<Delivery, 'name' | 'version' | 'commit'> {
+export interface ConsentOptions extends Pick<Delivery, 'name' | 'version' | 'commit' | 'notes'> {
   readonly mapping?: ConsentMapping | undefined;
   readonly origin?: Origin | undefined;
   /** The zone of times without an offset, in place of the mapping's. */
@@ -138,6 +149,7 @@ export const importConsents = async (
     name,
     origin,
     commit,
+    notes: options.notes,
     readAs: readAs.filter(Boolean).join(' '),
     load: (step) => loadConsents(step, now),
   };

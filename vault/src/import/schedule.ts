@@ -10,6 +10,8 @@ export interface SourceHistory {
   /** The start of the last read that succeeded, and the digest of the source at that time. */
   readonly lastRead?: { readonly time: number; readonly digest: string };
   readonly lastDelivery?: NonNullable<SourceStatus['lastDelivery']>;
+  /** The last read of all rows, the source's digest then, and what it could not repair. */
+  readonly compared?: { readonly time: number; readonly digest: string; readonly differs?: string | undefined };
 }
 export interface SourceState {
   readonly name: string;
@@ -22,6 +24,7 @@ export interface SourceState {
   failure?: { readonly message: string; readonly retryAt: number } | undefined;
 }
 const HOUR_MS = 3_600_000;
+const SLACK_MS = 300_000;
 const RETRY_MS = { least: 30_000, most: HOUR_MS / 2 };
 
 /** Throws ImportError ScheduleInvalid. */
@@ -45,6 +48,13 @@ const dueAt = (state: SourceState): number | undefined => {
   return isUnread(state) ? seenAt : source.schedule && nextTime(source.schedule, history.lastRead!.time);
 };
 export const nextReadAt = (state: SourceState): number | undefined => state.failure?.retryAt ?? dueAt(state);
+/** Whether a source that was read in parts is to be compared whole (docs/adr/0106). */
+export const isComparisonDue = ({ source, digest, history: { compared } }: SourceState, now: number): boolean => {
+  const hours = source.schedule?.compareAfterHours ?? 24;
+  if (hours === 0) return false;
+  // Scheduled reads begin a little earlier on one day than on another.
+  return compared?.digest !== digest || now - compared.time > hours * HOUR_MS - SLACK_MS;
+};
 /** A read that fails after much work waits longer, so that retries do not burden a database. */
 export const retryAt = (began: number, failed: number): number =>
   failed + Math.min(RETRY_MS.most, Math.max(RETRY_MS.least, 10 * (failed - began)));
@@ -63,11 +73,13 @@ export const timeText = (time: number): string => `${new Date(time).toISOString(
 export const statusOf = (state: SourceState, now: number): SourceStatus => {
   const { name, history, isReading, failure } = state;
   const [late, next] = [lateness(state, now), nextReadAt(state)];
+  const differs = history.compared?.digest === state.digest ? history.compared.differs : undefined;
   const resting = isUnread(state) ? 'Waiting' : 'Current';
   return {
     name,
     state: failure ? 'Failed' : isReading ? 'Reading' : resting,
     ...(late !== undefined && { late }),
+    ...(differs !== undefined && { differs: differs.slice(0, 1024) }),
     ...(failure && { message: failure.message.slice(0, 1024) }),
     ...(history.lastRead && { lastReadTime: timeText(history.lastRead.time) }),
     ...(next !== undefined && { nextReadTime: timeText(next) }),

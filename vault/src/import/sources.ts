@@ -13,7 +13,7 @@ import { readFiles } from './readers/files.ts';
 import { icebergTable } from './readers/iceberg.ts';
 import { readLake } from './readers/lake.ts';
 import { readPostgres } from './readers/postgres.ts';
-import { digestOf, type Reading, type SourceLocations, type SourceReader } from './readers/reader.ts';
+import { digestOf, type Reading, type ReadOutcome, type SourceLocations, type SourceReader } from './readers/reader.ts';
 
 const readerOf = ({ postgres, format }: Source): SourceReader => {
   if (postgres) return readPostgres(postgres);
@@ -28,14 +28,19 @@ export interface ReadOptions {
   readonly places: SourceLocations;
   readonly progress: Progress;
   readonly signal?: AbortSignal;
+  /** Reads all rows of a database or table, and stores the difference. */
+  readonly isComparing?: boolean;
+  /** Lets the read remove most of the source's records. */
+  readonly isConfirmed?: boolean;
   /** Called after each delivery, even if a later one fails. */
-  readonly onDelivery?: (name: string, result: ImportResult) => void;
+  readonly onDelivery?: (name: string, result: ImportResult, isComparing: boolean) => void;
 }
 /**
  * Throws CloudError, or an ImportError that names the file. A file or folder without usable rows
  * does not block the others, and is reported at the end.
  */
-export const readSource = async (source: Source, options: ReadOptions): Promise<void> => {
+export const readSource = async (source: Source, options: ReadOptions): Promise<ReadOutcome> => {
+  const { isComparing = false, isConfirmed = false } = options;
   const { store, places, progress, signal = new AbortController().signal, onDelivery } = options;
   let firstEmptyError: ImportError | undefined;
   // The same rows are other consents under another mapping, or another kind of names.
@@ -46,6 +51,8 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     source,
     places,
     signal,
+    isComparing,
+    isConfirmed,
     named: async (name, work) => {
       try {
         return await work((line) => progress(`${name}: ${line}`));
@@ -60,8 +67,8 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
       }
     },
     deliver: async (file, say, delivery) => {
-      const result = await deliver(store, source, file, say, delivery);
-      onDelivery?.(delivery.name ?? '', result);
+      const result = await deliver(store, source, file, say, { ...delivery, isConfirmed });
+      onDelivery?.(delivery.name ?? '', result, isComparing);
       return result;
     },
   };
@@ -70,8 +77,9 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     checkSource(store, source);
     return takeBackListed(store, source, say);
   });
-  await readerOf(source)(reading);
+  const outcome = await readerOf(source)(reading);
   if (firstEmptyError) throw firstEmptyError;
+  return outcome!;
 };
 
 /** Reads each source once, and then throws the error of the first that failed. */

@@ -74,7 +74,12 @@ export const vaultCommands: readonly CliCommand[] = [
   vaultCommand({
     verb: 'sources',
     summary: "read a Vault's sources now",
+    usage: ['[--compare] [--confirm SOURCE]'],
     about: 'Reads what is new in each entry of spec.sources, ahead of its schedule, and says what came.',
+    options: {
+      compare: ['', 'also compare all rows of databases and tables with the records'],
+      confirm: ['SOURCE', "let this read remove most of that source's records"],
+    },
     run: (_invocation, vault) => vault.call(),
   }),
   vaultCommand({

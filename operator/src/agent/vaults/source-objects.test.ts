@@ -1,7 +1,7 @@
 /** A Vault gets a database's password only from a Secret that allows it. */
 import { expect, test } from 'vitest';
 import type { Vault } from '@scs/protocol/resources';
-import { ensureSourceSecret } from './source-objects.ts';
+import { databaseEgress, ensureSourceSecret } from './source-objects.ts';
 
 const postgres = { host: 'db.example.org', database: 'shop', secret: 'reader', query: 'SELECT 1' };
 const spec = {
@@ -29,4 +29,15 @@ test.each([
     new AbortController().signal,
   );
   expect([copied, diagnosis?.reason]).toEqual([entries, reason]);
+});
+
+test('a Vault may reach the ports of a catalog and of the server that gives its token', () => {
+  const catalog = {
+    url: 'http://nessie.lake.svc:19120/iceberg',
+    table: 'a.b',
+    tokenUrl: 'https://id.example.org/token',
+  };
+  expect(databaseEgress({ sources: [{ catalog }] })).toEqual([
+    { ports: [443, 19_120].map((port) => ({ port, protocol: 'TCP' })) },
+  ]);
 });

@@ -1,6 +1,6 @@
 /**
- * The extra parts for a Vault's databases: passwords and egress. None of them is in the pod's
- * template, so a source can be added or changed while the Vault runs (docs/adr/0076).
+ * The extra parts for a Vault's databases and catalogs: passwords and egress. None of them is in
+ * the pod's template, so a source can be added or changed while the Vault runs (docs/adr/0076).
  */
 import { createHash } from 'node:crypto';
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
@@ -11,7 +11,7 @@ import { sameJson } from '../../kube/same-json.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 
 /** The agent copies no other entries, whichever Secret a manifest names. */
-const ENTRIES = ['username', 'password', 'ca.crt'];
+const ENTRIES = ['username', 'password', 'token', 'ca.crt'];
 /** Without this label, whoever may write a Vault could have any password sent to their host. */
 const OPT_IN = 'scp.symphony.foundation/source';
 export const sourceSecretName = (vaultObject: string): string => `${vaultObject}-sources`;
@@ -22,15 +22,20 @@ export const sourcesDigest = ({ spec }: Vault): string =>
     .update(JSON.stringify(VaultSpec.parse(spec).sources))
     .digest('hex');
 
+const portOf = (url: string): number =>
+  Number(/^[^/]*\/\/[^/]*:(\d+)/.exec(url)?.[1] ?? (url.startsWith('https:') ? 443 : 80));
 export const databaseEgress = ({ sources = [] }: Partial<VaultSpec>): readonly object[] => {
-  const ports = new Set(sources.flatMap(({ postgres }) => (postgres ? [postgres.port ?? 5432] : [])));
+  const ports = new Set([
+    ...sources.flatMap(({ postgres }) => (postgres ? [postgres.port ?? 5432] : [])),
+    ...sources.flatMap(({ catalog }) => (catalog ? [catalog.url, catalog.tokenUrl ?? catalog.url].map(portOf) : [])),
+  ]);
   return ports.size === 0
     ? []
     : [{ ports: [...ports].toSorted((a, b) => a - b).map((port) => ({ port, protocol: 'TCP' })) }];
 };
 
 /**
- * Copies the databases' credentials into the one Secret that the pod mounts, as `SECRET.password`
+ * Copies the sources' credentials into the one Secret that the pod mounts, as `SECRET.password`
  * and so on. Returns the reason if a source will lack them.
  */
 export const ensureSourceSecret = async (
@@ -42,7 +47,8 @@ export const ensureSourceSecret = async (
   const { namespace, name: own } = metadata;
   const get = (name: string) => cluster.get<Secret>({ kind: kinds.Secret, namespace: namespace!, name }, { signal });
   const data: Record<string, string> = {};
-  const names = new Set(VaultSpec.parse(spec).sources.flatMap(({ postgres }) => postgres?.secret ?? []));
+  const { sources } = VaultSpec.parse(spec);
+  const names = new Set(sources.flatMap(({ postgres, catalog }) => (postgres ?? catalog)?.secret ?? []));
   for (const name of names) {
     const secret = await get(name);
     if (secret?.metadata.labels?.[OPT_IN] !== 'true') continue;
@@ -58,10 +64,12 @@ export const ensureSourceSecret = async (
   }
   if (found && !sameJson(found.data ?? {}, data))
     await cluster.replace({ ...wanted, metadata: found.metadata }, { signal });
-  const lacking = [...names].find((name) => !(`${name}.username` in data && `${name}.password` in data));
+  const lacking = [...names].find(
+    (name) => !(`${name}.token` in data || (`${name}.username` in data && `${name}.password` in data)),
+  );
   if (lacking === undefined) return undefined;
   return {
     reason: 'SecretMissing',
-    message: `spec.sources names Secret ${lacking}, which needs a username, a password and the label ${OPT_IN}=true in namespace ${namespace}. Make or label it; the Vault reads the source by itself then.`,
+    message: `spec.sources names Secret ${lacking}, which needs a username and a password, or a catalog's token, and the label ${OPT_IN}=true in namespace ${namespace}. Make or label it; the Vault reads the source by itself then.`,
   };
 };

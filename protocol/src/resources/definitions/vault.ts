@@ -125,6 +125,10 @@ export const Vault: Definition = {
         rule: 'has(self.consents) ? !has(self.domain) && !has(self.mapping) && !has(self.takenBack) : has(self.domain)',
         message: 'a source has either a domain, or consents without domain, mapping and takenBack',
       },
+      {
+        rule: "!has(self.catalog) || (has(self.format) && self.format == 'iceberg')",
+        message: 'catalog is for format: iceberg',
+      },
     ],
     'spec.sources[].mapping': [
       { rule: 'has(self.key) || !(has(self.changed) || has(self.deleted))', message: 'changed and deleted need key' },

@@ -40,6 +40,8 @@ const KEYED = { key: 'receipt' };
 const REPLACING = { ...KEYED, changed: 'replace' } as const;
 const CHANGES = { ...REPLACING, deleted: { column: 'op', values: ['D'] } };
 const MONTHLY = { replaces: { period: 'month' } } as const;
+const sales = (first: number, end: number, rest = ''): string =>
+  Array.from({ length: end - first }, (_, i) => `ann tea r${first + i} ${rest}`).join(';');
 const from = (source: string, name: string, alongside: readonly string[] = []): RecordOptions => ({
   origin: { name: source, path: `${source}/` },
   name,
@@ -176,6 +178,31 @@ test("a table's first read says that records of another name stay, which may be 
     true,
     false,
   ]);
+});
+
+test.each([
+  ['a table', {}, { whole: true }, (kept: number) => sales(0, kept)],
+  ['a file', { replaces: { period: 'all' } }, {}, (kept: number) => sales(0, kept)],
+  ['a log of changes', CHANGES, {}, (kept: number) => sales(kept, 40, '03-01 D')],
+] as const)(
+  '%s that would remove most records of its source waits for a confirmation',
+  async (_, mapping, how, keeping) => {
+    const deliver = (rows: string, more: RecordOptions = {}) =>
+      bring(rows, mapping, { ...from('shop', 'a'), ...how, ...more });
+    await bring('bob jam;'.repeat(50), {}, from('other', 'b'));
+    await deliver(sales(0, 40));
+    await expect(deliver(keeping(19))).rejects.toThrow(/^the read would remove most .* --confirm shop$/);
+    await expect(deliver(keeping(39), { doubt: 'rows are hidden' })).rejects.toThrow(/^rows are hidden, and/);
+    expect(await held()).toHaveLength(90);
+    await deliver(keeping(20));
+    await deliver(keeping(1), { isConfirmed: true });
+    expect(await held()).toHaveLength(51);
+  },
+);
+
+test("a table's rows that repeat a key may be deletes, and a note says so", async () => {
+  const { notes } = await bring('ann tea r1 03-01 I; ann tea r1 03-01 D', REPLACING, { isUnordered: true });
+  expect(notes).toContainEqual(expect.stringContaining('name its deletes in mapping.deleted'));
 });
 
 test('a late row does not replace its whole month, and the parts of one delivery do not replace each other', async () => {

@@ -14,6 +14,14 @@ export interface Delivery {
   readonly whole?: boolean | undefined;
   /** The order of the rows means nothing, as in a table of a lake or a database. */
   readonly isUnordered?: boolean | undefined;
+  /** The file is all that its source holds, and the result counts the records that it lacks. */
+  readonly countsGone?: boolean | undefined;
+  /** The operator has confirmed that the read may remove most of the source's records. */
+  readonly isConfirmed?: boolean | undefined;
+  /** A reason to distrust the read. It may then remove no more records than it brings. */
+  readonly doubt?: string | undefined;
+  /** The reader's notes, for the import's report. */
+  readonly notes?: readonly string[] | undefined;
   /** The names of all files of the source. Those in this file's folder may be its other parts. */
   readonly alongside?: readonly string[] | undefined;
   /** Runs in the import's transaction, even if the file is known. */
@@ -42,6 +50,8 @@ export interface ImportResult {
   readonly replaced: bigint;
   /** The number of records that rows of the file deleted. */
   readonly deleted: bigint;
+  /** The number of the source's records that have no row, if `countsGone` asked for it. */
+  readonly gone?: bigint;
   readonly unmatched: readonly UnmatchedCount[];
   /** Sentences about values that were changed or skipped. */
   readonly notes: readonly string[];

@@ -36,7 +36,7 @@ export interface Loaded extends Omit<ImportResult, 'fresh'> {
   readonly source?: string | undefined;
   readonly days?: Days | undefined;
 }
-export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside'> {
+export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | 'notes'> {
   readonly kind: 'records' | 'consents';
   readonly domain: string;
   readonly file: ImportFile;
@@ -185,7 +185,7 @@ export const importOnce = async (
       ...loaded,
       fresh: true,
       unmatched: [...(again ? [] : lost), ...loaded.unmatched],
-      notes: [...staged.notes, ...loaded.notes],
+      notes: [...(request.notes ?? []), ...staged.notes, ...loaded.notes],
     };
     const read = lost.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
     await recordReport(

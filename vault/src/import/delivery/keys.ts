@@ -73,7 +73,10 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   });
   const duplicates = await deleteRows(sql, 'incoming WHERE number IN (SELECT number FROM repeats)');
   await dropTables(sql, 'repeats');
-  if (shared === undefined) return { duplicates };
+  // A log's delete has the key and the values of the row before it.
+  const mayBeLog = step.isUnordered && duplicates > 0n && !mapping.deleted;
+  const advice = `column ${columnOf(staged, 'key')}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
+  if (shared === undefined) return { duplicates, notes: mayBeLog ? [advice] : [] };
   const message = (rule === 'replace' ? lastRowNote : sharedKeyMessage)(columnOf(staged, 'key'), shared);
   if (rule === 'refuse' && mapping.unmatched !== 'skip') throw new ImportError('KeyNotUnique', message);
   return { duplicates, notes: [message] };

@@ -13,9 +13,10 @@ import type { Days } from '../report.ts';
 import { FILTERED_ROWS } from '../staging.ts';
 import type { Delivery, Origin } from './delivery.ts';
 import { deletedSql, equalSql, KEY_COLUMNS, storedColumns, type Changes, type RecordStep } from './incoming.ts';
+import { LEAST_GUARDED } from './losses.ts';
 import { columnOf } from './staged-people.ts';
 
-export interface Replacement extends Replaces, Pick<Delivery, 'name' | 'alongside' | 'whole'> {
+export interface Replacement extends Replaces, Pick<Delivery, 'name' | 'alongside' | 'whole' | 'isConfirmed'> {
   readonly origin: Origin | undefined;
   /** The source whose records a command replaces. */
   readonly asSource: string | undefined;
@@ -126,7 +127,6 @@ const spareOtherParts = (
     },
   );
 
-const LEAST_GUARDED = 20;
 /** One late sale of February in the file of March would otherwise replace all of February. */
 const assertNoCollapse = async ({ sql }: RecordStep, period: Period): Promise<void> => {
   const [row] = await sql.rows(
@@ -171,7 +171,8 @@ export const replacePeriod = async (
   const others = isQuiet ? 0n : (await countRows(sql, periodRecordsSql(step, period))) - (await countRows(sql, 'held'));
   const inParts = replacement.delivery === 'folder';
   if (inParts) await spareOtherParts(step, replacement, source);
-  else if (replacement.period && !replacement.whole && !again) await assertNoCollapse(step, period);
+  else if (replacement.period && !replacement.whole && !replacement.isConfirmed && !again)
+    await assertNoCollapse(step, period);
   // A part must own all its rows, or the next part would take the unchanged ones for outdated.
   const duplicates = inParts ? 0n : await dropUnchanged(step);
   const names = await sql.rows('SELECT DISTINCT period FROM held ORDER BY 1 LIMIT 12');

@@ -11,6 +11,7 @@ import { damaged, type ImportFile } from '../table.ts';
 import type { Loaded } from './import-once.ts';
 import { deletedSql, incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
+import { assertMostStay, countGone, type LossGuard } from './losses.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
 import { dropStoredRows, noteRepeats } from './repeats.ts';
 import { leaveOut, stagedRowsSql } from './staged-people.ts';
@@ -58,7 +59,7 @@ const newAccounts = async function* (sql: Sql, range: AccountRange): AsyncGenera
   for await (const accounts of accountBatches(sql, range)) yield { accounts };
 };
 
-interface Stored extends Pick<Loaded, 'rows' | 'source' | 'days'> {
+interface Stored extends Pick<Loaded, 'rows' | 'source' | 'days' | 'gone'> {
   /** The number of rows that were read from the file. */
   readonly read: bigint;
   readonly changes: readonly Changes[];
@@ -76,7 +77,7 @@ const append = async (step: RecordStep): Promise<Stored> => {
     rows += await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM (${part})`);
   return { read: rows, rows, changes };
 };
-const merge = async (step: RecordStep, replacement: Replacement | undefined): Promise<Stored> => {
+const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): Promise<Stored> => {
   const { sql, domain, staged, mapping, subjectKey } = step;
   for (const [i, part] of partsOf(step).entries())
     await sql.run(`${i === 0 ? 'CREATE OR REPLACE TEMP TABLE incoming AS' : 'INSERT INTO incoming'} ${part}`, {
@@ -87,6 +88,7 @@ const merge = async (step: RecordStep, replacement: Replacement | undefined): Pr
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
   // A delivery that replaces records mends their digests.
   if (!replacement && mapping.changed !== 'replace') await keepFormerDigests(step);
+  const gone = goneFrom === undefined ? {} : { gone: await countGone(step, goneFrom) };
   const period = replacement && (await replacePeriod(step, replacement));
   if (period) changes.push(period);
   if (isKeyed(staged)) changes.push(...(await applyKeys(step)));
@@ -95,16 +97,20 @@ const merge = async (step: RecordStep, replacement: Replacement | undefined): Pr
   const rows = await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM incoming`);
   if (isKeyed(staged)) await saveSmallestKeys(step);
   await dropTables(sql, 'incoming');
-  return { read, rows, changes, source: period?.source, days: period?.days };
+  return { read, rows, changes, ...gone, source: period?.source, days: period?.days };
 };
 
 interface RecordFile extends Pick<ImportFile, 'format'> {
   readonly replacement: Replacement | undefined;
   /** The file is an extract of a table, whose rows an earlier extract may have had. */
   readonly isReread: boolean;
+  readonly guard: LossGuard | undefined;
+  /** The source whose records are counted if the file lacks their keys. */
+  readonly goneFrom: string | undefined;
 }
 /** Throws ImportError. */
-export const loadRecords = async (step: RecordStep, { format, replacement, isReread }: RecordFile): Promise<Loaded> => {
+export const loadRecords = async (step: RecordStep, file: RecordFile): Promise<Loaded> => {
+  const { format, replacement, isReread, guard } = file;
   const { sql, staged, mapping, again, subjectKey } = step;
   const compares = isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
   const wanted = again ? await keepReturned(step) : staged.rows;
@@ -112,11 +118,12 @@ export const loadRecords = async (step: RecordStep, { format, replacement, isRer
   if (mapping.deleted) await passOverStrangers(step);
   const accounts = await enrol(sql, subjectKey, staged.subjects);
   await addProducers(step);
-  const { read, changes, ...stored } = await (compares ? merge(step, replacement) : append(step));
+  const { read, changes, ...stored } = await (compares ? merge(step, file) : append(step));
   // A join skips rows if a Parquet file's statistics are wrong.
   if (read + BigInt(unmatched[0]?.rows ?? 0) !== wanted) throw damaged(format);
   const sum = (count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
     changes.reduce((all, one) => all + (one[count] ?? 0n), 0n);
+  if (guard && !again) await assertMostStay(step, sum('replaced') + sum('deleted') - stored.rows, guard);
   return {
     ...stored,
     duplicates: sum('duplicates'),

@@ -6,12 +6,22 @@ import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
 import { quoteLiteral } from '../../store/database/database.ts';
+import { deltaSchema, withMappedPartitions } from './delta-partitions.ts';
+import type { Engine } from './engine.ts';
 import { folderOf, type FileStore } from './file-store.ts';
-import type { AddedFile, LakeTable } from './lake.ts';
+import { FILE_COLUMN, type AddedFile, type LakeTable, type TableVersion } from './lake.ts';
 import { MAX_LOG_BYTES, parseLog } from './log-text.ts';
+import type { Reading } from './reader.ts';
 
 const Action = z.looseObject({
-  add: z.object({ path: z.string(), stats: z.string().nullish(), deletionVector: z.unknown().optional() }).nullish(),
+  add: z
+    .object({
+      path: z.string(),
+      dataChange: z.boolean().nullish(),
+      stats: z.string().nullish(),
+      deletionVector: z.unknown().optional(),
+    })
+    .nullish(),
 });
 const Statistics = z.object({ numRecords: z.number().nullish() });
 /** These actions change rows that were there before, or the columns. */
@@ -19,14 +29,36 @@ const CHANGES = ['remove', 'metaData'];
 /** Beyond this many commits, the whole table is read in place of their logs. */
 const MAX_COMMITS = 5000;
 
-export const deltaTable = async (files: FileStore, path: string): Promise<LakeTable> => {
-  const folder = folderOf({ path });
+/** The extension gives the highest number as the count of a file without statistics. */
+const TOTALS = `count(*) AS files, coalesce(sum(cardinality - delete_count) FILTER (cardinality < 2 ** 63), 0) AS rows,
+  count(*) FILTER (cardinality >= 2 ** 63) AS uncounted, count(*) FILTER (cardinality(partitions) > 0) AS partitioned`;
+
+/** Names the column that a failed read stumbled over, if it is one without a type. */
+const blameVoidColumn = async (
+  error: unknown,
+  engine: Engine,
+  url: string,
+  names: readonly string[],
+): Promise<never> => {
+  if (!(error instanceof ImportError) || error.code !== 'TableUnreadable') throw error;
+  const schema = await deltaSchema(engine, url, names).catch(() => undefined);
+  const column = schema?.fields.find(({ type }) => JSON.stringify([type]).match(/(\[|ype":)"void"/));
+  if (!column) throw error;
+  throw new ImportError(
+    'TableUnreadable',
+    `the table can't be read: column ${column.name} has the type void, which DuckDB 1.5.5 can't read; drop it or give it a type`,
+  );
+};
+
+export const deltaTable = async (files: FileStore, { source }: Reading): Promise<LakeTable> => {
+  const folder = folderOf(source);
   const log = `${folder}_delta_log/`;
-  const names = await files.list(log).catch((error: unknown) => {
+  const listed = await files.list(log).catch((error: unknown) => {
     if (error instanceof ImportError) return [];
     throw error;
   });
-  const numbers = new Set((names ?? []).flatMap((name) => (/^\d{20}\.json$/.test(name) ? [parseInt(name, 10)] : [])));
+  const names = listed ?? [];
+  const numbers = new Set(names.flatMap((name) => (/^\d{20}\.json$/.test(name) ? [parseInt(name, 10)] : [])));
   if (numbers.size === 0) throw new ImportError('FileMissing', `there is no Delta table: ${log} has no commit`);
   const commitOf = (number: number): string => `${log}${String(number).padStart(20, '0')}.json`;
   const idOf = async (number: number): Promise<string> => `${number} ${(await files.stat(commitOf(number))).etag}`;
@@ -39,27 +71,38 @@ export const deltaTable = async (files: FileStore, path: string): Promise<LakeTa
     for (const line of (await files.readText(name)).split('\n').filter((text) => text.trim() !== '')) {
       const { add, ...others } = parseLog(name, line, Action);
       if (CHANGES.some((action) => others[action]) || add?.deletionVector) return undefined;
-      if (!add) continue;
+      // Such an action only restates a file, with new statistics or row IDs.
+      if (!add || add.dataChange === false) continue;
       const rows = parseLog(name, add.stats || '{}', Statistics).numRecords;
       if (typeof rows !== 'number') return undefined;
       added.push({ url: `${url}/${unescape(add.path)}`, rows });
     }
     return added;
   };
-  return {
-    folder,
-    version: { id: await idOf(current), number: current },
-    extensions: ['delta'],
-    scan: (url, options = '') => Promise.resolve(`delta_scan(${quoteLiteral(url)}, version = ${current}${options})`),
-    addedSince: async ({ id, number: last }, url) => {
-      if (!numbers.has(last) || current - last > MAX_COMMITS || id !== (await idOf(last))) return undefined;
-      const all: (readonly AddedFile[])[] = [];
-      for (let number = last + 1; number <= current; number++) {
-        const added = await addedBy(number, url);
-        if (!added) return undefined;
-        all.push(added);
-      }
-      return all.flat();
-    },
+  const addedSince = async ({ id, number: last }: TableVersion, url: string) => {
+    if (!numbers.has(last) || current - last > MAX_COMMITS || id !== (await idOf(last))) return undefined;
+    const all: (readonly AddedFile[])[] = [];
+    for (let number = last + 1; number <= current; number++) {
+      const added = await addedBy(number, url);
+      if (!added) return undefined;
+      all.push(added);
+    }
+    return all.flat();
   };
+  const open: LakeTable['open'] = async (engine, url) => {
+    const table = `${quoteLiteral(url)}, version = ${current}`;
+    await engine
+      .rows(`CREATE TEMP TABLE files AS FROM delta_list_files(${table}, delete_count = true)`)
+      .catch((error: unknown) => blameVoidColumn(error, engine, url, names));
+    const [found] = await engine.rows(`SELECT ${TOTALS} FROM files`);
+    const count = (name: string): number => Number(found![name]);
+    const scan = `delta_scan(${table}, filename = '${FILE_COLUMN}')`;
+    return {
+      scan: count('partitioned') > 0 ? await withMappedPartitions(engine, { url, names, scan, files: 'files' }) : scan,
+      totals: { files: count('files'), rows: count('rows') },
+      isCounted: count('uncounted') === 0,
+      addedSince: (before) => addedSince(before, url),
+    };
+  };
+  return { folder, version: { id: await idOf(current), number: current }, extensions: ['delta'], open };
 };

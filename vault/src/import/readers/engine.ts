@@ -22,13 +22,17 @@ export interface Engine {
   readonly rows: (sql: string) => Promise<readonly Readonly<Record<string, unknown>>[]>;
   /** Writes the copy, and returns the number of its rows. */
   readonly copy: (select: string) => Promise<number>;
+  /** The SQL that reads the copy. */
+  readonly copied: string;
+  /** A folder that the engine may read. It does not exist yet, and is removed with the copy. */
+  readonly scratch: string;
 }
 export interface EngineOptions {
   readonly extensions: readonly string[];
   /** Statements that run before the engine is locked. */
   readonly setup: readonly string[];
-  /** The one folder that the engine may read afterwards. */
-  readonly folder?: string;
+  /** The names of the source's folder, which the engine may read afterwards. */
+  readonly folders?: readonly string[];
   /** `authorities` is a file with the certificates that this process trusts. */
   readonly environment?: (authorities: string) => Readonly<Record<string, string>>;
   /** Replaces DuckDB's message, which may quote rows and keys. */
@@ -43,6 +47,8 @@ const STALLED_MS = 3_600_000;
 const [PROGRAM, ...ARGUMENTS] = import.meta.filename.endsWith('.ts')
   ? [join(import.meta.dirname, 'engine-main.ts')]
   : [import.meta.filename, 'engine'];
+
+const scratchOf = (path: string): string => `${path}.d`;
 
 /** Rejects if the copy outgrows its limits or stands still. Returns once `signal` aborts. */
 const watch = async ({ store }: Reading, path: string, say: Progress, signal: AbortSignal): Promise<void> => {
@@ -62,7 +68,7 @@ const watch = async ({ store }: Reading, path: string, say: Progress, signal: Ab
 
 const runEngine = async <T>(
   reading: Reading,
-  { extensions, setup, folder, environment, explain }: EngineOptions,
+  { extensions, setup, folders = [], environment, explain }: EngineOptions,
   { path, authorities, say }: { readonly path: string; readonly authorities: string; readonly say: Progress },
   work: (engine: Engine) => Promise<T>,
 ): Promise<T> => {
@@ -106,11 +112,16 @@ const runEngine = async <T>(
       'preserve_insertion_order = false',
       ...(extensions.includes('httpfs') ? [`ca_cert_file = ${quoteLiteral(authorities)}`] : []),
       `allowed_paths = [${quoteLiteral(path)}]`,
-      `allowed_directories = [${folder === undefined ? '' : quoteLiteral(`${folder}/`)}]`,
+      `allowed_directories = [${[...folders, scratchOf(path)].map((folder) => quoteLiteral(`${folder}/`)).join(', ')}]`,
     ];
     await rows([...settings.map((setting) => `SET ${setting}`), ...setup].join(';'));
     await rows('SET enable_external_access = false; SET lock_configuration = true');
-    return await work({ rows, copy });
+    return await work({
+      rows,
+      copy,
+      copied: `read_parquet(${quoteLiteral(path)}, hive_partitioning = false)`,
+      scratch: scratchOf(path),
+    });
   } finally {
     over.abort();
     child.kill('SIGKILL');
@@ -122,19 +133,19 @@ const runEngine = async <T>(
  * Runs `work` in an engine, ends the engine, and then calls `use` with the path of the copy, which
  * is removed afterwards. Throws ImportError, and StoreError if the volume is full.
  */
-export const withCopy = async <T>(
+export const withCopy = async <T, Result>(
   reading: Reading,
   options: EngineOptions,
   say: Progress,
   work: (engine: Engine) => Promise<T>,
-  use: (path: string, outcome: T) => Promise<void>,
-): Promise<void> => {
+  use: (path: string, outcome: T) => Promise<Result>,
+): Promise<Result> => {
   const path = join(reading.store.folders.incoming, randomUUID());
   const authorities = `${path}.crt`;
   try {
     await writeFile(authorities, getCACertificates().join('\n'));
-    await use(path, await runEngine(reading, options, { path, authorities, say }, work));
+    return await use(path, await runEngine(reading, options, { path, authorities, say }, work));
   } finally {
-    for (const file of [path, authorities]) await rm(file, { force: true });
+    for (const file of [path, authorities, scratchOf(path)]) await rm(file, { force: true, recursive: true });
   }
 };

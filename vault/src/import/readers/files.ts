@@ -50,7 +50,7 @@ export const readFiles =
       const names = await dataFiles(below, format, (name) => files.readText(folder + name), say);
       return { names: names.map((name) => folder + name), isFolder: true };
     });
-    if (!listing) return;
+    if (!listing) return undefined;
     const { names, isFolder } = listing;
     const prefix = `${scope} ${files.place}`;
     const marks = await marksUnder(store, prefix + path);
@@ -74,4 +74,5 @@ export const readFiles =
       await named(path, async (say) =>
         say(`done: ${isFolder ? `${known} of its files were` : 'this file was'} imported before, nothing changed`),
       );
+    return { isPartial: false };
   };

@@ -1,21 +1,24 @@
 /**
  * Finds the versions of an Iceberg table. Each is a numbered file in `metadata` (the Iceberg Table
- * Spec). Only the table's catalog knows which of them was committed, so a Vault takes the highest
- * number, and refuses to choose between two of one number.
+ * Spec). Only the table's catalog knows which of them was committed. Without one, a Vault takes the
+ * highest number, and refuses to choose where the numbers don't tell.
  */
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
 import { quoteLiteral } from '../../store/database/database.ts';
-import type { Engine } from './engine.ts';
 import { folderOf, type FileStore } from './file-store.ts';
-import type { LakeTable } from './lake.ts';
+import { currentMetadata } from './iceberg-catalog.ts';
+import { folderWithAll, isSamePlace, soughtAt } from './iceberg-paths.ts';
+import { FILE_COLUMN, type LakeTable, type TableVersion } from './lake.ts';
 import { parseLog } from './log-text.ts';
+import type { Reading } from './reader.ts';
 
 const Metadata = z.object({
   location: z.string(),
   'table-uuid': z.string().optional(),
   'last-updated-ms': z.number(),
   'current-schema-id': z.int().optional(),
+  snapshots: z.array(z.unknown()).nullish(),
 });
 type Metadata = z.infer<typeof Metadata>;
 /**
@@ -24,11 +27,34 @@ type Metadata = z.infer<typeof Metadata>;
 const METADATA_FILE = /^v?(\d+)[^/]*\.metadata\.json(\.gz)?$/;
 const numberOf = (name: string): number => Number(METADATA_FILE.exec(name)?.[1] ?? 0);
 
+const inDoubt = (one: string, other: string): ImportError =>
+  new ImportError(
+    'TableUnreadable',
+    `its folder does not tell the current version, for it has ${one} and ${other}; name its catalog in the source, or set path to the current file`,
+  );
+interface MetadataFiles {
+  readonly names: readonly string[];
+  readonly metadataOf: (name: string) => Promise<Metadata>;
+  readonly sizeOf: (name: string) => Promise<number>;
+}
 /**
- * Returns the file of the current version. Rivals of number 0 mean nothing: they are empty, and
- * PyIceberg leaves one whenever it is asked to create a table that exists.
+ * Nessie gives every version the number 0. But PyIceberg too leaves such a file whenever it is
+ * asked to create a table that exists. Those are empty and of one size, so one of them is read.
  */
-const newestOf = async (names: readonly string[], metadataOf: (name: string) => Promise<Metadata>): Promise<string> => {
+const assertNoRivalAtZero = async ({ names, metadataOf, sizeOf }: MetadataFiles, newest: string): Promise<void> => {
+  const zeros = names.filter((name) => numberOf(name) === 0);
+  if (names.length === 1) return;
+  const bySize = new Map<number, string>();
+  for (const name of zeros) bySize.set(await sizeOf(name), name);
+  for (const name of bySize.values()) {
+    const { snapshots, 'last-updated-ms': time } = await metadataOf(name);
+    if (snapshots?.length && (numberOf(newest) === 0 || time > (await metadataOf(newest))['last-updated-ms']))
+      throw inDoubt(name, name === newest ? zeros.find((other) => other !== name)! : newest);
+  }
+};
+/** Returns the file of the current version. Throws ImportError if it is in doubt. */
+const newestOf = async (files: MetadataFiles): Promise<string> => {
+  const { names, metadataOf } = files;
   const groups = [...Map.groupBy(names, numberOf)].toSorted(([a], [b]) => b - a);
   const newest = groups[0]![1][0]!;
   const [, tied = []] = groups.find(([number, { length }]) => number > 0 && length > 1) ?? [];
@@ -41,68 +67,101 @@ const newestOf = async (names: readonly string[], metadataOf: (name: string) => 
       (ours['table-uuid'] === theirs['table-uuid'] || ours['last-updated-ms'] > theirs['last-updated-ms'])
     )
       continue;
-    throw new ImportError(
-      'TableUnreadable',
-      `its folder does not tell the current version, for it has ${newest} and ${rival}; remove what the catalog does not know, or set path to the current file`,
-    );
+    throw inDoubt(newest, rival);
   }
+  await assertNoRivalAtZero(files, newest);
   return newest;
 };
 
+/** Builds the arguments by which the extension's functions find a metadata file. */
+const argumentsOf = (url: string, name: string, isMoved: boolean): string => {
+  const codec = /\.gz(\.|$)/.test(name) ? 'gzip' : 'none';
+  const [, version, ending] = /^(.*?)(?:\.gz)?(\.metadata\.json.*)$/.exec(name)!;
+  const format = name.includes('.gz.') || codec === 'none' ? `%s%s${ending}` : `%s${ending}`;
+  return `${quoteLiteral(url)}, version = ${quoteLiteral(version!)}, version_name_format = ${quoteLiteral(format)},
+    metadata_compression_codec = '${codec}', allow_moved_paths = ${isMoved}`;
+};
+
 /** `path` names the table's folder, or one of its metadata files. */
-export const icebergTable = async (files: FileStore, path: string): Promise<LakeTable> => {
-  const [, above, chosen] = /^(.*\/|)metadata\/([^/]+\.metadata\.json(?:\.gz)?)$/.exec(path) ?? [];
+export const icebergTable = async (files: FileStore, reading: Reading): Promise<LakeTable> => {
+  const { path = '', catalog } = reading.source;
+  const [, above, named] = /^(.*\/|)metadata\/([^/]+\.metadata\.json(?:\.gz)?)$/.exec(path) ?? [];
   const folder = above ?? folderOf({ path });
+  // The catalog is asked first, so that the list has the file which it names.
+  const location = catalog && (await currentMetadata(reading, catalog));
+  const chosen = location?.split('/').at(-1) ?? named;
   const listed = await files.list(`${folder}metadata/`).catch((error: unknown) => {
     if (error instanceof ImportError) return [];
     throw error;
   });
   const names = (listed ?? []).filter((name) => METADATA_FILE.test(name) || name === chosen);
+  if (location !== undefined && !names.includes(chosen!))
+    throw new ImportError(
+      'FileMissing',
+      `the catalog names ${location.slice(0, 400)}, which is not in ${folder}metadata/; set path to that table's folder`,
+    );
   if (names.length === 0)
     throw new ImportError('FileMissing', `there is no Iceberg table: ${folder}metadata/ has no metadata.json`);
   const fileOf = (name: string): string => `${folder}metadata/${name}`;
   const idOf = async (name: string): Promise<string> => `${name}/${(await files.stat(fileOf(name))).etag}`;
   const metadataOf = async (name: string) => parseLog(name, await files.readText(fileOf(name)), Metadata);
-  const current = chosen ?? (await newestOf(names, metadataOf));
+  const sizeOf = async (name: string) => (await files.stat(fileOf(name))).bytes;
+  const current = chosen ?? (await newestOf({ names, metadataOf, sizeOf }));
 
-  const argumentsOf = async (name: string, url: string): Promise<string> => {
-    // A table that was copied here, or written under another scheme, names its files by other URLs.
-    const isMoved = (await metadataOf(name)).location.replace(/\/$/, '') !== url;
-    const codec = /\.gz(\.|$)/.test(name) ? 'gzip' : 'none';
-    const [, version, ending] = /^(.*?)(?:\.gz)?(\.metadata\.json.*)$/.exec(name)!;
-    const format = name.includes('.gz.') || codec === 'none' ? `%s%s${ending}` : `%s${ending}`;
-    return `${quoteLiteral(url)}, version = ${quoteLiteral(version!)}, version_name_format = ${quoteLiteral(format)},
-      metadata_compression_codec = '${codec}', allow_moved_paths = ${isMoved}`;
-  };
-  const filesOf = async (name: string, url: string, { rows }: Engine) =>
-    rows(
-      `SELECT file_path AS path, manifest_content = 'DATA' AS is_data, record_count AS rows,
-           content = 'EQUALITY_DELETES' AS deletes_by_value
-         FROM iceberg_metadata(${await argumentsOf(name, url)}) WHERE status <> 'DELETED'`,
+  const open: LakeTable['open'] = async ({ rows, scratch }, url) => {
+    const now = await metadataOf(current);
+    const written = now.location.replace(/\/$/, '');
+    // A table that was copied here names its files by other URLs.
+    const isMoved = !isSamePlace(written, url);
+    const filesOf = async (name: string) =>
+      (
+        await rows(
+          `SELECT file_path AS path, manifest_content = 'DATA' AS is_data, record_count AS rows,
+           content = 'EQUALITY_DELETES' AS by_value
+         FROM iceberg_metadata(${argumentsOf(url, name, isMoved)}) WHERE status <> 'DELETED'`,
+        )
+      ).map((file) => ({
+        path: String(file['path']),
+        rows: Number(file['rows']),
+        isData: file['is_data'] === true,
+        deletesByValue: file['by_value'] === true,
+      }));
+    const all = await filesOf(current);
+    const data = all.filter(({ isData }) => isData);
+    const root = isMoved
+      ? await folderWithAll({ location: written, url, paths: all.map((file) => file.path) }, scratch)
+      : url;
+    const scan = `iceberg_scan(${argumentsOf(root, current, isMoved)})`;
+    // DuckDB 1.5.5 fails to choose rows by their file in a table with equality deletes. In one with
+    // partitions it needs the virtual column, which a column of the same name hides.
+    const isHidden = (await rows(`DESCRIBE FROM ${scan}`)).some((row) =>
+      /^filename$/i.test(String(row['column_name'])),
     );
+    const canChoose = !isHidden && !all.some(({ deletesByValue }) => deletesByValue);
+
+    const addedSince = async ({ id }: TableVersion) => {
+      const last = id.slice(0, id.indexOf('/'));
+      if (!canChoose || !names.includes(last) || id !== (await idOf(last))) return undefined;
+      if ((await metadataOf(last))['current-schema-id'] !== now['current-schema-id']) return undefined;
+      // The manifests of the last version are gone if its snapshot has expired.
+      const before = await filesOf(last).catch(() => undefined);
+      if (!before) return undefined;
+      const known = new Set(before.map((file) => file.path));
+      const added = all.filter((file) => !known.has(file.path));
+      if (all.length - added.length !== before.length || added.some(({ isData }) => !isData)) return undefined;
+      return added.map((file) => ({ url: isMoved ? `${root}/${soughtAt(file.path)}` : file.path, rows: file.rows }));
+    };
+    return {
+      scan: canChoose ? `(SELECT *, filename AS "${FILE_COLUMN}" FROM ${scan})` : scan,
+      totals: { files: data.length, rows: data.reduce((sum, file) => sum + file.rows, 0) },
+      isCounted: data.length === all.length,
+      addedSince,
+    };
+  };
   return {
     folder,
     version: { id: await idOf(current), number: numberOf(current) },
     extensions: ['avro', 'iceberg'],
-    scan: async (url, options = '') => `iceberg_scan(${await argumentsOf(current, url)}${options})`,
-    addedSince: async ({ id }, url, engine) => {
-      const last = id.slice(0, id.indexOf('/'));
-      if (!names.includes(last) || id !== (await idOf(last))) return undefined;
-      const [then, now] = [await metadataOf(last), await metadataOf(current)];
-      if (then['current-schema-id'] !== now['current-schema-id']) return undefined;
-      // The manifests of the last version are gone if its snapshot has expired.
-      const before = await filesOf(last, url, engine).catch(() => undefined);
-      if (!before) return undefined;
-      const [known, all] = [new Set(before.map((file) => file['path'])), await filesOf(current, url, engine)];
-      const added = all.filter((file) => !known.has(file['path']));
-      if (all.length - added.length !== before.length || added.some((file) => !file['is_data'])) return undefined;
-      // DuckDB 1.5.5 fails to choose rows by their file in a table with equality deletes.
-      if (all.some((file) => file['deletes_by_value'])) return undefined;
-      const location = now.location.replace(/\/$/, '');
-      return added.map((file) => ({
-        url: String(file['path']).replace(location, () => url),
-        rows: Number(file['rows']),
-      }));
-    },
+    open,
   };
 };

@@ -8,6 +8,9 @@ import { ImportError } from '@scs/ingest';
 const ABOUT_THE_QUERY =
   /ERROR: +((column|relation|schema) [\w." -]{1,130} does not exist|column reference "[^"]{1,63}" is ambiguous|permission denied for [a-z ]{1,20} \w{1,63}|syntax error at (end of input|or near "[^"\n]{1,40}"))/;
 
+/** PostgreSQL says this only when it is asked whether row security filters a query. */
+export class RowSecurity extends ImportError {}
+
 export const explainPostgres =
   ({ host, port, database, secret, sslMode }: PostgresSource) =>
   (message: string): ImportError => {
@@ -38,15 +41,26 @@ export const explainPostgres =
       const why = /too many|remaining connection slots/.test(message) ? 'has no connection free' : 'does not answer';
       return new ImportError('SourceUnavailable', `${server} ${why}`);
     }
+    const secured = /would be affected by row-level security policy for table "([^\n]{1,63})"/.exec(message)?.[1];
+    if (secured !== undefined)
+      return new RowSecurity('QueryFailed', `row security of table ${secured} decides which rows the role sees`);
     const fault = ABOUT_THE_QUERY.exec(message)?.[1];
     if (fault !== undefined) return new ImportError('QueryFailed', `PostgreSQL says: ${fault}`);
     if (/read-only transaction|data-modifying statement|multiple commands/.test(message))
       return new ImportError('QueryFailed', 'the query must be one SELECT that changes nothing');
     if (/canceling statement/.test(message))
       return new ImportError('QueryFailed', `${server} cancelled the query; look at the role's statement_timeout`);
-    return /terminating connection|server closed|no connection|could not (receive|send)|SSL (SYSCALL|error|connection has been closed)|connection (not open|reset)/.test(
-      message,
+    if (
+      /terminating connection|server closed|no connection|could not (receive|send)|SSL (SYSCALL|error|connection has been closed)|connection (not open|reset)/.test(
+        message,
+      )
     )
-      ? new ImportError('SourceUnavailable', `${server} went away during the read`)
-      : new ImportError('QueryFailed', `the query failed; the log of ${server} says why`);
+      return new ImportError('SourceUnavailable', `${server} went away during the read`);
+    return new ImportError(
+      'QueryFailed',
+      // In every language, two spaces follow the severity of the server's messages.
+      /\S: {2}\S/.test(message)
+        ? `the query failed; the log of ${server} says why`
+        : "the query ran, but the Vault can't read one of its values; cast the mapped columns of unusual types to text",
+    );
   };

@@ -3,24 +3,32 @@
  * takes the rows from a floor on, and without one it takes all and replaces what the source had.
  */
 import { randomUUID } from 'node:crypto';
-import { readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { PostgresSource } from '@scs/protocol/resources';
-import { foldColumnName, formatColumnNames, hasFractions, ImportError, isInteger, isTime } from '@scs/ingest';
+import { formatColumnNames, hasFractions, ImportError, isInteger, isTime } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
-import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/database.ts';
 import { contentOf } from '../content.ts';
 import { sourceNameOf } from '../delivery/delivery.ts';
+import { heldBack } from '../delivery/losses.ts';
 import type { Progress } from '../import.ts';
 import { withCopy, type Engine, type EngineOptions } from './engine.ts';
 import { positionAt, writeMarks } from './marks.ts';
+import { assertCopyEqual, rowSecurityOf, tallyBelow, type Tally } from './postgres-checks.ts';
+import { copiedColumns, describeQuery, engineTypes, remote, remoteRow, type Query } from './postgres-columns.ts';
 import { advance, type CursorPosition } from './postgres-cursor.ts';
 import { explainPostgres } from './postgres-errors.ts';
-import { digestOf, type Reading, type SourceReader } from './reader.ts';
+import { columnsCalled } from './read-columns.ts';
+import { digestOf, secretEntry, secretPath, type Reading, type SourceReader } from './reader.ts';
 
 interface Position extends CursorPosition {
   /** Identifies the last copy and its mapping, so that an equal one is not delivered. */
   readonly content?: string;
+  /** The cursor's type. */
+  readonly type?: string;
+  /** The rows below the floor at the last copy. */
+  readonly tally?: Tally | undefined;
+  /** How many rows the last whole read saw, if row security filtered it. */
+  readonly allowed?: 'some' | 'none' | undefined;
 }
 const DEFAULT_LOOK_BACK = 300;
 /** Most transactions end within these pauses, and then nothing is read twice for them. */
@@ -34,19 +42,16 @@ const OPEN_TRANSACTIONS = `SELECT l.virtualxid AS id FROM pg_locks l JOIN pg_sta
   WHERE l.locktype = 'virtualxid' AND l.granted AND a.datname = current_database() AND a.usename IS NOT NULL AND pid <> pg_backend_pid()
   UNION SELECT 'prepared' FROM pg_prepared_xacts WHERE database = current_database()`;
 
-const remote = (select: string): string => `postgres_query('source', ${quoteLiteral(select)})`;
-
 const engineFor = async ({ places }: Reading, postgres: PostgresSource): Promise<EngineOptions> => {
   const { host, port, database, secret, sslMode } = postgres;
-  const entry = (name: string): string => join(places.secrets ?? '/', `${secret}.${name}`);
-  const read = (name: string) => readFile(entry(name), 'utf8').then((text) => text.replace(/\r?\n$/, ''));
-  const [username, password] = await Promise.all([read('username'), read('password')]).catch(() => {
+  const [username, password, ca] = await Promise.all(
+    ['username', 'password', 'ca.crt'].map((entry) => secretEntry(places, secret, entry)),
+  );
+  if (username === undefined || password === undefined)
     throw new ImportError(
       'DatabaseRefused',
       `the Vault has no username and password from Secret ${secret}; make it in the Vault's namespace with the label scp.symphony.foundation/source=true, and allow it two minutes to arrive`,
     );
-  });
-  const hasAuthority = Boolean(await stat(entry('ca.crt')).catch(() => undefined));
   const keepalive = 'keepalives_idle=30 keepalives_interval=10 keepalives_count=3';
   return {
     extensions: ['postgres_scanner'],
@@ -59,7 +64,9 @@ const engineFor = async ({ places }: Reading, postgres: PostgresSource): Promise
       PGUSER: username,
       PGPASSWORD: password,
       PGSSLMODE: sslMode,
-      ...(sslMode.startsWith('verify') && { PGSSLROOTCERT: hasAuthority ? entry('ca.crt') : authorities }),
+      ...(sslMode.startsWith('verify') && {
+        PGSSLROOTCERT: ca === undefined ? authorities : secretPath(places, secret, 'ca.crt'),
+      }),
       PGCLIENTENCODING: 'UTF8',
       PGCONNECT_TIMEOUT: '10',
       PGAPPNAME: 'scs-vault',
@@ -69,25 +76,26 @@ const engineFor = async ({ places }: Reading, postgres: PostgresSource): Promise
 };
 
 /** Returns the cursor's name in PostgreSQL's SQL, and whether it has times. */
-const cursorColumn = async ({ rows }: Engine, from: string, cursor: string) => {
-  const columns = (await rows(`DESCRIBE FROM ${remote(`SELECT * FROM ${from}`)}`)).map((row) => ({
-    name: String(row['column_name']),
-    type: String(row['column_type']),
-  }));
-  const column =
-    columns.find(({ name }) => name === cursor) ??
-    columns.find(({ name }) => foldColumnName(name) === foldColumnName(cursor));
-  if (!column) {
-    const has = formatColumnNames(columns.map(({ name }) => name));
-    throw new ImportError('ColumnMissing', `the cursor ${cursor} is missing; the query has ${has}`);
-  }
-  const { name, type } = column;
+const cursorColumn = async (engine: Engine, { from, names }: Query, cursor: string) => {
+  const [place, second] = columnsCalled(cursor, names);
+  if (place === undefined)
+    throw new ImportError(
+      'ColumnMissing',
+      `the cursor ${cursor} is missing; the query has ${formatColumnNames(names)}`,
+    );
+  if (second !== undefined)
+    throw new ImportError(
+      'ColumnTwice',
+      `the cursor ${cursor} is in the query twice; select one, or rename the other by AS`,
+    );
+  const name = `c${place}`;
+  const [type = ''] = await engineTypes(engine, from, [name]);
   if (!isTime(type) && !isInteger(type) && !hasFractions(type))
     throw new ImportError(
       'ColumnTypeInvalid',
       `the cursor ${cursor} is ${type.slice(0, 40)}; expected a time or a number`,
     );
-  return { name: quoteIdentifier(name), type, hasTimes: isTime(type) };
+  return { name, type, hasTimes: isTime(type) };
 };
 
 /** Returns the transactions that are open now and stay so for a moment. */
@@ -106,75 +114,135 @@ const lastingTransactions = async ({ rows }: Engine, before: Position, signal: A
   return open;
 };
 
-/** Copies the rows that may be new, and returns the position after them. */
-const copyNewRows = async (
+/** The rows that a read copies. Without a `condition` it copies all. */
+interface Extent {
+  readonly condition?: string | undefined;
+  readonly next: Position;
+  readonly notes: readonly string[];
+}
+/** Finds the rows that may be new, and begins the transaction in which they are copied. */
+const beginAtCursor = async (
+  reading: Reading,
   engine: Engine,
-  { from, cursor, lookBack }: { readonly from: string; readonly cursor: string; readonly lookBack: number },
-  stored: Position & { readonly type?: string },
-  signal: AbortSignal,
-) => {
-  const { name, type, hasTimes } = await cursorColumn(engine, from, cursor);
+  query: Query,
+  cursor: string,
+  stored: Position,
+): Promise<Extent> => {
+  const { signal, isComparing, source } = reading;
+  const [{ from }, lookBack] = [query, source.postgres?.lookBack ?? DEFAULT_LOOK_BACK];
+  const { name, type, hasTimes } = await cursorColumn(engine, query, cursor);
   const since = ({ floor }: Position): string => (floor === undefined ? 'true' : `${name} >= ${quoteLiteral(floor)}`);
   const highest = async (position: Position): Promise<string | undefined> => {
     // One row with a date in the future must not lift the floor above the rows that are to come.
     const [margin, isSane] = hasTimes
       ? [`interval '${lookBack} seconds'`, `${name} <= now()`]
-      : [String(lookBack), `${name}::numeric <> 'NaN'`];
+      : [String(lookBack), `${name}::float8 < 'Infinity'`];
     const select = `SELECT to_json(max(${name}) - ${margin}) #>> '{}' AS reached FROM ${from} WHERE ${since(position)} AND ${isSane}`;
-    return ((await engine.rows(`FROM ${remote(select)}`))[0]!['reached'] as string | null) ?? undefined;
+    return ((await remoteRow(engine, select))['reached'] as string | null) ?? undefined;
   };
   let before: Position = stored.type === type ? stored : {};
   let reached = await highest(before);
   // The table was put back or numbered anew, if nothing is left above the floor.
   if (reached === undefined && before.floor !== undefined) reached = await highest((before = {}));
-  const open = await lastingTransactions(engine, before, signal);
-  await engine.copy(`FROM ${remote(`SELECT * FROM ${from} WHERE ${since(before)} OR ${name} IS NULL`)}`);
-  return { ...advance(before, { reached, open }), type };
+  const next = advance(before, { reached, open: await lastingTransactions(engine, before, signal) });
+
+  await engine.rows('BEGIN');
+  const { floor, tally } = before;
+  const floors = { before: floor !== undefined && tally ? { floor, tally } : undefined, next: next.floor };
+  const below = source.schedule?.compareAfterHours === 0 ? undefined : await tallyBelow(engine, from, name, floors);
+  const missed = `rows have come behind the cursor ${cursor}, so all rows are read; if this repeats, look for a value far above the others, or raise lookBack`;
+  return {
+    condition:
+      floor === undefined || isComparing || below?.hasMissed ? undefined : `${since(before)} OR ${name} IS NULL`,
+    next: { ...next, type, tally: below?.tally },
+    notes: below?.hasMissed ? [missed] : [],
+  };
+};
+const beginWhole = async ({ rows }: Engine): Promise<Extent> => {
+  await rows('BEGIN');
+  return { next: {}, notes: [] };
 };
 
-const sayRisks = async ({ rows }: Engine, { cursor }: PostgresSource, say: Progress): Promise<void> => {
-  const facts = "SELECT current_setting('is_superuser') = 'on' AS superuser, pg_is_in_recovery() AS standby";
-  const [{ superuser, standby } = {}] = await rows(`FROM ${remote(facts)}`);
+const RISKS = `SELECT current_setting('is_superuser') = 'on' AS superuser, pg_is_in_recovery() AS standby,
+  EXISTS (SELECT FROM pg_subscription s JOIN pg_database d ON d.oid = s.subdbid WHERE d.datname = current_database()) AS subscriber`;
+const sayRisks = async (engine: Engine, { cursor }: PostgresSource, say: Progress): Promise<void> => {
+  const { superuser, standby, subscriber } = await remoteRow(engine, RISKS);
   if (superuser) say('note: the role is a superuser; give the Vault one that only reads');
-  if (standby && cursor !== undefined)
-    say("note: a standby does not show the primary's transactions, so lookBack must cover the longest of them");
+  if ((standby || subscriber) && cursor !== undefined)
+    say(
+      `note: a ${standby ? 'standby' : 'logical replica'} does not show the primary's transactions, so lookBack should cover the longest of them`,
+    );
 };
+
+/** Copies and checks the rows in one transaction of PostgreSQL, which sees one state of them. */
+const copyRows = async (reading: Reading, engine: Engine, postgres: PostgresSource, position: Position) => {
+  const { cursor } = postgres;
+  const query = await describeQuery(engine, postgres.query);
+  const columns = await copiedColumns(reading, engine, query);
+  const rowSecurity = await rowSecurityOf(engine, query.from);
+  const extent = await (cursor === undefined
+    ? beginWhole(engine)
+    : beginAtCursor(reading, engine, query, cursor, position));
+  const rows = `${query.from} WHERE ${extent.condition ?? 'true'}`;
+  const count = await engine.copy(
+    `FROM ${remote(`SELECT ${columns.map(({ name, value }) => `${value} AS ${name}`).join(', ')} FROM ${rows}`)}`,
+  );
+  await assertCopyEqual(engine, rows, columns);
+  await engine.rows('COMMIT');
+  if (rowSecurity !== undefined && count === 0 && position.allowed !== 'none' && !reading.isConfirmed)
+    throw heldBack(sourceNameOf(reading.source), `${rowSecurity}, and it sees none`);
+  const allowed = count === 0 ? 'none' : 'some';
+  const isWhole = extent.condition === undefined;
+  const next: Position = {
+    ...extent.next,
+    allowed: isWhole ? (rowSecurity === undefined ? undefined : allowed) : position.allowed,
+  };
+  return { isWhole, next, notes: extent.notes, rowSecurity };
+};
+
+const GONE = 'the Vault holds records whose rows are gone; say in postgres.deletedRows whether to keep or remove them';
 
 export const readPostgres =
   (postgres: PostgresSource): SourceReader =>
-  async (reading) => {
-    const { store, source, signal } = reading;
-    const { host, port, database, query, cursor, lookBack = DEFAULT_LOOK_BACK } = postgres;
+  (reading) => {
+    const { store, source, isComparing } = reading;
+    const { host, port, database, query, cursor, deletedRows } = postgres;
     const name = sourceNameOf(source);
-    await reading.named(name, async (say) => {
+    return reading.named(name, async (say) => {
       if (cursor !== undefined && source.domain !== undefined && source.mapping?.key === undefined)
         throw new ImportError('MappingInvalid', 'a cursor needs mapping.key, because some rows are read twice');
       const place = `postgres ${digestOf([name, reading.scope, host, port, database, query, cursor])}`;
       const { position = {}, moveTo } = await positionAt<Position>(store, place, source);
-      // The line break ends a comment in the query's last line.
-      const from = `(${query.replace(/;\s*(--[^'\n]*)?\s*$/, '')}\n) AS source`;
-      const copy = async (engine: Engine): Promise<Position> => {
+      const copy = async (engine: Engine) => {
         await sayRisks(engine, postgres, say);
-        if (cursor !== undefined) return copyNewRows(engine, { from, cursor, lookBack }, position, signal);
-        await engine.copy(`FROM ${remote(`SELECT * FROM ${from}`)}`);
-        return {};
+        return copyRows(reading, engine, postgres, position);
       };
       say('copying from the database');
-      await withCopy(reading, await engineFor(reading, postgres), say, copy, async (path, next) => {
+      return withCopy(reading, await engineFor(reading, postgres), say, copy, async (path, copied) => {
+        const { isWhole, next, notes, rowSecurity } = copied;
+        // With `changed: add`, a cursor's records are a history that the table does not keep.
+        const isComparable = cursor !== undefined && source.mapping?.changed !== 'add';
         const content = digestOf([(await contentOf(path)).digest, source.mapping]);
         const commit = moveTo({ ...next, content });
-        if (content === position.content) {
+        if (content === position.content && !isComparing) {
           await writeMarks(store, commit);
-          return say('done: the rows are the same as before, nothing changed');
+          say('done: the rows are the same as before, nothing changed');
+          return { isPartial: isComparable };
         }
-        const delivery = { name: `${name} at ${new Date().toISOString().slice(0, 19)}Z`, version: randomUUID() };
-        await reading.deliver({ path, format: 'parquet' }, say, {
-          ...delivery,
-          whole: cursor === undefined,
+        const compares = isComparable && isWhole;
+        const { gone = 0n } = await reading.deliver({ path, format: 'parquet' }, say, {
+          name: `${name} at ${new Date().toISOString().slice(0, 19)}Z`,
+          version: randomUUID(),
+          whole: cursor === undefined || (compares && deletedRows === 'remove'),
+          countsGone: compares && deletedRows === undefined,
           // The cursor gives no order either, because the rows of one transaction may share a time.
           isUnordered: true,
+          doubt: isWhole && position.allowed === undefined ? rowSecurity : undefined,
+          notes: rowSecurity === undefined ? notes : [...notes, rowSecurity],
           commit,
         });
+        if (gone > 0n) say(`note: ${gone} records stay, though their rows are gone`);
+        return { isPartial: isComparable && !isWhole, differs: gone > 0n ? GONE : undefined };
       });
     });
   };

@@ -1,5 +1,7 @@
 /** The interface behind which sources of all kinds stand. */
 import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { S3Location, Source } from '@scs/protocol/resources';
 import type { S3Bucket } from '@scs/runtime/cloud';
 import type { VaultStore } from '../../store/vault-store.ts';
@@ -12,7 +14,7 @@ export interface SourceLocations {
   readonly bucket: (place: S3Location) => S3Bucket;
   /** The folder of DuckDB's extensions. Databases and tables need it. */
   readonly extensions?: string | undefined;
-  /** The folder with the entries of the databases' Secrets, named as `SECRET.password`. */
+  /** The folder with the entries of the sources' Secrets, named as `SECRET.password`. */
   readonly secrets?: string | undefined;
   /** The memory that a copy from a database or table may use. */
   readonly copyMemoryBytes?: number | undefined;
@@ -28,15 +30,34 @@ export interface Reading {
    * The records' domain, or a name for the way in which consents are read. Marks hold within it.
    */
   readonly scope: string;
+  /** The read takes all rows of a database or table, wherever the last one ended. */
+  readonly isComparing: boolean;
+  /** The operator has confirmed that the read may remove most of the source's records. */
+  readonly isConfirmed: boolean;
   /** Runs `work` with a name before its progress lines and errors. */
   readonly named: <T>(name: string, work: (say: Progress) => Promise<T>) => Promise<T | undefined>;
   /** Imports a file in one transaction. */
   readonly deliver: (file: ImportFile, say: Progress, delivery: Delivery) => Promise<ImportResult>;
 }
+export interface ReadOutcome {
+  /** The read did not compare all rows with the records, and one that `isComparing` could. */
+  readonly isPartial: boolean;
+  /** A difference between source and records that the read found, and did not repair. */
+  readonly differs?: string | undefined;
+}
 /**
  * Finds what is new in a source and delivers it as files. Throws ImportError and CloudError. After
  * any failure, the next read goes on where the last delivery ended.
  */
-export type SourceReader = (reading: Reading) => Promise<void>;
+export type SourceReader = (reading: Reading) => Promise<ReadOutcome | undefined>;
+
+export const secretPath = ({ secrets = '/' }: SourceLocations, secret: string, entry: string): string =>
+  join(secrets, `${secret}.${entry}`);
+/** Returns an entry of a source's Secret without its last line break, if it is there. */
+export const secretEntry = (places: SourceLocations, secret: string, entry: string): Promise<string | undefined> =>
+  readFile(secretPath(places, secret, entry), 'utf8').then(
+    (text) => text.replace(/\r?\n$/, ''),
+    () => undefined,
+  );
 
 export const digestOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');

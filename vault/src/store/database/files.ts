@@ -36,5 +36,6 @@ export const removeIncoming = (folder: string): Promise<void> =>
 export const removeFetched = (folder: string): Promise<void> =>
   removeFiles(folder, (name) => name.startsWith(FETCHED_PREFIX));
 const removeFiles = async (folder: string, which: (name: string) => boolean): Promise<void> => {
-  for (const name of await readdir(folder)) if (which(name)) await rm(join(folder, name), { force: true });
+  for (const name of await readdir(folder))
+    if (which(name)) await rm(join(folder, name), { force: true, recursive: true });
 };

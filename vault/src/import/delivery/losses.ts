@@ -1,0 +1,51 @@
+/** Finds the records that a source no longer has, and keeps a read from removing most of them. */
+import { ImportError } from '@scs/ingest';
+import { recordsTable, removedTable } from '../../store/database/schema.ts';
+import { countRows } from '../../store/database/tables.ts';
+import { equalSql, type RecordStep } from './incoming.ts';
+
+/** Fewer records come and go in the ordinary course of things. */
+export const LEAST_GUARDED = 20;
+
+export interface LossGuard {
+  readonly source: string;
+  /** A reason to distrust the read. With one, it may not lower the number of records at all. */
+  readonly doubt: string | undefined;
+}
+/** The status shows this message, so it has no counts. */
+export const heldBack = (source: string, why: string): ImportError =>
+  new ImportError(
+    'SourceShrinks',
+    `${why}, so nothing was changed. Mend the source; or, if this is meant, run: kubectl symphony vault sources VAULT --confirm ${source}`,
+  );
+
+/**
+ * Runs at the end of an import that removed `lost` more records than it stored. The records that
+ * are left count for each source that lost some. Throws ImportError SourceShrinks.
+ */
+export const assertMostStay = async (
+  { sql, domain, id }: RecordStep,
+  lost: bigint,
+  { source, doubt }: LossGuard,
+): Promise<void> => {
+  if (lost <= 0n) return;
+  if (doubt !== undefined) throw heldBack(source, `${doubt}, and the read would remove records`);
+  const losers = `SELECT coalesce(source, '') FROM import_reports
+    WHERE id IN (SELECT "import/id" FROM ${removedTable(domain)} WHERE "import/remover" = ${id})`;
+  const left = await countRows(
+    sql,
+    `${recordsTable(domain)} WHERE coalesce("import/id", ${id}) = ${id}
+       OR "import/id" IN (SELECT id FROM import_reports WHERE source = $source OR coalesce(source, '') IN (${losers}))`,
+    { source },
+  );
+  if (lost > left && lost + left >= LEAST_GUARDED) throw heldBack(source, 'the read would remove most of its records');
+};
+
+/** Counts the source's records whose key no row of `incoming` has. */
+export const countGone = ({ sql, domain }: RecordStep, source: string): Promise<bigint> =>
+  countRows(
+    sql,
+    `(FROM ${recordsTable(domain)} WHERE "import/key" IS NOT NULL AND "import/id" IN (SELECT id FROM import_reports WHERE source = $source)) r
+       ANTI JOIN incoming i ON ${equalSql('i', 'r', ['subject', '"import/key"'])} AND coalesce(i."import/line" = r."import/line", true)`,
+    { source },
+  );

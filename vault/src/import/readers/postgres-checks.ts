@@ -1,0 +1,92 @@
+/** Asks PostgreSQL for what shows that a read is incomplete or wrong (docs/adr/0106). */
+import { ImportError } from '@scs/ingest';
+import { quoteLiteral } from '../../store/database/database.ts';
+import type { Engine } from './engine.ts';
+import { remoteRow, type CopiedColumn } from './postgres-columns.ts';
+import { RowSecurity } from './postgres-errors.ts';
+
+/**
+ * Says which table's row security filters the query, if one does. With `row_security` off,
+ * PostgreSQL refuses such a query, also through views.
+ */
+export const rowSecurityOf = async (engine: Engine, from: string): Promise<string | undefined> => {
+  await engine.rows('BEGIN');
+  await remoteRow(engine, "SELECT set_config('row_security', 'off', true) AS setting");
+  const found = await remoteRow(engine, `SELECT 1 AS one FROM ${from} LIMIT 0`).then(
+    () => undefined,
+    (error: unknown) => {
+      if (error instanceof RowSecurity) return error.message;
+      throw error;
+    },
+  );
+  await engine.rows('ROLLBACK');
+  return found;
+};
+
+/** Two sums of floats differ by the order of their terms. */
+const TOLERANCE = 1e-9;
+/** Both systems take this SQL. They order NaN above all numbers, so the filter leaves it out. */
+const totalsSql = (values: readonly string[]): string =>
+  [
+    'count(*)::float8 AS "rows"',
+    ...values.flatMap((value, i) => {
+      const [number, finite] = [`(${value})::float8`, `FILTER (WHERE abs((${value})::float8) < 1e100)`];
+      return [`sum(${number}) ${finite} AS sum${i}`, `sum(abs(${number})) ${finite} AS size${i}`];
+    }),
+  ].join(', ');
+
+/**
+ * Compares the copy with the server's own count and sums of the same `rows`. It must run in the
+ * copy's transaction. Throws ImportError CopyDiffers.
+ */
+export const assertCopyEqual = async (
+  engine: Engine,
+  rows: string,
+  columns: readonly CopiedColumn[],
+): Promise<void> => {
+  const numbers = columns.filter(({ isNumber }) => isNumber);
+  const theirs = await remoteRow(engine, `SELECT ${totalsSql(numbers.map(({ value }) => value))} FROM ${rows}`);
+  const [ours] = await engine.rows(`SELECT ${totalsSql(numbers.map(({ name }) => name))} FROM ${engine.copied}`);
+  const gap = (total: string): number => Math.abs(Number(ours![total]) - Number(theirs[total]));
+  const unequal = numbers.find((_, i) => gap(`sum${i}`) > TOLERANCE * Number(theirs[`size${i}`]));
+  if (gap('rows') === 0 && !unequal) return;
+  throw new ImportError(
+    'CopyDiffers',
+    `the copy has another ${gap('rows') > 0 ? 'number of rows' : `sum of column ${unequal!.name}`} than PostgreSQL reports; the query must give the same rows twice in one transaction, so avoid random() and LIMIT without ORDER BY`,
+  );
+};
+
+/** The cursor's values below a floor: their number, a checksum, and the highest. */
+export interface Tally {
+  readonly rows: number;
+  readonly sum: string | null;
+  readonly highest: string | null;
+}
+interface Floors {
+  readonly before: { readonly floor: string; readonly tally: Tally } | undefined;
+  readonly next: string | undefined;
+}
+/**
+ * Tallies the rows below the next floor, and tells whether any has come below the last one. Rows
+ * may leave from there, by an update or a delete. That can hide as many that come.
+ */
+export const tallyBelow = async (engine: Engine, from: string, cursor: string, { before, next }: Floors) => {
+  const below = (floor: string | undefined): string =>
+    floor === undefined ? 'false' : `${cursor} < ${quoteLiteral(floor)}`;
+  const [wasBelow, isBelow, highest] = [below(before?.floor), below(next), before?.tally.highest];
+  const isHigher = typeof highest === 'string' ? `${cursor} > ${quoteLiteral(highest)}` : 'true';
+  const found = await remoteRow(
+    engine,
+    `SELECT count(*) FILTER (WHERE ${wasBelow}) AS rows_then, (sum(hashtext(${cursor}::text)) FILTER (WHERE ${wasBelow}))::text AS sum_then,
+       count(*) FILTER (WHERE ${wasBelow} AND ${isHigher}) AS higher,
+       count(*) FILTER (WHERE ${isBelow}) AS rows_now, (sum(hashtext(${cursor}::text)) FILTER (WHERE ${isBelow}))::text AS sum_now,
+       to_json(max(${cursor}) FILTER (WHERE ${isBelow})) #>> '{}' AS highest
+     FROM ${from}`,
+  );
+  const more = Number(found['rows_then']) - (before?.tally.rows ?? 0);
+  const isOther = more === 0 && found['sum_then'] !== (before?.tally.sum ?? null);
+  return {
+    hasMissed: more > 0 || isOther || Number(found['higher']) > 0,
+    tally: { rows: Number(found['rows_now']), sum: found['sum_now'], highest: found['highest'] } as Tally,
+  };
+};

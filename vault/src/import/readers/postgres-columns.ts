@@ -1,0 +1,88 @@
+/**
+ * Builds the list of columns that PostgreSQL sends. The server converts the values that DuckDB's
+ * extension would change or fail on.
+ */
+import { ImportError } from '@scs/ingest';
+import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
+import type { Engine } from './engine.ts';
+import { usesOf } from './read-columns.ts';
+import type { Reading } from './reader.ts';
+
+export const remote = (select: string): string => `postgres_query('source', ${quoteLiteral(select)})`;
+/** Runs a statement of one row in PostgreSQL. */
+export const remoteRow = async ({ rows }: Engine, select: string) => (await rows(`FROM ${remote(select)}`))[0]!;
+
+export interface Query {
+  /** The query as a table. Its columns are `c0`, `c1` and so on, because their names may repeat. */
+  readonly from: string;
+  readonly names: readonly string[];
+}
+/** One row of NULLs with the columns of `from`, for which PostgreSQL reads no row. */
+const blankRow = (from: string): string =>
+  `(SELECT blank.* FROM (SELECT) one LEFT JOIN (SELECT * FROM ${from} LIMIT 0) blank ON true)`;
+
+export const describeQuery = async (engine: Engine, query: string): Promise<Query> => {
+  // The line break ends a comment in the query's last line.
+  const table = `(${query.replace(/;\s*(--[^'\n]*)?\s*$/, '')}\n) AS source`;
+  const keys = `SELECT k.name FROM ${blankRow(table)} t, json_object_keys(to_json(t.*)) WITH ORDINALITY k(name, place) ORDER BY k.place`;
+  const names = (await remoteRow(engine, `SELECT array(${keys}) AS names`))['names'] as readonly string[];
+  return { from: `${table} (${names.map((_, i) => `c${i}`).join(', ')})`, names };
+};
+/** Returns the types that DuckDB gives to these expressions. */
+export const engineTypes = async ({ rows }: Engine, from: string, values: readonly string[]) => {
+  const select = `SELECT ${values.map((value, i) => `${value} AS v${i}`).join(', ')} FROM ${from}`;
+  return (await rows(`DESCRIBE FROM ${remote(select)}`)).map((row) => String(row['column_type']));
+};
+
+export interface CopiedColumn {
+  /** The quoted name, and the expression in PostgreSQL's SQL. */
+  readonly name: string;
+  readonly value: string;
+  readonly isNumber: boolean;
+}
+const NUMBERS = new Set(['smallint', 'integer', 'bigint', 'real', 'double precision', 'numeric']);
+
+const valueOf = (column: string, type: string, engineType: string): string => {
+  // No attribute takes an array, so a report needs only to know whether there is one.
+  if (type.endsWith('[]')) return `CASE WHEN ${column} IS NOT NULL THEN '{}'::${type} END`;
+  if (type === 'json' || type === 'jsonb') return `${column} #>> '{}'`;
+  if (type !== 'numeric') return column;
+  // The extension reads NaN and Infinity as 0 (duckdb/duckdb#23971). With a precision, a number
+  // can't be infinite.
+  return engineType === 'DOUBLE' ? `${column}::float8` : `nullif(${column}, 'NaN')`;
+};
+
+/** Throws ImportError if a mapped column is there twice, or is an array. */
+export const copiedColumns = async (
+  reading: Reading,
+  engine: Engine,
+  query: Query,
+): Promise<readonly CopiedColumn[]> => {
+  const { from, names } = query;
+  const uses = usesOf(reading, names);
+  // COALESCE gives the type on which a domain is based.
+  const typeList = names.map((_, i) => `pg_typeof(coalesce(c${i}, NULL))::text`).join(', ');
+  const types = (await remoteRow(engine, `SELECT ARRAY[${typeList}] AS types FROM ${blankRow(from)} t`))[
+    'types'
+  ] as string[];
+  const numerics = types.map((type, i) => (type === 'numeric' ? `c${i}` : 'true'));
+  const inEngine = await engineTypes(engine, from, numerics);
+  return names.flatMap((name, i) => {
+    const [type, use] = [types[i]!, uses[i]];
+    const namesakes = [...names.keys()].filter((other) => names[other]!.toLowerCase() === name.toLowerCase());
+    const mapped = namesakes.filter((other) => uses[other] === 'mapped');
+    if (mapped.length > 1)
+      throw new ImportError(
+        'ColumnTwice',
+        `column ${name} is in the query twice; select one, or rename the other by AS`,
+      );
+    if (use === 'mapped' && type.endsWith('[]'))
+      throw new ImportError(
+        'ColumnTypeInvalid',
+        `column ${name} is an array; select one element, as ${name}[1], or a row for each by unnest(${name})`,
+      );
+    if (i !== (mapped[0] ?? namesakes[0])) return [];
+    const value = use === 'unread' ? 'NULL::boolean' : valueOf(`c${i}`, type, inEngine[i]!);
+    return [{ name: quoteIdentifier(name), value, isNumber: use === 'mapped' && NUMBERS.has(type) }];
+  });
+};

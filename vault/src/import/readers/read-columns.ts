@@ -1,0 +1,27 @@
+/** Chooses the columns to copy. The values of the others never leave their database or table. */
+import { consentFieldsOf, foldColumnName, isCurrencyName } from '@scs/ingest';
+import { rulesOf } from '../import.ts';
+import type { Reading } from './reader.ts';
+
+/** Returns the positions of the columns that a name means: those spelled so, or else alike. */
+export const columnsCalled = (name: string, names: readonly string[]): readonly number[] => {
+  const where = (fits: (own: string) => boolean) => names.flatMap((own, i) => (fits(own) ? [i] : []));
+  const exact = where((own) => own === name);
+  // `customer.id` is a field of the structure `customer`.
+  return exact.length > 0 ? exact : where((own) => `${foldColumnName(name)}.`.startsWith(`${foldColumnName(own)}.`));
+};
+
+const mappedNames = ({ store, source: { domain, mapping, consents } }: Reading): readonly string[] =>
+  (domain === undefined ? consentFieldsOf(consents!) : rulesOf(store, domain, mapping).expected).map(
+    ({ from }) => from,
+  );
+
+/** Tells of each column whether the mapping names it, an import only looks at it, or neither. */
+export const usesOf = (reading: Reading, names: readonly string[]): readonly ('mapped' | 'seen' | 'unread')[] => {
+  const mapped = new Set(mappedNames(reading).flatMap((name) => columnsCalled(name, names)));
+  const isAllSeen = reading.source.mapping?.others === 'report';
+  return names.map((name, i) => {
+    if (mapped.has(i)) return 'mapped';
+    return isAllSeen || isCurrencyName(name) ? 'seen' : 'unread';
+  });
+};
