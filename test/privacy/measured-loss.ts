@@ -127,6 +127,8 @@ const combined = (losses: readonly LossEstimate[]): LossEstimate => ({
 /** A loss of this many times the charge is found. Noise that is 8 % too small gives that. */
 const TOLERANCE = 1.18;
 const MAX_BATCHES = 30;
+/** With fewer samples, the Gaussian noise of a short part can look like Laplace noise. */
+const MIN_BATCHES_OF_A_LEAK = 4;
 /**
  * Samples until the loss is clearly below `TOLERANCE` times the charge, or clearly above the
  * charge. Returns a description of a leak, if there is one.
@@ -139,7 +141,7 @@ const leakOf = (meters: readonly LossMeter[], chargedRho: number): string | unde
     const { rho, variance } = combined(readings.filter((reading) => typeof reading !== 'string'));
     const [ratio, deviation] = [rho / chargedRho, Math.sqrt(variance) / chargedRho];
     if (ratio + 3 * deviation < TOLERANCE) return undefined;
-    if (ratio - 4.5 * deviation > 1 || batch === MAX_BATCHES)
+    if ((ratio - 4.5 * deviation > 1 && batch >= MIN_BATCHES_OF_A_LEAK) || batch === MAX_BATCHES)
       return `rho is ${rho.toPrecision(3)}, and ${chargedRho} was charged`;
   }
 };
