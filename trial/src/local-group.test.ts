@@ -127,14 +127,16 @@ describe('noise', () => {
     const seeds = 400;
     const runner = group.runner();
     await ask(await prepare(reportOf(PEOPLE), { rho, maxRho: rho, fresh: false }, setting, runner), runner, postgres);
-    let squares = 0;
-    for (let seed = 0; seed < seeds; seed++) {
-      const release = await group.runner({ seed }).run(runner.requests[0]!);
-      squares += (readAnswers(release.plan, release)[0]!.sums[0]!.values[0]! - 100) ** 2;
+    for (const noise of [true, 'normal'] as const) {
+      let squares = 0;
+      for (let seed = 0; seed < seeds; seed++) {
+        const release = await group.runner({ seed, noise }).run(runner.requests[0]!);
+        squares += (readAnswers(release.plan, release)[0]!.sums[0]!.values[0]! - 100) ** 2;
+      }
+      const ratio = squares / seeds / (setting.draws / (2 * rho));
+      expect(ratio).toBeGreaterThan(0.8);
+      expect(ratio).toBeLessThan(1.25);
     }
-    const ratio = squares / seeds / (setting.draws / (2 * rho));
-    expect(ratio).toBeGreaterThan(0.8);
-    expect(ratio).toBeLessThan(1.25);
   });
 
   test('is drawn again without reading the records, also for another budget', async () => {

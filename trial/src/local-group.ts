@@ -18,8 +18,10 @@
  *     const answer = await ask(await prepare(report, budget, setting, runner), runner, postgres);
  *   }
  */
-import { hash, randomUUID } from 'node:crypto';
+import { createHash, hash, randomUUID } from 'node:crypto';
+import { rhoOfEpsilon } from '@scs/protocol/core';
 import { noiseDraws, noiseSharesOf, roundedSums } from '@scs/protocol/plan';
+import { noisedVectors } from '@scs/protocol/sql';
 import type { ReleasedTask, Setting, StatementResult, TaskRequest, TaskRunner } from '@scs/client/sql';
 import type { Report } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
@@ -31,8 +33,11 @@ import { taskFor, truthOf } from './truth.ts';
 export interface RunnerOptions {
   /** Runners with the same seed draw the same noise. Without one, each runner draws its own. */
   readonly seed?: number | string;
-  /** With false, people are still bounded and cells suppressed, and intervals keep their width. */
-  readonly noise?: boolean;
+  /**
+   * With false, people are still bounded and cells suppressed, and intervals keep their width.
+   * `normal` draws floats of the same variance, far faster than the slices' exact sampler.
+   */
+  readonly noise?: boolean | 'normal';
   readonly now?: () => Date;
 }
 
@@ -60,9 +65,28 @@ const noiseFactsOf = ({ plan, vaults }: LocalTask): Pick<ReleasedTask, 'vaults' 
   threshold: Number(minShownCount(plan)),
 });
 
+const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string, epsilon: bigint): bigint[] => {
+  const draws = noiseDraws(noiseFactsOf(task));
+  const bytes = createHash('shake256', { outputLength: 8 * exact.length })
+    .update(seed)
+    .digest();
+  const uniform = (at: number): number => (bytes.readUInt32LE(4 * at) + 0.5) / 2 ** 32;
+  const normal = (at: number): number =>
+    Math.sqrt(-2 * Math.log(uniform(2 * at))) * Math.cos(2 * Math.PI * uniform(2 * at + 1));
+  return noisedVectors(task.plan.sql!, rhoOfEpsilon(epsilon)).flatMap(({ offset, size, variance }) =>
+    exact
+      .slice(offset, offset + size)
+      .map((number, i) => number + BigInt(Math.round(Math.sqrt(draws * Number(variance)) * normal(offset + i)))),
+  );
+};
+
+/** Draws that choose the same bounds ask the same Task. So many are kept resolved. */
+const KEPT_TASKS = 256;
+
 export class LocalGroup {
   readonly #terms: LocalTerms;
   readonly #exact = new Map<string, readonly bigint[]>();
+  readonly #tasks = new Map<string, LocalTask>();
 
   /** The caller closes the Vaults' snapshots. Several groups may share them. */
   constructor(terms: LocalTerms) {
@@ -91,9 +115,10 @@ export class LocalGroup {
     const releases: ReleasedTask[] = [];
     const run = async (request: TaskRequest): Promise<ReleasedTask> => {
       const name = `sql-${requests.push(request)}`;
-      const task = resolveTask(request, this.#terms);
+      const task = this.#resolved(request);
       const exact = await this.#exactNumbers(task);
-      const sums = noise ? withNoise(task, exact, `${seed} ${name}`) : exact;
+      const addNoise = noise === 'normal' ? withNormalNoise : withNoise;
+      const sums = noise ? addNoise(task, exact, `${seed} ${name}`, request.epsilon) : exact;
       const { numbers = [] } = combine(name, task.plan, sums, task.vaults.length);
       const release = {
         task: name,
@@ -110,6 +135,14 @@ export class LocalGroup {
     };
     const stored = async () => releases.toReversed().map((release) => ({ ...release, open: async () => release }));
     return { requests, run, stored };
+  }
+
+  #resolved(request: TaskRequest): LocalTask {
+    const key = JSON.stringify([request.text, request.plan, String(request.epsilon)]);
+    const task = this.#tasks.get(key) ?? resolveTask(request, this.#terms);
+    if (this.#tasks.size >= KEPT_TASKS) this.#tasks.clear();
+    this.#tasks.set(key, task);
+    return task;
   }
 
   async #exactNumbers(task: LocalTask): Promise<readonly bigint[]> {
