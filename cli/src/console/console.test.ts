@@ -214,24 +214,46 @@ test('a question is saved as a file, is replaced only on request, and stays in i
   });
 });
 
-test.each([{ budget: '2,5' }, { budget: '101' }, { within: '0' }, { quorum: '1.5' }])(
-  'the setting %j asks nothing',
-  async (setting) => {
-    const usual = {
-      sql: '',
-      namespace: 'retail',
-      usage: 'analytics',
-      budget: '',
-      within: '',
-      quorum: '',
-      fresh: false,
-    };
-    expect(await ask('ask', { ...usual, ...setting, id: 'a', maxFee: '1' })).toMatchObject({
-      problem: { code: 'Usage' },
-    });
-    expect(await ask('asking', { id: 'a' })).toEqual({ value: null });
-  },
-);
+test.each([
+  { budget: '2,5' },
+  { budget: '101' },
+  { within: '0' },
+  { within: '101%' },
+  { questions: '1.5' },
+  { quorum: '1.5' },
+])('the setting %j asks nothing', async (setting) => {
+  const usual = {
+    sql: '',
+    namespace: 'retail',
+    usage: 'analytics',
+    budget: '',
+    within: '',
+    quorum: '',
+    fresh: false,
+  };
+  expect(await ask('ask', { ...usual, ...setting, id: 'a', maxFee: '1' })).toMatchObject({
+    problem: { code: 'Usage' },
+  });
+  expect(await ask('asking', { id: 'a' })).toEqual({ value: null });
+});
+
+test('the editor quotes an error in percent and the questions to come', async () => {
+  const usual = {
+    sql: 'SELECT count(*) FROM purchase',
+    namespace: 'retail',
+    usage: 'analytics',
+    quorum: '',
+    fresh: false,
+  };
+  const quoted = async (settings: object) =>
+    (await ask('quote', { ...usual, budget: '', within: '', ...settings })).value.estimate;
+  const people = { sql: 'SELECT count(DISTINCT subject) FROM purchase' };
+  expect((await quoted(people)).findsBounds).toBe(false);
+  expect((await quoted({ ...people, within: '2 %' })).findsBounds).toBe(true);
+  const takes = async (settings: object): Promise<number> => Number.parseFloat((await quoted(settings)).budget.takes);
+  expect(await takes({})).toBe(10);
+  expect(await takes({ questions: '200' })).toBeLessThanOrEqual(2);
+});
 
 test('S1: the form offers an attribute that came after the genesis', async () =>
   expect((await ask('choices')).value.domains[0].attributes.at(-1)).toMatchObject({ name: 'spend', kind: 'number' }));

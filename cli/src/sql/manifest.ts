@@ -165,6 +165,11 @@ export const planManifest = async (
     spec,
     presentation: presentationOf(report.statements, decodeReportPlan(spec.sqlPlan ?? '')),
   });
+  const { within, questions } = accuracyOf(given);
+  if (isPlanned && (!report.join || chosen.join) && (within ?? questions) !== undefined)
+    throw new UsageError(
+      `${file} has spec.sqlPlan, so its budget is split already. Remove that field to use --within or --questions.`,
+    );
   if (isPlanned && !report.join) return presented(chosen);
   if (isPlanned && chosen.join)
     return presented(manifest.asksAll ? withJoined(chosen, chosen.join.vaults, file) : chosen);

@@ -87,6 +87,21 @@ const decoded = <Schema extends z.ZodType>(schema: Schema, json: () => string): 
   }
 };
 
+const contentIn = ({ content }: Annotation): Presentation | undefined =>
+  decoded(Presentation, () =>
+    brotliDecompressSync(Buffer.from(content, 'base64'), { maxOutputLength: MAX_JSON_BYTES }).toString(),
+  );
+
+/** For a manifest that its submitter has edited and signs again. Nothing vouches for it. */
+export const unverifiedPresentation = (text: string): Presentation | undefined => {
+  const annotation = decoded(Annotation, () => text);
+  return annotation && contentIn(annotation);
+};
+
+/** The parts that follow from text and plan, as JSON stores them. */
+export const plannedParts = (presentation: Presentation): unknown =>
+  JSON.parse(presentationJson({ ...presentation, sealedHistograms: undefined }));
+
 /** The signature is checked first, against the key in the Task's authorization. */
 export const presentationIn = ({ metadata, spec }: Pick<Task, 'metadata' | 'spec'>): CarriedPresentation => {
   const text = metadata.annotations?.[PRESENTATION];
@@ -97,12 +112,10 @@ export const presentationIn = ({ metadata, spec }: Pick<Task, 'metadata' | 'spec
   });
   const annotation = decoded(Annotation, () => text);
   if (!annotation) return invalid('is malformed');
-  const { format, planner, content, signature } = annotation;
+  const { format, planner, signature } = annotation;
   if (!spec.authorization || !verifySignature(spec.authorization.publicKey, messageOf(spec, annotation), signature))
     return invalid('was changed, or belongs to another Task');
   if (format > PRESENTATION_FORMAT) return { kind: 'later', planner };
-  const presentation = decoded(Presentation, () =>
-    brotliDecompressSync(Buffer.from(content, 'base64'), { maxOutputLength: MAX_JSON_BYTES }).toString(),
-  );
+  const presentation = contentIn(annotation);
   return presentation ? { kind: 'valid', planner, presentation } : invalid('is signed, but holds no presentation');
 };

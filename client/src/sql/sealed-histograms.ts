@@ -2,20 +2,27 @@
  * A Task carries the histograms that its bounds came from, so that its result prints the same
  * numbers whenever it is opened (ADR 0096). They are paid answers, so they are sealed like one.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import * as z from 'zod';
 import { open, packSealed, seal, SealError, unpackSealed } from '@scs/proto';
 import type { Task } from '@scs/protocol/resources';
 import { ScsError } from '../errors.ts';
-import { MAX_SEALED_LENGTH } from './answer/presentation.ts';
+import { MAX_SEALED_LENGTH, type Presentation } from './answer/presentation.ts';
 import type { NormHistogram } from './answer/scaling/histogram.ts';
-import { presentationIn } from './presentation-annotation.ts';
+import { CellWeights } from './cell-weights.ts';
+import { plannedParts, PRESENTATION, presentationIn, unverifiedPresentation } from './presentation-annotation.ts';
 
 /** For each statement of a plan and each of its sums, the histogram behind its bound, or null. */
 export type PlanHistograms = readonly (readonly (NormHistogram | null)[])[];
 
 const Histogram = z
-  .strictObject({ values: z.array(z.number()), deviation: z.number().min(0), edges: z.array(z.number().positive()) })
+  .strictObject({
+    values: z.array(z.number()),
+    deviation: z.number().min(0),
+    edges: z.array(z.number().positive()),
+    weights: CellWeights.optional(),
+  })
   .refine(({ values, edges }) => values.length === edges.length + 1);
 const Stored = z.array(z.array(Histogram.nullable()));
 
@@ -29,6 +36,34 @@ export const sealHistograms = async (histograms: PlanHistograms, resultKey: stri
   return text.length <= MAX_SEALED_LENGTH ? text : undefined;
 };
 
+const unsealed = async (text: string, resultSeed: string): Promise<PlanHistograms> => {
+  const packed = await open(resultSeed, 'task-histograms', unpackSealed(Buffer.from(text, 'base64')));
+  return Stored.parse(JSON.parse(brotliDecompressSync(packed, { maxOutputLength: MAX_JSON_BYTES }).toString()));
+};
+
+/**
+ * The sealed histograms of a manifest that is signed again with its plan. An edit may have changed
+ * the result key, so they are sealed anew, and that takes `resultSeed`. Throws ScsError.
+ */
+export const keptHistograms = async (
+  earlier: Pick<Task, 'metadata' | 'spec'>,
+  presentation: Presentation,
+  resultSeed: () => Promise<string>,
+): Promise<string | undefined> => {
+  const carried = unverifiedPresentation(earlier.metadata.annotations?.[PRESENTATION] ?? '');
+  const text = carried?.sealedHistograms;
+  if (!carried || !text || !isDeepStrictEqual(plannedParts(carried), plannedParts(presentation))) return undefined;
+  if (presentationIn(earlier).kind === 'valid') return text;
+  try {
+    return await sealHistograms(await unsealed(text, await resultSeed()), earlier.spec.resultKey);
+  } catch {
+    throw new ScsError(
+      'PresentationInvalid',
+      `The manifest was changed after it was signed, and these keys don't open the histograms behind its bounds. Remove spec.sqlPlan to have it planned anew.`,
+    );
+  }
+};
+
 /** Undefined if the Task carries none. `resultSeed` is the private result key. Throws ScsError. */
 export const openHistograms = async (
   task: Pick<Task, 'metadata' | 'spec'>,
@@ -38,8 +73,7 @@ export const openHistograms = async (
   const text = carried.kind === 'valid' ? carried.presentation.sealedHistograms : undefined;
   if (text === undefined) return undefined;
   try {
-    const packed = await open(resultSeed, 'task-histograms', unpackSealed(Buffer.from(text, 'base64')));
-    return Stored.parse(JSON.parse(brotliDecompressSync(packed, { maxOutputLength: MAX_JSON_BYTES }).toString()));
+    return await unsealed(text, resultSeed);
   } catch (cause) {
     const problem = cause instanceof SealError ? 'are sealed to another key than its result' : 'are malformed';
     throw new ScsError(

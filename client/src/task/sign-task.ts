@@ -15,7 +15,7 @@ import {
   PRESENTATION,
   presentationAnnotation,
 } from '../sql/presentation-annotation.ts';
-import { sealHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
+import { keptHistograms, sealHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
 import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';
 import { unknownFields } from '../files/unknown-fields.ts';
@@ -114,6 +114,12 @@ export const vaultsByGenesis = ({ actors, catalogue }: Genesis, spec: TaskSpec):
   return Math.max(1, mostVaults(spec.coordination.vaults, Math.min(enterprises, bound)));
 };
 
+/** `written` has lost the authorization of an earlier signature, and gets it back. */
+const asGiven = ({ metadata, spec }: z.infer<typeof Manifest>, written: TaskSpec): Pick<Task, 'metadata' | 'spec'> => ({
+  metadata: { name: metadata.name, annotations: metadata.annotations ?? {} },
+  spec: TaskSpec.safeParse({ ...written, authorization: spec['authorization'] }).data ?? written,
+});
+
 /** Fills in submitter, resultKey and authorization. Throws ScsError if the manifest is invalid. */
 export const signTask = async (input: SigningInput): Promise<Task> => {
   const { genesis, keys, file } = input;
@@ -172,7 +178,11 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
     ...spec,
     authorization: { publicKey: actor.publicKey, nonce, expiry: expiry.toISOString(), signature },
   };
-  const sealedHistograms = histograms && (await sealHistograms(histograms, spec.resultKey));
+  const sealedHistograms = histograms
+    ? await sealHistograms(histograms, spec.resultKey)
+    : presentation && spec.sqlPlan === written.sqlPlan
+      ? await keptHistograms(asGiven(manifest, written), presentation, () => readSeed(keys, 'result.key'))
+      : undefined;
   const annotations = presentation
     ? { ...own, [PRESENTATION]: presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed) }
     : given && own;

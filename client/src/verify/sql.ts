@@ -2,9 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task } from '@scs/protocol/resources';
-import { presentationJson, type Presentation } from '../sql/answer/presentation.ts';
 import { PLANNER_VERSION } from '../sql/planner/version.ts';
-import { presentationIn } from '../sql/presentation-annotation.ts';
+import { plannedParts, presentationIn } from '../sql/presentation-annotation.ts';
 import { replan } from '../sql/replanning.ts';
 import { replanWithoutPresentation } from '../sql/task-answer.ts';
 import type { ProofCheck } from './check.ts';
@@ -14,10 +13,6 @@ const LINE = {
   basis: 'recomputation',
   proves: 'the signed plan follows from the SQL text beside it',
 } as const;
-
-/** The parts that follow from text and plan, as JSON stores them. */
-const plannedParts = (presentation: Presentation): unknown =>
-  JSON.parse(presentationJson({ ...presentation, sealedHistograms: undefined }));
 
 export const sqlCheck = async (
   task: Pick<Task, 'metadata' | 'spec'>,

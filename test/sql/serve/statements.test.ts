@@ -231,6 +231,16 @@ describe('questions', () => {
     });
   });
 
+  test('settings choose an error in percent, and ration the budget', async () => {
+    const sql = 'SELECT count(DISTINCT subject) FROM purchase WHERE spend > 11';
+    await client.query(`SET scs.within = '2%'`);
+    const [count, low, high] = (await client.rows(sql.replace(/count\(.*\)/, '$&, low($&), high($&)')))[0]!.map(Number);
+    expect((high! - low!) / 2 / count!).toBeCloseTo(0.02, 2);
+    await client.query('RESET scs.within; SET scs.questions = 200');
+    expect((await client.rows(`EXPLAIN ${sql} AND quantity > 1`)).join()).toMatch(/budget +0\.5% of/);
+    expect((await client.refusal('SET scs.questions = 1.5')).message).toMatch(/^scs.questions takes/);
+  });
+
   test('settings choose the budget, and none raises a cap', async () => {
     await client.query(`SET scs.budget = '2%'`);
     expect((await client.rows('EXPLAIN SELECT count(*) FROM purchase WHERE spend > 7')).join()).toContain(

@@ -8,7 +8,12 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION, type TaskSpec } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { testKey } from '@scs/protocol/testing/keys.ts';
+import { generateSealKey } from '@scs/proto';
+import { connect } from '@scs/client';
+import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
+import { PRESENTATION, presentationAnnotation } from '@scs/client/internal/sql/presentation-annotation.ts';
+import { replan } from '@scs/client/internal/sql/replanning.ts';
+import { openHistograms, sealHistograms } from '@scs/client/internal/sql/sealed-histograms.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
@@ -26,7 +31,8 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'scs-sql-'));
   writeFileSync(at('catalogue.json'), JSON.stringify(catalogue));
   writeFileSync(at('genesis.bin'), encodeGenesis(aGenesis({ catalogue })));
-  await submitterFolder(at('keys'), 'roastery', testKey('result'));
+  const { publicKey, privateKey } = await generateSealKey();
+  await submitterFolder(at('keys'), 'roastery', { publicKey, seed: privateKey });
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -135,6 +141,14 @@ const sign = (spec: object, ...args: string[]) => {
   return symphony(['sign', '-f', '-', '--genesis', at('genesis.bin'), '--keys', at('keys'), ...args], { input });
 };
 
+/** It has one Vault, and no Tasks. */
+const aCluster = () =>
+  testApiServer((path) => {
+    const places = [{ vault: 'alder/shoppers', state: 'Serving', sizeBand: 1, classes: ['query'] }];
+    if (path.endsWith('/domains/retail.purchase')) return { body: { status: { places } } };
+    return /\/(tasks|odometers)(\?|$)/.test(path) ? { body: { items: [] } } : undefined;
+  });
+
 /** Without its presentation, a Task's text is planned whatever it says. */
 const problemOf = async (spec: TaskSpec, within = catalogue): Promise<string | undefined> =>
   (await sqlCheck({ metadata: { name: 'report' }, spec }, within)).problem;
@@ -156,12 +170,57 @@ test('sign writes a presentation that verifies, and replaces that of an earlier 
   expect(crowded.err).toContain('the annotations of a Task with SQL may take 56 KiB');
 });
 
+test('signing a manifest again keeps the histograms behind its bounds, also after an edit', async () => {
+  const sql = 'SELECT sum(spend) FROM purchase';
+  const signed = parse((await sign({ sql }, '--bound', 'sum(spend)=5000')).out);
+  const histograms = [[null, { values: [3, 40, 1], deviation: 2, edges: [2500, 5000] }]];
+  const { presentation } = await replan(signed.spec, catalogue);
+  const sealedHistograms = await sealHistograms(histograms, signed.spec.resultKey);
+  const seed = await readSeed(at('keys'), 'actor.key');
+  signed.metadata.annotations[PRESENTATION] = presentationAnnotation(
+    signed.spec,
+    { ...presentation!, sealedHistograms },
+    seed,
+  );
+  const again = (change: object, ...args: string[]) =>
+    symphony(['sign', '-f', '-', '--genesis', at('genesis.bin'), '--keys', at('keys'), ...args], {
+      input: JSON.stringify({ ...signed, spec: { ...signed.spec, ...change } }),
+    });
+  const [own, other] = [await readSeed(at('keys'), 'result.key'), await generateSealKey()];
+  const keptAfter = async (change: object, key: string) => openHistograms(parse((await again(change)).out), key);
+  expect(await keptAfter({}, own)).toEqual(histograms);
+  expect(await keptAfter({ maxFee: '30', resultKey: other.publicKey }, other.privateKey)).toEqual(histograms);
+  expect(await keptAfter({ sql: 'SELECT count(DISTINCT subject) FROM purchase' }, own)).toBeUndefined();
+  expect((await again({}, '--within', '2%')).err).toContain('has spec.sqlPlan, so its budget is split already');
+});
+
+test('with a manifest, an error in percent needs a first Task, and --questions rations the epsilon', async () => {
+  const sql = 'SELECT count(DISTINCT subject) FROM purchase';
+  expect((await sign({ sql }, '--within', '2%')).err).toContain('An error in percent needs the size of the answer');
+  expect((await sign({ sql }, '--within', '100')).err).toContain('With a manifest, --within takes a share');
+  await using server = await aCluster();
+  writeFileSync(at('kubeconfig'), server.kubeconfig);
+  const rationed = (questions: string) =>
+    sign({ sql, coordination: { quorum: 1 } }, '--questions', questions, '--kubeconfig', at('kubeconfig'));
+  // An even share of rho 0.5 is 0.005, which is epsilon 0.1.
+  expect(Number(parse((await rationed('100')).out).spec.privacy.epsilon)).toBeCloseTo(0.1, 3);
+  expect(Number(parse((await rationed('400')).out).spec.privacy.epsilon)).toBeCloseTo(0.05, 3);
+});
+
+test('the library quotes an error in percent and a number of questions', async () => {
+  await using server = await aCluster();
+  writeFileSync(at('kubeconfig'), server.kubeconfig);
+  const scs = await connect({ kubeconfig: at('kubeconfig'), genesis: at('genesis.bin'), onWarning: () => undefined });
+  const sql = 'SELECT sum(spend) FROM purchase';
+  const { budget, tasks } = await scs.explain(sql, { within: '2%' });
+  expect([budget.rho / budget.epochRho, tasks.length]).toEqual([expect.closeTo(0.1, 3), 2]);
+  expect((await scs.explain(sql, { questions: 200 })).budget.rho / budget.epochRho).toBeCloseTo(4 / 200, 3);
+  await expect(scs.explain('SELECT stddev(spend) FROM purchase', { within: '2%' })).rejects.toThrow('in percent');
+  await expect(scs.explain(sql, { within: '200%' })).rejects.toThrow("a share such as '2%'");
+});
+
 test('sign creates no Task to find a bound unless it is told to', async () => {
-  const places = [{ vault: 'alder/shoppers', state: 'Serving', sizeBand: 1 }];
-  await using server = await testApiServer((path) => {
-    if (path.endsWith('/domains/retail.purchase')) return { body: { status: { places } } };
-    return /\/(tasks|odometers)(\?|$)/.test(path) ? { body: { items: [] } } : undefined;
-  });
+  await using server = await aCluster();
   writeFileSync(at('kubeconfig'), server.kubeconfig);
   const { code, err } = await sign({ sql: 'SELECT sum(spend) FROM purchase' }, '--kubeconfig', at('kubeconfig'));
   expect(code).toBe(1);
