@@ -12,11 +12,11 @@ const BIN_WIDTH = Math.log(2) / 2;
 
 const between = (uniform: Uniform, low: number, high: number): number => low + (high - low) * uniform();
 
-/** The count falls ever faster, like a lognormal, until it is a Pareto tail of index 1.8 to 20. */
+/** The count falls ever faster, like a lognormal, until it is a Pareto tail of index 2 to 20. */
 const someShape = (uniform: Uniform): number[] => {
   const firstSlope = between(uniform, -0.3, 1.2);
   const bend = Math.exp(between(uniform, Math.log(0.03), Math.log(1.5)));
-  const paretoIndex = 1 / between(uniform, 0.05, 0.56);
+  const paretoIndex = 1 / between(uniform, 0.05, 0.5);
   const stepAfter = uniform() < STEP_SHARE ? Math.floor(between(uniform, 0, FITTED_BINS + 1)) : Infinity;
   let logCount = 0;
   return Array.from({ length: HORIZON }, (_, bin) => {
@@ -51,6 +51,6 @@ export const tailShapes = candidates(600, 0, someShape);
  * the histogram's noise. A few can hold most of a sum of squares, so more is allowed for there.
  */
 export const OUTLIERS = {
-  linear: { chance: 0.03, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 5)) },
-  square: { chance: 0.2, groups: candidates(300, 4, (uniform) => someOutliers(uniform, HORIZON - 1)) },
+  linear: { chance: 0.01, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 5)) },
+  square: { chance: 0.2, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 7)) },
 };

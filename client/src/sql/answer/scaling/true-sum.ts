@@ -117,8 +117,8 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
   const outcomeAt = (at: number) => ({ share: shareAt(at), squares: squaresAt(at), unsigned: unsignedAt(at) });
   const least = outcomeAt(0.025);
   const middle = outcomeAt(estimateFraction(losses));
-  const large = outcomeAt(0.6);
-  const most = outcomeAt(0.975);
+  // The noise and the unevenness widen this end too, so it need not lie as far out.
+  const most = outcomeAt(0.965);
 
   const signOf = (value: number): number => (Math.abs(value) > 2 * deviation ? Math.sign(value) : usualSign);
   /** The deviation of a cell's loss around its even part. A single cell has all of the loss. */
@@ -135,7 +135,7 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     const noisedValue = values[cell]!;
     const size = Math.abs(noisedValue);
     const either = Math.hypot(Z95 * deviation * (1 + middle.share), most.unsigned);
-    const more = Math.hypot(size * (most.share - middle.share), Z95 * unevenness(cell, large));
+    const more = Math.hypot(size * (most.share - middle.share), Z95 * unevenness(cell, middle));
     const less = Math.hypot(size * (middle.share - least.share), Z95 * unevenness(cell, middle));
     const outward = Math.hypot(either, more);
     const added = size * middle.share;
