@@ -38,12 +38,18 @@ const somePatients = (count: number, costFactor = 1) => {
 
 let postgres: Postgres;
 let snapshot: TestSnapshot;
+let grown: TestSnapshot;
 let group: LocalGroup;
+let grownGroup: LocalGroup;
 beforeAll(async () => {
   [postgres, snapshot] = await Promise.all([loadPostgres(), snapshotOfRows(catalogue, somePatients(4000))]);
+  grown = await snapshotOfRows(catalogue, somePatients(4000, 10));
   group = groupOf(catalogue, snapshot);
+  grownGroup = groupOf(catalogue, grown);
 }, 120_000);
-afterAll(() => snapshot[Symbol.dispose]());
+afterAll(() => {
+  for (const one of [snapshot, grown]) one[Symbol.dispose]();
+});
 
 const plan = (text: string) => planReport({ text, name: 'report' }, catalogue, postgres);
 const asked = async (text: string, runner: LocalRunner, more: Partial<BudgetRequest> = {}) => {
@@ -118,11 +124,21 @@ test('with a bound by hand, every format says that the interval covers noise onl
 test('a histogram that the data have outgrown gives no estimate, and a fresh question finds a new one', async () => {
   const earlier = group.runner({ seed: 1 });
   await asked(BY_WARD, earlier);
-  using grown = await snapshotOfRows(catalogue, somePatients(4000, 10));
-  const later = { ...groupOf(catalogue, grown).runner({ seed: 2 }), stored: () => earlier.stored() };
+  const later = { ...grownGroup.runner({ seed: 2 }), stored: () => earlier.stored() };
   const stale = await asked(BY_WARD, later, { fresh: true, keepsBounds: true });
   expect(stale.tables[0]!.notes[0]).toMatch(/^Noise only: .* --fresh finds a new one/);
   const fresh = await asked(BY_WARD, later, { fresh: true });
   expect(later.requests.map(({ purpose }) => purpose)).toEqual(['answer', 'bounds', 'answer']);
   expect(fresh.tables[0]!.result.columns[1]!.noiseOnly).toBe(false);
+});
+
+test('a bound by hand on another sum does not hide that the data have outgrown a histogram', async () => {
+  const text = 'SELECT sum(cost) AS cost, sum(age) AS age FROM patient';
+  const bounds = new Map([['age', 40]]);
+  const earlier = group.runner({ seed: 1 });
+  const marks = ({ tables }: Awaited<ReturnType<typeof asked>>) =>
+    tables[0]!.result.columns.map((one) => one.noiseOnly);
+  expect(marks(await asked(text, earlier, { bounds }))).toEqual([false, true]);
+  const later = { ...grownGroup.runner({ seed: 2 }), stored: () => earlier.stored() };
+  expect(marks(await asked(text, later, { bounds, fresh: true, keepsBounds: true }))).toEqual([true, true]);
 });

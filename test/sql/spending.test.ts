@@ -46,7 +46,7 @@ const anAnalyst = (people: keyof typeof SIZE_BANDS, leastMicroRhoPerTask = 1n) =
       const before = submitter.spent;
       const { statements, paid } = await ask(preparation, runner, postgres);
       const rho = submitter.spent - before;
-      expect(rho).toBeLessThanOrEqual(cost.rho + 1e-12);
+      expect(rho).toBeLessThanOrEqual(cost().rho + 1e-12);
       const [truth] = await groups[people].truth(preparation.report, postgres);
       const numbers = compared(statements[0]!.result, truth!);
       const asShare = (parts: number[]): number =>

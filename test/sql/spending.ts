@@ -1,7 +1,7 @@
 /** A submitter with a budget and many people, for the tests and the benchmark of ADR 0097. */
 import type { AskOptions } from '@scs/client';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
 import { budgetRequestOf, termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
 import { costOf, obstacleTo, quoteContextOf } from '@scs/client/internal/sql/asking/quote-context.ts';
 import type { StoredTask, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
@@ -52,14 +52,14 @@ export class Submitter {
       stored: async () => [...this.tasks],
       run: async (request) => {
         const release = await vaults.run(request);
-        this.spent += costOf([request], quoteContext).rho;
+        this.spent += Math.max(rhoFor(request.epsilon), Number(this.#policy.privacy.leastMicroRhoPerTask ?? 0n) / 1e6);
         this.tasks.unshift({ plan: release.plan, epsilon: release.epsilon, open: async () => release });
         return release;
       },
     };
     const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, runner);
     const requests = plannedRequests(preparation);
-    const cost = costOf(requests, quoteContext);
+    const cost = () => costOf(requests, quoteContext);
     return { preparation, quoteContext, runner, cost, obstacle: obstacleTo(requests, quoteContext) };
   }
 }

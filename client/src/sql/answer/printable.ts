@@ -5,6 +5,7 @@
  */
 import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
+import { withoutWeights } from '../cell-weights.ts';
 import type { PresentedMeasure, PresentedStatement, PresentedSum } from './presentation.ts';
 
 export type { Statistic } from './presentation.ts';
@@ -72,7 +73,7 @@ const printableAggregate = (
     ...aggregate,
     block,
     dimensions: planned.dimensions,
-    sums: sums.map((sum, i) => ({ ...sum, of: itemAt(planned.sums, i).of })),
+    sums: sums.map((sum, i) => ({ ...sum, of: withoutWeights(itemAt(planned.sums, i).of, planned.dimensions).of })),
     factors: planned.sums.map(({ sharedFactor }) => sharedFactor),
     isJoined,
   };

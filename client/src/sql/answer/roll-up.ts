@@ -2,6 +2,7 @@
  * Answers from a finer stored table, by picking its cells and adding them up. The true sums are
  * estimated on the whole stored table first, because its bound and histogram are about all cells.
  */
+import { weightAt } from '../cell-weights.ts';
 import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from './gaussian.ts';
 import type { PrintableAggregate } from './printable.ts';
 import { total } from './scaling/histogram.ts';
@@ -24,7 +25,12 @@ export interface DerivableAnswer extends AggregateAnswer {
 }
 
 /** `hidden` is the range of what one suppressed cell may add. */
-const rolledUp = (stored: EstimatedSum, { members }: RollUp, hidden: Interval, seed: number): EstimatedSum => {
+const rolledUp = (
+  { weights, ...stored }: EstimatedSum,
+  { members }: RollUp,
+  hidden: Interval,
+  seed: number,
+): EstimatedSum => {
   const { values, deviation } = stored.noised;
   const shown = members.map((cells) => cells.filter((cell) => values[cell] !== null));
   const suppressedIn = (cell: number): number => members[cell]!.length - shown[cell]!.length;
@@ -36,7 +42,7 @@ const rolledUp = (stored: EstimatedSum, { members }: RollUp, hidden: Interval, s
   const shownInterval = (cell: number): Interval => {
     const cells = shown[cell]!;
     if (cells.length === 1) return stored.interval(cells[0]!);
-    const halfWidth = Z95 * deviation * Math.sqrt(cells.length);
+    const halfWidth = Z95 * Math.hypot(...cells.map((member) => deviation / weightAt(weights, member)));
     const ofNoise = { low: value(cell) - halfWidth, high: value(cell) + halfWidth };
     const { low, high } = stored.losses ? intervalOfDraws(shownDraws(cell)) : ofNoise;
     return { low: Math.min(low, ofNoise.low), high: Math.max(high, ofNoise.high) };

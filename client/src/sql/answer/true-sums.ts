@@ -7,6 +7,7 @@
  *   no estimate is possible       the interval covers noise only, and the answer must say so
  */
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
+import { weightAt, type CellWeights } from '../cell-weights.ts';
 import type { PrintableAggregate } from './printable.ts';
 import type { NormHistogram } from './scaling/histogram.ts';
 import { lossesOf, type BoundedSum, type Loss } from './scaling/loss.ts';
@@ -15,9 +16,14 @@ import { noisedSum, restoredSum, type TrueSum } from './scaling/true-sum.ts';
 
 /** The answer to one private aggregate. */
 export interface AggregateAnswer {
+  /** As the Task gave them, so with their `weights`. */
   readonly sums: readonly Estimate[];
+  /** For each sum, the weights of its cells, if it has any. */
+  readonly weights?: readonly (CellWeights | undefined)[] | undefined;
   /** How many people were scaled down. Absent if nobody can be. */
   readonly scaledDown: Estimate | undefined;
+  /** The same among the sums that have histograms. Set only beside a bound that has none. */
+  readonly scaledDownUnderFound?: Estimate | undefined;
   /** How many people had more events than a join's row carries. Absent if nobody can. */
   readonly clipped?: Estimate | undefined;
   /** The bound of each sum. Absent where the sums were added up without bounds. */
@@ -39,6 +45,8 @@ export type NoEstimate = 'guessed' | 'noHistogram' | 'outgrown';
 
 export interface EstimatedSum extends TrueSum {
   readonly noised: Estimate;
+  /** A cell's noise is the deviation of `noised` over its weight. */
+  readonly weights?: CellWeights;
   /** Set if people were scaled down, or may have been. */
   readonly losses?: readonly Loss[];
   /** Set if the interval covers noise only. */
@@ -64,6 +72,23 @@ const populationAt = (
   return population && squaresOf !== undefined ? squaredPopulation(population) : population;
 };
 
+/** The bound and the loss are those of the weighted cells, so the weights go last. */
+const divided = (sum: EstimatedSum, weights: CellWeights | undefined): EstimatedSum => {
+  if (!weights) return sum;
+  const plain = (number: number, cell: number): number => number / weightAt(weights, cell);
+  return {
+    ...sum,
+    weights,
+    noised: { ...sum.noised, values: sum.noised.values.map((value, cell) => value && plain(value, cell)) },
+    value: (cell) => plain(sum.value(cell), cell),
+    interval: (cell) => {
+      const { low, high } = sum.interval(cell);
+      return { low: plain(low, cell), high: plain(high, cell) };
+    },
+    draws: (cell) => sum.draws(cell).map((draw) => plain(draw, cell)),
+  };
+};
+
 /**
  * `seed` differs between the aggregates of a statement, so that their draws are independent.
  * `lossSeed` gives sums that lose the same people as those of another aggregate a common seed.
@@ -84,11 +109,11 @@ export const trueSumsOf = (
     }),
   }));
   const isKnown = ({ indices, bounded }: (typeof groups)[number]): boolean => bounded.length === indices.length;
-  // The count of people scaled down says nothing while it also holds those of an unknown group.
-  const scaledDown = groups.every(isKnown) ? answer.scaledDown : undefined;
+  // A count that also holds the people of an unknown group would say nothing about the others.
+  const scaledDown = groups.every(isKnown) ? answer.scaledDown : answer.scaledDownUnderFound;
   for (const group of groups) {
     const { indices, bounded } = group;
-    const unrelated = groups.filter((other) => other !== group).flatMap((other) => other.bounded);
+    const unrelated = groups.filter((other) => other !== group && isKnown(other)).flatMap((other) => other.bounded);
     const lossesBySum = isKnown(group) ? lossesOf(bounded, scaledDown, unrelated) : undefined;
     const isGuessed = indices.some((index) => aggregate.sums[index]!.isGuessed);
     const noEstimate = isKnown(group) ? 'outgrown' : isGuessed ? 'guessed' : 'noHistogram';
@@ -105,5 +130,5 @@ export const trueSumsOf = (
       }
     }
   }
-  return estimated;
+  return estimated.map((sum, index) => divided(sum, answer.weights?.[index]));
 };

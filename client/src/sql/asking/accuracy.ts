@@ -53,7 +53,9 @@ export const hopeFor = (aggregate: PrivateAggregate, { precedents }: Knowledge):
 const cellSizeFrom = (cells: number, own: NormHistogram | undefined, precedent: Precedent = {}): number | undefined => {
   const now = own && visiblePart(own).amount;
   const before = precedent.histogram && visiblePart(precedent.histogram).amount;
-  if (precedent.cellSize !== undefined) return precedent.cellSize * (now !== undefined && before ? now / before : 1);
+  // Amounts under weights can't be compared.
+  const growth = now !== undefined && before && !own?.weights && !precedent.histogram?.weights ? now / before : 1;
+  if (precedent.cellSize !== undefined) return precedent.cellSize * growth;
   const amount = now ?? before;
   return amount === undefined ? undefined : amount / cells ** SPREAD;
 };
@@ -121,7 +123,7 @@ export const storedErrors = (aggregate: PrivateAggregate, answer: ReleasedAnswer
     if (of.fn === 'histogram') return undefined;
     const own = answer.histograms?.[index] ?? undefined;
     const expected = pricedBy && cellSizeFrom(cellsIn(aggregate), own, pricedBy.get(aggregate.sumKeys[index]!));
-    const size = answer.rollUp ? derivedSum(aggregate, index, answer).size : typicalCell(answer.sums[index]!);
+    const size = answer.rollUp ? derivedSum(aggregate, index, answer).size : typicalCell(answer, index);
     return storedHalfWidth(aggregate, index, answer) / Math.max(size, expected ?? 0);
   });
 

@@ -21,7 +21,7 @@ import {
   type Knowledge,
 } from './accuracy.ts';
 import { leastRhoFor } from './bisect.ts';
-import { BOUNDS_SHARE, evenBudget, rhoOf, unitNoise, type AggregateBudget } from './budget.ts';
+import { BOUNDS_SHARE, evenBudget, leastPart, rhoOf, unitNoise, type AggregateBudget } from './budget.ts';
 import { precedentsIn } from './precedents.ts';
 import { storedAnswers, type ReleasedAnswer } from './reuse.ts';
 import type { StoredTask } from './runner.ts';
@@ -47,8 +47,10 @@ export interface Aiming extends Aim {
   readonly toSize: ReadonlySet<string>;
 }
 
-/** A question that needs more than an even share settles for this many times the aim. */
-const STILL_USEFUL = 1.8;
+/** Under a ration, the aim may take this part of an even share. The rest is for dear questions. */
+const SPARE = 1 / 3;
+/** A question that needs more settles for this many times the aim. */
+const STILL_USEFUL = 1.6;
 /** With `--questions`, a question takes at most this many even shares. */
 export const MOST_SHARES = 4;
 /** By default, nobody pays again for less than halving the error. */
@@ -63,7 +65,7 @@ const STILL_CLEAR = 2.5;
 /** The sampler needs a millionth of rho for each vector, and weights are rounded. */
 const LEAST_PART = 1.5e-6;
 const LEAST_HISTOGRAM = 12e-6;
-/** Under a ration, histograms get their part of at most this many even shares. */
+/** Under a ration, a histogram without a precedent gets its part of this many even shares. */
 const HISTOGRAM_SHARES = 1.6;
 
 /**
@@ -130,10 +132,7 @@ export const errorAt = (aggregate: PrivateAggregate, rho: number, knowledge: Kno
 export const rhoForError = (aggregate: PrivateAggregate, error: number, most: number, knowledge: Knowledge): number =>
   leastRhoFor((rho) => (errorAt(aggregate, rho, knowledge) ?? Infinity) <= error, most);
 
-const leastRhoOf = (budget: AggregateBudget): number => {
-  const parts = [...budget.sums.map(({ rho }) => rho), budget.scaledDown, budget.clipped].filter((rho) => rho > 0);
-  return (LEAST_PART * rhoOf([budget])) / Math.min(...parts);
-};
+const leastRhoOf = (budget: AggregateBudget): number => (LEAST_PART * rhoOf([budget])) / leastPart(budget);
 
 /** Undefined if the aggregate is not priced, or nothing is known of its size. */
 const priceOf = (aim: Aiming, limit: AggregateBudget, knowledge: Knowledge): number | undefined => {
@@ -141,9 +140,9 @@ const priceOf = (aim: Aiming, limit: AggregateBudget, knowledge: Knowledge): num
   const most = rhoOf([limit]);
   if (!aim.priced.has(aggregate.key) || errorAt(aggregate, most, knowledge) === undefined) return undefined;
   const needed = rhoForError(aggregate, aim.error, most, knowledge);
-  const evenShare = evenShareOf(aim, most);
-  if (aim.isRequired || needed <= evenShare) return Math.max(needed, leastRhoOf(limit));
-  return Math.max(evenShare, rhoForError(aggregate, STILL_USEFUL * aim.error, most, knowledge), leastRhoOf(limit));
+  const spare = SPARE * evenShareOf(aim, most);
+  if (aim.isRequired || !aim.ration || needed <= spare) return Math.max(needed, leastRhoOf(limit));
+  return Math.max(spare, rhoForError(aggregate, STILL_USEFUL * aim.error, most, knowledge), leastRhoOf(limit));
 };
 
 /** The part of a limit that is an even share. Without `--questions` it is all. */
@@ -211,9 +210,11 @@ export const aimingAt = (
     const needsBounds = limit.sums.some(({ source }) => source === 'unknown');
     const price = priceOf(aiming, limit, knowledge);
     const guess = needsBounds ? HISTOGRAM_SHARES * evenShareOf(aim, most) : most / MOST_SHARES;
-    const rho =
-      price === undefined ? guess : Math.max(price / (1 - BOUNDS_SHARE), rhoForHistograms(limit.aggregate, knowledge));
     const least = (limit.sums.length * LEAST_HISTOGRAM) / BOUNDS_SHARE;
+    if (price === undefined) return Math.min(most, Math.max(guess, least));
+    // A ration can't afford a clear histogram for a cheap answer.
+    if (aim.ration && !aim.isRequired) return Math.min(most, Math.max(price, evenShareOf(aim, most), least));
+    const rho = Math.max(price / (1 - BOUNDS_SHARE), rhoForHistograms(limit.aggregate, knowledge));
     return Math.min(most, Math.max(aim.isRequired ? rho : Math.min(rho, guess), least));
   });
   return { aiming, likely: budgetsOf(limits, rhos, aim.leastCharge / BOUNDS_SHARE, knowledge) };

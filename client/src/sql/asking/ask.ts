@@ -9,6 +9,7 @@
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '../../errors.ts';
+import { mayHaveWeights } from '../answer/breakdowns/dominant-cell.ts';
 import { histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
 import { populationOf } from '../answer/scaling/tail.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
@@ -24,6 +25,7 @@ import {
   budgetForAccuracy,
   evenBudget,
   isShownDirectly,
+  leastPart,
   normsPlan,
   rhoOf,
   sharesOf,
@@ -33,6 +35,7 @@ import {
   type AggregateBudget,
   type Setting,
 } from './budget.ts';
+import { guessedHistograms, weightsFrom } from './earlier-breakdowns.ts';
 import { notWorthAsking } from './not-worth-asking.ts';
 import { precedentsIn } from './precedents.ts';
 import type { BudgetRequest, Preparation } from './preparation.ts';
@@ -125,6 +128,12 @@ const keepWholeStatements = (reused: Map<string, ReleasedAnswer>, report: Report
 const unknownSums = ({ aggregate, sums }: AggregateBudget): string[] =>
   aggregate.sumKeys.filter((_, i) => sums[i]!.source === 'unknown');
 
+/** The keys of the sums of unknown bound that may have weights wherever the report has them. */
+const weighableSums = (budgets: readonly AggregateBudget[]): Set<string> => {
+  const plain = budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => !mayHaveWeights(aggregate, i)));
+  return new Set(budgets.flatMap(unknownSums).filter((key) => !plain.includes(key)));
+};
+
 const usableHistograms = (
   tasks: readonly StoredTask[],
   budgets: readonly AggregateBudget[],
@@ -143,10 +152,12 @@ const usableHistograms = (
     ),
   );
   const sums = new Map(budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sum])));
+  const weighable = weighableSums(budgets);
   const accepts = (key: string, histogram: NormHistogram): boolean => {
     if (!noises.has(key)) return true;
     const { scale, maxNorm } = sums.get(key)!;
     return (
+      (!histogram.weights || weighable.has(key)) &&
       histogram.deviation <= STALE_NOISE * noises.get(key)! + 1 &&
       histogram.edges.length === histogramEdges(scale, maxNorm).length &&
       populationOf(histogram, scale) !== undefined
@@ -205,9 +216,14 @@ export const prepare = async (
     const forHistograms = isComplete ? 0 : BOUNDS_SHARE * rhoOf([likely[i]!]);
     return evenBudget(budget.aggregate, rhoOf([budget]) - forHistograms, known, setting);
   });
-  const plan = report.table && normsPlan(overOf(report), budgets, aiming?.toSize);
+  // Weights raise the bound, and so the noise of the largest cell, which `within` is about.
+  const weights = await weightsFrom(tasks, report, weighableSums(budgetRequest.within === undefined ? budgets : []));
+  const plan = report.table && normsPlan(overOf(report), budgets, aiming?.toSize, weights);
   const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(open) - rhoOf(budgets));
-  return { report, budgetRequest, setting, reused, known, precedents, aiming, budgets, bounds };
+  const unseen =
+    aim?.ration && !aim.isRequired ? budgets.flatMap(unknownSums).filter((key) => !precedents.has(key)) : [];
+  const guesses = await guessedHistograms(tasks, report, new Set(unseen));
+  return { report, budgetRequest, setting, reused, known, precedents, guesses, aiming, budgets, bounds };
 };
 
 /**
@@ -246,11 +262,7 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
     );
   }
   // The sampler needs a millionth of rho for each sum, however coarse the accuracy that is wanted.
-  const parts = budgets.flatMap(({ sums, scaledDown, clipped }) => [
-    ...sums.map((sum) => sum.rho),
-    scaledDown || Infinity,
-    clipped || Infinity,
-  ]);
+  const parts = budgets.map(leastPart);
   const factor =
     budgetRequest.within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
   const request = requestOf(

@@ -3,6 +3,7 @@ import { binCount, cellCount, MAX_WEIGHT, type ReportPlan } from '@scs/protocol/
 import { Z95 } from '../answer/gaussian.ts';
 import { chooseBound, expectedHalfWidth, type BoundChoice } from '../answer/scaling/choose-bound.ts';
 import { boundText, histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
+import { weighted, type CellWeights } from '../cell-weights.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, sumsStatement } from '../planner/assemble/sums-statements.ts';
 import { assemble, type JoinedDomains } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../planner/model.ts';
@@ -54,6 +55,8 @@ export interface SumBudget {
   readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'guessed' | 'squared';
   /** Set if the bound was found: what the histogram says about the answer under it. */
   readonly choice?: BoundChoice | undefined;
+  /** The weights of the histogram that the bound was found in. */
+  readonly weights?: CellWeights | undefined;
 }
 
 export interface AggregateBudget {
@@ -80,18 +83,39 @@ export const halfWidthAt = ({ bound, choice }: Pick<SumBudget, 'bound' | 'choice
 const needsBound = (aggregate: PrivateAggregate, index: number): boolean =>
   isMeasured(aggregate, index) && !hasKnownBound(aggregate.sums[index]!);
 
+const isScaledWith = (factors: PrivateAggregate['factors'], index: number, other: number): boolean =>
+  other === index || (factors[index] !== undefined && factors[other] === factors[index]);
+
 /**
  * Whether the statement limits each person's value, as with least(total, 50000), in this sum and in
  * all that share its factor. The limit is then the bound, and nobody is scaled down.
  */
 const isLimited = ({ sums, factors }: PrivateAggregate, index: number): boolean =>
   sums
-    .filter((_, other) => other === index || (factors[index] !== undefined && factors[other] === factors[index]))
+    .filter((_, other) => isScaledWith(factors, index, other))
     .every(({ of, maxNorm }) => of.fn === 'sum' && maxNorm <= MAX_BOUND);
 
 /** The indices of the sums whose bound may scale people down. */
 export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
   [...sums.keys()].filter((index) => sums[index]!.source !== 'statement');
+
+/**
+ * The counts of people who are scaled down. The first is over all sums. Beside a bound without a
+ * histogram, a second is over the sums with one, and shows whether the data have outgrown that.
+ */
+const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: AggregateBudget) => {
+  const hasHistogram = (index: number): boolean => sums[sums[index]!.sum.squaresOf ?? index]!.source === 'found';
+  const all = scaledSums({ sums });
+  const found = all.filter((index) =>
+    [...sums.keys()].every((other) => !isScaledWith(factors, index, other) || hasHistogram(other)),
+  );
+  const counts = [all, ...(found.length < all.length ? [found] : [])].filter(({ length }) => length > 0);
+  return counts.map((indices) => ({ sums: indices, rho: scaledDown / counts.length }));
+};
+
+/** The least rho that one noised vector gets. */
+export const leastPart = (budget: AggregateBudget): number =>
+  Math.min(...[...budget.sums, ...scaledDownCounts(budget)].map(({ rho }) => rho), budget.clipped || Infinity);
 
 /** Stands in where noise hid every person, so that the answer at least shows that. */
 const GUESSES: Readonly<Record<PrivateSum['scale'], number>> = {
@@ -140,7 +164,7 @@ const sumBudget = (
     return { sum, rho, bound: Math.min(bound ** 2, MAX_BOUND), source: 'squared' };
   }
   const choice = histogram && chooseBound(histogram, sum.scale, cellsIn(aggregate) * binCount(sum.of), noise);
-  if (choice) return { sum, rho, bound: choice.bound, source: 'found', choice };
+  if (choice) return { sum, rho, bound: choice.bound, source: 'found', choice, weights: histogram.weights };
   if (histogram) return { sum, rho, bound: guessedBound(sum), source: 'guessed' };
   return { sum, rho, bound: standIn(sum), source: 'unknown' };
 };
@@ -237,14 +261,16 @@ const weigher = (parts: readonly number[]): ((part: number) => number) => {
 
 export const sumsPlan = (over: string | JoinedDomains, budgets: readonly AggregateBudget[]): ReportPlan => {
   const weight = weigher(budgets.flatMap(({ sums }) => sums.map(({ rho }) => rho)));
-  const drafts = budgets.map(({ aggregate, sums, scaledDown, clipped }) =>
-    sumsStatement(
-      aggregate,
+  const drafts = budgets.map((budget) => {
+    const { aggregate, sums, clipped } = budget;
+    const planned = sums.map(({ sum, weights }) => ({ ...sum, of: weighted(sum.of, aggregate.dimensions, weights) }));
+    return sumsStatement(
+      { ...aggregate, sums: planned },
       sums.map(({ bound, rho }) => ({ length: boundText(bound), weight: weight(rho) })),
-      scaledDown > 0 ? [{ sums: scaledSums({ sums }), weight: weight(scaledDown) }] : [],
+      scaledDownCounts(budget).map((count) => ({ sums: count.sums, weight: weight(count.rho) })),
       weight(clipped),
-    ),
-  );
+    );
+  });
   return assemble(over, drafts);
 };
 
@@ -254,12 +280,13 @@ export const wantsPeopleNorms = ({ aggregate, sums }: AggregateBudget): boolean 
 
 /**
  * The plan that asks for the norms of the sums of unknown bound, and of those with the keys
- * `alsoOf`. Undefined if there is none.
+ * `alsoOf`. Undefined if there is none. `weights` go by the key of a sum.
  */
 export const normsPlan = (
   over: string | JoinedDomains,
   budgets: readonly AggregateBudget[],
   alsoOf: ReadonlySet<string> = new Set(),
+  weights: ReadonlyMap<string, CellWeights> = new Map(),
 ): ReportPlan | undefined => {
   const asked = new Set<string>();
   const shown = new Set(
@@ -275,7 +302,7 @@ export const normsPlan = (
       (sum, i) => isWanted(sum, i) && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
     );
     const histograms = missing.map((one) => ({
-      of: one.sum.of,
+      of: weighted(one.sum.of, dimensions, weights.get(sumKeys[budget.sums.indexOf(one)]!)),
       edges: histogramEdges(one.sum.scale, one.sum.maxNorm),
       weight: isNeeded(one) ? HISTOGRAM_WEIGHTS.sum : HISTOGRAM_WEIGHTS.people,
     }));

@@ -3,12 +3,16 @@ import { ScsError } from '../../errors.ts';
 import { hopeFor, leastError, type Knowledge } from './accuracy.ts';
 import { errorAt, isPrecedentBlurred, rhoForError, type Aiming } from './aim.ts';
 import { BOUNDS_SHARE, rhoOf, type AggregateBudget } from './budget.ts';
+import type { Precedent } from './precedents.ts';
 import type { Preparation } from './preparation.ts';
 
-/** A precedent is of other days, so it must be this far off to refuse a question. */
+/** A precedent is of other days, so it must be this far off to refuse an error that is named. */
 const PRECEDENT_MARGIN = 1.15;
-/** Under a ration, a question is refused above this many times the error aimed at. */
-const USELESS = 2.4;
+/**
+ * Under a ration, a question is refused above so many times the error aimed at. A paid histogram
+ * gets more room than a forecast, so that it seldom refuses what the forecast let through.
+ */
+const USELESS = { byForecast: 2.5, byHistogram: 2.75 };
 const OTHER_WAYS = 'coarser cells or a longer period';
 
 const roundedUp = (number: number): number => {
@@ -23,13 +27,15 @@ const errorWithin = (limit: AggregateBudget, { people }: Aiming, knowledge: Know
   return errorAt(limit.aggregate, rho, knowledge) ?? atBest;
 };
 
-/** While a histogram is still to come, the error is only a forecast. */
-const marginFor = (limit: AggregateBudget, { toSize }: Aiming, knowledge: Knowledge): number => {
+/** The error above which it is refused. While a histogram is to come, that is a forecast. */
+const allowedError = (limit: AggregateBudget, aiming: Aiming, knowledge: Knowledge): number => {
+  const { error, toSize, isRequired } = aiming;
   const toCome = [...limit.aggregate.sumKeys.entries()].filter(
     ([i, key]) => (limit.sums[i]!.source === 'unknown' || toSize.has(key)) && !knowledge.known.histograms.has(key),
   );
   if (toCome.some(([i]) => isPrecedentBlurred(limit, i, knowledge))) return Infinity;
-  return toCome.length > 0 ? PRECEDENT_MARGIN : 1;
+  if (isRequired) return error * (toCome.length > 0 ? PRECEDENT_MARGIN : 1);
+  return error * (toCome.length > 0 ? USELESS.byForecast : USELESS.byHistogram);
 };
 
 const adviceFor = (limit: AggregateBudget, wanted: number, aiming: Aiming, preparation: Preparation): string => {
@@ -52,18 +58,23 @@ const leastChargeRefusal = ({ ration, leastCharge, epochRho }: Aiming, tasks: nu
       )
     : undefined;
 
+const withGuesses = (preparation: Preparation): Preparation => {
+  const guessed = [...preparation.guesses].map(([key, histogram]) => [key, { histogram }] as const);
+  return { ...preparation, precedents: new Map<string, Precedent>([...preparation.precedents, ...guessed]) };
+};
+
 /** Undefined if the question may be asked, as far as is known yet. */
-export const notWorthAsking = (preparation: Preparation): ScsError | undefined => {
+export const notWorthAsking = (given: Preparation): ScsError | undefined => {
+  const preparation = withGuesses(given);
   const { aiming, budgets, bounds, report, budgetRequest } = preparation;
   if (!aiming || budgets.length === 0 || (!aiming.isRequired && !aiming.ration)) return undefined;
   const tooDear = leastChargeRefusal(aiming, bounds ? 2 : 1);
   if (tooDear) return tooDear;
-  const wanted = aiming.error * (aiming.isRequired ? 1 : USELESS);
   for (const limit of budgets.filter(({ aggregate }) => aiming.priced.has(aggregate.key))) {
     const error = errorWithin(limit, aiming, preparation);
     const isKnown = errorAt(limit.aggregate, 1, preparation) !== undefined;
     const hope = isKnown && !aiming.isRequired ? hopeFor(limit.aggregate, preparation) : 1;
-    if (error <= wanted * hope * marginFor(limit, aiming, preparation)) continue;
+    if (error <= hope * allowedError(limit, aiming, preparation)) continue;
     const index = report.statements.findIndex(({ aggregates }) =>
       aggregates.some(({ key }) => key === limit.aggregate.key),
     );

@@ -2,9 +2,11 @@
  * Finds what earlier Tasks tell about the size of a sum (ADR 0097). A precedent asked the same sum
  * with the same conditions and cells, perhaps for another period of the same length.
  */
-import { parseDay, type Estimate, type ReportPlan } from '@scs/protocol/sql';
+import { parseDay, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
 import { total, type NormHistogram } from '../answer/scaling/histogram.ts';
+import type { AggregateAnswer } from '../answer/true-sums.ts';
+import { noiseKept, weightAt } from '../cell-weights.ts';
 import { assemble, sumPlan } from '../planner/assemble/assemble.ts';
 import { isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
 import type { PrivateAggregate, Report } from '../planner/model.ts';
@@ -21,8 +23,10 @@ export interface Precedent {
 export type Precedents = ReadonlyMap<string, Precedent>;
 
 /** The root mean square of the cells that are shown, without the part that noise adds to it. */
-export const typicalCell = ({ values, deviation }: Estimate): number => {
-  const shown = values.filter((value) => value !== null);
+export const typicalCell = ({ sums, weights }: AggregateAnswer, index: number): number => {
+  const { values, deviation: ofWeighted } = sums[index]!;
+  const shown = values.flatMap((value, cell) => (value === null ? [] : [value / weightAt(weights?.[index], cell)]));
+  const deviation = ofWeighted * noiseKept(weights?.[index]);
   const meanSquare = total(shown.map((value) => value ** 2)) / Math.max(1, shown.length);
   // An answer that is all noise shows only that its cells are no larger than the noise.
   return Math.sqrt(Math.max(meanSquare - deviation ** 2, deviation ** 2));
@@ -73,8 +77,8 @@ const precedentsOf = (release: ReleasedTask): Precedent[] => {
   return release.plan.statements.flatMap((statement, i): Precedent[] =>
     statement.kind === 'lengths'
       ? histograms.splice(0, statement.histograms.length).map((histogram) => ({ histogram }))
-      : answers[i]!.sums.map((sum, j) => ({
-          cellSize: typicalCell(sum),
+      : answers[i]!.sums.map((_, j) => ({
+          cellSize: typicalCell(answers[i]!, j),
           histogram: answers[i]!.histograms?.[j] ?? undefined,
         })),
   );

@@ -1,4 +1,5 @@
 /** A report before any Task of it runs: the budget that the user gives, and all that is known. */
+import type { NormHistogram } from '../answer/scaling/histogram.ts';
 import type { Report } from '../planner/model.ts';
 import type { Aim, Aiming } from './aim.ts';
 import type { AggregateBudget, KnownBounds, Setting } from './budget.ts';
@@ -32,6 +33,8 @@ export interface Preparation {
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
   readonly known: KnownBounds;
   readonly precedents: Precedents;
+  /** Under a ration, the guessed histograms of sums that have no precedent, by their keys. */
+  readonly guesses: ReadonlyMap<string, NormHistogram>;
   readonly aiming: Aiming | undefined;
   /**
    * One for each aggregate that must be asked. They are provisional while bounds are missing, and

@@ -5,6 +5,7 @@ import type { DerivableAnswer } from '../answer/roll-up.ts';
 import { Z95 } from '../answer/gaussian.ts';
 import { boundText, type NormHistogram } from '../answer/scaling/histogram.ts';
 import type { AggregateSource } from '../answer/printable.ts';
+import { withoutWeights } from '../cell-weights.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
 import { BOUNDS_SHARE, isShownDirectly, scaledSums, unitNoise, type AggregateBudget } from './budget.ts';
@@ -32,7 +33,9 @@ export const answersByIndex = (release: ReleasedTask): (ReleasedAnswer | undefin
       planned,
       isJoined,
       sums,
+      weights: planned.sums.map(({ of }) => withoutWeights(of, planned.dimensions).weights),
       scaledDown: scaledDown[0],
+      scaledDownUnderFound: scaledDown[1],
       clipped,
       bounds,
       histograms: release.histograms?.[i],
@@ -56,7 +59,10 @@ export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
   const answers = answersOf(release);
   return release.plan.statements.flatMap((statement, i) =>
     statement.kind === 'lengths'
-      ? statement.histograms.map(({ edges }, j) => ({ ...answers[i]!.histograms[j]!, edges: edges.map(Number) }))
+      ? statement.histograms.map(({ of, edges }, j) => {
+          const { weights } = withoutWeights(of, statement.dimensions);
+          return { ...answers[i]!.histograms[j]!, edges: edges.map(Number), ...(weights && { weights }) };
+        })
       : [],
   );
 };
@@ -64,10 +70,10 @@ export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
 /** Rounding to whole people adds this much noise, and makes a histogram short enough to carry. */
 const ROUNDING = 0.3;
 
-const inWholePeople = ({ values, deviation, edges }: NormHistogram): NormHistogram => ({
+const inWholePeople = ({ values, deviation, ...rest }: NormHistogram): NormHistogram => ({
   values: values.map((people) => Math.round(people ?? 0) + 0),
   deviation: Math.hypot(deviation, ROUNDING),
-  edges,
+  ...rest,
 });
 
 /** The histograms of a result, by the keys of their sums. */

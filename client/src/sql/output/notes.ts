@@ -3,6 +3,7 @@ import { identifierName } from '@scs/protocol/catalogue';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
+import { dominantPart } from '../answer/breakdowns/dominant-cell.ts';
 import type { StatementResult } from '../answer/result.ts';
 import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
@@ -76,6 +77,14 @@ const samplingNote = ({ statement: { blocks } }: AnsweredStatement): string[] =>
     ? ['The intervals that follow from sample_avg hold the error of sampling as well as the noise.']
     : [];
 
+const dominanceNote = ({ statement: { aggregates }, answers }: AnsweredStatement): string[] => {
+  const [part] = answers.flatMap((answer, i) => dominantPart(aggregates[i]!, answer, answer.release.plan) ?? []);
+  if (!part) return [];
+  return [
+    `${part.value ?? 'NULL'} sets the noise of all cells. Asked again with --fresh, or for other days, the small cells get less noise, because their sizes are known now.`,
+  ];
+};
+
 const derivationNote = ({ answers }: AnsweredStatement): string[] =>
   answers.some(({ rollUp }) => rollUp)
     ? ['The numbers follow from a finer table that is stored. --fresh asks for them directly.']
@@ -87,6 +96,7 @@ export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...clippingNote(answered),
   ...rankingNotes(answered.result),
   ...suppressionNote(answered),
+  ...dominanceNote(answered),
   ...estimateNotes(answered.result),
   ...samplingNote(answered),
   ...matchingNote(answered),

@@ -2,6 +2,7 @@
  * Chooses the bound to which people are scaled down. A higher bound means more noise, and a lower
  * one more doubt about what must be added back (ADR 0096).
  */
+import { noiseKept } from '../../cell-weights.ts';
 import { Z95 } from '../gaussian.ts';
 import type { NormHistogram, Scale } from './histogram.ts';
 import { roughLosses, type Loss } from './loss.ts';
@@ -17,6 +18,8 @@ export interface BoundChoice {
   readonly cellSize: number;
   /** The share of the scaled sum that will be added back. */
   readonly addedShare: number;
+  /** A typical cell's noise over that of the sums in the plan. */
+  readonly noiseFactor: number;
   /** The deviation of a typical cell that no budget removes under this bound. */
   readonly doubt: number;
   /** The part of a typical cell's half width that no budget removes. It has the far tails too. */
@@ -33,24 +36,27 @@ const BINS_ABOVE = { linear: 2, square: 1 };
  */
 const SPAN_60 = 1.68;
 
-const choiceAt = (population: Population, bound: number, losses: readonly Loss[], cells: number): BoundChoice => {
+const choiceAt = (population: Population, bound: number, cells: number, kept: number): BoundChoice => {
+  const losses = roughLosses({ population, bound });
   const middleOf = (read: (loss: Loss) => number): number => quantilesOf(losses.map(read))(0.5);
   const shareAt = quantilesOf(lostShares(losses));
   const addedShare = shareAt(0.5);
   const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
-  const keptSize = ((cells === 1 ? 1 : ALIGNMENT) * middleOf(({ kept }) => kept)) / Math.sqrt(cells);
+  const keptSize = ((cells === 1 ? 1 : ALIGNMENT) * middleOf((loss) => loss.kept)) / Math.sqrt(cells);
   const uneven = (UNEVEN * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
   return {
     bound,
     people: population.people,
     cellSize: keptSize * (1 + addedShare),
     addedShare,
+    noiseFactor: (1 + addedShare) * kept,
     doubt: Math.sqrt((shareDoubt * keptSize) ** 2 + uneven),
     doubtHalfWidth: Math.hypot(((shareAt(0.98) - shareAt(0.02)) / 2) * keptSize, Z95 * Math.sqrt(uneven)),
   };
 };
 
-const knownLosses = new WeakMap<Population, { bound: number; losses: Loss[] }[]>();
+/** Pricing asks for the same choices many times. The inner key is the number of cells. */
+const knownChoices = new WeakMap<Population, Map<number, BoundChoice[]>>();
 
 /** Every bound that is worth a thought, lowest first. Empty if noise hides everybody. */
 export const boundChoices = (histogram: NormHistogram, scale: Scale, cells: number): BoundChoice[] => {
@@ -60,22 +66,23 @@ export const boundChoices = (histogram: NormHistogram, scale: Scale, cells: numb
     population.mode,
     population.last + BINS_ABOVE[scale === 'square' ? 'square' : 'linear'] + 1,
   );
-  const tried =
-    knownLosses.get(population) ?? bounds.map((bound) => ({ bound, losses: roughLosses({ population, bound }) }));
-  knownLosses.set(population, tried);
-  return tried.map(({ bound, losses }) => choiceAt(population, bound, losses, cells));
+  const known = knownChoices.get(population) ?? new Map<number, BoundChoice[]>();
+  const choices =
+    known.get(cells) ?? bounds.map((bound) => choiceAt(population, bound, cells, noiseKept(histogram.weights)));
+  knownChoices.set(population, known.set(cells, choices));
+  return choices;
 };
 
 /**
  * The deviation of a typical cell from its true value, in the sum's unit. `noise` is the deviation
  * of the noise for each unit of the bound.
  */
-export const expectedError = ({ bound, addedShare, doubt }: BoundChoice, noise: number): number =>
-  Math.hypot(noise * bound * (1 + addedShare), doubt);
+export const expectedError = ({ bound, noiseFactor, doubt }: BoundChoice, noise: number): number =>
+  Math.hypot(noise * bound * noiseFactor, doubt);
 
 /** Half the width of a typical cell's interval. Long tails take it above two expected errors. */
-export const expectedHalfWidth = ({ bound, addedShare, doubtHalfWidth }: BoundChoice, noise: number): number =>
-  Math.hypot(Z95 * noise * bound * (1 + addedShare), doubtHalfWidth);
+export const expectedHalfWidth = ({ bound, noiseFactor, doubtHalfWidth }: BoundChoice, noise: number): number =>
+  Math.hypot(Z95 * noise * bound * noiseFactor, doubtHalfWidth);
 
 /** The choice with the least expected error. Undefined if noise hides everybody. */
 export const chooseBound = (

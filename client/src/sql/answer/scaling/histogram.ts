@@ -3,10 +3,13 @@
  * person's norm is the L2 norm of what they add to the cells of one sum.
  */
 import type { Estimate } from '@scs/protocol/sql';
+import type { CellWeights } from '../../cell-weights.ts';
 
 /** Bin i counts the people whose norm is above `edges[i - 1]` and at most `edges[i]`. */
 export interface NormHistogram extends Estimate {
   readonly edges: readonly number[];
+  /** Set if the norms are those of weighted cells. An answer under its bound has the same. */
+  readonly weights?: CellWeights | undefined;
 }
 
 /** Whether one person's entries may be fractions, or are squares. */

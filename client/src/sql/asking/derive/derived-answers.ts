@@ -6,7 +6,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { cellCount, isJoin, type Expression, type Relation, type SqlPlan, type SumsStatement } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
 import { estimatedSums } from '../../answer/roll-up.ts';
+import { withoutWeights } from '../../cell-weights.ts';
 import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../../planner/algebra/relation.ts';
+import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import type { PrivateAggregate, Report } from '../../planner/model.ts';
@@ -33,7 +35,7 @@ interface Derivation {
 const conjunctsOf = (condition: Expression): Expression[] =>
   condition.op === 'and' ? condition.args.flatMap(conjunctsOf) : [condition];
 
-const conditionsOf = (operator: Relation | RelationTree['operator']): Expression[] =>
+export const conditionsOf = (operator: Relation | RelationTree['operator']): Expression[] =>
   operator.op === 'filter' ? conjunctsOf(operator.where) : [];
 
 /** Whether the question would ask for the stored sums, if it had the stored WHERE and GROUP BY. */
@@ -60,9 +62,20 @@ const keepsFactors = (indices: readonly number[], { sums }: SumsStatement): bool
 const isAdditive = (wanted: PrivateAggregate, index: number): boolean =>
   ['count', 'sum'].includes(wanted.sums[index]!.of.fn) || hasOneRowPerSubject(wanted.relation as PersonRelation);
 
+/** A cheap first test. A condition on a column that no stored dimension reads must be in both. */
+const sharesOtherConditions = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): boolean => {
+  const grouped = stored.dimensions.flatMap(({ value }) => columnsIn(value));
+  const own = conditionsOf(wanted.relation.operator).map(keyOf);
+  return conditionsOf(plan.relations[stored.input]!).every(
+    (condition) => own.includes(keyOf(condition)) || columnsIn(condition).every((name) => grouped.includes(name)),
+  );
+};
+
 const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
-  const sums = wanted.sums.map(({ of }) => stored.sums.findIndex((sum) => isDeepStrictEqual(sum.of, of)));
-  if (sums.includes(-1) || !keepsFactors(sums, stored) || !hasSameRows(wanted, plan, stored)) return undefined;
+  const plain = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
+  const sums = wanted.sums.map(({ of }) => plain.findIndex((one) => isDeepStrictEqual(one, of)));
+  if (sums.includes(-1) || !keepsFactors(sums, stored)) return undefined;
+  if (!sharesOtherConditions(wanted, plan, stored) || !hasSameRows(wanted, plan, stored)) return undefined;
   const members = cellMembers(
     { conditions: conditionsOf(plan.relations[stored.input]!), dimensions: stored.dimensions },
     { conditions: conditionsOf(wanted.relation.operator), dimensions: wanted.dimensions },
@@ -85,6 +98,7 @@ const derivedAnswer = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivat
     ...stored,
     planned: { ...planned, dimensions: [...wanted.dimensions], sums: taken(planned.sums) },
     sums: taken(stored.sums),
+    weights: stored.weights && taken(stored.weights),
     bounds: taken(stored.bounds),
     histograms: stored.histograms && taken(stored.histograms),
     rollUp: {
@@ -134,7 +148,8 @@ const newestDerived = async (
       if (!derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) continue;
       // The count of people scaled down has shown that the data did not outgrow their bounds. It
       // says no more if it also holds the people of sums that the question leaves out.
-      return answer.sums.length < storedAnswer.sums.length ? { ...answer, scaledDown: undefined } : answer;
+      if (answer.sums.length === storedAnswer.sums.length) return answer;
+      return { ...answer, scaledDown: undefined, scaledDownUnderFound: undefined };
     }
   }
   return undefined;

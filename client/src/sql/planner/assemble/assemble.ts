@@ -30,6 +30,7 @@ import {
   type Statement,
   type SumsStatement,
 } from '@scs/protocol/sql';
+import { withoutWeights } from '../../cell-weights.ts';
 import { narrowedTo, readerOf, RelationList } from './graph.ts';
 import type { RelationTree } from '../algebra/relation.ts';
 import { origins, withOrigin } from '../algebra/value.ts';
@@ -160,17 +161,27 @@ const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
 const digestOf = (plan: ReportPlan, statement: Statement): string =>
   hash('sha256', encodeSqlPlan(planOf(plan, statement)));
 
-/** Equal for two statements that ask the same, whatever their bounds, budgets and reports. */
+/** Equal for two statements that ask the same, whatever their bounds, budgets and weights. */
 export const statementKey = (plan: ReportPlan, statement: Statement): string => {
   if (statement.kind !== 'sums') return digestOf(plan, statement);
-  const sums = statement.sums.map((sum) => ({ ...sum, length: '1', weight: 1 }));
+  const sums = statement.sums.map((sum) => ({
+    ...sum,
+    of: withoutWeights(sum.of, statement.dimensions).of,
+    length: '1',
+    weight: 1,
+  }));
   const clipped = statement.clipped && { clipped: { ...statement.clipped, weight: 1 } };
   return digestOf(plan, { ...statement, sums, scaledDown: [], ...clipped });
 };
 
 /** A plan that holds only the values, conditions and cells of one sum. */
 export const sumPlan = (plan: ReportPlan, { input, dimensions }: Statement, of: Contribution): ReportPlan =>
-  planOf(plan, { kind: 'lengths', input, dimensions, histograms: [{ of, edges: [], weight: 1 }] });
+  planOf(plan, {
+    kind: 'lengths',
+    input,
+    dimensions,
+    histograms: [{ of: withoutWeights(of, dimensions).of, edges: [], weight: 1 }],
+  });
 
 /** Equal for two sums with the same values, conditions and cells. They need the same bound. */
 export const sumKey = (plan: ReportPlan, statement: Statement, of: Contribution): string =>

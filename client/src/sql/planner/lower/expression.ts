@@ -111,6 +111,8 @@ const translateChoice = (
 ): Value => {
   const values = args.map((argument) => translateExpression(argument, scope));
   const { expressions, result } = alternatives(values, scope, node);
+  // A coalesce of one argument is kept for the weights of cells.
+  if (op === 'coalesce' && expressions.length === 1) return { ...result, expression: expressions[0]! };
   return { ...result, expression: result.type === 'subject' ? or(...expressions) : call(op, ...expressions) };
 };
 

@@ -1,0 +1,211 @@
+/**
+ * Learns from stored tables that split the same sum by a listed column, under the same conditions
+ * and for any days (ADR 0099). Spend by category tells how to weigh the categories, and about how
+ * many people a question on one of them will find.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import {
+  isJoin,
+  parseDay,
+  type Constant,
+  type Contribution,
+  type Expression,
+  type Relation,
+  type SqlPlan,
+  type SumsStatement,
+} from '@scs/protocol/sql';
+import { factorsFor, isListed, partsAlong, type Part } from '../answer/breakdowns/dominant-cell.ts';
+import { total, type NormHistogram } from '../answer/scaling/histogram.ts';
+import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../cell-weights.ts';
+import type { RelationTree } from '../planner/algebra/relation.ts';
+import { operandsOf } from '../planner/algebra/value.ts';
+import { checkAggregates } from '../planner/assemble/check-plan.ts';
+import { distinctAggregates } from '../planner/assemble/sums-statements.ts';
+import type { PrivateAggregate, PrivateSum, Report } from '../planner/model.ts';
+import { Refusal } from '../planner/refusal.ts';
+import { visiblePart } from './accuracy.ts';
+import { conditionsOf } from './derive/derived-answers.ts';
+import { openIfAtHand } from './precedents.ts';
+import { answersByIndex } from './reuse.ts';
+import type { StoredTask } from './runner.ts';
+
+/** The records of a table that a statement reads. */
+interface Rows {
+  /** All conditions but those on days. */
+  readonly conditions: readonly Expression[];
+  /** The length of the period. Undefined unless it has both ends. */
+  readonly days: number | undefined;
+}
+
+interface Breakdown extends Pick<Rows, 'days'> {
+  readonly parts: readonly Part[];
+  readonly histogram: NormHistogram | undefined;
+  /** The bound under which the parts' people were counted. */
+  readonly peopleBound: number;
+}
+
+const daysIn = (expression: Expression): number[] =>
+  expression.op === 'constant' && expression.type === 'date'
+    ? [parseDay(String(expression.value)) ?? 0]
+    : operandsOf(expression).flatMap(daysIn);
+
+type Operator = Relation | RelationTree['operator'];
+
+/** Undefined if the statement reads a subquery or a join. */
+const rowsOf = (top: Operator, below: Operator | undefined): Rows | undefined => {
+  if ((top.op === 'filter' ? below : top)?.op !== 'scan') return undefined;
+  const conditions = conditionsOf(top);
+  const ends = conditions.flatMap(daysIn);
+  return {
+    conditions: conditions.filter((condition) => daysIn(condition).length === 0),
+    days: ends.length === 2 ? Math.abs(ends[1]! - ends[0]!) + 1 : undefined,
+  };
+};
+
+const wantedRows = ({ relation, isJoined }: PrivateAggregate): Rows | undefined =>
+  isJoined ? undefined : rowsOf(relation.operator, relation.inputs[0]?.operator);
+
+const storedRows = ({ relations }: SqlPlan, { input }: SumsStatement): Rows | undefined => {
+  const top = relations[input]!;
+  return rowsOf(top, top.op === 'filter' ? relations[top.input] : undefined);
+};
+
+const areSame = (a: readonly Expression[], b: readonly Expression[]): boolean =>
+  a.length === b.length && a.every((one) => b.some((other) => isDeepStrictEqual(one, other)));
+
+const newestBreakdown = async (
+  tasks: readonly StoredTask[],
+  wanted: { domain: string; conditions: readonly Expression[]; of: Contribution; by: Expression },
+): Promise<Breakdown | undefined> => {
+  for (const task of tasks) {
+    const { plan } = task;
+    if (isJoin(plan) || plan.domain !== wanted.domain) continue;
+    for (const [place, statement] of plan.statements.entries()) {
+      if (statement.kind !== 'sums') continue;
+      const { dimensions, sums } = statement;
+      const dimension = dimensions.findIndex(({ value }) => isDeepStrictEqual(value, wanted.by));
+      const rows = dimension >= 0 ? storedRows(plan, statement) : undefined;
+      if (!rows || !areSame(rows.conditions, wanted.conditions)) continue;
+      const index = sums.findIndex(({ of }) => isDeepStrictEqual(withoutWeights(of, dimensions).of, wanted.of));
+      const release = index >= 0 ? await openIfAtHand(task) : undefined;
+      if (!release) continue;
+      const answer = answersByIndex(release)[place]!;
+      const histogram = answer.histograms?.[index] ?? undefined;
+      return {
+        parts: partsAlong(dimensions, dimension, answer, index),
+        days: rows.days,
+        histogram,
+        peopleBound: answer.bounds[0]!,
+      };
+    }
+  }
+  return undefined;
+};
+
+const sumsWith = ({ statements }: Report, keys: ReadonlySet<string>) =>
+  distinctAggregates(statements).flatMap((aggregate) =>
+    aggregate.sumKeys.flatMap((key, index) => (keys.has(key) ? [{ aggregate, index, key }] : [])),
+  );
+
+/** Whether the plan still passes the masters' limits. */
+const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): boolean => {
+  const aggregates = distinctAggregates(report.statements).map((aggregate) => {
+    const { sums, sumKeys, dimensions } = aggregate;
+    return {
+      ...aggregate,
+      sums: sums.map((sum, i) => ({ ...sum, of: weighted(sum.of, dimensions, weights.get(sumKeys[i]!)) })),
+    };
+  });
+  try {
+    checkAggregates(aggregates, report.table!.name, [report.table!], report.source.text);
+    return true;
+  } catch (error) {
+    if (error instanceof Refusal) return false;
+    throw error;
+  }
+};
+
+const weightsOf = async (tasks: readonly StoredTask[], domain: string, aggregate: PrivateAggregate, index: number) => {
+  const { dimensions, sums } = aggregate;
+  const { conditions } = wantedRows(aggregate) ?? {};
+  for (const [i, { value: by, cells }] of dimensions.entries()) {
+    if (!conditions || !isListed(dimensions[i]!)) continue;
+    const { parts = [] } = (await newestBreakdown(tasks, { domain, conditions, of: sums[index]!.of, by })) ?? {};
+    const byValue = new Map(factorsFor(parts)?.map((factor, part) => [parts[part]!.value, factor]));
+    const factors = cells.map((cell) => byValue.get(cell) ?? 1);
+    if (byValue.size > 0) return weightsAlong(dimensions, i, factors);
+  }
+  return undefined;
+};
+
+/** The weights of the sums with these keys, where a stored table shows a dominant cell. */
+export const weightsFrom = async (
+  tasks: readonly StoredTask[],
+  report: Report,
+  keys: ReadonlySet<string>,
+): Promise<Map<string, CellWeights>> => {
+  const found = new Map<string, CellWeights>();
+  for (const { aggregate, index, key } of sumsWith(report, keys)) {
+    const weights = await weightsOf(tasks, report.table!.name, aggregate, index);
+    if (weights) found.set(key, weights);
+  }
+  return found.size === 0 || fitsWith(report, found) ? found : new Map();
+};
+
+/** The column that a condition is on, and the values that it keeps. */
+const choiceIn = (condition: Expression): { by: Expression; values: readonly Constant[] } | undefined => {
+  if (condition.op === 'in') return { by: condition.value, values: condition.list };
+  const [by, constant] = condition.op === 'eq' ? condition.args : [];
+  return by && constant?.op === 'constant' ? { by, values: [constant.value] } : undefined;
+};
+
+/** People come back, so a period that is n times as long has about n to this power as many. */
+const NEW_PEOPLE = 0.6;
+
+/** The table's people stand in for the question's, so only their number changes. */
+const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown, histogram: NormHistogram) => {
+  const counted = (parts: readonly Part[]): number => total(parts.map(({ people }) => people));
+  const all = visiblePart(histogram).people;
+  // Somebody in k cells counts in each as the bound over the root of k, if that is below one.
+  const undercount = Math.max(1, counted(stored.parts) / all / stored.peopleBound ** 2);
+  const share = growth * Math.min(1, (undercount * counted(picked)) / all);
+  return { ...histogram, weights: undefined, values: histogram.values.map((people) => share * people!) };
+};
+
+const guessedHistogram = async (
+  tasks: readonly StoredTask[],
+  domain: string,
+  aggregate: PrivateAggregate,
+  { of }: PrivateSum,
+): Promise<NormHistogram | undefined> => {
+  const { conditions = [], days } = wantedRows(aggregate) ?? {};
+  for (const condition of conditions) {
+    const { by, values = [] } = choiceIn(condition) ?? {};
+    const others = conditions.filter((other) => other !== condition);
+    const stored = by && (await newestBreakdown(tasks, { domain, conditions: others, of, by }));
+    if (!stored?.histogram || (days === undefined) !== (stored.days === undefined)) continue;
+    const picked = stored.parts.filter(({ value }) => values.includes(value));
+    // A value that is suppressed or absent there may still have people in other days.
+    if (picked.length < values.length || picked.some(({ people }) => people === 0)) continue;
+    const growth = ((days ?? 1) / (stored.days ?? 1)) ** NEW_PEOPLE;
+    return histogramOf(picked, growth, stored, stored.histogram);
+  }
+  return undefined;
+};
+
+/**
+ * By the key of a sum, a guess of its histogram, where its question picks values of a column by
+ * which a stored table is split. A guess can refuse a question for free, and never gives a bound.
+ */
+export const guessedHistograms = async (
+  tasks: readonly StoredTask[],
+  report: Report,
+  keys: ReadonlySet<string>,
+): Promise<Map<string, NormHistogram>> => {
+  const found = new Map<string, NormHistogram>();
+  for (const { aggregate, index, key } of sumsWith(report, keys)) {
+    const histogram = await guessedHistogram(tasks, report.table!.name, aggregate, aggregate.sums[index]!);
+    if (histogram) found.set(key, histogram);
+  }
+  return found;
+};
