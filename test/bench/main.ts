@@ -90,7 +90,7 @@ Without names: all, in this order. The figures go into docs/reference/benchmarks
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed: only these recipes; writes nothing
-  --runs N     sql-speed: runs of each recipe instead of 3; sql-coverage: draws for each category instead of 200
+  --runs N     sql-speed: runs of each recipe instead of 3; sql-coverage: draws for each table instead of 200
   --no-write   print only; this also works on a busy machine
 `;
 const options = {

@@ -8,15 +8,14 @@ import type { ReportAnswer } from '@scs/client/internal/sql/asking/report-answer
 import type { TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
-import { LocalSnapshot } from '@scs/trial';
 import { step } from '../../../../scripts/host/progress.ts';
 import { withDuckDb } from '../../../demo/data.ts';
 import { compared, coverageOf, type Compared } from '../../../sql/coverage.ts';
-import { groupOf } from '../../../sql/purchases.ts';
 import { median } from '../../figures.ts';
 import type { BenchReport } from '../../report.ts';
+import { dominantCell } from './dominant-cell.ts';
 import { askingAsRelease4 } from './release-4.ts';
-import { demoTables, healthTables, musicTables, type MeasuredTable } from './tables.ts';
+import { demoTables, healthTables, joinedTables, musicTables, type MeasuredTable } from './tables.ts';
 
 /** The cost of one statement in each Vault. The demo's statements take the last. */
 const RHOS = [0.005, 0.025, 0.1];
@@ -36,6 +35,12 @@ interface Row {
   readonly release4: Score;
 }
 
+interface Effort {
+  readonly draws: number;
+  readonly ofRelease4: number;
+  readonly noise: true | 'normal';
+}
+
 const mean = (numbers: readonly number[]): number => total(numbers) / numbers.length;
 
 const scoreOf = (numbers: readonly Compared[]): Score => {
@@ -49,27 +54,30 @@ const scoreOf = (numbers: readonly Compared[]): Score => {
 };
 
 /** One row for each statement and rho. The group keeps the exact sums of each bound. */
-const measure = async ({ name, sql, catalogue, snapshot: file }: MeasuredTable, draws: number): Promise<Row[]> => {
+const measure = async (
+  { name, sql, catalogue, open }: MeasuredTable,
+  { draws, ofRelease4, noise }: Effort,
+): Promise<Row[]> => {
   const postgres = await loadPostgres();
-  using snapshot = await LocalSnapshot.open(file);
-  const group = groupOf(catalogue, snapshot, 1);
+  await using ending = new AsyncDisposableStack();
+  const group = await open(ending);
   const report = planReport({ text: sql, name }, catalogue, postgres);
   const setting = group.settingOf(report);
   const truths = await group.truth(report, postgres);
   const rows: Row[] = [];
   for (const rho of RHOS) {
-    const scores = async (asking: (runner: TaskRunner) => Promise<ReportAnswer>): Promise<Score[]> => {
+    const scores = async (times: number, asking: (runner: TaskRunner) => Promise<ReportAnswer>): Promise<Score[]> => {
       const numbers = truths.map((): Compared[] => []);
-      for (let draw = 0; draw < draws; draw++) {
-        const { statements } = await asking(group.runner({ seed: `${name} ${rho} ${draw}` }));
+      for (let draw = 0; draw < times; draw++) {
+        const { statements } = await asking(group.runner({ seed: `${name} ${rho} ${draw}`, noise }));
         for (const [i, { result }] of statements.entries()) numbers[i]!.push(...compared(result, truths[i]!));
       }
       return numbers.map(scoreOf);
     };
     const budget = rho * truths.length;
     const preparation = await prepare(report, { rho: budget, maxRho: budget, fresh: true }, setting, group.runner());
-    const now = await scores((runner) => ask(preparation, runner, postgres));
-    const release4 = await scores(await askingAsRelease4(report, budget, setting, postgres));
+    const now = await scores(draws, (runner) => ask(preparation, runner, postgres));
+    const release4 = await scores(ofRelease4, await askingAsRelease4(report, budget, setting, postgres));
     for (const [i, { title = name }] of report.statements.entries())
       rows.push({ name: title, rho, now: now[i]!, release4: release4[i]! });
   }
@@ -98,37 +106,43 @@ const detailRow = ({ name, now, release4 }: Row): string[] => [
   ...(['coverage', 'error', 'width'] as const).flatMap((of) => [rough(now[of]), rough(release4[of])]),
 ];
 
-/** The other sets have few tables, so theirs are drawn three times as often, up to 200 times. */
-export const sqlCoverage = async (categories: number, categoryDraws: number): Promise<BenchReport> => {
-  const draws = Math.max(categoryDraws, Math.min(200, 3 * categoryDraws));
+export const sqlCoverage = async (categories: number, draws: number): Promise<BenchReport> => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-coverage-'));
-  const { report, ofCategories, music, health } = await step('Preparing the tables', () =>
+  const { report, ofCategories, departments, joined, music, health } = await step('Preparing the tables', () =>
     withDuckDb(async (db) => ({
       ...(await demoTables(db, folder.path, categories)),
+      joined: await joinedTables(db),
       music: await musicTables(db, folder.path),
       health: await healthTables(db, folder.path),
     })),
   );
-  const measureAll = async (tables: readonly MeasuredTable[], times: number): Promise<Row[]> => {
+  const fewer = Math.ceil(draws / 4);
+  const measureAll = async (tables: readonly MeasuredTable[], given: Partial<Effort> = {}) => {
+    const effort: Effort = { draws, ofRelease4: fewer, noise: 'normal', ...given };
     const rows: Row[] = [];
-    for (const table of tables) rows.push(...(await step(table.name, () => measure(table, times))));
+    for (const table of tables) rows.push(...(await step(table.name, () => measure(table, effort))));
     return rows;
   };
-  const ofDemo = await measureAll([report], draws);
-  const ofMusic = await measureAll(music, draws);
-  const ofHealth = await measureAll(health, draws);
+  const ofDemo = await measureAll([report], { ofRelease4: draws, noise: true });
+  const ofMusic = await measureAll(music);
+  // Its statistics have many bounds, so most draws run the executor anew.
+  const ofHealth = await measureAll(health, { draws: fewer });
+  const ofJoins = await measureAll(joined);
   const isAsInDemo = ({ rho }: Row): boolean => rho === RHOS.at(-1);
+  const isFirst = ({ name }: Row): boolean => name === ofDemo[0]!.name;
   const sets = Object.entries({
-    "the demo's first answer": ofDemo.filter(isAsInDemo),
-    'the same with less budget': ofDemo.filter((row) => !isAsInDemo(row)),
-    [`${categories} categories`]: await measureAll(ofCategories, categoryDraws),
+    "the demo's first answer": ofDemo.filter((row) => isFirst(row) && isAsInDemo(row)),
+    'the same with less budget': ofDemo.filter((row) => isFirst(row) && !isAsInDemo(row)),
+    "the demo's second answer": ofDemo.filter((row) => !isFirst(row)),
+    [`${categories} categories`]: await measureAll(ofCategories),
     CDNOW: ofMusic,
     flchain: ofHealth,
+    joins: ofJoins,
   });
   return {
     name: 'sql-coverage',
     work: [
-      `Each statement is asked at rho ${RHOS.join(', ')} in each of three Vaults: ${categoryDraws} times for a category, and ${draws} times otherwise. ` +
+      `Each statement is asked ${draws} times at each rho of ${RHOS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewer} times, and so is release 4 on all but the demo's. ` +
         'Coverage is the mean over tables and budgets. The error is the root mean square, and the width is the median. Their ratios to release 4 are medians over tables and budgets.',
     ],
     tables: [
@@ -142,8 +156,9 @@ export const sqlCoverage = async (categories: number, categoryDraws: number): Pr
       },
       {
         head: [`at rho ${RHOS.at(-1)}`, 'coverage', 'in release 4', 'error', 'in release 4', 'width', 'in release 4'],
-        rows: [...ofDemo, ...ofMusic, ...ofHealth].filter(isAsInDemo).map(detailRow),
+        rows: [...ofDemo, ...ofMusic, ...ofHealth, ...ofJoins].filter(isAsInDemo).map(detailRow),
       },
+      await step(departments.name, () => dominantCell(departments, RHOS.slice(1), fewer)),
     ],
   };
 };

@@ -4,19 +4,29 @@ import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { ARMS, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { LocalSnapshot, type LocalGroup } from '@scs/trial';
 import { prepareData } from '../../../demo/data.ts';
 import { REPORT_FILE } from '../../../demo/report.ts';
 import { purchaseTable } from '../../../demo/truth.ts';
 import { aClinicCatalogue } from '../../../sql/coverage.ts';
+import { groupOf as joinedGroupOf, vaultsOf } from '../../../sql/joins/people.ts';
+import { groupOf, seededRandom } from '../../../sql/purchases.ts';
 import { installPythonPackages } from '../../python.ts';
 
 export interface MeasuredTable {
   readonly name: string;
   readonly sql: string;
   readonly catalogue: Catalogue;
-  /** A Parquet file with the records that the statement reads. */
-  readonly snapshot: string;
+  /** Opens the Vaults that hold the records. `ending` closes them. */
+  readonly open: (ending: AsyncDisposableStack) => Promise<LocalGroup>;
 }
+
+/** `file` is a Parquet file with the records that the statement reads. */
+const over = (catalogue: Catalogue, file: string): Pick<MeasuredTable, 'catalogue' | 'open'> => ({
+  catalogue,
+  open: async (ending) => groupOf(catalogue, ending.use(await LocalSnapshot.open(file)), 1),
+});
 
 /** Writes a query's rows as a Vault holds them, and returns the file. */
 export const written = async (db: DuckDBConnection, file: string, query: string): Promise<string> => {
@@ -61,10 +71,47 @@ export const demoTables = async (db: DuckDBConnection, folder: string, count: nu
   for (const [i, category] of categories.entries()) {
     const [form, key, value] = FORMS[i % FORMS.length]!;
     const sql = `SELECT ${key}, ${value} FROM retail.purchase WHERE category = '${category}' AND ${YEAR} GROUP BY 1`;
-    ofCategories.push({ name: `${category}: ${form}`, sql, catalogue, snapshot: await snapshotOf(category) });
+    ofCategories.push({ name: `${category}: ${form}`, sql, ...over(catalogue, await snapshotOf(category)) });
   }
   const sql = readFileSync(REPORT_FILE, 'utf8');
-  return { report: { name: 'coffee', sql, catalogue, snapshot: await snapshotOf('COFFEE') }, ofCategories };
+  const byDepartment = await written(
+    db,
+    join(folder, 'departments.parquet'),
+    'SELECT subject, department::VARCHAR AS department, sum(spend)::BIGINT AS spend FROM retail.purchase GROUP BY ALL',
+  );
+  const departments = {
+    name: 'sales by department',
+    sql: 'SELECT department, sum(spend) FROM retail.purchase GROUP BY 1',
+    ...over(aSqlCatalogue({ lists: { department: await valuesOf('department') } }), byDepartment),
+  };
+  return { report: { name: 'coffee', sql, ...over(catalogue, await snapshotOf('COFFEE')) }, ofCategories, departments };
+};
+
+/**
+ * The demo's coffee sales, split between two retailers by basket, and a club that has two of three
+ * households. `demoTables` must come first.
+ */
+export const joinedTables = async (db: DuckDBConnection): Promise<MeasuredTable[]> => {
+  const query = `SELECT subject::VARCHAR, (basket::BIGINT % 2)::INTEGER, sum(spend)::INTEGER FROM retail.purchase
+    WHERE category = 'COFFEE' GROUP BY ALL ORDER BY ALL`;
+  const purchases = (await db.runAndReadAll(query)).getRows().map(([subject, shop, spend]) => ({
+    vault: shop === 0 ? 'alder/main' : 'birch/main',
+    subject: String(subject),
+    email: `${String(subject)}@example.org`,
+    spend: Number(spend),
+  }));
+  const { chance, pick } = seededRandom(1);
+  const members = [...new Map(purchases.map(({ subject, email }) => [subject, email]))]
+    .filter(() => chance(2 / 3))
+    .map(([subject, email]) => ({ vault: 'club/main', subject, email, arm: pick(ARMS) }));
+  const catalogue = joinCatalogue();
+  const open: MeasuredTable['open'] = async (ending) =>
+    joinedGroupOf(catalogue, await vaultsOf(ending, [...purchases, ...members]));
+  const arms = 'SELECT email, min(arm) AS arm FROM contact GROUP BY email';
+  return Object.entries({
+    'sales to members': 'SELECT sum(spend) FROM purchase WHERE email IN (SELECT email FROM contact)',
+    'sales by arm': `SELECT arm, sum(spend) FROM purchase JOIN (${arms}) arms USING (email) GROUP BY 1`,
+  }).map(([name, sql]) => ({ name, sql, catalogue, open }));
 };
 
 /** CDNOW: the orders of 23,570 customers of a music shop (Fader and Hardie 2001). */
@@ -87,7 +134,7 @@ export const musicTables = async (db: DuckDBConnection, folder: string): Promise
     'orders by month': `SELECT ${MONTH}, count(*) ${from} GROUP BY 1`,
     'mean order by month': `SELECT ${MONTH}, avg(spend) ${from} GROUP BY 1`,
     'all sales': `SELECT sum(spend) ${from}`,
-  }).map(([name, sql]) => ({ name, sql, catalogue, snapshot }));
+  }).map(([name, sql]) => ({ name, sql, ...over(catalogue, snapshot) }));
 };
 
 /** flchain: lab values of 7,874 people of Olmsted County (Dispenzieri and others 2012). */
@@ -108,5 +155,5 @@ export const healthTables = async (db: DuckDBConnection, folder: string): Promis
     'deviation of creatinine': 'SELECT stddev(creatinine - 10) FROM patient',
     'deviation of age': 'SELECT stddev(age - 65) FROM patient',
     'slope of kappa on age': 'SELECT regr_slope(kappa - 140, age - 65) FROM patient',
-  }).map(([name, sql]) => ({ name, sql, catalogue, snapshot }));
+  }).map(([name, sql]) => ({ name, sql, ...over(catalogue, snapshot) }));
 };

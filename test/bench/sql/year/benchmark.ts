@@ -96,7 +96,7 @@ const askBatch = async (db: DuckDBConnection, catalogue: Catalogue, batch: Batch
     const report = planReport({ text, name: 'question' }, catalogue, postgres);
     let truth: StatementResult | undefined;
     for (const way of ways) {
-      const vaults = group.runner({ seed: `${way.name} ${text}` });
+      const vaults = group.runner({ seed: `${way.name} ${text}`, noise: 'normal' });
       const result = await resultOf(way, report, vaults);
       if (result) truth ??= (await group.truth(report, postgres))[0];
       const numbers = result && compared(result, truth!);
