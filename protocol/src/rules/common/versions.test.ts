@@ -7,6 +7,7 @@ import type { Command } from '../../log/commands.ts';
 import { signStatement } from '../../core/statements.ts';
 import { aGenesis } from '../../testing/genesis.ts';
 import { masterKey } from '../../testing/keys.ts';
+import { accept } from '../../testing/proposals.ts';
 import { moveToVersion } from '../../testing/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { applyBlock } from '../apply.ts';
@@ -52,6 +53,13 @@ test('X4: a new group begins with version 5, and a group of version 4 moves ther
   const world = World.ready(aGenesis({ protocolVersion: 4 }));
   moveToVersion(world, 5);
   expect(active(world)).toBe(5);
+});
+
+test('X4: version 4 records a proposal of version 5 as release 4 does, to which a master may go back', () => {
+  const world = World.ready(aGenesis({ protocolVersion: 4 }));
+  world.block(...[0, 1, 2].map((master) => announce(world, master, 5)));
+  const name = accept(world, { kind: 'protocol', version: 5 });
+  expect(world.state.must('proposal', name).difference).toEqual(['protocol version: 4 -> 5']);
 });
 
 test('X4: a master that goes back to its old build meanwhile puts it off to the next end of an epoch', () => {

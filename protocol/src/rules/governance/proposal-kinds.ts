@@ -50,12 +50,7 @@ const membership = ({ enterprise }: { readonly enterprise: string }): string[] =
 const protocolKind: ProposalKindRules<Pick<ChangeOf<'protocol'>, 'version'>> = {
   about: () => ['the version of the protocol'],
   enact: (draft, { version }) => stageVersion(draft, version)?.message,
-  difference: (state, { version }) => [
-    `protocol version: ${state.must('meta').protocolVersion} -> ${version}`,
-    ...(version === INTRODUCED_IN.lastingShares
-      ? ['privacy.actorShareBasisPoints then counts until budgets come back, and no longer for each epoch']
-      : []),
-  ],
+  difference: (state, { version }) => [`protocol version: ${state.must('meta').protocolVersion} -> ${version}`],
 };
 const versionsOf = ({ protocol }: ChangeOf<'policy'>): { version: number }[] =>
   protocol === undefined ? [] : [{ version: protocol }];
