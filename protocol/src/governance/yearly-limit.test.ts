@@ -4,10 +4,12 @@ import { describe, expect, test } from 'vitest';
 import { epsilonOfRho, largestRhoWithin } from '../privacy/accounting.ts';
 import { deltaOf } from '../privacy/privacy-loss.ts';
 import { replenishments, replenishmentTime } from '../rules/budget/replenishment.ts';
+import { budgetShareOfVault } from '../rules/budget/vault-share.ts';
 import { policyInForce } from '../rules/common/context.ts';
 import { aGenesis } from '../testing/genesis.ts';
 import { accept, closeEpoch, enact } from '../testing/proposals.ts';
 import { aPolicyWith } from '../testing/shared-noise.ts';
+import { aTask } from '../testing/task.ts';
 import { moveToVersion } from '../testing/version-change.ts';
 import { World } from '../testing/world.ts';
 import { explainLimit } from './explain-policy.ts';
@@ -96,6 +98,18 @@ describe('B2: under a yearly limit', () => {
     ]);
     const year = largestRhoWithin(10_000_000n, deltaOf(6));
     expect(policyInForce(world).privacy.subjectLimitMicroRho).toMatchObject({ marketing: year / 10n, training: 0n });
+  });
+
+  test('a vote that moves a share to another usage does not hand out again what was spent of it', () => {
+    const world = aWorld();
+    const task = aTask().epsilon('0.15').quorum(3).expiring('2027-02-11T00:00:00Z');
+    const { microRho } = world.runTo(world.submit(task), 'completed').plan!;
+    enact(world, setting({ 'yearlyLimit.shares.marketing': 'none', 'yearlyLimit.shares.analytics': 10_000 }));
+    const { analytics } = policyInForce(world).privacy.subjectLimitMicroRho;
+    const share = () => budgetShareOfVault(world.state, 'analytics', 3, policyInForce(world));
+    expect(share()).toBe(analytics / 3n - microRho);
+    world.advance(APRIL - world.time);
+    expect(share()).toBe(analytics / 3n);
   });
 
   test('C4: subjects read the year, the odds and the total', () => {

@@ -12,7 +12,7 @@
  * Before `limitAcrossDomains`, the share is the limit divided by the domain's overlap bound, so the
  * limit holds only per domain.
  */
-import type { Policy, Usage } from '../../governance/policy.ts';
+import { usages, type Policy, type Usage } from '../../governance/policy.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import type { ReadableState } from '../common/draft.ts';
 import { domainNames, joinedIndex } from '../common/domain-index.ts';
@@ -36,22 +36,41 @@ export const largestShare = (limit: bigint, serving: readonly bigint[], gone = 0
 
 const serves = (state: ReadableState, name: string, usage: Usage, policy: Policy): boolean => {
   const vault = state.must('vault', name);
-  const offers = vault.removedAt === undefined && vault.domains.some(({ usages }) => usages.includes(usage));
+  const offers = vault.removedAt === undefined && vault.domains.some((domain) => domain.usages.includes(usage));
   return offers && isActiveEnterprise(state, vault.enterprise, policy);
 };
 
-/**
- * Computes the share over all domains. It omits Vaults that serve no domain and have spent nothing.
- */
-const partOverAll = (state: ReadableState, usage: Usage, policy: Policy): bigint => {
+const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, amount) => sum + amount, 0n);
+
+/** Returns each Vault's loss. It omits Vaults that serve no domain and have spent nothing. */
+const lossesOf = (state: ReadableState, usage: Usage): ReadonlyMap<string, bigint> => {
   const lost = new Map<string, bigint>();
   for (const domain of domainNames(state))
     for (const vault of state.get('index', joinedIndex(domain)) ?? [])
       lost.set(vault, (lost.get(vault) ?? 0n) + lossSinceReplenishment(state, { vault, usage, domain }));
-  const { subjectLimitMicroRho, vaultsPerPerson } = policy.privacy;
-  const limit = subjectLimitMicroRho[usage] ?? 0n;
+  return lost;
+};
+const largestFirst = (lost: ReadonlyMap<string, bigint>): bigint[] =>
+  [...lost.values()].toSorted((a, b) => (a > b ? -1 : 1));
+
+/**
+ * A yearly limit holds over all usages. After a vote, one of them may have spent more than its new
+ * budget, and the others then have that much less until the quarter ends.
+ */
+const limitOf = (state: ReadableState, usage: Usage, { privacy }: Policy): bigint => {
+  const { subjectLimitMicroRho: limits, vaultsPerPerson, yearlyLimit } = privacy;
+  const excesses = (yearlyLimit ? usages : [])
+    .filter((other) => other !== usage)
+    .map((other) => sumOf(largestFirst(lossesOf(state, other)).slice(0, vaultsPerPerson)) - limits[other]);
+  return (limits[usage] ?? 0n) - sumOf(excesses.filter((excess) => excess > 0n));
+};
+
+/** Computes the share over all domains. */
+const partOverAll = (state: ReadableState, usage: Usage, policy: Policy): bigint => {
+  const [lost, limit] = [lossesOf(state, usage), limitOf(state, usage, policy)];
+  const { vaultsPerPerson } = policy.privacy;
   if (vaultsPerPerson !== undefined) {
-    const descending = [...lost.values()].toSorted((a, b) => (a > b ? -1 : 1));
+    const descending = largestFirst(lost);
     return largestShare(
       limit,
       Array.from({ length: vaultsPerPerson }, (_, i) => descending[i] ?? 0n),
@@ -59,11 +78,7 @@ const partOverAll = (state: ReadableState, usage: Usage, policy: Policy): bigint
   }
   const [serving, gone]: [bigint[], bigint[]] = [[], []];
   for (const [vault, taken] of lost) (serves(state, vault, usage, policy) ? serving : gone).push(taken);
-  return largestShare(
-    limit,
-    serving,
-    gone.reduce((sum, taken) => sum + taken, 0n),
-  );
+  return largestShare(limit, serving, sumOf(gone));
 };
 
 const shareUnder = (state: ReadableState, usage: Usage, overlapBound: number, policy: Policy): bigint => {
