@@ -560,8 +560,8 @@ B4:
   says: >-
     Every subject whose records could have changed a result pays for it, whether they matched or
     not. Subjects without consent or budget are left out silently, and refusals, quotes and dry runs
-    follow from public figures alone. One submitter may use only its share of a Vault's budget, until
-    that budget returns.
+    follow from public figures alone. One submitter's side may use only its share of a Vault's budget,
+    until that budget returns.
   code:
     - protocol/src/rules/budget/odometer.ts#headroomFor
     - vault/src/tasks/task-checks.ts#taskRefusal
@@ -1199,8 +1199,8 @@ K10:
     A task that ends without a result costs nothing if no output left a Vault. Otherwise the
     submitter pays for the Vaults whose output left and the privacy that they spent, and the task
     settles like any other. A Vault that was left out of the sum for its slice's fault is not paid.
-    A submitter that cancels, or whose own short deadline passes, also pays for each Vault whose
-    enclave was ready.
+    A submitter that cancels, whose own short deadline passes, or whose side takes a Vault away, also
+    pays for each Vault whose enclave was ready.
   code:
     - protocol/src/rules/admission/pricing.ts#failedPrice
     - protocol/src/rules/execution/ending.ts#endTask

@@ -10,6 +10,7 @@
 import { planOfVault } from '../../plan/join.ts';
 import { domainsRead, type Plan } from '../../plan/plan.ts';
 import { overlapOf, type Policy, type Usage } from '../../governance/policy.ts';
+import { sideOf } from '../../governance/side.ts';
 import type { OdometerRecord } from '../../log/state.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import type { ResolvedTask } from '../../task/task-stages.ts';
@@ -157,6 +158,15 @@ export const odometerOf = (
 const shareOf = (limit: bigint, policy: Policy): bigint =>
   (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
 
+/** An enterprise and its submitters have one share, or their keys could empty a Vault. */
+const takenBySide = (state: ReadableState, byActor: OdometerView['byActor'], actor: string): bigint => {
+  if (!has(state, 'lastingShares')) return byActor[actor] ?? 0n;
+  const sideFor = (address: string): string[] => sideOf(address, state.get('actor', address));
+  const side = sideFor(actor);
+  const allies = Object.entries(byActor).filter(([other]) => sideFor(other).some((one) => side.includes(one)));
+  return sumOf(allies.map(([, taken]) => taken));
+};
+
 /**
  * Returns the remaining budget of the odometer or of the actor's share, whichever is less (rule
  * B4).
@@ -170,7 +180,7 @@ export const headroomFor = (
 ): BudgetHeadroom => {
   const { limit, reserved, spent, byActor, share } = odometerOf(state, key, maxMicroRho, policy);
   const all: BudgetHeadroom = { limit, left: limit - reserved - spent };
-  const own: BudgetHeadroom = { limit: share, left: share - (byActor[actor] ?? 0n) };
+  const own: BudgetHeadroom = { limit: share, left: share - takenBySide(state, byActor, actor) };
   return own.left < all.left ? own : all;
 };
 

@@ -4,15 +4,15 @@ import { parseSym } from '../../core/amounts.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { aGenesis, vaultNames } from '../../testing/genesis.ts';
+import { aJoin, ALDER, BIRCH, joiningWorld, offer } from '../../testing/joins.ts';
 import { actorKey } from '../../testing/keys.ts';
 import { accept, closeEpoch, enact } from '../../testing/proposals.ts';
 import { aPolicyWith } from '../../testing/shared-noise.ts';
-import { anOffer, registerCommand } from '../../testing/statements.ts';
+import { anOffer, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { approveVersion } from '../../testing/version-change.ts';
 import { World } from '../../testing/world.ts';
 
-const BIRCH = 'birch/shoppers';
 const limits = (each: bigint) => ({ personal: each, marketing: each, analytics: each, training: each });
 /** A submitter's share is one task of epsilon 1, which is half of a Vault's budget. */
 const HALVES = {
@@ -21,9 +21,17 @@ const HALVES = {
   leastMicroRhoPerTask: 200n,
   actorShareBasisPoints: 5000,
 };
+/** The roastery belongs to alder. */
+const ACTORS = aGenesis().actors.map((one) => ({
+  ...one,
+  kubernetesUsers: [one.name],
+  ...(one.name === 'roastery' && { affiliation: actorKey('alder').address }),
+}));
 const aWorld = (privacy: Partial<Policy['privacy']> = {}, protocolVersion = 5): World => {
-  const world = World.ready(aGenesis({ protocolVersion, policy: aPolicyWith({ ...HALVES, ...privacy }) }));
-  const actors = ['roastery', 'stranger'].map((name) => actorKey(name).address);
+  const world = World.ready(
+    aGenesis({ protocolVersion, actors: ACTORS, policy: aPolicyWith({ ...HALVES, ...privacy }) }),
+  );
+  const actors = ['roastery', 'stranger', 'alder'].map((name) => actorKey(name).address);
   world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, actors }))));
   return world;
 };
@@ -48,6 +56,22 @@ describe('B4: a share', () => {
     expect(refusalOf(world)).toBe('BudgetExhausted');
     expect(refusalOf(world, aTask().epsilon('1').quorum(3))).toBeUndefined();
   });
+
+  test.each([
+    [5, 'roastery', 'alder', 'BudgetExhausted'],
+    [5, 'alder', 'roastery', 'BudgetExhausted'],
+    [5, 'roastery', 'stranger', undefined],
+    [4, 'roastery', 'alder', undefined],
+  ])(
+    'is one for an enterprise and its submitters: under version %i, after %s, %s gets %s',
+    (version, first, second, code) => {
+      const world = aWorld({}, version);
+      world.fund('alder', '100');
+      world.observe();
+      withEnclave(world, wholeShare().by(first));
+      expect(refusalOf(world, wholeShare().by(second))).toBe(code);
+    },
+  );
 
   test('comes back with the budget', () => {
     const world = aWorld();
@@ -118,6 +142,29 @@ describe('K10: a task whose enclave has spent a budget', () => {
     });
     expect(world.task(uid).locked).toBe(0n);
   });
+
+  const endings = {
+    withdraws: (world: World, vault: string) => offer(world, vault, {}),
+    'is removed': (world: World, vault: string) => world.block(removeCommand(world, vault)),
+  };
+  test.each([
+    [5, ALDER, 'withdraws', true],
+    [5, ALDER, 'is removed', true],
+    [5, BIRCH, 'withdraws', false],
+    [5, BIRCH, 'is removed', false],
+    [4, ALDER, 'withdraws', false],
+  ] as const)(
+    "under version %i, if %s %s, a join of alder's submitter pays: %s",
+    (protocolVersion, vault, how, pays) => {
+      const world = joiningWorld({ protocolVersion, actors: ACTORS });
+      const uid = withEnclave(world, aJoin());
+      endings[how](world, vault);
+      expect([world.task(uid).state, world.task(uid).charge! > 0n]).toEqual(['rejected', pays]);
+      if (!pays) return;
+      world.settle();
+      expect(world.task(uid).locked).toBe(0n);
+    },
+  );
 
   test.each([
     ['pays if its own deadline cut the slice short', 10, WORK],

@@ -4,6 +4,7 @@
  */
 import type { Rejection } from '../../core/rejection.ts';
 import type { Policy } from '../../governance/policy.ts';
+import { sideOf } from '../../governance/side.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { isReleased, wasResolved, type ResolvedTask } from '../../task/task-stages.ts';
 import { policyOf, type RuleContext } from '../common/context.ts';
@@ -44,30 +45,31 @@ export const withoutReservation = (
 };
 
 /**
- * Lists the parts that a task without a result pays for. A submitter that cancels, or sets a
- * deadline within the time that slices may take, also pays for budget that is spent without output.
+ * Whether the submitter's side ended the task: by cancelling, by a deadline within the time that
+ * slices may take, or by taking a Vault of its own away.
  */
-const chargedParts = (
-  draft: Draft,
-  task: TaskRecord,
-  { code }: Rejection,
-  { windows }: Policy,
-): readonly VaultPart[] => {
-  const isHurried = code === 'DeadlineExceeded' && task.spec.deadlineSeconds * 1000 < windows.executionMs;
-  const isCutShort = has(draft, 'paidCancellation') && (code === 'Cancelled' || isHurried);
-  return task.parts.filter((part) => isReleased(part) || (isCutShort && part.state === 'ready'));
-};
+const isCutShort = (task: TaskRecord, { code }: Rejection, { windows }: Policy, endedBy: string | undefined): boolean =>
+  code === 'Cancelled' ||
+  (code === 'DeadlineExceeded' && task.spec.deadlineSeconds * 1000 < windows.executionMs) ||
+  sideOf(task.spec.submitter, task).some((address) => address === endedBy);
 
-/** Ends the task as `rejected` or `timed_out`. In both cases the rejection gives the reason. */
+/**
+ * Ends the task as `rejected` or `timed_out`. In both cases the rejection gives the reason.
+ * `endedBy` is the enterprise that took its Vault away. A task that its own side cuts short also
+ * pays for budget that is spent without output.
+ */
 export const endTask = (
   draft: Draft,
   task: TaskRecord,
   to: 'rejected' | 'timed_out',
   rejection: Rejection,
   ctx: RuleContext,
+  endedBy?: string,
 ): void => {
   const policy = policyOf(ctx, task.policyVersion);
-  const charge = task.plan ? failedPrice(policy, chargedParts(draft, task, rejection, policy), task.plan) : 0n;
+  const paysForEnclaves = has(draft, 'paidCancellation') && isCutShort(task, rejection, policy, endedBy);
+  const charged = task.parts.filter((part) => isReleased(part) || (paysForEnclaves && part.state === 'ready'));
+  const charge = task.plan ? failedPrice(policy, charged, task.plan) : 0n;
   const parts = wasResolved(task)
     ? task.parts.map((part) => withoutReservation(draft, task, part, part.state === 'asked' ? 'absent' : 'late'))
     : task.parts;

@@ -11,7 +11,7 @@ import { endTask } from '../execution/ending.ts';
 import { offerRefusal } from './join-vaults.ts';
 
 export const endWithdrawnJoins = (draft: Draft, offer: VaultRecord, ctx: RuleContext): void => {
-  const { vault } = offer;
+  const { vault, enterprise } = offer;
   for (const uid of tasksUnderWay(draft, ctx)) {
     const task = draft.get('task', uid);
     if (!task) continue;
@@ -19,6 +19,7 @@ export const endWithdrawnJoins = (draft: Draft, offer: VaultRecord, ctx: RuleCon
     const isOpen = (state === 'resolving' || state === 'dispatched') && !survivors;
     if (!isOpen || !plan?.join?.vaults.some((joined) => joined.vault === vault)) continue;
     const refusal = offerRefusal(offer, task, { ...plan, join: plan.join });
-    if (refusal) endTask(draft, task, 'rejected', { code: 'VaultRefused', vaults: [{ vault, ...refusal }] }, ctx);
+    if (refusal)
+      endTask(draft, task, 'rejected', { code: 'VaultRefused', vaults: [{ vault, ...refusal }] }, ctx, enterprise);
   }
 };

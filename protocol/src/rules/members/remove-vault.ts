@@ -35,7 +35,8 @@ const dropAfterDispatch = (draft: Draft, task: DispatchedTask, part: VaultPart, 
   const possible = next.parts.filter((p) => isReleased(p) || isUnreleased(p)).length;
   const { quorum } = task.spec.coordination;
   const why = `${part.vault} was removed by its enterprise`;
-  if (possible < quorum) endTask(draft, next, 'rejected', { code: 'QuorumUnreachable', quorum, possible, why }, ctx);
+  if (possible < quorum)
+    endTask(draft, next, 'rejected', { code: 'QuorumUnreachable', quorum, possible, why }, ctx, part.enterprise);
   else saveTask(draft, next.parts.some(isUnreleased) ? next : fixSurvivors(draft, next, ctx));
 };
 
