@@ -489,7 +489,7 @@ spec:
                           required:
                             - actor
                             - taken
-                        description: Actors who took some in this epoch.
+                        description: Actors who took some of it.
                     required:
                       - vault
                       - usage

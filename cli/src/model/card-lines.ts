@@ -39,10 +39,7 @@ export const factRows = (card: ModelCard): Rows => {
     ['data', `${card.domains.join(', ')}, for ${card.usage}`],
     ['subjects', `about ${subjects.all}${subjects.yes === undefined ? '' : `, ${subjects.yes} with the label yes`}`],
     ['privacy', `a loss of ${personLossText(privacy.loss, privacy.loss.vaults)}`],
-    [
-      '',
-      `${lossText({ epsilon: privacy.epsilonAtDelta, delta: privacy.delta })} in each Vault, where the rounds spent ${privacy.microRho} micro-rho for spec.privacy.epsilon ${privacy.epsilon}`,
-    ],
+    ['', `${lossText({ epsilon: privacy.epsilonAtDelta, delta: privacy.delta })} in each Vault`],
     ['rounds', `${rounds.done} of ${rounds.planned}${early ? `, stopped by the rule ${rounds.stoppedBy}` : ''}`],
     ...qualityRows(card),
     ...card.warnings.map(({ code, message }) => ['warning', `${message} (${code})`]),

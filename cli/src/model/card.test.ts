@@ -35,7 +35,7 @@ test('X3: the card of a logistic regression, the same on every machine', () => {
     data      retail.purchase, for training
     subjects  about 1001, 339 with the label yes
     privacy   a loss of at most epsilon 9.85 at delta 10^-6 for a person in all 3 Vaults
-              epsilon 5.23 at delta 10^-6 in each Vault, where the rounds spent 500000 micro-rho for spec.privacy.epsilon 1
+              epsilon 5.23 at delta 10^-6 in each Vault
     rounds    3 of 3
     quality   AUC 0.847, with noise of +-0.016 in 95 of 100 cases; guessing gives 0.5
               of the model after round 2, on the subjects that trained it
@@ -73,7 +73,7 @@ test('trees show what they split on, and items what they recommend', () => {
 test('a training that stopped early says why, and counts only the budget that it spent', () => {
   const rows = labelledRows(300).map((row) => row.with(4, 0));
   expect(text(trained('logistic', rows))).toMatch(
-    /spent 275000 micro-rho[^]*1 of 3, stopped[^]*not measured[^]*\(LabelConstant\)/,
+    /epsilon 3\.\d+ at delta 10\^-6 in each Vault[^]*1 of 3, stopped[^]*not measured[^]*\(LabelConstant\)/,
   );
 });
 

@@ -24,7 +24,7 @@ const span = (ms: number): string => {
 export const oddsSentence = (policy: Policy): string => {
   const inOneVault = ceilDivide(yearlyMicroRho(policy), BigInt(policy.privacy.vaultsPerPerson ?? 1));
   const percent = bestGuessPercent(inOneVault);
-  const guess = "Whoever asks can try to guess whether a named person is in one company's data.";
+  const guess = 'Whoever asks can try to guess whether a named person is in one particular Vault.';
   return percent < 100
     ? `${guess} With the answers of one year, they are right in at most ${percent} of 100 cases, where a coin is right in 50.`
     : `${guess} The answers of one year can make that guess all but certain.`;
