@@ -41,9 +41,14 @@ const CONFIGURATION = {
   autoload_known_extensions: 'false',
   allow_community_extensions: 'false',
   preserve_insertion_order: 'false',
-  // In DuckDB 1.5.5 this optimizer gives wrong rows when the arms of a UNION ALL share a join. The
-  // other one skips rows by the values of a join's keys, which a condition may decide (rule B4).
-  disabled_optimizers: 'common_subplan,join_filter_pushdown',
+  disabled_optimizers: [
+    // In DuckDB 1.5.5 it gives wrong rows when the arms of a UNION ALL share a join.
+    'common_subplan',
+    // It skips rows by the values of a join's keys, which a condition may decide (rule B4).
+    'join_filter_pushdown',
+    // It makes a constant of a condition that no record of a file satisfies (rule B4).
+    'statistics_propagation',
+  ].join(),
 };
 const locks = (
   paths: readonly string[],

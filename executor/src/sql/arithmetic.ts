@@ -1,5 +1,6 @@
 /** Arithmetic on integers and decimals that saturates, and gives NULL for a division by zero. */
 import { DECIMAL_ONE, MAX_MAGNITUDE } from '@scs/protocol/sql';
+import { quotient, remainder, roundedQuotient } from './division.ts';
 import type { Terms } from './terms.ts';
 import {
   all,
@@ -8,6 +9,7 @@ import {
   holds,
   literal,
   magnitude,
+  minus,
   not,
   plus,
   saturated,
@@ -29,31 +31,11 @@ export const toDecimal = (terms: Terms, value: Value): Value => {
   );
 };
 
-/** The divisor is never zero. */
-const quotient = (terms: Terms, dividend: Whole, divisor: Whole, write: (a: string, b: string) => string): Whole => {
-  const most = magnitude(dividend) / (divisor.low > 0n ? divisor.low : 1n) + 1n;
-  const room = magnitude(dividend) + magnitude(divisor);
-  return compute(
-    terms,
-    -most,
-    most,
-    [dividend, divisor].map((operand) => compute(terms, -room, room, [operand], String)),
-    write,
-  );
-};
-const roundedQuotient = (terms: Terms, dividend: Whole, divisor: Whole): Whole =>
-  quotient(terms, dividend, divisor, (a, b) => `(${a} + sign(${a}) * (abs(${b}) // 2)) // ${b}`);
-
 /** A product that is exact up to `limit`, and beyond it wherever the exact one is. */
 const productUpTo = (terms: Terms, a: Whole, b: Whole, limit: bigint): Whole => {
   if (magnitude(a) * magnitude(b) <= MAX_PRODUCT) return times(terms, a, b);
-  const most = compute(
-    terms,
-    1n,
-    limit + 1n,
-    [literal(limit), a],
-    (whole, x) => `${whole} // greatest(abs(${x}), 1) + 1`,
-  );
+  const size = compute(terms, 1n, magnitude(a), [a], (x) => `greatest(abs(${x}), 1)`);
+  const most = plus(terms, quotient(terms, literal(limit), size), literal(1n));
   const reach = limit + magnitude(a);
   return compute(
     terms,
@@ -76,21 +58,9 @@ export const divide = (terms: Terms, op: 'divide' | 'modulo', a: Value, b: Value
   const isZero = b.low > 0n || b.high < 0n ? '0' : holds(terms, `${b.sql} = 0`);
   const divisor = isZero === '0' ? b : plus(terms, b, flag(isZero));
   const known = all(terms, [a.known, b.known, not(terms, isZero)]);
-  if (op === 'modulo') {
-    // The least BIGINT modulo -1 overflows, unless the type has room for its magnitude.
-    const dividend = compute(terms, -magnitude(a), magnitude(a), [a], String);
-    const most = magnitude(divisor);
-    return saturated(
-      terms,
-      a.type,
-      compute(terms, -most, most, [dividend, divisor], (x, y) => `${x} % ${y}`),
-      known,
-    );
-  }
+  if (op === 'modulo') return saturated(terms, a.type, remainder(terms, a, divisor), known);
   const result =
-    a.type === 'decimal'
-      ? roundedQuotient(terms, times(terms, a, ONE), divisor)
-      : quotient(terms, a, divisor, (x, y) => `${x} // ${y}`);
+    a.type === 'decimal' ? roundedQuotient(terms, times(terms, a, ONE), divisor) : quotient(terms, a, divisor);
   return saturated(terms, a.type, result, known);
 };
 
@@ -102,14 +72,15 @@ export const absolute = (terms: Terms, value: Value): Value =>
     value.known,
   );
 
-const ROUNDINGS = {
-  trunc: (a: string, b: string) => `${a} // ${b}`,
-  floor: (a: string, b: string) => `${a} // ${b} - CAST(${a} % ${b} < 0 AS INTEGER)`,
-  ceil: (a: string, b: string) => `${a} // ${b} + CAST(${a} % ${b} > 0 AS INTEGER)`,
+/** Moves a truncated number by one, where what it left over has the rounding's direction. */
+const BEYOND = {
+  floor: (terms: Terms, whole: Whole, rest: Whole) => minus(terms, whole, flag(holds(terms, `${rest.sql} < 0`))),
+  ceil: (terms: Terms, whole: Whole, rest: Whole) => plus(terms, whole, flag(holds(terms, `${rest.sql} > 0`))),
 };
 
-export const toInteger = (terms: Terms, op: 'round' | keyof typeof ROUNDINGS, value: Value): Value => {
+export const toInteger = (terms: Terms, op: 'round' | 'trunc' | 'floor' | 'ceil', value: Value): Value => {
   if (value.type === 'integer') return value;
-  const whole = op === 'round' ? roundedQuotient(terms, value, ONE) : quotient(terms, value, ONE, ROUNDINGS[op]);
-  return saturated(terms, 'integer', whole, value.known);
+  const whole = (op === 'round' ? roundedQuotient : quotient)(terms, value, ONE);
+  const rounded = op === 'floor' || op === 'ceil' ? BEYOND[op](terms, whole, remainder(terms, value, ONE)) : whole;
+  return saturated(terms, 'integer', rounded, value.known);
 };
