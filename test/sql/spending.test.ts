@@ -226,3 +226,16 @@ describe('before a payment', () => {
     expect(text).toMatch(/±[\d.]+ people \(about [\d.]+% of a typical cell\)/);
   });
 });
+
+test('K1: a dear report is quoted at its higher price, and one beyond the limit is refused unpaid', async () => {
+  const submitter = new Submitter(aPolicy(), SIZE_BANDS.many);
+  const quote = (statements: number) => {
+    const sums = Array.from({ length: statements }, (_, i) => `sum(spend${` / 1.${i + 1}1`.repeat(10)})`);
+    const report = reportOf(sums.map((sum) => `SELECT ${sum} AS part FROM retail.purchase;`).join('\n'));
+    return submitter.quote(report, { budget: 10, bounds: { part: 1 } }, groups.many.runner({ seed: 1 }));
+  };
+  const [ordinary, dear, tooDear] = [await quote(1), await quote(6), await quote(50)];
+  expect([ordinary.obstacle, dear.obstacle]).toEqual([undefined, undefined]);
+  expect(dear.cost.price).toBeGreaterThan(ordinary.cost.price);
+  expect(tooDear.obstacle?.message).toMatch(/^The report could take \d+ s for a million records, and the limit is 300/);
+});

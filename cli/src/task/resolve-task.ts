@@ -33,7 +33,9 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import {
   bandSubjects,
   isServed,
+  costRejection,
   loadRejection,
+  withPriceFactor,
   priceOf,
   resolveTerms,
   singleVaultMessage,
@@ -134,14 +136,15 @@ export const resolveTask = (
   if (asked > maximum) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
   const resolution = resolveTerms(termsOf(spec), catalogue, policy, ANY_EPOCH, own);
   if (!resolution.ok) return refuse(resolution.rejection);
-  const { plan, warnings } = resolution.value;
+  const { warnings } = resolution.value;
+  const plan = withPriceFactor(resolution.value.plan);
   const { quorum } = spec.coordination;
   if (plan.vault !== undefined && quorum > 1)
     refuse({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });
   const most = largestBands(spec, genesis, plan);
   const quotes = quotesOf(spec, genesis, plan, sizeBands);
   if (plan.compute) checkModule(spec, plan.compute);
-  const tooMuch = loadRejection(plan, sizeBands ?? [0], spec.deadlineSeconds, policy);
+  const tooMuch = costRejection(plan) ?? loadRejection(plan, sizeBands ?? [0], spec.deadlineSeconds, policy);
   if (tooMuch) refuse(tooMuch);
   const maxFee = parseSym(spec.maxFee);
   const least = quotes[0]!.amount;

@@ -16,8 +16,9 @@ import {
   type CertifiedLeaf,
 } from '@scs/protocol/core';
 import { decodeRecord } from '@scs/protocol/log';
-import { encodePlan, withSharedNoise } from '@scs/protocol/plan';
+import { encodePlan } from '@scs/protocol/plan';
 import {
+  asCertified,
   canTransition,
   envelopeOf,
   policyOf,
@@ -221,7 +222,7 @@ export const planCheck = (subject: VerifyContext): ProofCheck =>
         (of) => (of === vault ? attributes : undefined),
       );
       if (!resolved.ok) return 'the manifest does not resolve';
-      const plan = withSharedNoise(resolved.value.plan, record().plan?.sharedNoise);
+      const plan = asCertified(resolved.value.plan, record().plan);
       return mismatchProblem('the plan', hex(encodePlan(plan)) === bytes);
     },
   );

@@ -99,7 +99,7 @@ export const Plan = z.strictObject({
   overlapBound: z.int().min(1),
   /**
    * Each Vault adds `overlapBound / honest` of its variance, except those in `whole` (B9). It
-   * follows from the Vaults that are asked, and all other fields from the task's terms.
+   * follows from the Vaults that are asked, and the fields above from the task's terms.
    */
   sharedNoise: z
     .strictObject({
@@ -107,6 +107,8 @@ export const Plan = z.strictObject({
       whole: z.array(z.string().max(128)).min(1).max(1000).exactOptional(),
     })
     .exactOptional(),
+  /** The masters set it for a dear SQL plan, which pays the Vaults' fees so many times (K1). */
+  priceFactor: z.int().min(2).exactOptional(),
 });
 export type Plan = z.infer<typeof Plan>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;

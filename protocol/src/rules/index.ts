@@ -55,7 +55,7 @@ export {
   type Replayed,
 } from './replay.ts';
 export { stateLines, stateProblem, withStateLine, type CertifiedState } from './replay-state.ts';
-export { bandSubjects, loadRejection } from './resolution/compute-load.ts';
+export { asCertified, bandSubjects, costRejection, loadRejection, withPriceFactor } from './resolution/compute-load.ts';
 export { itemFeature } from './resolution/model-plan.ts';
 export { resolveTerms } from './resolution/plan-of-terms.ts';
 export { resolveQuery } from './resolution/query-plan.ts';

@@ -6,9 +6,10 @@
 import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
 import { addressOf, equalBytes, instantMs, NEWEST_PROTOCOL, verifySignature } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
-import { domainsRead, encodePlan, planOfVault, sharesNoise, withSharedNoise, type Plan } from '@scs/protocol/plan';
+import { domainsRead, encodePlan, planOfVault, sharesNoise, type Plan } from '@scs/protocol/plan';
 import { matchingRefusal, TrainingRound, type VaultSpec } from '@scs/protocol/resources';
 import {
+  asCertified,
   isServed,
   ownReplenishments,
   resolveTerms,
@@ -179,7 +180,7 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
       'AttributeNotOffered',
       `this Vault serves no attribute ${own.rejection.attribute}; its operator may, in spec.attributes`,
     );
-  return own.ok && equalBytes(encodePlan(withSharedNoise(own.value.plan, plan.sharedNoise)), encodePlan(plan))
+  return own.ok && equalBytes(encodePlan(asCertified(own.value.plan, plan)), encodePlan(plan))
     ? noiseRefusal(record, policy, context)
     : refusal(
         'PlanMismatch',

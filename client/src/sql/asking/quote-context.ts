@@ -5,7 +5,15 @@ import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { bandSubjects, priceOf, vaultLimit } from '@scs/protocol/rules';
-import { circuitOf, isJoin, PlanError, type JoinMember, type Table } from '@scs/protocol/sql';
+import {
+  circuitOf,
+  costProblem,
+  isJoin,
+  PlanError,
+  priceFactorOf,
+  type JoinMember,
+  type Table,
+} from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import type { KubeAccess } from '../../kube/client.ts';
 import { ScsError } from '../../errors.ts';
@@ -139,13 +147,19 @@ export interface Cost {
   readonly privacyLoss: PrivacyLoss;
 }
 
-export const costOf = (requests: readonly Pick<TaskRequest, 'epsilon'>[], { policy, vaults }: QuoteContext): Cost => {
+export const costOf = (
+  requests: readonly Pick<TaskRequest, 'epsilon' | 'plan'>[],
+  { policy, vaults }: QuoteContext,
+): Cost => {
   const { leastMicroRhoPerTask: least = 0n, deltaExponent, vaultsPerPerson: overlapBound } = policy.privacy;
   const microRho = requests
     .map(({ epsilon }) => rhoOfEpsilon(epsilon))
     .reduce((sum, rho) => sum + (rho > least ? rho : least), 0n);
   return {
-    price: requests.reduce((sum, request) => sum + priceOf(policy, vaults, request), 0n),
+    price: requests.reduce(
+      (sum, { epsilon, plan }) => sum + priceOf(policy, vaults, { epsilon, priceFactor: priceFactorOf(plan) }),
+      0n,
+    ),
     rho: Number(microRho) / MILLION,
     privacyLoss: privacyLoss({ microRho, vaults: Math.max(1, vaults.length), overlapBound }, deltaExponent),
   };
@@ -207,6 +221,8 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
       'QuorumUnreachable',
       `All Vaults of a join must answer: ${missingText(away)}. Wait, or choose the others with vaults => in FROM.`,
     );
+  const tooDear = requests.map(({ plan }) => costProblem(plan)).find(Boolean);
+  if (tooDear) return new ScsError('SqlTooLarge', `${tooDear[0]!.toUpperCase()}${tooDear.slice(1)}.`);
   const tooLarge = joinerObstacle(requests.at(-1)!, quoteContext);
   if (tooLarge) return tooLarge;
   if (availability && vaults.length - away.length < quorum) {

@@ -9,7 +9,7 @@ import { bandSubjects, fuelOf } from '../resolution/compute-load.ts';
 export interface PricedVault {
   readonly sizeBand: number;
 }
-export type PricedPlan = Pick<Plan, 'epsilon' | 'compute'>;
+export type PricedPlan = Pick<Plan, 'epsilon' | 'compute' | 'priceFactor'>;
 export interface Price {
   /** The part that is owed only if the task has a result. */
   readonly result: bigint;

@@ -42,9 +42,9 @@ export const queryClass: TaskClassRules = {
     spec.sqlPlan === undefined
       ? resolveQuery(termsOf(spec), catalogue, policy, epoch, own)
       : resolveSql(termsOf(spec), spec.sqlPlan, semanticsOf(catalogue, epoch, own), policy),
-  price: (policy, vaults, { epsilon }) => ({
+  price: (policy, vaults, { epsilon, priceFactor = 1 }) => ({
     result: policy.fees.query.base,
-    work: vaultsPrice(policy, vaults) + epsilonPrice(policy, epsilon),
+    work: BigInt(priceFactor) * vaultsPrice(policy, vaults) + epsilonPrice(policy, epsilon),
   }),
   describe: ({ query, sql, join }) => {
     if (join) return { kind: 'join', where: [] };

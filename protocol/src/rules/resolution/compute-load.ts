@@ -6,9 +6,11 @@ import { economyOf } from '../../economy/parameters.ts';
 import { columnsOf } from '../../plan/models/plan.ts';
 import { MAX_KEPT_VALUES, type PlanCompute, type PlanProgram } from '../../plan/compute-plan.ts';
 import type { Plan } from '../../plan/plan.ts';
+import { withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { programMs } from '../../plan/programs/limits.ts';
 import type { Rejection } from '../../core/rejection.ts';
+import { costProblem, priceFactorOf } from '../../sql/dear-plans.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
 import { isJoin } from '../../sql/join/plan.ts';
 import { subjectsOfBand } from '../settlement/dividend-pots.ts';
@@ -72,3 +74,17 @@ export const loadRejection = (
     ? undefined
     : { code: 'SpecInvalid', problem: `in a Vault of up to ${subjects} subjects ${problem}` };
 };
+
+export const costRejection = ({ sql }: Pick<Plan, 'sql'>): Rejection | undefined => {
+  const problem = sql && costProblem(sql);
+  return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
+};
+
+export const withPriceFactor = (plan: Plan): Plan => {
+  const priceFactor = plan.sql ? priceFactorOf(plan.sql) : 1;
+  return priceFactor > 1 ? { ...plan, priceFactor } : plan;
+};
+
+/** Adds what the masters add to a resolved plan, so that it can be compared with theirs. */
+export const asCertified = (own: Plan, certified: Plan | undefined): Plan =>
+  withSharedNoise(certified?.priceFactor ? withPriceFactor(own) : own, certified?.sharedNoise);

@@ -9,7 +9,7 @@ import type { Rejection } from '../../core/rejection.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import type { ResolvedTask } from '../../task/task-stages.ts';
-import { loadRejection } from './compute-load.ts';
+import { costRejection, loadRejection, withPriceFactor } from './compute-load.ts';
 import { fault, policyInForce, policyOf, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { endTask } from '../execution/ending.ts';
@@ -86,7 +86,11 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
     draft.get('own', vault),
   );
   if (!resolution.ok) return end(draft, task, resolution.rejection, ctx);
-  const { plan, warnings } = resolution.value;
+  const { warnings } = resolution.value;
+  const pricesCost = has(draft, 'dearPlans');
+  const tooDear = pricesCost ? costRejection(resolution.value.plan) : undefined;
+  if (tooDear) return end(draft, task, tooDear, ctx);
+  const plan = pricesCost ? withPriceFactor(resolution.value.plan) : resolution.value.plan;
   const selection = plan.join
     ? selectJoinedVaults(draft, task, { ...plan, join: plan.join }, policy)
     : selectVaults(draft, task, plan, policy);

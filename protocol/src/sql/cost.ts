@@ -1,0 +1,282 @@
+/**
+ * The worst-case cost of a plan's person's part (rules B4, K1, ADR 0100). It follows from the plan
+ * and from public sizes alone, and counts nanoseconds of the reference machine. Records are taken
+ * to fall into as many groups as their attributes allow.
+ */
+import { MAX_DAY, MIN_DAY } from './constants.ts';
+import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
+import type { PartialAggregate } from './join/plan.ts';
+import type { Contribution, Expression, Relation, SqlPlan, Statement } from './plan.ts';
+import type { ColumnSource } from './sources.ts';
+
+/** The span of records whose period nobody has declared. */
+export const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
+
+export interface PublicSizes {
+  readonly records: number;
+  readonly subjects: number;
+  /** The days that the records span. */
+  readonly days: number;
+}
+interface PersonPart {
+  readonly relations: readonly Relation[];
+  readonly sources?: readonly ColumnSource[];
+}
+/** Rows that leave the database. */
+export interface Fetched {
+  /** The index of a relation. */
+  readonly input: number;
+  /** Without cells, the relation's rows are not grouped again. */
+  readonly cells?: readonly Expression[];
+  /** The rows are grouped by these too, and each distinct value is counted. */
+  readonly distinct?: readonly Expression[];
+  /** Columns of 64 bits at most. */
+  readonly counts?: readonly Expression[];
+  /** Columns of 128 bits. */
+  readonly sums?: readonly Expression[];
+  /** The conditions of single columns. */
+  readonly filters?: readonly Expression[];
+  /** The further cost of each row once it has left. */
+  readonly perRow?: number;
+}
+
+/** They are fitted to records whose attributes are spread as widely as they can be. */
+const COSTS = {
+  // For each record, and for each of its columns that is read.
+  record: 6,
+  number: 25,
+  text: 12,
+  key: 30,
+  // For each row that is grouped or joined, and for each of its keys and aggregates.
+  row: 5,
+  rowKey: 6,
+  rowAggregate: 4,
+  // For each group, for each of its keys and aggregates, and to find its person.
+  group: 55,
+  groupColumn: 20,
+  join: 40,
+  // For each row that leaves the database, and for each of its columns.
+  fetch: 110,
+  fetchCell: 80,
+  fetchCount: 170,
+  fetchSum: 120,
+  // For each subject, and for each of its vectors.
+  subject: 130,
+  subjectCount: 120,
+  subjectSum: 250,
+  // Once for each table, column and listed value.
+  table: 1_000_000,
+  column: 500_000,
+  listed: 2_500,
+};
+
+/** A grouping or a join. A statement pays once for each that it needs. */
+interface Table {
+  readonly cost: number;
+  readonly inputs: readonly Table[];
+}
+interface Frame {
+  readonly rows: number;
+  /** Set if there is one row for each subject and each combination of these. */
+  readonly uniqueBy?: Attributes;
+  readonly columns: ReadonlyMap<string, Costed>;
+  readonly conditions: readonly Costed[];
+  readonly tables: readonly Table[];
+}
+
+const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
+
+const costOfTables = (needed: readonly Table[]): number => {
+  const tables = new Set(needed);
+  for (const { inputs } of tables) for (const input of inputs) tables.add(input);
+  return sumOf(Array.from(tables, ({ cost }) => cost));
+};
+
+/** Groups by subject and by the attributes of `keys`. The result has no columns yet. */
+const grouped = (
+  input: Frame,
+  keys: readonly Costed[],
+  aggregated: readonly Costed[],
+  { subjects }: PublicSizes,
+): Frame => {
+  const uniqueBy = attributesOf(keys);
+  const rows = Math.min(
+    input.rows,
+    [...uniqueBy.values()].reduce((groups, values) => groups * values, subjects),
+  );
+  const columns = uniqueBy.size + aggregated.length;
+  const cost =
+    COSTS.table +
+    COSTS.column * columns +
+    computing(input.rows, [...keys, ...aggregated, ...input.conditions]) +
+    input.rows * (COSTS.row + COSTS.rowKey * uniqueBy.size + COSTS.rowAggregate * aggregated.length) +
+    rows * (COSTS.group + COSTS.groupColumn * columns);
+  return { rows, uniqueBy, columns: new Map(), conditions: [], tables: [{ cost, inputs: input.tables }] };
+};
+
+/** A value that a table holds, so that it need not be computed again. */
+const stored = ({ type }: Pick<Costed, 'type'>, attributes: Attributes, cost: number): Costed => ({
+  type,
+  cost,
+  args: [],
+  attributes,
+});
+/** A total is narrowed from 128 bits. */
+const TOTAL = 25;
+/** A value that counts is multiplied by 1, and any other by 0. */
+const masked = (value: Costed): Costed => step(value.type === 'decimal' ? 20 : 2, [value]);
+
+const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Frame, sizes: PublicSizes): Frame => {
+  const of = (expression: Expression | undefined): Costed[] =>
+    expression ? [costed(expression, input.columns, sizes.days)] : [];
+  const keys = relation.keys.map((name) => input.columns.get(name)!);
+  const parts = relation.aggregates.map(({ name, fn, value, filter }) => ({
+    name,
+    fn,
+    values: of(value),
+    filters: of(filter),
+  }));
+  const aggregated = [
+    step(0, []),
+    ...parts.map(({ fn, values, filters }) => {
+      const isWide = values[0]?.type === 'decimal';
+      return step((fn === 'min' || fn === 'max' ? 2 : 1) * (isWide ? 40 : 2), [...values, ...filters]);
+    }),
+  ];
+  const distinct = parts.flatMap(({ fn, values }) => (fn === 'countDistinct' ? values : []));
+  const inner = distinct.length > 0 ? grouped(input, [...keys, ...distinct], aggregated, sizes) : undefined;
+  const outer = grouped(inner ?? input, keys, inner ? aggregated.map(() => step(2, [])) : aggregated, sizes);
+  const results = parts.map(({ name, fn, values }): readonly [string, Costed] => [
+    name,
+    stored(fn.startsWith('count') ? {} : values[0]!, outer.uniqueBy!, fn === 'min' || fn === 'max' ? 2 : TOTAL),
+  ]);
+  return { ...outer, columns: new Map([...relation.keys.map((name, i) => [name, keys[i]!] as const), ...results]) };
+};
+
+const join = ({ on, matched }: Extract<Relation, { op: 'join' }>, left: Frame, right: Frame): Frame => {
+  const keys = on.map((pair) => left.columns.get(pair.left)!);
+  const brought = [...right.columns.values()];
+  const columns = 1 + brought.length;
+  const cost =
+    COSTS.table +
+    COSTS.column * columns +
+    computing(right.rows, [...brought, ...right.conditions]) +
+    right.rows * (COSTS.group + COSTS.groupColumn * columns);
+  // Each table that reads a joined column looks its row up again.
+  const found = step(COSTS.row + (on.length > 0 ? COSTS.group : 0) + COSTS.rowKey * on.length, keys, 'boolean');
+  const joined = Array.from(right.columns, ([name, { type }]) => [name, step(8, [found], type)] as const);
+  return {
+    ...left,
+    columns: new Map([...left.columns, ...joined, [matched, found]]),
+    conditions: on.length > 0 ? [...left.conditions, found] : left.conditions,
+    tables: [{ cost, inputs: [...left.tables, ...right.tables] }],
+  };
+};
+
+const framesOf = ({ relations, sources = [] }: PersonPart, sizes: PublicSizes): readonly Frame[] => {
+  const sourceOf = new Map(sources.map((source) => [source.name, source]));
+  const frames: Frame[] = [];
+  const frameOf = (relation: Relation): Frame => {
+    if (relation.op === 'scan') {
+      const columns = new Map(relation.columns.map((name) => [name, scanned(name, sourceOf.get(name), sizes.days)]));
+      return { rows: sizes.records, columns, conditions: [], tables: [] };
+    }
+    if (relation.op === 'join') return join(relation, frames[relation.left]!, frames[relation.right]!);
+    const input = frames[relation.input]!;
+    const of = (expression: Expression): Costed => costed(expression, input.columns, sizes.days);
+    if (relation.op === 'aggregate') return aggregate(relation, input, sizes);
+    if (relation.op === 'filter') return { ...input, conditions: [...input.conditions, of(relation.where)] };
+    return { ...input, columns: new Map(relation.columns.map(({ name, value }) => [name, of(value)])) };
+  };
+  for (const relation of relations) frames.push(frameOf(relation));
+  return frames;
+};
+
+const decoding = ({ derivation: rule }: ColumnSource, records: number): number => {
+  if (rule.kind === 'aggregate') return records * COSTS.number;
+  if (rule.kind === 'key') return records * COSTS.key;
+  if (rule.kind === 'threshold') return records * (COSTS.text + 3 * rule.bands.length);
+  const lists = rule.kind === 'bucket' ? rule.buckets : rule.kind === 'hash' ? [] : [rule];
+  return records * COSTS.text + COSTS.listed * sumOf(lists.map(({ values }) => values.length));
+};
+
+/** A subject's countless groups are added up in the database, if they fall into few cells. */
+const isFolded = (cells: readonly Costed[], { uniqueBy }: Frame): boolean =>
+  cells.length <= 2 && cells.every(({ type }) => type === 'boolean') && [...uniqueBy!.values()].includes(Infinity);
+
+const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number => {
+  const of = (expressions: readonly Expression[] = []): readonly Costed[] =>
+    expressions.map((expression) => costed(expression, frame.columns, sizes.days));
+  const input = { ...frame, conditions: [...frame.conditions, ...of(fetched.filters).map(masked)] };
+  const [cells, counts, sums] = [of(fetched.cells), of(fetched.counts), of(fetched.sums)];
+  const keys = [...cells, ...of(fetched.distinct)];
+  const entries = [...counts, ...sums].map(masked);
+  const attributes = attributesOf(keys);
+  const isGrouped = !fetched.cells || (input.uniqueBy?.keys().every((name) => attributes.has(name)) ?? false);
+  const groups = isGrouped ? input : grouped(input, keys, entries, sizes);
+  const joined =
+    groups.rows * COSTS.join + computing(groups.rows, isGrouped ? [...keys, ...entries, ...input.conditions] : keys);
+  const folds = fetched.cells !== undefined && isFolded(cells, groups);
+  const padded = { ...groups, rows: groups.rows + sizes.subjects * 3 ** cells.length, conditions: [] };
+  const flags = cells.map((_, i) => stored({}, new Map([[String(i), 3]]), 0));
+  const { rows, tables } = folds
+    ? grouped(
+        padded,
+        flags,
+        entries.map(() => step(2, [])),
+        sizes,
+      )
+    : groups;
+  const perRow = COSTS.fetchCell * cells.length + COSTS.fetchCount * counts.length + COSTS.fetchSum * sums.length;
+  return (
+    costOfTables(tables) +
+    joined +
+    COSTS.table +
+    COSTS.column * (cells.length + entries.length) +
+    rows * (COSTS.fetch + perRow + (fetched.perRow ?? 0)) +
+    sizes.subjects * (COSTS.subject + COSTS.subjectCount * counts.length + COSTS.subjectSum * sums.length)
+  );
+};
+
+/** The cost of reading the records once, and of computing and fetching these rows. */
+export const fetchCost = (part: PersonPart, fetched: readonly Fetched[], sizes: PublicSizes): number => {
+  const frames = framesOf(part, sizes);
+  return (
+    sizes.records * COSTS.record +
+    sumOf((part.sources ?? []).map((source) => decoding(source, sizes.records))) +
+    sumOf(fetched.map((rows) => fetching(frames[rows.input]!, rows, sizes)))
+  );
+};
+
+const ONE: Expression = { op: 'constant', type: 'integer', value: '1' };
+
+const fetchedBy = (statement: Statement): Fetched => {
+  const contributions = (statement.kind === 'sums' ? statement.sums : statement.histograms).map(({ of }) => of);
+  const valuesOf = (fn: Contribution['fn']): readonly Expression[] =>
+    contributions.flatMap((of) => (of.fn === fn && 'value' in of ? [of.value] : []));
+  const entryOf = (of: Contribution): Expression => (of.fn === 'sum' || of.fn === 'count' ? (of.value ?? ONE) : ONE);
+  const edges = statement.kind === 'lengths' ? sumOf(statement.histograms.map((of) => of.edges.length)) : 0;
+  return {
+    input: statement.input,
+    cells: [...statement.dimensions.map(({ value }) => value), ...valuesOf('histogram')],
+    distinct: valuesOf('countDistinct'),
+    counts: contributions.filter(({ fn }) => fn !== 'sum').map(entryOf),
+    sums: contributions.filter(({ fn }) => fn === 'sum').map(entryOf),
+    filters: contributions.flatMap(({ filter }) => filter ?? []),
+    perRow: 2 * edges,
+  };
+};
+
+export const reportCost = (plan: PersonPart & Pick<SqlPlan, 'statements'>, sizes: PublicSizes): number =>
+  fetchCost(plan, plan.statements.map(fetchedBy), sizes);
+
+/** A side reads its records once for the identifiers, and once for each partial aggregate. */
+export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }, sizes: PublicSizes) => {
+  const carried = side.carries.map(({ input, limit }) => {
+    const relation = side.relations[input]!;
+    const names = relation.op === 'aggregate' ? [...relation.keys, ...relation.aggregates.map(({ name }) => name)] : [];
+    const counts = names.map((name): Expression => ({ op: 'column', name }));
+    return fetchCost(side, [{ input, counts, perRow: 5 * limit * names.length }], sizes);
+  });
+  return sizes.records * (COSTS.record + COSTS.key + COSTS.fetchCell) + sumOf(carried);
+};

@@ -1,0 +1,153 @@
+/**
+ * The worst-case cost of a plan's expressions for each row, and the attributes that decide their
+ * values (rule B4, ADR 0100). A cost counts nanoseconds of the reference machine.
+ */
+import { groupNames } from '../catalogue/catalogue.ts';
+import type { DatePart, Expression, FunctionName, Period } from './plan.ts';
+import type { ColumnSource } from './sources.ts';
+
+/** The most values that each of some attributes can have, NULL included. */
+export type Attributes = ReadonlyMap<string, number>;
+
+export interface Costed {
+  /** Other types need not be told apart. */
+  readonly type?: 'boolean' | 'decimal' | 'text' | undefined;
+  /** The cost of its last step, after those of `args`. */
+  readonly cost: number;
+  readonly args: readonly Costed[];
+  /** Together with the subject, they decide the value. */
+  readonly attributes: Attributes;
+  /** Set for an attribute or a period of one. */
+  readonly attribute?: string;
+}
+
+export const attributesOf = (values: readonly Costed[]): Attributes =>
+  new Map(values.flatMap(({ attributes }) => [...attributes]));
+export const step = (cost: number, args: readonly Costed[], type?: Costed['type']): Costed => ({
+  type,
+  cost,
+  args,
+  attributes: attributesOf(args),
+});
+const asAttribute = (value: Costed, attribute: string, values: number): Costed => ({
+  ...value,
+  attribute,
+  attributes: new Map([[attribute, values + 1]]),
+});
+
+/** To prepare a step has a fixed cost, and takes as long as to compute it for so many rows. */
+const [PREPARING, PREPARING_ROWS] = [60_000, 12_000];
+
+/** The cost of computing these values for so many rows. A step that several share counts once. */
+export const computing = (rows: number, values: readonly Costed[]): number => {
+  const steps = new Set(values);
+  let sum = 0;
+  // A loop over a Set also visits the steps that are added meanwhile.
+  for (const { cost, args } of steps) {
+    sum += cost && PREPARING + (PREPARING_ROWS + rows) * cost;
+    for (const arg of args) steps.add(arg);
+  }
+  return sum;
+};
+
+/** A column without a source may have any number of values. */
+export const scanned = (name: string, source: ColumnSource | undefined, days: number): Costed => {
+  const rule = source?.derivation;
+  if (!rule || rule.kind === 'key') return asAttribute(step(1, []), name, Infinity);
+  if (rule.kind === 'aggregate') return asAttribute(step(3, []), name, rule.unit === 'day' ? days : Infinity);
+  return asAttribute(step(0, [], rule.kind === 'boolean' ? 'boolean' : 'text'), name, groupNames(rule).length);
+};
+
+/** The cost of each argument, among integers and among decimals. */
+type Costs = readonly [integers: number, decimals: number];
+const COMPARISON: Costs = [2, 9];
+const ROUNDING: Costs = [0, 400];
+const OF_FUNCTION: Readonly<Record<FunctionName, Costs>> = {
+  and: [2, 2],
+  or: [2, 2],
+  not: [2, 2],
+  isNull: [1, 1],
+  eq: COMPARISON,
+  ne: COMPARISON,
+  lt: COMPARISON,
+  le: COMPARISON,
+  gt: COMPARISON,
+  ge: COMPARISON,
+  same: [4, 12],
+  add: [20, 20],
+  subtract: [20, 20],
+  multiply: [35, 450],
+  divide: [220, 320],
+  modulo: [200, 220],
+  negate: [30, 30],
+  abs: [30, 30],
+  toDecimal: [0, 0],
+  round: ROUNDING,
+  floor: ROUNDING,
+  ceil: ROUNDING,
+  trunc: ROUNDING,
+  addMonths: [220, 220],
+  least: [30, 50],
+  greatest: [30, 50],
+  coalesce: [22, 40],
+  case: [17, 30],
+};
+const TO_DECIMAL = 50;
+/** A look into a table, as by which two texts get the same codes. */
+const LOOKUP = 15;
+/** The calendar is slower for a computed date, which may lie in any century. */
+const [PERIOD, COMPUTED_PERIOD] = [25, 180];
+
+const CONDITIONS = new Set<FunctionName>(['and', 'or', 'not', 'isNull', 'eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same']);
+const ROUNDINGS = new Set<FunctionName>(['round', 'floor', 'ceil', 'trunc']);
+
+const isConstant = ({ cost, args, attribute }: Costed): boolean => cost === 0 && args.length === 0 && !attribute;
+
+const called = (op: FunctionName, args: readonly Costed[]): Costed => {
+  if ((op === 'and' || op === 'or') && args.length === 1) return args[0]!;
+  const isDecimal = op === 'toDecimal' || args.some(({ type }) => type === 'decimal');
+  const varying = args.filter((arg) => !isConstant(arg));
+  const converted = isDecimal ? varying.filter(({ type }) => type === undefined).length : 0;
+  const texts = varying.filter(({ type }) => type === 'text').length;
+  const recoded = CONDITIONS.has(op) && texts < 2 ? 0 : texts;
+  const cost = OF_FUNCTION[op][Number(isDecimal)]! * args.length + TO_DECIMAL * converted + LOOKUP * recoded;
+  if (CONDITIONS.has(op)) return step(cost, args, 'boolean');
+  return step(cost, args, ROUNDINGS.has(op) ? undefined : isDecimal ? 'decimal' : args.at(-1)!.type);
+};
+
+const SHORTEST_DAYS: Readonly<Record<Period, number>> = { week: 7, month: 28, quarter: 90, year: 365 };
+const VALUES_OF_PART: Readonly<Partial<Record<DatePart, number>>> = {
+  quarter: 4,
+  month: 12,
+  week: 53,
+  day: 31,
+  dow: 7,
+  isodow: 7,
+  doy: 366,
+};
+/** So many days in a row touch at most this many periods. */
+const periodsIn = (days: number, period: Period): number => Math.ceil(days / SHORTEST_DAYS[period]) + 1;
+
+export const costed = (expression: Expression, columns: ReadonlyMap<string, Costed>, days: number): Costed => {
+  if (expression.op === 'column') return columns.get(expression.name)!;
+  const typeOf = (type: string) => (type === 'boolean' || type === 'decimal' || type === 'text' ? type : undefined);
+  if (expression.op === 'constant') return step(0, [], typeOf(expression.type));
+  if ('args' in expression)
+    return called(
+      expression.op,
+      expression.args.map((arg) => costed(arg, columns, days)),
+    );
+  const value = costed(expression.value, columns, days);
+  if (expression.op === 'lookup') return step(2 * LOOKUP, [value], typeOf(expression.type));
+  if (expression.op === 'in') {
+    const compared = 2 * COMPARISON[Number(value.type === 'decimal')]! * expression.list.length;
+    const isText = value.type === 'text' || expression.list.some((item) => !/^-?\d/.test(String(item)));
+    return step(isText ? Math.min(LOOKUP, compared) : compared, [value], 'boolean');
+  }
+  if (!value.attribute) return step(COMPUTED_PERIOD, [value]);
+  const result = step(PERIOD, [value]);
+  if (expression.op === 'dateTrunc')
+    return asAttribute(result, `${expression.period} of ${value.attribute}`, periodsIn(days, expression.period));
+  const values = VALUES_OF_PART[expression.part] ?? periodsIn(days, 'year') + 1;
+  return asAttribute(result, `${expression.part} in ${value.attribute}`, values);
+};
