@@ -561,13 +561,15 @@ B4:
     Every subject whose records could have changed a result pays for it, whether they matched or
     not. Subjects without consent or budget are left out silently, and refusals, quotes and dry runs
     follow from public figures alone. One submitter's side may use only its share of a Vault's budget,
-    until that budget returns.
+    until that budget returns. The executor holds each answer until a time that follows from the
+    plan's worst-case cost, from padded sizes and from the machine's speed.
   code:
     - protocol/src/rules/budget/odometer.ts#headroomFor
     - vault/src/tasks/task-checks.ts#taskRefusal
     - protocol/src/core/size-class.ts#encodePadded
     - vault/src/tasks/reply-timing.ts#ReplyDelay
     - executor/src/subject-ranges.ts#forEachRange
+    - executor/src/release-time.ts#beginHold
     - executor/src/sql/relations.ts#Compiler
   test:
     - protocol/src/rules/resolution/vault-selection.test.ts
@@ -578,6 +580,7 @@ B4:
     - vault/src/tasks/nothing-beyond-the-ledger.test.ts
     - protocol/src/core/size-class.test.ts
     - executor/src/same-work.test.ts
+    - executor/src/release-time.test.ts
     - test/privacy/neighbours.test.ts
     - executor/src/sql/report.test.ts
 B5:
@@ -1072,6 +1075,7 @@ P5:
 K1:
   says: >-
     A query costs a base fee, a fee for each Vault and its public size band, and a fee for epsilon.
+    A dear SQL plan pays for its Vaults several times, and one beyond a stated cost is rejected.
     A program adds a fee for its declared fuel, for as many subjects as the size bands allow.
     A training pays the base fee and epsilon once, and its Vaults and an aggregator in each round.
     No price depends on how many records or people matched. Parse is free, within a quota for each
@@ -1079,8 +1083,10 @@ K1:
   code:
     - protocol/src/rules/execution/parse-batch.ts#takeParseBatch
     - protocol/src/rules/admission/pricing.ts#priceOf
+    - protocol/src/sql/dear-plans.ts#priceFactorOf
   test:
     - protocol/src/rules/admission/pricing.test.ts
+    - protocol/src/rules/resolution/dear-plans.test.ts
     - protocol/src/economy/economics.test.ts
     - protocol/src/rules/execution/parse-batch.test.ts
 K2:

@@ -91,7 +91,7 @@ export interface Enclaves extends AsyncDisposable {
 export const openEnclaves = async (
   environment: Environment,
   log: Logger,
-  health: Pick<Health, 'enter' | 'countRetry'>,
+  health: Pick<Health, 'enter' | 'countRetry' | 'countOverrun'>,
   turns?: Turns,
 ): Promise<Enclaves> => {
   const { SCS_SUBJECT: subject } = environment;
@@ -114,7 +114,8 @@ export const openEnclaves = async (
   const closed = new AbortController();
   // The first call is the slowest, so this opens the connection before a task arrives.
   if (environment.SCS_TASK === undefined) masters.getLeaf('meta', { signal: closed.signal }).catch(() => undefined);
-  const shared = { role, subject, genesis, genesisDigest, masters, tee, clock: realClock, enter: health.enter };
+  const { enter, countOverrun } = health;
+  const shared = { role, subject, genesis, genesisDigest, masters, tee, clock: realClock, enter, countOverrun };
 
   const run: Enclaves['run'] = async (task, signal) => {
     const over = new AbortController();

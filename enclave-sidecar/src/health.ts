@@ -6,6 +6,7 @@ export interface Health extends HealthServer {
   readonly enter: (phase: EnclavePhase) => void;
   readonly ready: () => void;
   readonly countRetry: () => void;
+  readonly countOverrun: () => void;
 }
 
 /** Used by an enclave in a fresh process, whose parent serves the health endpoints. */
@@ -13,6 +14,7 @@ export const noopHealth: Omit<Health, 'port'> = {
   enter: () => undefined,
   ready: () => undefined,
   countRetry: () => undefined,
+  countOverrun: () => undefined,
   close: () => Promise.resolve(),
 };
 
@@ -21,6 +23,7 @@ export const startHealth = async (role: string, address: HealthOptions): Promise
   let phase: EnclavePhase = 'starting';
   let isReady = false;
   let retries = 0;
+  let overruns = 0;
   const metrics = (): string =>
     [
       '# HELP scs_enclave_phase 1 for the phase that the enclave is in.',
@@ -29,6 +32,9 @@ export const startHealth = async (role: string, address: HealthOptions): Promise
       '# HELP scs_enclave_retries_total Attempts that failed and were tried again.',
       '# TYPE scs_enclave_retries_total counter',
       `scs_enclave_retries_total{role="${role}"} ${retries}`,
+      '# HELP scs_enclave_overruns_total Ranges that took longer than their public time.',
+      '# TYPE scs_enclave_overruns_total counter',
+      `scs_enclave_overruns_total{role="${role}"} ${overruns}`,
       '# HELP process_resident_memory_bytes Resident memory.',
       '# TYPE process_resident_memory_bytes gauge',
       `process_resident_memory_bytes ${process.memoryUsage.rss()}`,
@@ -45,6 +51,9 @@ export const startHealth = async (role: string, address: HealthOptions): Promise
     },
     countRetry: () => {
       retries++;
+    },
+    countOverrun: () => {
+      overruns++;
     },
   };
 };

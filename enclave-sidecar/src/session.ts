@@ -44,6 +44,8 @@ export interface EnclaveSession {
   readonly joinBuckets?: readonly string[];
   /** Reports the current phase, for health and metrics. */
   readonly enter: (phase: EnclavePhase) => void;
+  /** Counts work of the executor that took longer than its public time. */
+  readonly countOverrun?: () => void;
 }
 /** The reason why an enclave is not needed any more. */
 export type EnclaveEnding = 'TaskEnded' | 'Stopped' | 'Replaced';

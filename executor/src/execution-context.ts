@@ -14,6 +14,10 @@ export interface PlanInputs extends Omit<Input, 'subjects'> {
   readonly bandSubjects?: number;
   /** The part of `bandSubjects` that falls to these files, if they are not the whole snapshot. */
   readonly shareSubjects?: number;
+  /** The days of the period that the Vault has declared, unless it is 0. */
+  readonly days?: number;
+  /** The time until the task's deadline, unless it is 0. */
+  readonly leftMs?: number;
 }
 export interface PlanResult {
   /**
@@ -40,6 +44,4 @@ export interface ExecutionContext {
   readonly columns: Columns;
   readonly memoryBytes: number;
   readonly timeoutMs: number;
-  /** Sleeps, but ends early if the plan times out. It can be called once per plan. */
-  readonly wait: (ms: number) => Promise<void>;
 }

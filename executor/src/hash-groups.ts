@@ -9,12 +9,14 @@ import { hashGroup } from '@scs/protocol/catalogue';
 /** The name of `group_of(value, key, groups)`, which returns NULL for a missing value. */
 export const GROUP_OF = 'group_of';
 
-export const groupFunction = (): DuckDBScalarFunction =>
+/** `count` is told how many values are hashed. */
+export const groupFunction = (count: (values: number) => void): DuckDBScalarFunction =>
   DuckDBScalarFunction.create({
     name: GROUP_OF,
     returnType: INTEGER,
     parameterTypes: [VARCHAR, VARCHAR, INTEGER],
     mainFunction: (_, input, output) => {
+      count(input.rowCount);
       const [values, keys, groups] = [0, 1, 2].map((column) => input.getColumnVector(column));
       for (let row = 0; row < input.rowCount; row++) {
         const value = values!.getItem(row);

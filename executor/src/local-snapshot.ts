@@ -75,7 +75,7 @@ export class LocalSnapshot implements Disposable {
 
   /** Plans share one connection and its temporary tables, so they take turns. */
   #inTurn<T>(plan: Plan, work: (given: Given) => Promise<ExecutorOutcome<T>>): Promise<ExecutorOutcome<T>> {
-    const limits = { memoryBytes: this.#memoryBytes, timeoutMs: 2 ** 31 - 1, wait: () => Promise.resolve() };
+    const limits = { memoryBytes: this.#memoryBytes, timeoutMs: 2 ** 31 - 1 };
     const given = { ...limits, database: this.database, files: this.input, plan };
     const outcome = this.#last.then(() => work(given)).catch(readFault);
     this.#last = outcome;

@@ -76,7 +76,6 @@ export class StartedDatabase {
       const unsafe = paths.find((path) => !isSafePath(path));
       if (unsafe !== undefined) throw new RangeError('the path of a snapshot file is not a plain absolute path');
       const connection = await this.#instance.connect();
-      connection.registerScalarFunction(groupFunction());
       await connection.run(locks(paths, limits).join('; '));
       return new LockedDatabase(this.#instance, connection);
     } catch (error) {
@@ -93,10 +92,16 @@ export class LockedDatabase implements Disposable {
   readonly #connection: DuckDBConnection;
   #interrupted = false;
   #uncollectedBytes = 0;
+  #hashedValues = 0;
   /** The instance must already be locked. */
   constructor(instance: DuckDBInstance, connection: DuckDBConnection) {
     this.#instance = instance;
     this.#connection = connection;
+    connection.registerScalarFunction(groupFunction((values) => void (this.#hashedValues += values)));
+  }
+
+  get hashedValues(): number {
+    return this.#hashedValues;
   }
 
   async columns(path: string): Promise<Columns> {

@@ -13,6 +13,8 @@ import { eligibleMask } from './eligible-mask.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
 import { realTimer, StartedDatabase, type QueryLimits, type LockedDatabase, type Timer } from './locked-database.ts';
 import type { PlanInputs, PlanResult, ExecutionContext } from './execution-context.ts';
+import { thisMachine, type Machine } from './machine.ts';
+import { beginHold } from './release-time.ts';
 import { runJoinSide } from './sql/join-side.ts';
 import { AUDIENCE_WORD, compile, compileAudience } from './sql/query.ts';
 import { runReport } from './sql/report.ts';
@@ -105,44 +107,78 @@ const threadsFor = async (files: PlanInputs, most: number): Promise<number> => {
   return Math.min(most, Math.ceil(segments.reduce((bytes, { size }) => bytes + size, 0) / BYTES_PER_THREAD));
 };
 
-/** Never throws: every failure becomes a fault with a stable code. `started` cannot be reused. */
+/** With a pace, an outcome is held until its public time (rule B4). */
+interface Pace {
+  readonly machine: Machine;
+  readonly onOverrun?: (() => void) | undefined;
+}
+
+const tooLong = (publicMs: number, timeoutMs: number): ExecutorOutcome<never> =>
+  failed(
+    'ExecutorTimeout',
+    `At this Vault's size the plan takes up to ${Math.ceil(publicMs)} ms, and a slice has ${timeoutMs}. Split the report, or compute less for each record.`,
+  );
+
+/**
+ * Never throws: every failure becomes a fault with a stable code. `started` cannot be reused.
+ * Without `pace` the outcome comes at once, and its time tells about the records.
+ */
 export const runPlan = async (
   plan: Plan,
   files: PlanInputs,
   limits: QueryLimits,
   timer: Timer = realTimer,
   started: Promise<StartedDatabase> = StartedDatabase.start(),
+  pace?: Pace,
 ): Promise<ExecutorOutcome<PlanResult>> => {
   let expired = false;
   let database: LockedDatabase | undefined;
   const waited = Promise.withResolvers<void>();
-  const wait = (ms: number): Promise<void> => waited.promise.finally(timer(ms, waited.resolve));
   const cancelTimer = timer(limits.timeoutMs, () => {
     expired = true;
     waited.resolve();
     database?.interrupt();
   });
   const tooSlow = () => failed('ExecutorTimeout', `The query did not end within ${limits.timeoutMs} ms.`);
+  const close = (): void => {
+    database?.[Symbol.dispose]();
+    database = undefined;
+  };
   try {
     const threads = await threadsFor(files, limits.threads);
     database = await (await started).lock([...segmentPaths(files), files.eligible], { ...limits, threads });
     if (expired) return tooSlow();
-    const outcome = await evaluate({ ...limits, database, plan, files, wait });
+    const given = { ...limits, database, plan, files };
+    const hold = pace && (await beginHold(given, pace.machine));
+    if (hold && hold.publicMs >= limits.timeoutMs) return tooLong(hold.publicMs, limits.timeoutMs);
+    const outcome = await evaluate(given).catch(readFault);
+    if (hold && !expired) {
+      // The time of closing follows from the memory that was used, so it is held too.
+      close();
+      const { waitMs, overran } = hold.end();
+      if (overran) pace.onOverrun?.();
+      await waited.promise.finally(timer(waitMs, waited.resolve));
+    }
     return expired ? tooSlow() : outcome;
   } catch (thrown) {
     return expired ? tooSlow() : readFault(thrown);
   } finally {
     cancelTimer();
     // Closing takes as long as a small query, so the caller gets the answer first.
-    setImmediate(() => database?.[Symbol.dispose]());
+    setImmediate(close);
   }
 };
 
-/** Runs each plan in its own DuckDB instance, because a lock can't be undone. */
+/**
+ * Runs each plan in its own DuckDB instance, because a lock can't be undone, and holds each outcome
+ * until its public time.
+ */
 export class PlanRunner {
   readonly #threads: number;
   #next: Promise<StartedDatabase> | undefined;
-  constructor(threads: number) {
+  readonly #machine: Machine;
+  constructor(threads: number, machine = thisMachine) {
+    this.#machine = machine;
     this.#threads = threads;
   }
   /** Starts the next plan's database ahead of time. It never rejects: `run` reports any failure. */
@@ -155,11 +191,15 @@ export class PlanRunner {
     files: PlanInputs,
     limits: Omit<QueryLimits, 'threads'>,
     timer?: Timer,
+    onOverrun?: () => void,
   ): Promise<ExecutorOutcome<PlanResult>> {
     const started = this.#next;
     this.#next = undefined;
     // A slice's next range follows at once.
     void this.prepare();
-    return runPlan(plan, files, { ...limits, threads: this.#threads }, timer, started);
+    return runPlan(plan, files, { ...limits, threads: this.#threads }, timer, started, {
+      machine: this.#machine,
+      onOverrun,
+    });
   }
 }

@@ -44,23 +44,29 @@ const decodePlan = (bytes: Uint8Array): Plan | undefined => {
   }
 };
 
-const evaluate = async (work: Work, { plans }: ExecutorPorts, timer: Timer): Promise<ExecutorOutcome<PlanResult>> => {
+const evaluate = async (
+  work: Work,
+  { plans }: ExecutorPorts,
+  timer: Timer,
+  onOverrun: () => void,
+): Promise<ExecutorOutcome<PlanResult>> => {
   const plan = decodePlan(work.plan);
   if (!plan) return failed('PlanUnfit', 'The plan is not in its one canonical form.');
   const memoryBytes = Number(work.memoryLimitBytes);
   if (!(memoryBytes > 0 && memoryBytes <= MAX_MEMORY_BYTES) || work.timeoutMs === 0)
     return failed('PlanUnfit', 'The limits are out of bounds.');
-  return plans.run(plan, work, { memoryBytes, timeoutMs: work.timeoutMs }, timer);
+  return plans.run(plan, work, { memoryBytes, timeoutMs: work.timeoutMs }, timer, onOverrun);
 };
 
 const report = (
   outcome: ExecutorOutcome<PlanResult>,
   work: number,
+  overran: boolean,
   { enclave, program }: ExecutorPorts,
 ): Promise<FinishReply> =>
   outcome.ok
     ? enclave.finish(
-        { ...outcome.value, cells: outcome.value.cells.map(String), program, round: work },
+        { ...outcome.value, cells: outcome.value.cells.map(String), program, round: work, overran },
         { timeoutMs: WAIT_MS },
       )
     : enclave.fail({ code: outcome.fault.code, message: outcome.fault.message, round: work }, { timeoutMs: WAIT_MS });
@@ -94,14 +100,16 @@ const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> 
   ports.log.info({ task: work.task }, 'work received');
   const wanted = whileWanted(work, ports);
   const begun = performance.now();
-  const outcome = await evaluate(work, ports, wanted.timer).finally(wanted.done);
+  let overran = false;
+  const outcome = await evaluate(work, ports, wanted.timer, () => (overran = true)).finally(wanted.done);
   logIfSlow(ports.log, 'query', performance.now() - begun);
   if (wanted.over()) {
     ports.log.info({ task: work.task }, 'the work was withdrawn');
     return undefined;
   }
+  if (overran) ports.log.warn({ task: work.task, code: 'Overrun' }, 'the plan took longer than its public time');
   if (!outcome.ok) ports.log.warn({ task: work.task, code: outcome.fault.code }, 'the plan gave no answer');
-  const reply = await report(outcome, work.round, ports);
+  const reply = await report(outcome, work.round, overran, ports);
   if (reply.released) return { code: 'Released' };
   if (reply.code === 'RunAgain') return undefined;
   return { code: 'Failed', fault: outcome.ok ? { code: reply.code, message: reply.message } : outcome.fault };

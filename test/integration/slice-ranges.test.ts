@@ -15,7 +15,6 @@ import { roundCommand } from '@scs/protocol/testing/rounds.ts';
 import { enclaveKey } from '@scs/protocol/testing/statements.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { startEnclave, type SliceOptions, type TestEnclave } from '@scs/enclave-sidecar/testing/enclave.ts';
-import { withoutWaiting } from '@scs/executor/testing/compute-plans.ts';
 import { realExecutor } from '@scs/executor/testing/real-executor.ts';
 import { runPlan } from '@scs/executor/internal/run-plan.ts';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
@@ -120,7 +119,7 @@ const pod = async (
   let runs = 0;
   const executor = realExecutor(async (plan, files, limits) => {
     await beforeRun?.(runs);
-    return runPlan(plan, files, { ...limits, threads: 1 }, withoutWaiting()).finally(() => runs++);
+    return runPlan(plan, files, { ...limits, threads: 1 }).finally(() => runs++);
   });
   const enclave = await startEnclave(vault.group, { ...options, task, role, vault: vault.listening, executor });
   const started = { ...enclave, runs: () => runs };

@@ -27,7 +27,6 @@ import type { PlanResult } from '@scs/executor';
 import { done, failed } from '@scs/executor/internal/fault.ts';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
 import { runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
-import { withoutWaiting } from '@scs/executor/testing/compute-plans.ts';
 import { workOf } from '@scs/executor/testing/work-of.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
@@ -71,7 +70,7 @@ export interface ReplaceableParts {
 export const realParts: ReplaceableParts = {
   brought: (records) => records,
   count: async (plan, files, work) => {
-    const outcome = await runPlan(plan, files, LIMITS, withoutWaiting());
+    const outcome = await runPlan(plan, files, LIMITS);
     // A histogram has one row per bin that a total falls into, so at most as many rows as the
     // output has numbers.
     const ofOutput = outputLength(plan) * (1 + (plan.measures?.length ?? 0));

@@ -40,11 +40,18 @@ const callerSignal = <A, B>(call: ServerUnaryCall<A, B>): AbortSignal => {
   return gone.signal;
 };
 
-const resultOf = ({ cells, audience, features, program }: FinishRequest): WorkResult => {
+const resultOf = ({ cells, audience, features, program, overran }: FinishRequest): WorkResult => {
   const fits =
     cells.length <= MAX_OUTPUT_VALUES && cells.every((c) => NUMBER.test(c)) && /^[0-9a-f]{64}$/.test(program);
   return fits
-    ? { kind: 'cells', cells: cells.map(BigInt), audience, program, ...(features.length > 0 && { features }) }
+    ? {
+        kind: 'cells',
+        cells: cells.map(BigInt),
+        audience,
+        program,
+        ...(features.length > 0 && { features }),
+        ...(overran && { overran }),
+      }
     : { kind: 'failed', code: 'ExecutorFaulty', message: 'The executor handed in what is no list of integers.' };
 };
 const failureOf = ({ code, message }: FailRequest): WorkResult => ({

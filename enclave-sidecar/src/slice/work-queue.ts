@@ -17,6 +17,8 @@ export interface WorkItem {
   readonly parameters?: number[];
   readonly bandSubjects?: number;
   readonly shareSubjects?: number;
+  readonly days?: number;
+  readonly leftMs?: number;
 }
 /** A work item as the executor receives it. */
 export interface GivenWork extends WorkItem {
@@ -29,6 +31,7 @@ export type WorkResult =
       readonly audience: Uint8Array;
       readonly features?: Uint8Array;
       readonly program: string;
+      readonly overran?: true;
     }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string };
 export interface WorkReply {

@@ -1,11 +1,12 @@
 /** The built-in programs: SQL computes each subject's features, and a function makes its row. */
-import { columnsOf, scorer, type PlanFeature, type PlanProgram } from '@scs/protocol/plan';
+import { columnsOf, roundOf, scorer, type Plan, type PlanFeature, type PlanProgram } from '@scs/protocol/plan';
+import type { PublicSizes } from '@scs/protocol/sql';
 import { featureFault } from '../column-checks.ts';
 import { done, type ExecutorOutcome } from '../fault.ts';
 import type { PlanResult, ExecutionContext } from '../execution-context.ts';
 import { forEachRange } from '../subject-ranges.ts';
 import type { RowCollector } from './outputs.ts';
-import { featuresStatement } from '../sql/programs.ts';
+import { featuresCost, featuresStatement } from '../sql/programs.ts';
 
 type BuiltIn = Exclude<PlanProgram, { kind: 'module' }>;
 
@@ -25,6 +26,18 @@ const subjectScorerOf = (program: BuiltIn): ((features: Int32Array) => number) |
       1,
     );
 };
+
+/** The worst-case cost of one subject's row, outside of the database. */
+const rowCost = ({ compute }: Plan, program: BuiltIn): number => {
+  const { length: features } = featuresOf(program);
+  if (program.kind === 'score') return 200 * features + 3 * program.model.parameters.length;
+  if (program.kind !== 'training') return 40 * features;
+  const pairs = program.training.kind === 'items' ? features ** 2 : 0;
+  return 5_000 + 40 * roundOf(program.training, compute?.round?.index ?? 0).length + 20 * pairs;
+};
+
+export const builtInCost = (plan: Plan, program: BuiltIn, sizes: PublicSizes): number =>
+  featuresCost(plan, featuresOf(program), sizes) + sizes.subjects * rowCost(plan, program);
 
 export const runBuiltIn = async (
   execution: ExecutionContext,

@@ -3,7 +3,6 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import {
   MISSING,
-  programMs,
   roundOf,
   roundSums,
   scorer,
@@ -13,12 +12,10 @@ import {
   type PlanProgram,
 } from '@scs/protocol/plan';
 import { aModule } from '@scs/protocol/testing/modules.ts';
-import type { Timer } from '../locked-database.ts';
 import { runPlan, type PlanInputs } from '../run-plan.ts';
-import { aComputePlan, aFeature, aProgram, withoutWaiting } from '../testing/compute-plans.ts';
+import { aComputePlan, aFeature, aProgram } from '../testing/compute-plans.ts';
 import { temporaryFolder, writeQuery } from '../testing/parquet.ts';
 import { workOf } from '../testing/work-of.ts';
-import { paddedRunMs } from './module.ts';
 import { outputOf } from './outputs.ts';
 
 const folder = temporaryFolder();
@@ -28,7 +25,7 @@ const written = (select: string): Promise<string> => writeQuery(join(folder.path
 const MIB = 1024 * 1024;
 const LIMITS = { memoryBytes: 256 * MIB, threads: 1, timeoutMs: 600_000 };
 const found = async (plan: Plan, files: PlanInputs, limits: Partial<typeof LIMITS> = {}) => {
-  const outcome = await runPlan(plan, files, { ...LIMITS, ...limits }, withoutWaiting());
+  const outcome = await runPlan(plan, files, { ...LIMITS, ...limits });
   if (!outcome.ok) throw new Error(`${outcome.fault.code}: ${outcome.fault.message}`);
   const { cells, audience, features = new Uint8Array() } = outcome.value;
   return { cells, audience: [...audience], rows: [...new Int32Array(features.buffer)] };
@@ -220,24 +217,6 @@ describe('a module', () => {
     await expect(found(plan(aProgram(named, INPUTS), keeping(1)), { ...shop, ...given })).rejects.toThrow(
       new RegExp(`ProgramRefused.*${words}`),
     );
-  });
-  test('B4: is held to the time of the size band, or to a doubling of it', async () => {
-    const [holds, limits, bandSubjects] = [new Array<number>(), { fuel: 10_000_000, pages: 1 }, 100_000];
-    const of = plan(aProgram(ECHO, INPUTS, limits), keeping(1));
-    await runPlan(of, { ...echoing, bandSubjects }, { ...LIMITS, timeoutMs: 1e9 }, withoutWaiting(holds));
-    expect(holds.map((ms) => ms / programMs(limits, bandSubjects))).toEqual([expect.closeTo(1, 1)]);
-    expect([0, 100, 101, 399].map((busyMs) => paddedRunMs(100, busyMs))).toEqual([100, 100, 200, 400]);
-  });
-  test('C2: is held no longer than its work is wanted', async () => {
-    let deadline: (() => void) | undefined;
-    const timer: Timer = (_, fire) => {
-      deadline?.();
-      deadline = fire;
-      return () => undefined;
-    };
-    expect(await runPlan(plan(aProgram(ECHO, INPUTS), keeping(1)), echoing, LIMITS, timer)).toMatchObject({
-      fault: { code: 'ExecutorTimeout' },
-    });
   });
   test('B4: is not failed by one person with more records than there is memory for', async () => {
     const snapshot = await written('SELECT least(i, 4) AS subject, 2000000 - i AS cents FROM range(2000000) t(i)');

@@ -1,6 +1,6 @@
 /**
- * Runs a submitter's module over each subject's records. The module controls its running time, so
- * the answer is delayed until a time that depends only on public numbers (rule B4, ADR 0037).
+ * Runs a submitter's module over each subject's records (ADR 0037). The module controls its running
+ * time, which `release-time.ts` hides.
  */
 import { hash } from 'node:crypto';
 import { moduleProblem, programMs, rowLength, Sandbox, type PlanCompute, type PlanProgram } from '@scs/protocol/plan';
@@ -12,12 +12,6 @@ import type { RowCollector } from './outputs.ts';
 import { recordsStatement } from '../sql/programs.ts';
 
 type Program = Extract<PlanProgram, { kind: 'module' }>;
-
-/**
- * Returns the padded duration. A run that exceeds the allowed time is padded to the next doubling.
- */
-export const paddedRunMs = (allowedMs: number, busyMs: number): number =>
-  busyMs <= allowedMs ? allowedMs : paddedRunMs(2 * allowedMs, busyMs);
 
 /** The amount of fuel between two checks for cancellation. */
 const FUEL_PER_BATCH = 200_000_000;
@@ -45,21 +39,14 @@ const subjectGatherer = ({ inputs, mostRecords }: Program, sandbox: Sandbox, out
   return { take, end };
 };
 
-/** Returns the milliseconds that the module ran. */
 const runOverSubjects = async (
   execution: ExecutionContext,
   program: Program,
   sandbox: Sandbox,
   output: RowCollector,
-): Promise<number> => {
+): Promise<void> => {
   const { database, plan, columns, files } = execution;
   const { take, end } = subjectGatherer(program, sandbox, output);
-  let busyMs = 0;
-  const timed = (work: () => void): void => {
-    const begun = performance.now();
-    work();
-    busyMs += performance.now() - begun;
-  };
   await forEachRange(
     execution,
     async (subjects, alone) => {
@@ -70,12 +57,11 @@ const runOverSubjects = async (
         { ...files, subjects },
         alone ? program.mostRecords : undefined,
       );
-      await database.integers(statement, (chunk) => timed(() => take(chunk)), Math.ceil(FUEL_PER_BATCH / program.fuel));
-      timed(end);
+      await database.integers(statement, take, Math.ceil(FUEL_PER_BATCH / program.fuel));
+      end();
     },
     { subject: 0, record: 30 + 10 * program.inputs.length },
   );
-  return busyMs;
 };
 
 export const runModule = async (
@@ -84,7 +70,7 @@ export const runModule = async (
   program: Program,
   output: RowCollector,
 ): Promise<ExecutorOutcome<PlanResult>> => {
-  const { module = new Uint8Array(), parameters: ofRound = [], bandSubjects = 0, shareSubjects } = execution.files;
+  const { module = new Uint8Array(), parameters: ofRound = [], bandSubjects = 0 } = execution.files;
   const unfit = program.inputs.map((input) => inputFault(input, execution.columns)).find(Boolean);
   if (unfit) return unfit;
   if (hash('sha256', module, 'hex') !== program.digest)
@@ -105,7 +91,6 @@ export const runModule = async (
   // A round's parameters are private, so a refusal must not depend on their values.
   const problem = moduleProblem(module, shape, compute.round ? [] : parameters);
   if (problem !== undefined) return failed('ProgramRefused', problem);
-  const busyMs = await runOverSubjects(execution, program, new Sandbox(module, shape, parameters), output);
-  await execution.wait(paddedRunMs(programMs(program, shareSubjects ?? bandSubjects), busyMs) - busyMs);
+  await runOverSubjects(execution, program, new Sandbox(module, shape, parameters), output);
   return done(output.found());
 };

@@ -3,7 +3,7 @@
  * give 32-bit integers, none missing, with the eligible subjects in ascending order.
  */
 import { MISSING, type Plan, type PlanFeature, type PlanInput, type PlanPredicate } from '@scs/protocol/plan';
-import type { Aggregate, Expression } from '@scs/protocol/sql';
+import { fetchCost, type Aggregate, type Expression, type PublicSizes } from '@scs/protocol/sql';
 import type { Columns, SqlStatement } from '../statement.ts';
 import { call, column, date, integer, Lowering } from './lowering.ts';
 import type { Input } from './records.ts';
@@ -21,13 +21,8 @@ const aggregateOf = ({ kind, column: from = '', where }: PlanFeature, name: stri
 };
 const withoutRecords = ({ kind, most }: PlanFeature): number => (kind === 'recency' ? most : 0);
 
-/** A row for each subject: 1 if it takes part, and then its features. */
-export const featuresStatement = (
-  { where }: Where,
-  features: readonly PlanFeature[],
-  columns: Columns,
-  input: Input,
-): SqlStatement => {
+/** `subjects` is the relation with a row for each subject, from which `values` follow. */
+const featureOperators = ({ where }: Where, features: readonly PlanFeature[]) => {
   const lowering = new Lowering();
   const matching = lowering.matching(where);
   const aggregates = features.map((feature, i) => aggregateOf(feature, `f${i}`, lowering));
@@ -42,13 +37,30 @@ export const featuresStatement = (
     (left, some, i) => lowering.add({ op: 'join', left, right: grouped(some), on: [], matched: `matched${i}` }),
     grouped(others),
   );
-  const compiler = lowering.compiler();
-  const frame = compiler.relation(subjects);
   const values = features.map((feature, i) => {
     const found =
       feature.kind === 'recency' ? call('subtract', date(feature.until!), column(`f${i}`)) : column(`f${i}`);
-    return `${compiler.value(frame, clamped(call('coalesce', found, integer(withoutRecords(feature))), 0, feature.most)).sql} AS f${i}`;
+    return clamped(call('coalesce', found, integer(withoutRecords(feature))), 0, feature.most);
   });
+  return { lowering, subjects, values };
+};
+
+export const featuresCost = (plan: Where, features: readonly PlanFeature[], sizes: PublicSizes): number => {
+  const { lowering, subjects, values } = featureOperators(plan, features);
+  return fetchCost(lowering.part, [{ input: subjects, counts: values }], sizes);
+};
+
+/** A row for each subject: 1 if it takes part, and then its features. */
+export const featuresStatement = (
+  plan: Where,
+  features: readonly PlanFeature[],
+  columns: Columns,
+  input: Input,
+): SqlStatement => {
+  const { lowering, subjects, values: expressions } = featureOperators(plan, features);
+  const compiler = lowering.compiler();
+  const frame = compiler.relation(subjects);
+  const values = expressions.map((expression, i) => `${compiler.value(frame, expression).sql} AS f${i}`);
   const filled = features.map((feature, i) => `CAST(coalesce(f${i}, ${withoutRecords(feature)}) AS INTEGER)`);
   const rows = compiler.terms.select(frame, ['subject', `${frame.live} AS part`, ...values]);
   return compiler.statement(
@@ -101,21 +113,29 @@ const inputOf = (input: PlanInput, lowering: Lowering): Expression => {
   return call('greatest', input.step === 1 ? day : call('subtract', day, intoStep), integer(MISSING));
 };
 
+const recordOperators = ({ where }: Where, inputs: readonly PlanInput[]) => {
+  const lowering = new Lowering();
+  return { lowering, matching: lowering.matching(where), expressions: inputs.map((of) => inputOf(of, lowering)) };
+};
+
+export const recordsCost = (plan: Where, inputs: readonly PlanInput[], sizes: PublicSizes): number => {
+  const { lowering, matching, expressions } = recordOperators(plan, inputs);
+  return fetchCost(lowering.part, [{ input: matching, counts: expressions }], sizes);
+};
+
 /**
  * A row for each record: its subject's number in the range, 1 if it matches, and the inputs, by
  * which a subject's records are sorted. A subject without records has one row that does not match.
  * With `most`, the range is one subject, and only so many of its records take memory.
  */
 export const recordsStatement = (
-  { where }: Where,
+  plan: Where,
   inputs: readonly PlanInput[],
   columns: Columns,
   input: Input,
   most?: number,
 ): SqlStatement => {
-  const lowering = new Lowering();
-  const matching = lowering.matching(where);
-  const expressions = inputs.map((of) => inputOf(of, lowering));
+  const { lowering, matching, expressions } = recordOperators(plan, inputs);
   const compiler = lowering.compiler();
   const frame = compiler.relation(matching);
   const values = expressions.map((expression, i) => `${compiler.value(frame, expression).sql} AS v${i}`);

@@ -4,7 +4,7 @@
  * each.
  */
 import { outputParts, type OutputPart, type Plan, type PlanMeasure } from '@scs/protocol/plan';
-import type { Expression } from '@scs/protocol/sql';
+import { fetchCost, type Expression, type PublicSizes } from '@scs/protocol/sql';
 import { integer, type Columns, type SqlParameters, type SqlStatement } from '../statement.ts';
 import { Grouping } from './grouping.ts';
 import { constant, Lowering } from './lowering.ts';
@@ -48,10 +48,14 @@ interface Lowered {
   readonly totals?: string;
 }
 
-const lower = (plan: Plan, measures: readonly PlanMeasure[]): Lowered => {
+const operatorsOf = (plan: Plan, measures: readonly PlanMeasure[]) => {
   const lowering = new Lowering();
   const expressions = [groupOf(plan, lowering), ...measures.map(({ column }) => lowering.number(column))];
-  const matching = lowering.matching(plan.where);
+  return { lowering, expressions, matching: lowering.matching(plan.where) };
+};
+
+const lower = (plan: Plan, measures: readonly PlanMeasure[]): Lowered => {
+  const { lowering, expressions, matching } = operatorsOf(plan, measures);
   const compiler = lowering.compiler();
   const { terms } = compiler;
   const records = compiler.relation(matching);
@@ -146,4 +150,20 @@ export const compileAudience = (plan: Plan, columns: Columns, input: Input): Sql
   const query = `SELECT place // ${AUDIENCE_WORD} AS word, CAST(bit_or(${bit}) AS VARCHAR) AS bits
 FROM (${everybody}) LEFT JOIN (${entered}) USING (subject) GROUP BY word ORDER BY word`;
   return compiler.statement(query, columns, input);
+};
+
+/** The costs of a subject in a cell, and of the bin of a quantile. */
+const [CELL_COST, BIN_COST] = [40, 400];
+
+/** The worst-case cost of `compile`, and of `compileAudience` if the plan keeps an audience. */
+export const queryCost = (plan: Plan, sizes: PublicSizes): number => {
+  const costWith = (measures: readonly PlanMeasure[]): number => {
+    const { lowering, expressions, matching: input } = operatorsOf(plan, measures);
+    const [group, ...sums] = expressions;
+    const bins = measures.filter(({ kind }) => kind === 'quantile').length;
+    const rows = sums.length > 0 ? { cells: [group!], sums, perRow: BIN_COST * bins } : { cells: [], sums: [group!] };
+    const cells = plan.group.cells.length + plan.cellsPerSubject;
+    return fetchCost(lowering.part, [{ input, ...rows }], sizes) + sizes.subjects * cells * CELL_COST;
+  };
+  return costWith(plan.measures ?? []) + (plan.audience ? costWith([]) : 0);
 };

@@ -9,7 +9,6 @@ import {
   type PlanProgram,
   type ProgramLimits,
 } from '@scs/protocol/plan';
-import type { Timer } from '../locked-database.ts';
 
 export const aComputePlan = (compute: PlanCompute, where: Plan['where'] = []): Plan => ({
   domain: 'retail.purchase',
@@ -44,15 +43,3 @@ export const aProgram = (
   ...DEFAULT_PROGRAM_LIMITS,
   ...limits,
 });
-
-/** A timer whose first call, the deadline, never comes. A hold ends at once, and is noted. */
-export const withoutWaiting = (holds: number[] = []): Timer => {
-  let calls = 0;
-  return (ms, fire) => {
-    if (calls++ > 0) {
-      holds.push(ms);
-      fire();
-    }
-    return () => undefined;
-  };
-};

@@ -1,12 +1,11 @@
 import type { Plan } from '@scs/protocol/plan';
-import type { ResolvedJoin } from '@scs/protocol/sql';
+import type { ResolvedJoin, ResolvedSql } from '@scs/protocol/sql';
 import { membersOf } from '@scs/protocol/testing/sql-join.ts';
 
-/** For tests: the plan that a slice of that domain gives its executor. */
-export const aJoinPlan = (sql: ResolvedJoin, domain: string): Plan => ({
+/** For tests: the plan that a slice gives its executor for a report. */
+export const aReportPlan = (sql: ResolvedSql | ResolvedJoin, domain = 'retail.purchase'): Plan => ({
   domain,
   usage: 'marketing',
-  join: { identifier: sql.identifier, vaults: membersOf(sql, sql.sides.length > 1 ? 1 : 2) },
   count: 'subjects',
   where: [],
   group: { cells: [{ label: 'all' }] },
@@ -16,4 +15,10 @@ export const aJoinPlan = (sql: ResolvedJoin, domain: string): Plan => ({
   minimumResultCardinality: 20,
   overlapBound: 1,
   sql,
+});
+
+/** The same for a slice of that domain in a join. */
+export const aJoinPlan = (sql: ResolvedJoin, domain: string): Plan => ({
+  ...aReportPlan(sql, domain),
+  join: { identifier: sql.identifier, vaults: membersOf(sql, sql.sides.length > 1 ? 1 : 2) },
 });

@@ -46,7 +46,9 @@ export const VaultSpec = z.object({
     "Joins that may match its people with other Vaults' people, if they consent to matching; none if absent.",
   ),
   sizeBand: z.int().min(0).max(31).describe('Public size band (price, K1); never depends on who matched.'),
-  period: CoveredPeriod.optional().describe('The days that its records cover. Submitters see it; nothing checks it.'),
+  period: CoveredPeriod.optional().describe(
+    'The days that its records cover. Submitters see it, and answers by date come sooner; nothing checks it.',
+  ),
   labels: z
     .array(VaultLabel)
     .min(1)

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
 import { runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
-import { aComputePlan, aFeature, aProgram, withoutWaiting } from '@scs/executor/testing/compute-plans.ts';
+import { aComputePlan, aFeature, aProgram } from '@scs/executor/testing/compute-plans.ts';
 import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
 import { programMs, Sandbox, type PlanProgram } from '@scs/protocol/plan';
 import { discreteGaussian, fastGaussian, gaussianVariance } from '@scs/protocol/privacy';
@@ -57,12 +57,7 @@ const measured = async (work: () => Promise<number> | number): Promise<Measured>
 };
 
 const executed = async (program: PlanProgram, files: PlanInputs): Promise<number> => {
-  const outcome = await runPlan(
-    aComputePlan({ program, output: { kind: 'audience', atLeast: 1 } }),
-    files,
-    SLICE,
-    withoutWaiting(),
-  );
+  const outcome = await runPlan(aComputePlan({ program, output: { kind: 'audience', atLeast: 1 } }), files, SLICE);
   if (!outcome.ok) throw new Error(outcome.fault.message);
   return Number(outcome.value.cells[0]);
 };

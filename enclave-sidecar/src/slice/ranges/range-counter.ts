@@ -12,6 +12,7 @@ import { EnclaveFault } from '../../fault.ts';
 import { fieldCount } from '../../join/side.ts';
 import { parametersOf } from '../../round.ts';
 import { taskPolicy } from '../../session.ts';
+import { declaredDays } from '../declared-days.ts';
 import { fetchModule } from '../module.ts';
 import { orScratchFull, subfolder, type ScratchFolder } from '../scratch.ts';
 import type { OpenedSnapshot } from '../sealed-input.ts';
@@ -35,6 +36,7 @@ export class RangeCounter {
   readonly opened: OpenedSnapshot;
   readonly #folder: ScratchFolder;
   readonly #fetcher: RangeFetcher;
+  readonly #days: Promise<number>;
   #program: Pick<WorkItem, 'module' | 'parameters'> | undefined;
 
   constructor(vault: VaultLink, opened: OpenedSnapshot, folder: ScratchFolder) {
@@ -42,6 +44,8 @@ export class RangeCounter {
     this.opened = opened;
     this.#folder = folder;
     this.#fetcher = new RangeFetcher(vault, opened.snapshot);
+    const { sql, compute } = vault.expected.plan;
+    this.#days = sql || compute ? declaredDays(vault.session) : Promise.resolve(0);
   }
 
   /** Counts the ranges that `claim` gives until it gives none, and fetches each during the last. */
@@ -104,6 +108,12 @@ export class RangeCounter {
     return bandSubjects(taskPolicy(session), sizeBand);
   }
 
+  /** A review has no deadline but its timeout. */
+  #leftMs(): number {
+    const { role, view, clock } = this.vault.session;
+    return role === 'review' ? 0 : Math.min(2 ** 31, Math.max(1, Math.floor(view.latest!.deadline - clock.now())));
+  }
+
   async #run(
     folder: ScratchFolder,
     [first, ...later]: readonly OpenedSegment[],
@@ -131,6 +141,8 @@ export class RangeCounter {
       memoryLimitBytes: session.executorMemoryBytes,
       // A review has two periods, so work that only just fitted into one does not fail its replay.
       timeoutMs: taskPolicy(session).windows.executionMs * (session.role === 'review' ? 2 : 1),
+      days: await this.#days,
+      leftMs: this.#leftMs(),
       ...(this.#program && {
         ...this.#program,
         bandSubjects: this.#bandSubjects(),
@@ -140,6 +152,7 @@ export class RangeCounter {
     const result = await session.desk.offer(work, signal);
     if (!result) throw signal.reason;
     if (result.kind === 'failed') throw new EnclaveFault(result.code, result.message);
+    if (result.overran) session.countOverrun?.();
     const { cells, audience, features = new Uint8Array(), program } = result;
     if (cells.length !== outputLength(plan))
       throw new EnclaveFault('ExecutorFaulty', 'The executor handed in another number of cells than the plan has.');

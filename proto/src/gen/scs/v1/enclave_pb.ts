@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/enclave.proto.
  */
 export const file_scs_v1_enclave: GenFile = /*@__PURE__*/
-  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIi4KDkdldFdvcmtSZXF1ZXN0EhwKFHJlYWRzX2xhdGVyX3NlZ21lbnRzGAEgASgIIosCCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDRIOCgZtb2R1bGUYCCABKAwSEgoKcGFyYW1ldGVycxgJIAMoERIVCg1iYW5kX3N1YmplY3RzGAogASgNEisKDmxhdGVyX3NlZ21lbnRzGAwgAygLMhMuc2NzLnYxLlNlZ21lbnRGaWxlEhYKDnNoYXJlX3N1YmplY3RzGA0gASgNSgQICxAMIiwKC1NlZ21lbnRGaWxlEgwKBHBhdGgYASABKAkSDwoHcmVtb3ZlcxgCIAEoCCJiCg1GaW5pc2hSZXF1ZXN0Eg0KBWNlbGxzGAEgAygJEg8KB3Byb2dyYW0YAiABKAkSEAoIYXVkaWVuY2UYAyABKAwSDQoFcm91bmQYBCABKA0SEAoIZmVhdHVyZXMYBSABKAwiPgoLRmluaXNoUmVwbHkSEAoIcmVsZWFzZWQYASABKAgSDAoEY29kZRgCIAEoCRIPCgdtZXNzYWdlGAMgASgJIjsKC0ZhaWxSZXF1ZXN0EgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRINCgVyb3VuZBgDIAEoDSIhChBXaXRoZHJhd25SZXF1ZXN0Eg0KBXJvdW5kGAEgASgNIhAKDldpdGhkcmF3blJlcGx5MuEBCgdFbmNsYXZlEi8KB0dldFdvcmsSFi5zY3MudjEuR2V0V29ya1JlcXVlc3QaDC5zY3MudjEuV29yaxI0CgZGaW5pc2gSFS5zY3MudjEuRmluaXNoUmVxdWVzdBoTLnNjcy52MS5GaW5pc2hSZXBseRIwCgRGYWlsEhMuc2NzLnYxLkZhaWxSZXF1ZXN0GhMuc2NzLnYxLkZpbmlzaFJlcGx5Ej0KCVdpdGhkcmF3bhIYLnNjcy52MS5XaXRoZHJhd25SZXF1ZXN0GhYuc2NzLnYxLldpdGhkcmF3blJlcGx5YgZwcm90bzM");
+  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIi4KDkdldFdvcmtSZXF1ZXN0EhwKFHJlYWRzX2xhdGVyX3NlZ21lbnRzGAEgASgIIqoCCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDRIOCgZtb2R1bGUYCCABKAwSEgoKcGFyYW1ldGVycxgJIAMoERIVCg1iYW5kX3N1YmplY3RzGAogASgNEisKDmxhdGVyX3NlZ21lbnRzGAwgAygLMhMuc2NzLnYxLlNlZ21lbnRGaWxlEhYKDnNoYXJlX3N1YmplY3RzGA0gASgNEgwKBGRheXMYDiABKA0SDwoHbGVmdF9tcxgPIAEoDUoECAsQDCIsCgtTZWdtZW50RmlsZRIMCgRwYXRoGAEgASgJEg8KB3JlbW92ZXMYAiABKAgicwoNRmluaXNoUmVxdWVzdBINCgVjZWxscxgBIAMoCRIPCgdwcm9ncmFtGAIgASgJEhAKCGF1ZGllbmNlGAMgASgMEg0KBXJvdW5kGAQgASgNEhAKCGZlYXR1cmVzGAUgASgMEg8KB292ZXJyYW4YBiABKAgiPgoLRmluaXNoUmVwbHkSEAoIcmVsZWFzZWQYASABKAgSDAoEY29kZRgCIAEoCRIPCgdtZXNzYWdlGAMgASgJIjsKC0ZhaWxSZXF1ZXN0EgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRINCgVyb3VuZBgDIAEoDSIhChBXaXRoZHJhd25SZXF1ZXN0Eg0KBXJvdW5kGAEgASgNIhAKDldpdGhkcmF3blJlcGx5MuEBCgdFbmNsYXZlEi8KB0dldFdvcmsSFi5zY3MudjEuR2V0V29ya1JlcXVlc3QaDC5zY3MudjEuV29yaxI0CgZGaW5pc2gSFS5zY3MudjEuRmluaXNoUmVxdWVzdBoTLnNjcy52MS5GaW5pc2hSZXBseRIwCgRGYWlsEhMuc2NzLnYxLkZhaWxSZXF1ZXN0GhMuc2NzLnYxLkZpbmlzaFJlcGx5Ej0KCVdpdGhkcmF3bhIYLnNjcy52MS5XaXRoZHJhd25SZXF1ZXN0GhYuc2NzLnYxLldpdGhkcmF3blJlcGx5YgZwcm90bzM");
 
 /**
  * @generated from message scs.v1.GetWorkRequest
@@ -110,6 +110,20 @@ export type Work = Message<"scs.v1.Work"> & {
    * @generated from field: uint32 share_subjects = 13;
    */
   shareSubjects: number;
+
+  /**
+   * The days of the period that the Vault has declared, or 0.
+   *
+   * @generated from field: uint32 days = 14;
+   */
+  days: number;
+
+  /**
+   * The time until the task's deadline, or 0.
+   *
+   * @generated from field: uint32 left_ms = 15;
+   */
+  leftMs: number;
 };
 
 /**
@@ -148,6 +162,7 @@ export const SegmentFileSchema: GenMessage<SegmentFile> = /*@__PURE__*/
  * `audience`: where the plan keeps one, a bit for each eligible subject in ascending order.
  * `features`: where the plan keeps them, a row of int32, little endian, for each of those; `audience` then says who took part.
  * For an audience of the best part they are the scores, and the sidecar selects. For a join they are the subjects' rows.
+ * `overran`: the work took longer than its public time.
  *
  * @generated from message scs.v1.FinishRequest
  */
@@ -176,6 +191,11 @@ export type FinishRequest = Message<"scs.v1.FinishRequest"> & {
    * @generated from field: bytes features = 5;
    */
   features: Uint8Array;
+
+  /**
+   * @generated from field: bool overran = 6;
+   */
+  overran: boolean;
 };
 
 /**

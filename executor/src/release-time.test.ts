@@ -1,0 +1,181 @@
+/** The executor answers at a public time (rule B4). No test here reads a real clock. */
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, expect, test } from 'vitest';
+import { programMs, type Plan } from '@scs/protocol/plan';
+import type { Expression } from '@scs/protocol/sql';
+import { aModule } from '@scs/protocol/testing/modules.ts';
+import { EMAIL, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
+import { call, column, constant, DOMAIN, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import { StartedDatabase, type Timer } from './locked-database.ts';
+import { paddedSizes, releaseMs } from './release-time.ts';
+import { PlanRunner, type PlanInputs } from './run-plan.ts';
+import { compileReport } from './sql/report.ts';
+import { resolvedPlan } from './sql/testing/run-on-rows.ts';
+import { aComputePlan, aFeature, aProgram } from './testing/compute-plans.ts';
+import { aJoinPlan, aReportPlan } from './testing/join-plans.ts';
+import { temporaryFolder, writeQuery } from './testing/parquet.ts';
+
+const folder = temporaryFolder();
+afterAll(() => folder[Symbol.dispose]());
+const LIMITS = { memoryBytes: 2 ** 28, threads: 1, timeoutMs: 600_000 };
+const SECRET = 48_317;
+
+/** Subject 0 has never consented. The records have `spread` days, baskets and stores. */
+const written = async (name: string, records: number, { first = '1', spread = 1 } = {}): Promise<PlanInputs> => ({
+  snapshot: await writeQuery(
+    join(folder.path, `${name}.parquet`),
+    `SELECT (i + 9) // 10 AS subject, CASE WHEN i = 0 THEN ${first} ELSE 1 + i % 5000 END AS "purchase.cents",
+       DATE '2017-01-01' + CAST(i % ${spread} AS INTEGER) AS "purchase.day", i % ${spread} AS "purchase.basket",
+       CAST(i % ${spread} AS VARCHAR) AS "purchase.store", 'COFFEE' AS "purchase.commodity",
+       CAST(md5(CAST(i // 10 AS VARCHAR)) AS UUID) AS "${EMAIL}" FROM range(${records}) t(i)`,
+  ),
+  eligible: await writeQuery(
+    join(folder.path, `${name}-eligible.parquet`),
+    `SELECT i AS subject FROM range(1, ${Math.ceil(records / 10)}) t(i)`,
+  ),
+});
+const [plain, withAnn] = [await written('plain', 500), await written('ann', 900, { first: `${SECRET}`, spread: 9 })];
+
+/** When the outcome leaves on a machine whose clock says that the work took `busyMs`. */
+const released = async (plan: Plan, files: PlanInputs, { busyMs = 0, slowness = 1, timeoutMs = 600_000 } = {}) => {
+  const [readings, waits] = [[0, busyMs], new Array<number>()];
+  const timer: Timer = (ms, fire) => {
+    if (waits.push(ms) > 1) fire();
+    return () => undefined;
+  };
+  let overruns = 0;
+  const runner = new PlanRunner(1, { now: () => readings.shift()!, slowness: () => Promise.resolve(slowness) });
+  const outcome = await runner.run(plan, files, { ...LIMITS, timeoutMs }, timer, () => overruns++);
+  return { atMs: Math.round(busyMs + waits[1]!), overruns, code: outcome.ok ? 'done' : outcome.fault.code };
+};
+
+const decimal = (text: string): Expression => constant('decimal', text);
+/** Its work would follow from whether anybody spends more than `cents`, and from how many do. */
+const hostile = (cents: number, divisions = 3) => {
+  let value = call('case', call('gt', column('spend'), integer(cents)), decimal('900000000000000000.5'), decimal('0'));
+  for (let i = 0; i < divisions; i++) value = call('divide', value, decimal('1.000000001'));
+  return resolvedPlan(sqlCatalogue(), planOf([scan('spend')], [], [sum({ fn: 'sum', value })]));
+};
+const distinct = (name: string): Plan =>
+  aReportPlan(
+    resolvedPlan(sqlCatalogue(), planOf([scan(name)], [], [sum({ fn: 'countDistinct', value: column(name) })])),
+  );
+const KEEPING = { kind: 'features', name: 'kept', names: ['a'], expiresSeconds: 1 } as const;
+const DAYS = aComputePlan({
+  program: { kind: 'features', features: [aFeature('days', 9, { column: 'purchase.day' })] },
+  output: { ...KEEPING, names: ['days'] },
+});
+const { compute: _, ...QUERY } = {
+  ...DAYS,
+  where: [[{ op: 'range', column: 'purchase.cents', atLeast: 300 }]],
+} satisfies Plan;
+
+const explained = async (cents: number, files: PlanInputs): Promise<string> => {
+  using database = await (await StartedDatabase.start()).lock([files.snapshot, files.eligible], LIMITS);
+  const { statements } = compileReport(hostile(cents), await database.columns(files.snapshot), files);
+  const { sql, parameters } = statements[0]!.statement;
+  return String((await database.rows({ sql: `EXPLAIN (FORMAT json) ${sql}`, parameters }))[0]!.at(-1));
+};
+
+test('B4: DuckDB plans the same steps, whether or not a record that nobody may read exceeds a limit', async () => {
+  const steps = async (cents: number) => (await explained(cents, withAnn)).replaceAll(`${cents}`, 'LIMIT');
+  const exceeded = await steps(SECRET - 1);
+  expect(exceeded).toContain('> LIMIT');
+  expect(await steps(SECRET)).toBe(exceeded);
+});
+
+test('B4: DuckDB divides no number of 128 bits, which is slow unless it is zero', async () => {
+  expect(await explained(1, plain)).not.toMatch(/ (\/\/|%) /);
+});
+
+test("B4: a search by the clock finds neither Ann's largest purchase nor how many records match", async () => {
+  const due = await released(aReportPlan(hostile(SECRET)), plain);
+  for (const [cents, share] of [
+    [SECRET, 0.1],
+    [SECRET - 1, 0.9],
+    [450, 0.5],
+    [0, 0.99],
+  ] as const)
+    expect(await released(aReportPlan(hostile(cents)), withAnn, { busyMs: share * due.atMs })).toEqual(due);
+});
+
+test.each<[string, Plan, string]>([
+  ['a query', QUERY, 'done'],
+  ['a report over groups', distinct('basket'), 'done'],
+  ['a hashed attribute', distinct('store'), 'done'],
+  ['a program', DAYS, 'done'],
+  ['a side of a join', aJoinPlan(resolvedJoin(liftPlan()), DOMAIN), 'done'],
+  ['a failure', distinct('quantity'), 'ColumnMissing'],
+])('B4: %s leaves at one time, whatever the records hold and the work takes', async (_name, plan, code) => {
+  const due = await released(plan, plain);
+  expect(due).toMatchObject({ code, overruns: 0 });
+  expect(await released(plan, withAnn, { busyMs: due.atMs - 1 })).toEqual(due);
+});
+
+test('B4: the time grows with the cost, the padded size, the period and the slowness', async () => {
+  const large = await written('large', 20_000);
+  const atMs = async (...given: Parameters<typeof released>) => (await released(...given)).atMs;
+  const usual = await atMs(aReportPlan(hostile(1)), plain);
+  expect(await atMs(aReportPlan(hostile(1, 6)), plain)).toBeGreaterThan(usual);
+  expect(await atMs(aReportPlan(hostile(1)), large)).toBeGreaterThan(usual);
+  expect((await atMs(aReportPlan(hostile(1)), plain, { slowness: 3 })) / usual).toBeCloseTo(3, 1);
+  expect(await atMs(DAYS, { ...large, days: 2 })).toBeLessThan(await atMs(DAYS, large));
+});
+
+test("B4: a module is held for its size band's time besides", async () => {
+  const limits = { fuel: 1_000_000, pages: 1 };
+  const module = aModule('');
+  const inputs = [{ kind: 'number', column: 'purchase.cents', low: 0, high: 9 }] as const;
+  const plan = aComputePlan({ program: aProgram(module, [...inputs], limits), output: { ...KEEPING, names: ['a'] } });
+  const heldFor = (bandSubjects: number) => released(plan, { ...plain, module, bandSubjects });
+  const [small, large] = [await heldFor(100), await heldFor(100_000)];
+  expect(large.code).toBe('done');
+  expect(large.atMs - small.atMs).toBe(programMs(limits, 100_000) - programMs(limits, 100));
+});
+
+test('B4: an overrun goes to a doubling, is counted, and still gives the answer', async () => {
+  const { atMs } = await released(QUERY, plain, { slowness: 100 });
+  const late = await released(QUERY, plain, { slowness: 100, busyMs: 2.5 * atMs });
+  expect(late).toMatchObject({ code: 'done', overruns: 1 });
+  expect(late.atMs / atMs).toBeCloseTo(4);
+  const nearDeadline = await released(QUERY, { ...plain, leftMs: 3 * atMs }, { slowness: 100, busyMs: 2.5 * atMs });
+  expect(nearDeadline.atMs).toBe(Math.round(2.5 * atMs));
+});
+
+test('B4: no deadline brings a release before its public time or before the end of the work', () => {
+  const ms = fc.integer({ min: 1, max: 1e6 });
+  fc.assert(
+    fc.property(ms, ms, ms, (publicMs, busyMs, leftMs) => {
+      const least = Math.max(publicMs, busyMs);
+      expect(releaseMs(publicMs, busyMs, leftMs)).toBeGreaterThanOrEqual(least);
+      expect(releaseMs(publicMs, busyMs, leftMs)).toBeLessThanOrEqual(Math.max(least, leftMs / 2));
+    }),
+  );
+});
+
+test('B4: a plan whose public time is beyond the window fails whatever its work would take', async () => {
+  expect(await released(aReportPlan(hostile(SECRET)), plain, { timeoutMs: 40 })).toMatchObject({
+    code: 'ExecutorTimeout',
+  });
+});
+
+test('C2: an answer is held no longer than its work is wanted', async () => {
+  let deadline: (() => void) | undefined;
+  const timer: Timer = (_ms, fire) => {
+    deadline?.();
+    deadline = fire;
+    return () => undefined;
+  };
+  expect(await new PlanRunner(1).run(QUERY, plain, LIMITS, timer)).toMatchObject({
+    fault: { code: 'ExecutorTimeout' },
+  });
+});
+
+test.each([
+  [0, 0, 8_192, 1_024],
+  [8_193, 1_025, 16_384, 2_048],
+  [490_770, 100_000, 491_520, 106_496],
+])('B4: %i records of %i subjects count as %i of %i', (records, subjects, ...padded) => {
+  expect(paddedSizes(records, subjects)).toMatchObject({ records: padded[0], subjects: padded[1] });
+});

@@ -1,0 +1,85 @@
+/**
+ * The moment at which the executor hands in its answer (rule B4, ADR 0100). It follows from the
+ * plan's worst-case cost, the padded sizes of the files, and the machine's speed.
+ */
+import { programMs, type Plan } from '@scs/protocol/plan';
+import { ALL_DAYS, isJoin, reportCost, sideCost, type PublicSizes } from '@scs/protocol/sql';
+import { builtInCost } from './compute/built-in.ts';
+import type { ExecutionContext, PlanInputs } from './execution-context.ts';
+import type { Machine } from './machine.ts';
+import { recordsCost } from './sql/programs.ts';
+import { queryCost } from './sql/query.ts';
+import { countParquetRows, segmentPaths } from './subject-ranges.ts';
+
+/** Rounds up to a multiple of `step`, and from 16 steps on to one of eight sizes per doubling. */
+const padded = (size: number, step: number): number =>
+  size > 16 * step ? padded(size, 2 * step) : Math.max(1, Math.ceil(size / step)) * step;
+
+export const paddedSizes = (records: number, subjects: number, days = 0): PublicSizes => ({
+  records: padded(records, 8_192),
+  subjects: padded(subjects, 1_024),
+  days: days || ALL_DAYS,
+});
+
+const costOf = (plan: Plan, sizes: PublicSizes): number => {
+  const { sql, compute } = plan;
+  if (sql && !isJoin(sql)) return reportCost(sql, sizes);
+  if (sql)
+    return sideCost(
+      sql.sides.find(({ domain }) => domain === plan.domain)!,
+      sizes,
+    );
+  if (!compute) return queryCost(plan, sizes);
+  const { program } = compute;
+  return program.kind === 'module' ? recordsCost(plan, program.inputs, sizes) : builtInCost(plan, program, sizes);
+};
+
+/** Opening the files and finding the eligible subjects, in a process that has not done so yet. */
+const OPENING_MS = 30;
+/** The time of one value of a hashed attribute, and the step to which their number is padded. */
+const [HASH_MS, HASH_STEP] = [0.012, 2_048];
+
+/** The longest that the plan takes on one core of the reference machine, a module aside. */
+const referenceMs = (plan: Plan, sizes: PublicSizes): number => OPENING_MS + costOf(plan, sizes) / 1e6;
+
+/** A module's limits allow for slow machines already. */
+const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
+  compute?.program.kind === 'module' ? programMs(compute.program, shareSubjects ?? bandSubjects) : 0;
+
+/**
+ * An overrun goes to the next doubling of the public time. That never takes more than half of the
+ * time that was left, so that waiting fails no task.
+ */
+export const releaseMs = (publicMs: number, busyMs: number, leftMs: number): number => {
+  if (busyMs <= publicMs) return publicMs;
+  return Math.max(busyMs, Math.min(publicMs * 2 ** Math.ceil(Math.log2(busyMs / publicMs)), leftMs / 2));
+};
+
+export interface Hold {
+  readonly publicMs: number;
+  /** Call it when the work is done. Returns how long its answer must still wait. */
+  readonly end: () => { readonly waitMs: number; readonly overran: boolean };
+}
+
+/** Call it before any record is read. */
+export const beginHold = async (
+  { database, plan, files, timeoutMs }: Omit<ExecutionContext, 'columns'>,
+  machine: Machine,
+): Promise<Hold> => {
+  const slowness = await machine.slowness(database);
+  const began = machine.now();
+  const sizes = paddedSizes(
+    await countParquetRows(database, ...segmentPaths(files)),
+    await countParquetRows(database, files.eligible),
+    files.days,
+  );
+  const publicMs = slowness * referenceMs(plan, sizes) + moduleMs(plan, files);
+  const end: Hold['end'] = () => {
+    // A file's dictionary decides how many values are hashed. No condition of a plan does.
+    const hashingMs = database.hashedValues && slowness * HASH_MS * padded(database.hashedValues, HASH_STEP);
+    const [allowedMs, busyMs] = [publicMs + hashingMs, machine.now() - began];
+    const leftMs = Math.min(timeoutMs, files.leftMs || Infinity);
+    return { waitMs: releaseMs(allowedMs, busyMs, leftMs) - busyMs, overran: busyMs > allowedMs };
+  };
+  return { publicMs, end };
+};
