@@ -34,6 +34,7 @@ import { sqlSpeed } from './sql/speed.ts';
 import { sqlYear } from './sql/year/benchmark.ts';
 import { sums } from './sums/benchmark.ts';
 import { noise } from './sums/noise.ts';
+import { timing } from './timing/benchmark.ts';
 import { training } from './training/benchmark.ts';
 import { delivery, vault } from './vault/benchmark.ts';
 import { wideGroup } from './wide/group.ts';
@@ -51,6 +52,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   micro        rules, Merkle state, certificates, noise, encoding, beside bare crypto and Map
   privacy      samplers beside OpenDP's; a million random steps of the budget ledger; 10,000 races of a revocation with a release;
                whole tasks on data sets that differ in one person
+  timing       whether a clock tells neighbouring data apart under hostile statements; how long the recipes are held
   vault        reservations, queries, import, 1 M to 10 M records, beside bare DuckDB
   sources      a million rows from PostgreSQL into a Vault, beside DuckDB's bare copy
   pods         one slice as one, two and eight pods: the wait, the processor time and the bytes
@@ -124,6 +126,7 @@ const main = async (): Promise<void> => {
     'wide-group': () => wideGroup(values.quick ? 12 : 100),
     micro: () => micro(values.quick),
     privacy: () => privacy(values.quick),
+    timing: () => timing(values.quick),
     vault: () =>
       vault(values.quick, counts('--records', values.records ?? (values.quick ? '100000' : '1000000,10000000'), 9)),
     sources: () => sources(values.quick ? 100_000 : 1_000_000),

@@ -42,7 +42,7 @@ const RANGE_RECORDS = 2_000_000;
 const MAX_RATIO = 2;
 
 /** The plan of the Task that answers. Its bounds are the client's stand-ins. */
-const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> => {
+export const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> => {
   const report = planReport({ text, name: 'recipe' }, catalogue, await loadPostgres());
   const budgetRequest = { rho: 0.125, maxRho: 0.125, fresh: true };
   const { plan, epsilon } = requestFor(

@@ -1,0 +1,64 @@
+/** How long the executor holds each SQL recipe, beside the time that its work takes. */
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
+import { PlanRunner, runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
+import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
+import type { Plan } from '@scs/protocol/plan';
+import { recipes } from '../../sql/recipes.ts';
+import { median, milliseconds, times } from '../figures.ts';
+import type { BenchTable } from '../report.ts';
+import { purchases } from '../sql/data.ts';
+import { GROUPINGS } from '../sql/groupings.ts';
+import { planOf } from '../sql/speed.ts';
+
+const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
+/** The period that the demo's Vaults declare. */
+const DAYS = 366;
+
+const elapsed = async (work: () => ReturnType<typeof runPlan>): Promise<number> => {
+  const began = performance.now();
+  const outcome = await work();
+  const ms = performance.now() - began;
+  if (!outcome.ok) throw new Error(outcome.fault.message);
+  await setImmediate();
+  return ms;
+};
+
+const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promise<readonly number[]> => {
+  const started = Promise.resolve(await StartedDatabase.start());
+  await runner.prepare();
+  return [
+    await elapsed(() => runPlan(plan, files, SLICE, undefined, started)),
+    await elapsed(() => runner.run(plan, { ...files, days: DAYS }, SLICE)),
+  ];
+};
+
+export const recipeWaits = async (records: number, runs: number): Promise<{ work: string; table: BenchTable }> => {
+  // V8 would optimise the planner's PostgreSQL in the background, and slow the executor down.
+  setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
+  const { snapshot, catalogue } = await purchases(records);
+  using folder = temporaryFolder();
+  const eligible = await writeQuery(
+    join(folder.path, 'eligible.parquet'),
+    `SELECT DISTINCT subject FROM '${snapshot}'`,
+  );
+  const runner = new PlanRunner(SLICE.threads);
+  const rows: [label: string, work: number, held: number][] = [];
+  for (const [i, { sql }] of recipes().entries()) {
+    const plan = await planOf(sql, catalogue);
+    const samples: (readonly number[])[] = [];
+    for (let run = 0; run < runs; run++) samples.push(await waitsOf(runner, plan, { snapshot, eligible }));
+    const middle = (way: number): number => median(samples.map((sample) => sample[way]!));
+    rows.push([`${i + 1}. ${GROUPINGS[i]!.label}`, middle(0), middle(1)]);
+  }
+  rows.push(rows.reduce(([, a, b], [, work, held]) => ['all together', a + work, b + held]));
+  return {
+    work: `The recipes read ${records.toLocaleString('en')} purchases of a declared year, as one range on one thread.`,
+    table: {
+      head: ['question', 'work', 'held until', 'times'],
+      rows: rows.map(([label, work, held]) => [label, milliseconds(work), milliseconds(held), times(held, work)]),
+    },
+  };
+};
