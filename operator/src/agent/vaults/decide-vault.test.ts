@@ -3,6 +3,7 @@ import { OwnAttribute } from '@scs/protocol/catalogue';
 import type { VaultRecord } from '@scs/protocol/log';
 import type { Vault } from '@scs/protocol/resources';
 import { decideVault, type VaultHealth, type VaultInput } from './decide-vault.ts';
+import { sourcesDigest } from './source-objects.ts';
 
 const enterprise = `0x${'a'.repeat(64)}`;
 const head = { sequence: 3n, head: '1'.repeat(64) };
@@ -133,6 +134,20 @@ test('A4, J2: a Vault that allows joins in a simulated group says what its partn
     message: expect.stringContaining('which named people') as unknown,
   });
   expect([said(false, { ...vault.spec, matching }), said(true, vault.spec)]).toEqual([undefined, undefined]);
+});
+
+test('a source that differs from its records is a condition, until it is repaired', () => {
+  const statusWith = (differs: string | undefined, status?: Vault['status']) => {
+    const sources = [{ name: 'tills', state: 'Current' as const, ...(differs && { differs }) }];
+    const reported = { ...health, sources: { digest: sourcesDigest(vault), sources } };
+    return decide({ vault: { ...vault, ...(status && { status }) }, health: reported, certified }).status;
+  };
+  const differing = statusWith('rows are gone');
+  expect(differing.state).toBe('Ready');
+  expect(differing.conditions).toContainEqual(
+    expect.objectContaining({ type: 'SourcesMatch', status: 'False', message: 'tills: rows are gone.' }),
+  );
+  expect(statusWith(undefined, differing).conditions?.map(({ type }) => type)).not.toContain('SourcesMatch');
 });
 
 test('B8: says where the journal is', () => {

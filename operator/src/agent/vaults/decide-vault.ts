@@ -96,6 +96,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   const copied = journalCopied(input);
   const backups = { vault, health, ready, hasJournalCopy: copied.status === 'True' };
   const [backupTime, lastRestore] = [lastBackupTime(backups), health ? health.lastRestore : vault.status?.lastRestore];
+  const sources = health?.sources?.sources ?? vault.status?.sources ?? [];
   const said = [
     ready,
     copied,
@@ -103,8 +104,8 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     ...subjectsServed(input),
     ...joinsPrivate(input),
     ...manifestApplied(input),
+    ...sourcesMatch(sources),
   ];
-  const sources = health?.sources?.sources ?? vault.status?.sources ?? [];
   // Drop the conditions that do not apply any more.
   const before = (vault.status?.conditions as Condition[] | undefined)?.filter((c) =>
     said.some(({ type }) => type === c.type),
@@ -184,6 +185,14 @@ const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
         },
       ]
     : [];
+
+/** This condition exists only while a source differs from its records (docs/adr/0106). */
+const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewCondition[] => {
+  const message = sources.flatMap(({ name, differs }) => (differs ? [`${name}: ${differs}.`] : [])).join(' ');
+  return message
+    ? [{ type: 'SourcesMatch', status: 'False', reason: 'SourceDiffers', message: message.slice(0, 1024) }]
+    : [];
+};
 
 /** Reports where the journal is stored, so that a missing copy is visible (B8). */
 const journalCopied = ({ vault: { spec }, hasJournalClaim }: VaultInput): NewCondition => {
