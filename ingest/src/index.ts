@@ -69,6 +69,7 @@ export { checkConsentFile } from './consent-check.ts';
 export { proposeConsents } from './consent-proposal.ts';
 export { tryConsents, type ConsentTrial } from './consent-rows.ts';
 export { changedKeyMessage, lastRowNote, parsePeriod, replacesProblem } from './corrections.ts';
+export { meantPhoneNumber } from './legacy/former-phone-numbers.ts';
 export { plainPhonePatterns } from './phone-numbers.ts';
 export {
   CODES,

@@ -2,6 +2,7 @@
  * How release 4 read phone numbers. Vaults still hold the names and digests that it made, so this
  * never changes (docs/adr/0107).
  */
+import { readPhoneNumber } from '../phone-numbers.ts';
 
 const TRUNK_PREFIXES: ReadonlyMap<number, RegExp> = new Map([
   [7, /^8(?=\d{10}$)/],
@@ -29,4 +30,17 @@ export const formerPhoneNumber = (text: string, countryCode: number | undefined)
     .replaceAll(/[\s()./\p{Pd}\p{Cf}]/gu, '');
   const number = withCallingCode(digits, countryCode);
   return /^\+[1-9]\d{6,14}$/.test(number) ? number : undefined;
+};
+
+/**
+ * Returns the number that release 4 stored as the impossible number `stored`, if only one can have
+ * been meant. It tries the cells that were misread: a float, a calling code without its plus, and a
+ * prefix for calls abroad.
+ */
+export const meantPhoneNumber = (stored: string, countryCode: number | undefined): string | undefined => {
+  const national = stored.slice(`+${countryCode ?? ''}`.length);
+  const cells = [`${stored.slice(0, -1)}.0`, national, `0${national}`, `00${stored.slice(1)}`];
+  const misread = cells.filter((cell) => formerPhoneNumber(cell, countryCode) === stored);
+  const [meant, another] = new Set(misread.flatMap((cell) => readPhoneNumber(cell, countryCode) ?? []));
+  return another === undefined ? meant : undefined;
 };

@@ -154,3 +154,19 @@ test("C4: release 4's misread numbers keep their accounts, and impossible new on
   ]);
   await expect(vault.load('+1 555 0132,rum,7')).rejects.toThrow('row 1: expected a possible phone number');
 });
+
+test('C4: a revocation in the true form reaches a number that release 4 stored as an impossible one', async () => {
+  const vault = await aReceiver();
+  const stored = ['+141555501310', '+141555501320', '+141555501330', '+141555501340'];
+  await vault.load(stored.map((who, i) => `${who},tea,${i}`).join(';'));
+  for (const who of stored) await vault.say(who, 'granted', 2020);
+  await vault.say('+14155550131', 'revoked', 2021);
+  await vault.store.database.write((sql) => sql.run("DELETE FROM meta WHERE key = 'subjects/naming'"));
+  await vault.restart({ kind: 'phone', countryCode: 1 });
+
+  await vault.say('(415) 555-0132', 'revoked', 2021);
+  await vault.store.consent({ subject: '+14155550133', usage: 'marketing', state: 'revoked', time: 1 });
+  expect(await vault.consenting()).toEqual(['+141555501340']);
+  await vault.load('4155550134.0,jam,5;+141555501340,ale,6');
+  expect(await vault.column('SELECT count(*) FROM subjects')).toEqual([5n]);
+});

@@ -3,7 +3,7 @@
  * keeps its records, consents and spent budget (rules B5, C4).
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
-import { CODES, NAMING_RULES } from '@scs/ingest';
+import { CODES, meantPhoneNumber, NAMING_RULES, normalizeSubject } from '@scs/ingest';
 import type { Database, Sql } from '../database/database.ts';
 import { dropTables, hasRows } from '../database/tables.ts';
 import { appendJournal } from '../journaling/table.ts';
@@ -49,12 +49,16 @@ const carryRevocations = async (sql: Sql): Promise<void> => {
   await dropTables(sql, 'carried');
 };
 
+/** A stored number that can't exist stands for the one that release 4 misread (docs/adr/0107). */
+const readStored = (name: string, naming: SubjectNaming): string | undefined =>
+  normalizeSubject(name, naming) ?? (naming.kind === 'phone' ? meantPhoneNumber(name, naming.countryCode) : undefined);
+
 /**
  * Brings `spellings` up to date, and applies the revocations that were stored under another
  * spelling. If only the rules have changed, the names that the earlier ones gave stay in use.
  */
 const respellSubjects = async (sql: Sql, naming: SubjectNaming, isSameNaming: boolean): Promise<void> => {
-  await respell(sql, '(SELECT subject AS written FROM subjects)', naming);
+  await respell(sql, '(SELECT subject AS written FROM subjects)', naming, readStored);
   const spelled = `(SELECT id, subject, coalesce(name, former, tidy) AS normal FROM subjects JOIN respelled ON written = subject
     WHERE normal <> subject)`;
   await sql.run(`DELETE FROM spellings ${isSameNaming ? `WHERE id IN (SELECT id FROM ${spelled})` : ''}`);

@@ -84,7 +84,12 @@ const NAMES_PER_PAGE = 50_000;
  * NULL for a name of another kind, and `former` is release 4's form if that is another. The rules
  * exist once, in JavaScript, and SQL only spares them the names that are plainly normal.
  */
-export const respell = async (sql: Sql, source: string, naming: SubjectNaming): Promise<boolean> => {
+export const respell = async (
+  sql: Sql,
+  source: string,
+  naming: SubjectNaming,
+  read = normalizeSubject,
+): Promise<boolean> => {
   await sql.run('CREATE OR REPLACE TEMP TABLE respelled (written VARCHAR, tidy VARCHAR, name VARCHAR, former VARCHAR)');
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE doubtful AS SELECT row_number() OVER () AS number, written FROM ${source} WHERE NOT (${SURELY_NORMAL[naming.kind]()})`,
@@ -97,7 +102,7 @@ export const respell = async (sql: Sql, source: string, naming: SubjectNaming): 
     const names = page
       .map((row) => String(row['written']))
       .map((written) => {
-        const [name = null, former = null] = [normalizeSubject(written, naming), formerSubject(written, naming)];
+        const [name = null, former = null] = [read(written, naming), formerSubject(written, naming)];
         return [written, normalizeName(written), name, former === name ? null : former];
       })
       .filter(([written, , name]) => name !== written);
