@@ -6,9 +6,9 @@ import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { CatalogueChange } from '@scs/protocol/catalogue';
-import type { Mapping, Source } from '@scs/protocol/resources';
+import { ConsentMapping, type Mapping, type Source } from '@scs/protocol/resources';
 import { MastersUnavailable } from '@scs/proto';
-import { silent } from '@scs/runtime/testing/loggers.ts';
+import { memoryLogger, silent } from '@scs/runtime/testing/loggers.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { Catalogues } from './tasks/catalogues.ts';
@@ -63,13 +63,13 @@ const addAttribute = (): void => {
 };
 const clock = { now: 0 };
 beforeEach(() => void (clock.now = Date.parse('2026-03-01T12:00:00Z')));
-const aLoader = (current: () => readonly Source[]): SourceLoader =>
+const aLoader = (current: () => readonly Source[], log = silent): SourceLoader =>
   new SourceLoader({
     store,
     catalogues,
     sources: current,
     places: { folder, bucket: () => expect.unreachable() },
-    log: silent,
+    log,
     now: () => clock.now,
     signal: new AbortController().signal,
   });
@@ -114,6 +114,16 @@ test('a wrong cell is named by file, column and row until it is mended', async (
     'SourceFailed: ValueInvalid: a.csv: column purchase.day, row 1: expected a date, YYYY-MM-DD; for another form, give the attribute a dateFormat. It is tried again.',
     undefined,
   ]);
+});
+
+test('the log has no counts and no rows of revocations', async () => {
+  await writeFile(join(folder, 'c.csv'), 'who\nann\nbob\n');
+  const consents = ConsentMapping.parse({ subject: 'who', usages: [{ usage: 'marketing' }], defaultState: 'revoked' });
+  const log = memoryLogger();
+  await aLoader(() => [{ format: 'csv', path: 'c.csv', consents }], log).readDue();
+  const logged = JSON.stringify(log.lines);
+  expect(logged).toContain('note: revocations name subjects without records');
+  expect(logged).not.toMatch(/\d/);
 });
 
 const deliverAt = async (name: string, rows = 'ann,tea\n'): Promise<void> => {

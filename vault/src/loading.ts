@@ -77,6 +77,10 @@ const summaryOf = (delivered: readonly Delivered[], now: number): NonNullable<So
   };
 };
 
+/** The log is seen by more people than the Vault's operator too. */
+const withoutCounts = (line: string): string =>
+  line.replaceAll(/\d+ (?:of \d+ )?(rows|records|subjects|revocations)(?:, first row \d+,)?/g, '$1');
+
 /** The operator's wishes for a read outside of the schedule. */
 export interface ReadRequest {
   readonly say: Progress;
@@ -186,8 +190,7 @@ export class SourceLoader {
       signal.throwIfAborted();
       request?.say(line);
       // Only the operator may see which rows were left out, through the admin socket.
-      if (!line.includes(': left out: '))
-        log.info({ import: line.replaceAll(/\d+ (of \d+ )?(rows|records|subjects)/g, '$2') }, 'import');
+      if (!line.includes(': left out: ')) log.info({ import: withoutCounts(line) }, 'import');
     };
     const onDelivery = (name: string, result: ImportResult, isComparing: boolean): void => {
       // Rows that are only read again bring nothing new.
