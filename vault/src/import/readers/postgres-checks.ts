@@ -7,7 +7,7 @@ import { RowSecurity } from './postgres-errors.ts';
 
 /**
  * Says which table's row security filters the query, if one does. With `row_security` off,
- * PostgreSQL refuses such a query, also through views.
+ * PostgreSQL refuses such a query, also through views. The query must have run with it on before.
  */
 export const rowSecurityOf = async (engine: Engine, from: string): Promise<string | undefined> => {
   await engine.rows('BEGIN');
@@ -16,6 +16,9 @@ export const rowSecurityOf = async (engine: Engine, from: string): Promise<strin
     () => undefined,
     (error: unknown) => {
       if (error instanceof RowSecurity) return error.message;
+      // A server that does not speak English gives the same refusal in other words.
+      if (error instanceof ImportError && error.code === 'QueryFailed')
+        return 'row security decides which rows the role sees';
       throw error;
     },
   );
