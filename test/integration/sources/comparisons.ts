@@ -1,5 +1,6 @@
 /** Changes that a cursor can't see, and rows that PostgreSQL hides or sends wrongly. */
 import { beforeEach, expect, test } from 'vitest';
+import { CONSENTING } from '@scs/vault/internal/store/subjects/consents.ts';
 import type { Sources } from './system.ts';
 
 export const comparisonScenes = (system: () => Sources): void => {
@@ -49,6 +50,23 @@ export const comparisonScenes = (system: () => Sources): void => {
       differs: expect.stringContaining('KeyChanged'),
     });
     expect(await held()).toEqual(expect.arrayContaining(['c1:tea', 'new:ale']));
+  });
+
+  test('C4: a comparison brings a missed revocation without a time, and dates no known one anew', async () => {
+    const { sql, follow, store } = system();
+    await sql("UPDATE sales SET product = 'no' WHERE id IN (1, 40)");
+    const { mapping: _, ...source } = shop();
+    const usages = [{ usage: 'marketing' }];
+    const consents = { subject: 'customer', usages, state: 'product', revoked: ['no'], ignored: ['tea'] };
+    for (const hour of [0, 1]) await follow({ ...source, consents }, hour);
+    for (const subject of ['c1', 'c2', 'c40'])
+      await store().consent({ subject, usage: 'marketing', state: 'granted', time: Date.now() });
+    await sql("UPDATE sales SET product = 'no' WHERE id = 2");
+    expect((await follow({ ...source, consents }, 24)).said).toMatch(/2 revocations, first row \d+, have no effect/);
+    await follow({ ...source, consents }, 25);
+    const select = `SELECT subject FROM subjects JOIN ${CONSENTING} USING (id) ORDER BY 1`;
+    const granted = await store().database.read((own) => own.rows(select, { usage: 'marketing' }));
+    expect(granted).toEqual([{ subject: 'c1' }, { subject: 'c40' }]);
   });
 
   test('a replica is named, and a row that reaches it far behind the cursor comes with the next read', async () => {

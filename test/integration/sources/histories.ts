@@ -100,6 +100,22 @@ export const historyScenes = (system: () => Sources): void => {
     expect(await system().held()).toEqual(['ann:tea', 'bob:jam']);
   });
 
+  test("a table that release 4 followed goes on with its appends, even if it can't be read whole", async () => {
+    const { volume, write, follow: followAt, store, held } = system();
+    const source = { format: 'delta', path: 'log/', mapping: { key: 'customer', changed: 'replace' } };
+    await write('delta_step', join(volume, 'log'), {}, 'append', ['ann:tea:']);
+    await followAt(source, 0);
+    await store().database.write((sql) =>
+      sql.run(`UPDATE source_objects SET etag = json_merge_patch(etag, '{"totals": null, "isWhole": null}')`),
+    );
+    await write('delta_step', join(volume, 'log'), {}, 'append', ['ann:jam:']);
+    expect(await followAt(source, 24)).toMatchObject({
+      state: 'Current',
+      differs: expect.stringContaining('KeyNotUnique'),
+    });
+    expect(await held()).toEqual(['ann:jam']);
+  });
+
   test.each([
     ['counts', /numRecords\\": ?1/, 'numRecords\\":2', /CopyDiffers: .* another number of rows than its log/],
     ['void', /\\"date\\"/, '\\"void\\"', /TableUnreadable: .* column day has the type void/],

@@ -45,7 +45,7 @@ type Given = { readonly mapping?: object } & Record<string, unknown>;
 const sourceOf = (given: Given): Source => {
   const attributes = [{ attribute: 'purchase.commodity', column: 'product' }];
   const mapping = { subject: 'customer', producer: PRODUCER, attributes, ...given.mapping };
-  return Source.parse({ domain: DOMAIN, ...given, mapping });
+  return Source.parse('consents' in given ? given : { domain: DOMAIN, ...given, mapping });
 };
 
 export const startSources = async (cleanup: AsyncDisposableStack) => {

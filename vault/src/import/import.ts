@@ -96,7 +96,7 @@ export const importRecords = (
   return importOnce(store, request, progress);
 };
 
-export interface ConsentOptions extends Pick<Delivery, 'name' | 'version' | 'commit' | 'notes'> {
+export interface ConsentOptions extends Pick<Delivery, 'name' | 'version' | 'commit' | 'notes' | 'isRepeated'> {
   readonly mapping?: ConsentMapping | undefined;
   readonly origin?: Origin | undefined;
   /** The zone of times without an offset, in place of the mapping's. */
@@ -151,7 +151,7 @@ export const importConsents = async (
     commit,
     notes: options.notes,
     readAs: readAs.filter(Boolean).join(' '),
-    load: (step) => loadConsents(step, now),
+    load: (step) => loadConsents(step, now, options.isRepeated),
   };
   return importOnce(store, request, progress).catch(withAdvice);
 };

@@ -43,15 +43,17 @@ const skip = async (
 
 /**
  * A nightly export repeats all decisions. A revocation without a time is dated `now`, and is a
- * repeat if the subject has revoked already.
+ * repeat if the subject has revoked already. Where rows are only read again, it is one if the
+ * subject has ever revoked, or it would overrule each later grant.
  */
-const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
+const dropRepeats = async (sql: Sql, now: number, isRepeated: boolean): Promise<bigint> => {
   const stored = await deleteRows(
     sql,
     'entries e WHERE EXISTS (FROM consents c WHERE c.id = e.id AND c.usage = e.usage AND c.time = e.time AND c.granted = e.granted)',
   );
   if (!(await hasRows(sql, `entries WHERE time = ${now} AND NOT granted`))) return stored;
-  const revoked = `SELECT id, usage FROM (FROM consents UNION ALL BY NAME FROM entries WHERE time < ${now}) GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL}`;
+  const revoked = `SELECT id, usage FROM (FROM consents UNION ALL BY NAME FROM entries WHERE time < ${now})
+    GROUP BY id, usage HAVING NOT ${isRepeated ? 'bool_and(granted)' : LATEST_CONSENT_SQL}`;
   return (
     stored +
     (await deleteRows(
@@ -73,7 +75,11 @@ const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
 };
 
 /** Entries from before an erasure are left out, and so are grants that a subject has revoked. */
-export const loadConsents = async ({ sql, staged, subjectKey }: ImportStep, now: number): Promise<Loaded> => {
+export const loadConsents = async (
+  { sql, staged, subjectKey }: ImportStep,
+  now: number,
+  isRepeated = false,
+): Promise<Loaded> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE spoken AS SELECT number, written, usage, state = 'granted' AS granted, epoch_ms(time) AS time
        FROM ${stagedRowsSql(staged)} SEMI JOIN people USING (written)`,
@@ -102,7 +108,7 @@ export const loadConsents = async ({ sql, staged, subjectKey }: ImportStep, now:
     'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage FROM spoken JOIN people USING (written) WHERE NOT granted',
   );
   await dropTables(sql, 'spoken');
-  const duplicates = await dropRepeats(sql, now);
+  const duplicates = await dropRepeats(sql, now, isRepeated);
   const rows = await countRows(sql, 'entries');
   await addConsents(sql, 'entries');
   notes.push(...(await carryRevocations(sql)), ...(await idleConsentNotes(sql)));

@@ -16,6 +16,8 @@ export interface Delivery {
   readonly isUnordered?: boolean | undefined;
   /** The file is all that its source holds, and the result counts the records that it lacks. */
   readonly countsGone?: boolean | undefined;
+  /** Another read has just brought the source's new rows, so these have probably come before. */
+  readonly isRepeated?: boolean | undefined;
   /** The operator has confirmed that the read may remove most of the source's records. */
   readonly isConfirmed?: boolean | undefined;
   /** A reason to distrust the read. It may then remove no more records than it brings. */

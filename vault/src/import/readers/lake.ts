@@ -91,13 +91,13 @@ const columnsSql = async (reading: Reading, { rows }: Engine, scan: string): Pro
 const copyRows = async (reading: Reading, engine: Engine, table: OpenTable, before: Position | undefined) => {
   const { scan, totals, isCounted } = table;
   const select = `SELECT ${await columnsSql(reading, engine, scan)} FROM ${scan}`;
-  const added = before?.totals && (await table.addedSince(before));
+  const added = before && (await table.addedSince(before));
   if (added) {
-    const [known, rows] = [before.totals!, added.reduce((sum, file) => sum + file.rows, 0)];
+    const [known, rows] = [before.totals, added.reduce((sum, file) => sum + file.rows, 0)];
     const among = ['NULL', ...added.map((file) => quoteLiteral(file.url))].join(', ');
     // The totals don't add up if a commit did more than it seemed to. The copy falls short if the
     // engine spells a name otherwise than the log does.
-    const addsUp = known.files + added.length === totals.files && known.rows + rows === totals.rows;
+    const addsUp = !known || (known.files + added.length === totals.files && known.rows + rows === totals.rows);
     if (addsUp && (await engine.copy(`${select} WHERE "${FILE_COLUMN}" IN (${among})`)) === rows)
       return { totals, isWhole: false };
   }
@@ -138,6 +138,7 @@ export const readLake =
           version: randomUUID(),
           whole: copied.isWhole,
           isUnordered: true,
+          isRepeated: position?.id === version.id && isComparing,
           commit: moveTo({ ...version, ...copied, readAs }),
         });
         return { isPartial: !copied.isWhole };

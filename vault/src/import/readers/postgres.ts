@@ -22,7 +22,7 @@ import { digestOf, secretEntry, secretPath, type Reading, type SourceReader } fr
 
 interface Position extends CursorPosition {
   /** Identifies the last copy and its mapping, so that an equal one is not delivered. */
-  readonly content?: string;
+  readonly content?: string | undefined;
   /** The cursor's type. */
   readonly type?: string;
   /** The rows below the floor at the last copy. */
@@ -223,7 +223,8 @@ export const readPostgres =
         // With `changed: add`, a cursor's records are a history that the table does not keep.
         const isComparable = cursor !== undefined && source.mapping?.changed !== 'add';
         const content = digestOf([(await contentOf(path)).digest, source.mapping]);
-        const commit = moveTo({ ...next, content });
+        // The next read compares its copy with the last one of its own extent.
+        const commit = moveTo({ ...next, content: isComparing ? position.content : content });
         if (content === position.content && !isComparing) {
           await writeMarks(store, commit);
           say('done: the rows are the same as before, nothing changed');
@@ -237,6 +238,7 @@ export const readPostgres =
           countsGone: compares && deletedRows === undefined,
           // The cursor gives no order either, because the rows of one transaction may share a time.
           isUnordered: true,
+          isRepeated: isComparing,
           doubt: isWhole && position.allowed === undefined ? rowSecurity : undefined,
           notes: rowSecurity === undefined ? notes : [...notes, rowSecurity],
           commit,
