@@ -12,21 +12,27 @@ const PROBE = {
   sql: 'SELECT sum(n) FROM (SELECT sum(i) AS n FROM range(50000) AS t(i) GROUP BY hash(i) % 4096)',
   parameters: [],
 };
+/** The probe's time on the reference machine. */
 const PROBE_MS = 3;
 /** The fastest run counts, so that a moment's load makes no task wait. */
 const PROBES = 3;
-/** A measure beyond these limits is more likely a stall or a fluke than the machine's speed. */
+/** Lasting load counts up to this factor. Beyond it, a plan that is too slow overruns. */
+const MAX_LOAD = 1.5;
+/** A measure beyond these limits is more likely a fluke than the machine's speed. */
 const [FASTEST, SLOWEST] = [0.5, 4];
+
+const probeMs = async (database: LockedDatabase): Promise<number> => {
+  const [began, usage] = [performance.now(), process.cpuUsage()];
+  await database.rows(PROBE);
+  const { user, system } = process.cpuUsage(usage);
+  return Math.min(performance.now() - began, (MAX_LOAD * (user + system)) / 1_000);
+};
 
 export const thisMachine: Machine = {
   now: () => performance.now(),
   slowness: async (database) => {
     let leastMs = Infinity;
-    for (let run = 0; run < PROBES; run++) {
-      const began = performance.now();
-      await database.rows(PROBE);
-      leastMs = Math.min(leastMs, performance.now() - began);
-    }
+    for (let run = 0; run < PROBES; run++) leastMs = Math.min(leastMs, await probeMs(database));
     return Math.min(SLOWEST, Math.max(FASTEST, leastMs / PROBE_MS));
   },
 };

@@ -195,11 +195,10 @@ export class PlanRunner {
   ): Promise<ExecutorOutcome<PlanResult>> {
     const started = this.#next;
     this.#next = undefined;
-    // A slice's next range follows at once.
-    void this.prepare();
-    return runPlan(plan, files, { ...limits, threads: this.#threads }, timer, started, {
-      machine: this.#machine,
-      onOverrun,
-    });
+    // A slice's next range follows at once. Starting its database would disturb the measure.
+    const slowness: Machine['slowness'] = (database) =>
+      this.#machine.slowness(database).finally(() => void this.prepare());
+    const machine = { ...this.#machine, slowness };
+    return runPlan(plan, files, { ...limits, threads: this.#threads }, timer, started, { machine, onOverrun });
   }
 }

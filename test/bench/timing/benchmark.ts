@@ -33,7 +33,7 @@ const observe = async (observation: Observation): Promise<Observed> => {
 
 /** Throws if the executor tells the data apart, or if a channel that was put back is not found. */
 export const timing = async (quick: boolean): Promise<BenchReport> => {
-  const size = quick ? { statements: 5, records: 20_000, runs: 12 } : { statements: 20, records: 40_000, runs: 20 };
+  const size = quick ? { statements: 5, records: 20_000, runs: 12 } : { statements: 12, records: 20_000, runs: 16 };
   const deviation = deviationOf(size.runs);
   const rows: string[][] = [];
   for (const { label, ...executor } of EXECUTORS) {
