@@ -1,12 +1,11 @@
 import { readAccount, readGas, writeAccount, writeGas } from './accounts.ts';
+import { aptosGas, isState, watched, type AptosGas } from './aptos-gas.ts';
 import type { Signers } from './authenticate.ts';
-import { bytesOf } from './bytes.ts';
 import * as limits from './limits.ts';
 import { callForVm } from './vm/module-metadata.ts';
 import { overlay } from './overlay.ts';
 import type { Overlay } from './overlay.ts';
 import { invalidTransaction } from './api-error.ts';
-import { splitKey } from './state-keys.ts';
 import type { SignedTransaction } from './transaction.ts';
 import type { VmEnvironment, RawEvent, Vm } from './vm/vm.ts';
 import { parseVmError } from './vm/vm-status.ts';
@@ -69,11 +68,20 @@ const checkOutput = (writes: Overlay['writes'], events: readonly RawEvent[]): Vm
   return sizes.reduce((a, b) => a + b, 0) > limits.maxEventsBytes ? writeLimit('too many bytes of events') : undefined;
 };
 
+/** No gas price and no higher `max_gas_amount` lifts these limits. */
+const checkWork = ({ execution, io }: AptosGas): VmFailure | undefined => {
+  const reached = (status: string, share: number): VmFailure | undefined =>
+    share > 1
+      ? { kind: 'failure', status, place: '', detail: `it takes ${Math.ceil(100 * share)} % of Aptos' limit` }
+      : undefined;
+  return (
+    reached('EXECUTION_LIMIT_REACHED', execution / limits.maxExecutionGas) ??
+    reached('IO_LIMIT_REACHED', io / limits.maxIoGas)
+  );
+};
+
 const unitsOf = (vmGas: bigint): bigint => (vmGas + limits.vmGasPerUnit - 1n) / limits.vmGasPerUnit;
 
-/** The VM's internal entries are not state on Aptos, so they cost no storage fee. */
-const isState = (key: string): boolean =>
-  ['module', 'resource', 'tableItem'].includes(splitKey(bytesOf(key))?.kind ?? '');
 const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
   let fee = 0n;
   for (const [key, value] of writes) {
@@ -115,10 +123,13 @@ export const execute = (
   tx: SignedTransaction,
   signers: Signers,
 ): ExecutedTransaction => {
-  const top = overlay(read);
+  const top = watched(read);
   const senders = signers.senders.map((s) => s.address);
   const { outcome, gasUsed } = vm.execute(top, env, senders, callForVm(tx.call), tx.maxGasAmount * limits.vmGasPerUnit);
-  const wrong = outcome.ok ? checkOutput(top.writes, outcome.value) : parseVmError(outcome.error);
+  const wrong = outcome.ok
+    ? (checkOutput(top.writes, outcome.value) ??
+      checkWork(aptosGas(top, { vmGas: gasUsed, bytes: tx.rawBytes.length, events: outcome.value })))
+    : parseVmError(outcome.error);
   const storage = wrong === undefined ? storageFee(top.writes, read) : 0n;
   const needed = unitsOf(gasUsed) + (storage + tx.gasUnitPrice - 1n) / tx.gasUnitPrice;
   const failure = wrong ?? (needed > tx.maxGasAmount ? outOfGas : undefined);

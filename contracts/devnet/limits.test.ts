@@ -1,4 +1,4 @@
-/** Tests Aptos' limits on a transaction's writes and events, and calls that need two signers. */
+/** Tests Aptos' limits on a transaction, and calls that need two signers. */
 import { fileURLToPath } from 'node:url';
 import { Account, generateSignedTransaction } from '@aptos-labs/ts-sdk';
 import type { Ed25519Account, InputGenerateTransactionPayloadData } from '@aptos-labs/ts-sdk';
@@ -39,10 +39,16 @@ const reached = (detail: string) => ({
 const done = { success: true, vm_status: 'Executed successfully' };
 
 describe('one transaction', () => {
-  test('writes so many entries and no more', async () => {
-    // The table, the field and the VM's own entries add to the rows.
-    expect(await run('sow', limits.maxWriteOps - 10)).toMatchObject(done);
+  test('writes no more entries than Aptos takes', async () => {
     expect(await run('sow', limits.maxWriteOps)).toMatchObject(reached('too many write operations'));
+  });
+
+  test("counts each read of a table against Aptos' limit on execution, whatever it pays", async () => {
+    expect(await run('sow', 2_500)).toMatchObject(done);
+    expect(await run('sow', 3_000)).toMatchObject({
+      success: false,
+      vm_status: expect.stringContaining('EXECUTION_LIMIT_REACHED') as string,
+    });
   });
 
   test('writes no entry above a mebibyte', async () => {

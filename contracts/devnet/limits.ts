@@ -1,4 +1,4 @@
-/** The devnet's limits, which are Aptos'. It lacks Aptos' separate limits on execution and IO. */
+/** The devnet's limits, which match Aptos' wherever it has one. */
 
 /** This ratio makes a transfer cost about what it costs on Aptos. */
 export const vmGasPerUnit = 100n;
@@ -11,6 +11,10 @@ export const storageFeePerEntry = 400_000n;
 export const storageFeePerByte = 400n;
 /** A view's limit in VM gas, which takes well under a second. */
 export const viewGas = 200_000_000n;
+
+/** In Aptos' internal gas (`aptos-gas.ts`). */
+export const maxExecutionGas = 9_200_000_000;
+export const maxIoGas = 10_000_000_000;
 
 export const maxWriteOps = 8192;
 export const maxWriteOpBytes = 1024 * 1024;
