@@ -22,7 +22,7 @@ export interface ContractGenesis {
   /** Any two of these public keys can appoint a new committee if the masters are lost (N9). */
   readonly recoveryKeys: readonly string[];
   readonly simulated: boolean;
-  /** At most 1,000 non-zero allocations. With `treasuryReserve` they are the whole supply. */
+  /** Non-zero, and a few hundred at most. With `treasuryReserve` they are the whole supply. */
   readonly allocations: readonly { readonly address: string; readonly amount: bigint }[];
   readonly treasuryReserve: bigint;
   /** This must exceed the longest task plus its challenge window (K2). */
@@ -148,7 +148,13 @@ export const initializeScs = async (input: {
   };
   const { hash } = await sendTransaction(aptos, publisher, (options) =>
     aptos.transaction.build.simple({ sender: publisher.accountAddress, data, options }),
-  );
+  ).catch((cause: unknown) => {
+    if (!(cause instanceof Error) || !/(EXECUTION|IO)_LIMIT_REACHED/.test(cause.message)) throw cause;
+    throw new Error(
+      `The genesis has ${genesis.allocations.length} allocations, too many for one transaction. ${cause.message}. ` +
+        'Allocate to fewer accounts, build the genesis anew, and transfer the rest afterwards.',
+    );
+  });
   return hash;
 };
 

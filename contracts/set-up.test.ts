@@ -66,18 +66,17 @@ test("the program reads the genesis file of a later generation, and funds the ne
   expect(await devnet.aptos.getBalance(account)).toBeGreaterThan(0);
 });
 
-test('G7: a thousand allocations are one transaction, at a price at which their storage takes fewer gas units', async () => {
+test('G7: allocations are one transaction, whose price rises until their storage fits; too many are refused', async () => {
   const publisher = await fundedAccount(devnet.aptos, 100_000_000_000);
-  const allocations = Array.from({ length: 1_000 }, (_, i) => ({
-    address: `0x${(i + 1_000).toString(16).padStart(64, '0')}`,
-    amount: 5n,
-  }));
-  const { initialized } = await publishScs({
-    aptos: devnet.aptos,
-    publisher,
-    genesis: { ...contractGenesisOf(genesis), allocations },
-  });
-  const done = await devnet.aptos.getTransactionByHash({ transactionHash: initialized! });
+  const publish = (length: number) => {
+    const allocations = Array.from({ length }, (_, i) => ({
+      address: `0x${(i + 1_000).toString(16).padStart(64, '0')}`,
+      amount: 5n,
+    }));
+    return publishScs({ aptos: devnet.aptos, publisher, genesis: { ...contractGenesisOf(genesis), allocations } });
+  };
+  await expect(publish(600)).rejects.toThrow(/600 allocations.*EXECUTION_LIMIT_REACHED.*fewer accounts/s);
+  const done = await devnet.aptos.getTransactionByHash({ transactionHash: (await publish(400)).initialized! });
   expect(done).toMatchObject({ success: true });
   expect(Number('gas_unit_price' in done && done.gas_unit_price)).toBeGreaterThan(100);
 });

@@ -18,6 +18,7 @@ import {
 } from '@scs/protocol/economy';
 import { fromHex, sign } from '@scs/protocol/core';
 import { encodeGovernanceLeaf, governanceKey } from '@scs/protocol/governance';
+import { aptosGas, watched, type AptosGas } from '../devnet/aptos-gas.ts';
 import { bcsBytes, bcsVector, u64Bytes } from '../devnet/bytes.ts';
 import type { DevnetChain } from '../devnet/chain.ts';
 import { overlay } from '../devnet/overlay.ts';
@@ -27,6 +28,8 @@ import type { CertifiedBytes } from './certified.ts';
 import type { ContractOperation } from './operation.ts';
 
 const GAS = 10_000_000_000n;
+/** What a transaction has beside its arguments. */
+const ENVELOPE_BYTES = 250;
 type Call = readonly [module: string, name: string, sender: number, args: readonly Uint8Array[]];
 
 const signatureList = (signatures: readonly string[]): Uint8Array =>
@@ -151,6 +154,8 @@ const callOf = (op: Exclude<ContractOperation, { kind: 'wait' }>, accounts: read
 export interface VmContracts {
   /** Returns `module:code` on an abort, or undefined on success. Throws on any other failure. */
   readonly step: (op: ContractOperation) => string | undefined;
+  /** Returns what Aptos would count for the last step that succeeded. */
+  readonly gas: () => AptosGas;
   /** Returns a view's results as a flat list of bigints. */
   readonly view: (module: string, name: string, ...args: Uint8Array[]) => bigint[];
 }
@@ -172,6 +177,7 @@ export const vmContracts = (
   const address = fromHex(contract.slice(2));
   let now = startedAt;
   let height = chain.tip().height;
+  let gas = (): AptosGas => ({ execution: 0, io: 0 });
   const environment = () => ({ height, timeUs: Number(now) * 1_000_000, transactionHash: new Uint8Array(32) });
   const step = (op: ContractOperation): string | undefined => {
     height += 1;
@@ -180,10 +186,12 @@ export const vmContracts = (
       return undefined;
     }
     const [module, name, sender, args] = callOf(op, accounts);
-    const top = overlay(state.read);
+    const top = watched(state.read);
     const call = { address, module, name, typeArguments: [], arguments: args };
-    const { outcome } = chain.vm.execute(top, environment(), [fromHex(accounts[sender]!.slice(2))], call, GAS);
+    const { outcome, gasUsed } = chain.vm.execute(top, environment(), [fromHex(accounts[sender]!.slice(2))], call, GAS);
     if (outcome.ok) {
+      const bytes = args.reduce((sum, { length }) => sum + length, ENVELOPE_BYTES);
+      gas = () => aptosGas(top, { vmGas: gasUsed, bytes, events: outcome.value });
       for (const [key, value] of top.writes) state.writes.set(key, value);
       return undefined;
     }
@@ -197,5 +205,5 @@ export const vmContracts = (
     if (!outcome.ok) throw new Error(`${module}::${name}: ${outcome.error}`);
     return numbers(JSON.parse(outcome.value));
   };
-  return { step, view };
+  return { step, gas: () => gas(), view };
 };

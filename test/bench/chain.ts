@@ -10,6 +10,7 @@ import {
   buildBatch,
   dividendTree,
   encodeBatch,
+  MAX_TRANSFERS,
   type SettledTask,
   type Transfer,
 } from '@scs/protocol/economy';
@@ -24,7 +25,7 @@ import { digits, perSecond, times } from './figures.ts';
 import { processorMs } from './machine.ts';
 import type { BenchReport, BenchTable } from './report.ts';
 
-const MOST = 256;
+const MOST = MAX_TRANSFERS / 2;
 const ALLOCATION = 1_000_000_000n;
 const votes = { generation: 0, height: 7, masters: [0, 2] };
 
@@ -225,7 +226,7 @@ const claimRows = (vm: VmContracts, next: bigint, claims: number, leaves: number
   must(vm.step({ kind: 'settle', votes, batch }));
   for (const { root } of trees)
     must(vm.step({ kind: 'publish_dividends', votes, number: root.number, total: root.total, terms: root, shares }));
-  // `who` 0 is the publisher; a leaf's owner is submitter i modulo 256.
+  // `who` 0 is the publisher; a leaf's owner is submitter i modulo MOST.
   const claim = (i: number, from: readonly number[]): void =>
     must(vm.step({ kind: 'claim_dividends', who: 1 + (i % MOST), claims: from.map((tree) => trees[tree]!.claim(i)) }));
   const warm = 50;

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { formatSym, hex } from '@scs/protocol/core';
 import {
   dividendLeaf,
+  packClaims,
   parseDividendProofs,
   rootFromPath,
   stakeRoles,
@@ -166,11 +167,6 @@ export const assessClaims = async (ledger: Ledger, { account, claims }: Dividend
   return inChunks(once, (claim) => judge(ledger, owner, claim, roots.get(claim.number)));
 };
 
-/** The limits of one contract call, and of one transaction apart from its signature and header. */
-const MAX_CLAIMS = 64;
-const MAX_BYTES = 48 * 1024;
-const bytesOf = ({ path }: DividendClaim): number => 40 + 33 * path.length;
-
 const callOf = (claims: readonly DividendClaim[]): ContractCall => ({
   name: 'dividends::claim',
   args: [
@@ -181,17 +177,4 @@ const callOf = (claims: readonly DividendClaim[]): ContractCall => ({
   ],
 });
 /** Packs the claims into as few transactions as the limits allow. */
-export const dividendCalls = (claims: readonly DividendClaim[]): ContractCall[] => {
-  const batches: DividendClaim[][] = [];
-  let bytes = Infinity;
-  for (const claim of claims) {
-    bytes += bytesOf(claim);
-    const last = batches.at(-1);
-    if (last && last.length < MAX_CLAIMS && bytes <= MAX_BYTES) last.push(claim);
-    else {
-      batches.push([claim]);
-      bytes = bytesOf(claim);
-    }
-  }
-  return batches.map(callOf);
-};
+export const dividendCalls = (claims: readonly DividendClaim[]): ContractCall[] => packClaims(claims).map(callOf);

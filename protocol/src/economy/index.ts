@@ -8,6 +8,7 @@ export {
   dividendLeaf,
   dividendTree,
   encodeDividendRoot,
+  UNRESTRICTED_TERMS,
   type DividendClaim,
   type DividendTerms,
 } from './dividends.ts';
@@ -35,6 +36,7 @@ export {
   BATCH_LIMITS,
   buildBatch,
   installmentRoot,
+  MAX_TRANSFERS,
   mergeTransfers,
   settlementSums,
   splitFee,
@@ -54,3 +56,4 @@ export {
   type Slash,
   type StakeRole,
 } from './staking.ts';
+export { packClaims } from './pack-claims.ts';

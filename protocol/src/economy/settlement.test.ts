@@ -207,11 +207,19 @@ describe('P3: batch', () => {
       split: { credits: [], dividends: 0n, treasury: 1n },
     });
     const queue = Array.from({ length: BATCH_LIMITS.debits + 5 }, (_, i) => from(i + 1));
-    expect(tasksThatFit(queue)).toBe(BATCH_LIMITS.debits);
-    expect(tasksThatFit(queue.slice(0, 3))).toBe(3);
-    expect(buildBatch({ number: 1n, epoch: 1n, tasks: queue.slice(0, tasksThatFit(queue)) }).debits).toHaveLength(
-      BATCH_LIMITS.debits,
-    );
+    expect(tasksThatFit(queue, Infinity)).toBe(BATCH_LIMITS.debits);
+    expect(tasksThatFit(queue.slice(0, 3), Infinity)).toBe(3);
+    expect(
+      buildBatch({ number: 1n, epoch: 1n, tasks: queue.slice(0, tasksThatFit(queue, Infinity)) }).debits,
+    ).toHaveLength(BATCH_LIMITS.debits);
     expect(mergeTransfers([])).toEqual([]);
+  });
+
+  test('P1: debits and credits count together against the most transfers', () => {
+    const queue = Array.from({ length: 150 }, (_, i): SettledTask => ({
+      leaf: { ...tasks[0]!.leaf, submitter: address(i + 1), quote: 1n, charge: 1n, refund: 0n },
+      split: { credits: [{ account: address(i + 1), amount: 1n }], dividends: 0n, treasury: 0n },
+    }));
+    expect([Infinity, 200, 199].map((most) => tasksThatFit(queue, most))).toEqual([150, 100, 99]);
   });
 });

@@ -44,6 +44,8 @@ export const BASIS_POINTS = 10_000;
  * them.
  */
 export const BATCH_LIMITS = { tasks: 10_000, debits: 256, credits: 256 } as const;
+/** The debits and credits of a batch together. Aptos can't execute all that the contract takes. */
+export const MAX_TRANSFERS = 200;
 
 const U64_MAX = 2n ** 64n - 1n;
 const byText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
@@ -209,16 +211,19 @@ export const buildInstallments = ({
   number,
   epoch,
   task,
+  mostTransfers,
 }: {
   number: bigint;
   epoch: bigint;
   task: SettledTask;
+  mostTransfers: number;
 }): readonly Batch[] => {
   checkTask(task);
-  const count = Math.ceil(task.split.credits.length / BATCH_LIMITS.credits);
+  const size = Math.min(BATCH_LIMITS.credits, mostTransfers - 1);
+  const count = Math.ceil(task.split.credits.length / size);
   return Array.from({ length: count }, (_, i) => {
     const isLast = i === count - 1;
-    const credits = task.split.credits.slice(i * BATCH_LIMITS.credits, (i + 1) * BATCH_LIMITS.credits);
+    const credits = task.split.credits.slice(i * size, (i + 1) * size);
     const split = isLast ? { ...task.split, credits } : { credits, dividends: 0n, treasury: 0n };
     const charge = total(credits) + split.dividends + split.treasury;
     const payment = { leaf: { ...task.leaf, quote: charge, charge, refund: 0n }, split };
@@ -232,13 +237,14 @@ export const buildInstallments = ({
 /**
  * Returns how many of the first tasks fit in one batch (P1), or 0 if the first needs installments.
  */
-export const tasksThatFit = (tasks: readonly SettledTask[]): number => {
+export const tasksThatFit = (tasks: readonly SettledTask[], mostTransfers: number): number => {
   const debits = new Set<string>();
   const credits = new Set<string>();
   for (const [i, { leaf, split }] of tasks.entries()) {
     if (leaf.charge > 0n) debits.add(leaf.submitter);
     for (const { account } of split.credits) credits.add(account);
     if (i >= BATCH_LIMITS.tasks || debits.size > BATCH_LIMITS.debits || credits.size > BATCH_LIMITS.credits) return i;
+    if (debits.size + credits.size > mostTransfers) return i;
   }
   return tasks.length;
 };

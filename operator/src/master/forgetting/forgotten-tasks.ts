@@ -7,7 +7,7 @@
  * - deletes the Task if its time to live has ended
  */
 import { MASTERS, type Committee } from '@scs/protocol/core';
-import { BATCH_LIMITS } from '@scs/protocol/economy';
+import { MAX_TRANSFERS } from '@scs/protocol/economy';
 import type { Genesis } from '@scs/protocol/governance';
 import type { Block } from '@scs/protocol/log';
 import { has, isForgettable, policyOf } from '@scs/protocol/rules';
@@ -158,8 +158,8 @@ export class ForgottenTasks {
   async #withBatch(view: CertifiedView, { batch, parts }: TaskRecord): Promise<CertifiedView> {
     const { archiveBatches } = this.#options;
     if (batch === undefined) return view;
-    const earlier =
-      parts.length < BATCH_LIMITS.credits - MASTERS ? 0 : Math.ceil(parts.length / BATCH_LIMITS.credits) + 1;
+    const credits = MAX_TRANSFERS - 1;
+    const earlier = parts.length < credits - MASTERS ? 0 : Math.ceil(parts.length / credits) + 1;
     const batches = Array.from({ length: 1 + earlier }, (_, back) => `settlement/${batch - BigInt(back)}`);
     const withRecord = await archiveBatches.recall(view, batches);
     const { tasks } = withRecord.state().must('settlement', String(batch));

@@ -15,11 +15,11 @@ import {
   type Committee,
 } from '@scs/protocol/core';
 import {
-  BATCH_LIMITS,
   batchKey,
   decodeBatch,
   encodeSettlementLeaf,
   installmentRoot,
+  MAX_TRANSFERS,
   listPath,
   rootFromPath,
 } from '@scs/protocol/economy';
@@ -69,8 +69,8 @@ const settlementFile = (record: TaskRecord, state: State, found: readonly Uint8A
   return fromUtf8(encodeCanonical({ index, count, path: path.map(hex) }));
 };
 
-/** Besides its Vaults' enterprises, a task pays the masters and its aggregator. */
-const MIN_VAULTS_FOR_INSTALLMENTS = BATCH_LIMITS.credits - MASTERS;
+/** Besides its Vaults' enterprises, a task has a debit, the masters and its aggregator. */
+const MIN_VAULTS_FOR_INSTALLMENTS = MAX_TRANSFERS - 1 - MASTERS;
 /** Returns the batches that paid a part of the task's charge before its last one (P1). */
 const installmentFiles = (record: TaskRecord, log: Pick<Log, 'leaf' | 'state'>): Record<string, string> => {
   const files: Record<string, string> = {};

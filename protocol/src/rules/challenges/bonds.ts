@@ -4,6 +4,7 @@
  */
 import type { ChallengeRecord } from '../../task/challenge.ts';
 import { BATCH_LIMITS, type SettledTask } from '../../economy/settlement.ts';
+import { mostTransfers } from '../settlement/most-transfers.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { changeLock } from '../admission/escrow.ts';
 import { dequeue, enqueue, firstItems } from '../common/queue.ts';
@@ -38,7 +39,8 @@ export const forfeitedSince = (state: ReadableState): number | undefined =>
  * Removes and returns the next batch of bonds. The challenge's id replaces the envelope's digest.
  */
 export const takeForfeits = (draft: Draft): readonly SettledTask[] => {
-  const records = firstItems(draft, FORFEITS, BATCH_LIMITS.debits).map(([id]) => draft.must('challenge', id));
+  const most = Math.min(BATCH_LIMITS.debits, mostTransfers(draft));
+  const records = firstItems(draft, FORFEITS, most).map(([id]) => draft.must('challenge', id));
   dequeue(draft, FORFEITS, records.length);
   return records.map(({ id, bond }) => {
     const { account, amount } = bond!;

@@ -8,6 +8,7 @@ import { U64_MAX } from '../../core/amounts.ts';
 import { economyOf } from '../../economy/parameters.ts';
 import { encodeNodeRewards } from '../../economy/inflation.ts';
 import { BATCH_LIMITS, distribute, mergeTransfers } from '../../economy/settlement.ts';
+import { mostTransfers } from './most-transfers.ts';
 import type { Transfer } from '../../economy/settlement-layout.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { policyInForce, type RuleContext } from '../common/context.ts';
@@ -75,8 +76,9 @@ export const rewardNodes = (draft: Draft, epoch: number, ctx: RuleContext): void
   const available = unpaid < U64_MAX ? unpaid : U64_MAX;
   const toMasters = (available * BigInt(nodeRewards.masters)) / 10_000n;
   const transfers = mergeTransfers([...given(toMasters, masters), ...given(available - toMasters, work)]);
-  for (let from = 0; from < transfers.length; from += BATCH_LIMITS.credits) {
-    const part = transfers.slice(from, from + BATCH_LIMITS.credits);
+  const size = Math.min(BATCH_LIMITS.credits, mostTransfers(draft));
+  for (let from = 0; from < transfers.length; from += size) {
+    const part = transfers.slice(from, from + size);
     decideLeaf(draft, 'node-rewards', epoch, (number) => encodeNodeRewards({ number, transfers: part }));
   }
   const economy = economyIn(draft);

@@ -28,6 +28,7 @@ import { fillPots, shareOfVault } from './dividend-pots.ts';
 import type { Draft } from '../common/draft.ts';
 import { pendingLeafState } from './chain-leaves.ts';
 import { contributorsOf, feeSplitOf, hasForfeited } from './fee-split.ts';
+import { mostTransfers } from './most-transfers.ts';
 import { openNextBatch, nextPendingBatch, takeReady, waitingTasks } from './settlement-queue.ts';
 import { takeForfeits } from '../challenges/bonds.ts';
 import { has } from '../common/versions.ts';
@@ -111,11 +112,17 @@ interface DecidedBatches {
 }
 const takeTasks = (draft: Draft, number: bigint, epoch: number, maxTasks: number, ctx: RuleContext): DecidedBatches => {
   const all = entriesOf(draft, waitingTasks(draft, epoch, Math.min(maxTasks, BATCH_LIMITS.tasks)), ctx);
-  const count = tasksThatFit(all.map(({ settled }) => settled));
+  const most = mostTransfers(draft);
+  const count = tasksThatFit(
+    all.map(({ settled }) => settled),
+    most,
+  );
   const isTooWide = count === 0 && has(draft, 'settlementInInstallments');
   const entries = all.slice(0, isTooWide ? 1 : count);
   const [place, tasks] = [{ number, epoch: BigInt(epoch) }, entries.map(({ settled }) => settled)];
-  const batches = isTooWide ? buildInstallments({ ...place, task: tasks[0]! }) : [buildBatch({ ...place, tasks })];
+  const batches = isTooWide
+    ? buildInstallments({ ...place, task: tasks[0]!, mostTransfers: most })
+    : [buildBatch({ ...place, tasks })];
   takeReady(draft, epoch, entries.length);
   assignToBatch(draft, batches.at(-1)!.number, entries);
   return { batches, names: { tasks: entries.map(({ task }) => task.uid) } };
