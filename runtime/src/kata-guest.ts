@@ -9,6 +9,8 @@ export const PEER_POD_ANNOTATIONS = { [`${HYPERVISOR}.default_vcpus`]: '2', [`${
 /** The API server accepts at most 256 KiB of annotations. */
 const MAX_CHARACTERS = 250_000;
 
+export const isPeerPod = (runtimeClass?: string): boolean => runtimeClass?.startsWith('kata-remote') === true;
+
 /**
  * The runtime of peer pods refuses `kernel_params`, and their image serves evidence anyway. Throws
  * an Error if the initdata is too large for an annotation.
@@ -19,7 +21,7 @@ export const guestAnnotations = (initdata: Uint8Array, runtimeClass?: string): R
     throw new Error(
       `hardware.initdata takes ${packed.length} characters when packed, and a pod carries ${MAX_CHARACTERS}.`,
     );
-  return { [`${HYPERVISOR}.cc_init_data`]: packed, ...(!runtimeClass?.startsWith('kata-remote') && GUEST_ANNOTATIONS) };
+  return { [`${HYPERVISOR}.cc_init_data`]: packed, ...(!isPeerPod(runtimeClass) && GUEST_ANNOTATIONS) };
 };
 
 /** Each size of guest has a measurement of its own, so memory grows in large steps. */

@@ -10,7 +10,9 @@ import { parse } from 'yaml';
 import { readInitdata } from '@scs/cli/internal/hardware/initdata.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { TDX_ROOT } from '@scs/protocol/testing/tdx.ts';
+import { guestAnnotations } from '@scs/runtime';
 import { enclavePods } from './enclave-pods.ts';
+import { asPeerPod } from './peer-pod.ts';
 
 type Spec = (typeof enclavePods)['slice'];
 const folder = mkdtempSync(join(tmpdir(), 'scs-kata-'));
@@ -115,7 +117,7 @@ test("A2: the check's pod carries the initdata, and has the size and so the meas
   expect(check.spec.resources?.limits).toEqual({ cpu: '2', memory: '3Gi' });
 });
 
-test("A2: a peer pod has aa.toml, no kernel_params, and after its webhook only the policy's annotations", async () => {
+test('A2: a peer pod has aa.toml and no kernel_params', async () => {
   await initdata(generated());
   const { out } = await symphony([
     'attest',
@@ -126,16 +128,33 @@ test("A2: a peer pod has aa.toml, no kernel_params, and after its webhook only t
     'kata-remote',
   ]);
   const hypervisor = (name: string): string => `io.katacontainers.config.hypervisor.${name}`;
-  // The runtime takes this one out, and the webhook adds the size of the containers.
   expect(Object.keys((parse(out) as typeof pod).metadata.annotations)).toEqual([hypervisor('cc_init_data')]);
-  expect(Object.keys(pod.metadata.annotations)).toEqual(
-    expect.arrayContaining(['default_vcpus', 'default_memory'].map(hypervisor)),
-  );
 
   const [before, after] = readFileSync(at('initdata.toml'), 'utf8').split(`"aa.toml" = '''\n'''\n`);
   expect(after).toBe('');
   // Release 4 wrote the rest alone.
   expect((await readInitdata(put('earlier.toml', before!))).images).toHaveLength(3);
+});
+
+test.each(Object.entries(enclavePods))("A2: after the webhook of peer pods, Kata admits the agent's %s", (_, spec) => {
+  const peer = asPeerPod(guestAnnotations(Buffer.from('initdata'), 'kata-remote'), spec);
+  expect(peer.refusedByRuntime).toEqual([]);
+  expect(peer.seenByPolicy).toHaveLength(2);
+  expect(Object.keys(pod.metadata.annotations)).toEqual(expect.arrayContaining(peer.seenByPolicy));
+  // The manual names a size of VM by this.
+  expect(peer.vm.processors).toBeOneOf([3, 4]);
+  expect(peer.vm.mebibytes).toBeLessThanOrEqual(16 * 1024);
+});
+
+test.each([
+  ['aa.toml', (text: string) => text.replace(`"aa.toml" = '''\n'''\n`, '')],
+  ['default_vcpus', (text: string) => text.replaceAll('default_vcpus', 'other')],
+])('A2: initdata without %s makes a pod for bare metal, and no peer pod', async (lacking, edit) => {
+  await initdata(generated());
+  const file = put('earlier.toml', edit(readFileSync(at('initdata.toml'), 'utf8')));
+  const podFor = (runtime: string) => symphony(['attest', 'pod', '--initdata', file, '--runtime-class', runtime]);
+  expect(await podFor('kata-qemu-snp')).toMatchObject({ code: 0 });
+  expect(await podFor('kata-remote')).toMatchObject({ code: 1, err: expect.stringContaining(`${lacking}, which`) });
 });
 
 test.each<[string | RegExp, string, string]>([
