@@ -26,6 +26,7 @@ const files = [
   'operator/src/agent/vaults/vault-claims.ts',
   'operator/src/agent/vaults/vault-reconciler.ts',
   'operator/src/master/admission-probe.ts',
+  'operator/src/master/task-objects.ts',
   'operator/src/master/projection/conditions.ts',
   'operator/src/master/projection/training.ts',
   'operator/src/master/settlement/stale-reading.ts',

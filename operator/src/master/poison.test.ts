@@ -13,7 +13,7 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { rulesOf } from './rules.ts';
 import type { ChainReading } from './settlement/chain.ts';
 import { ChainReader } from './settlement/chain-reader.ts';
-import { parseTaskObject } from './task-objects.ts';
+import { parseTaskObject, whyUnjudged } from './task-objects.ts';
 
 const genesis = aGenesis();
 const rules = rulesOf(genesis, genesisDigest(genesis));
@@ -60,6 +60,9 @@ test.each([
     parseTaskObject(object, World.ready({ ...genesis, protocolVersion }).state);
   expect(seenIn(2)).toContain(`spec.${field} needs version 3`);
   expect(seenIn(3)).toMatchObject({ spec });
+  const { state } = World.ready({ ...genesis, protocolVersion: 2 });
+  const reasons = [object, { ...object, spec: {} as typeof spec }].map((one) => whyUnjudged(one, state, 'why').reason);
+  expect(reasons).toEqual(['WaitingForProtocol', 'SpecInvalid']);
 });
 
 const readerOf = (told: ChainReading, state: () => State, clock: FakeClock, onReading: () => void): ChainReader => {

@@ -35,8 +35,17 @@ const FEATURE_OF_FIELD = [
   ['sql', 'sqlReports'],
   ['sqlPlan', 'sqlReports'],
 ] as const;
-const tooEarly = (field: string, feature: keyof typeof INTRODUCED_IN): string =>
-  `spec.${field} needs version ${INTRODUCED_IN[feature]} of the protocol, which this group has not begun`;
+/** Names the field of a valid spec that the group's version of the protocol lacks, if any. */
+const tooEarly = (spec: TaskSpec, state: State): string | undefined => {
+  const used = [
+    ...FEATURE_OF_FIELD.filter(([field]) => spec[field] !== undefined),
+    ...(spec.coordination.vaults ? [['coordination.vaults', 'chosenVaults'] as const] : []),
+  ];
+  const early = used.find(([, feature]) => !versionHas(state.must('meta').protocolVersion, feature));
+  return (
+    early && `spec.${early[0]} needs version ${INTRODUCED_IN[early[1]]} of the protocol, which this group has not begun`
+  );
+};
 
 /**
  * Parses a Task object, or returns a message if it is too malformed for the rules to judge. This is
@@ -47,17 +56,21 @@ export const parseTaskObject = (object: TaskObject, state: State): ObservedTask 
   if (uid === undefined || namespace === undefined) return 'the object has no uid';
   const spec = TaskSpec.safeParse(object.spec);
   if (!spec.success) return problems(spec.error);
-  for (const [field, feature] of FEATURE_OF_FIELD)
-    if (spec.data[field] !== undefined && !versionHas(state.must('meta').protocolVersion, feature))
-      return tooEarly(field, feature);
-  if (spec.data.coordination.vaults && !versionHas(state.must('meta').protocolVersion, 'chosenVaults'))
-    return tooEarly('coordination.vaults', 'chosenVaults');
+  const early = tooEarly(spec.data, state);
+  if (early) return early;
   const seen: ObservedTask = { uid, namespace, name, spec: spec.data, user: annotations?.[SUBMITTED_BY] ?? '' };
   // A command that no block can hold would also block the commands behind it.
   const command = Command.safeParse({ type: 'task.admit', ...seen });
   if (!command.success) return problems(command.error);
   const { length } = encodeCanonical(command.data);
   return length <= MAX_TASK_BYTES ? seen : `the task has ${length} bytes, and may have ${MAX_TASK_BYTES}`;
+};
+/** Explains a message of `parseTaskObject`. A valid spec that comes too early waits for a vote. */
+export const whyUnjudged = (object: TaskObject, state: State, problem: string): { reason: string; message: string } => {
+  const { data: spec } = TaskSpec.safeParse(object.spec);
+  return spec && tooEarly(spec, state)
+    ? { reason: 'WaitingForProtocol', message: `${problem}. The task then runs, unless you delete it.` }
+    : { reason: 'SpecInvalid', message: `The masters can not judge this spec: ${problem}` };
 };
 const problems = ({ issues }: z.ZodError): string =>
   issues
@@ -150,10 +163,6 @@ export class TaskObjects {
   /** Reads a Task from the API server, bypassing the cache. Throws ApiError. */
   read(namespace: string, name: string): Promise<TaskObject | undefined> {
     return this.#cluster.get<TaskObject>({ kind: scpKind('Task'), namespace, name }, { timeoutMs: 2_000, attempts: 2 });
-  }
-  /** Returns the wall-clock time of the last watch event in the quietest namespace. */
-  lastEventAt(): number {
-    return Math.min(...[...this.#informers.values()].map((i) => i.lastEventAt()));
   }
   async stop(): Promise<void> {
     await Promise.all([...this.#informers.values()].map((i) => i.stop()));

@@ -14,7 +14,7 @@ import { ConfigMap, scpKind } from '../../kube/kinds.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import type { Blobs } from '../api/blobs.ts';
 import type { Log } from '../log/log.ts';
-import { parseTaskObject, type TaskObject, type TaskObjects } from '../task-objects.ts';
+import { parseTaskObject, whyUnjudged, type TaskObject, type TaskObjects } from '../task-objects.ts';
 import { withBudgetReturn } from './budget-return.ts';
 import { unadmittedCondition, type ConditionReason } from './conditions.ts';
 import { cancellationEvent } from './cancellation-event.ts';
@@ -153,7 +153,7 @@ export class TaskReconciler {
     if (typeof seen !== 'string' && !(age > EXPLAIN_AFTER_MS)) return { requeueAfterMs: EXPLAIN_AFTER_MS };
     const why: ConditionReason =
       typeof seen === 'string'
-        ? { reason: 'SpecInvalid', message: `The masters can not judge this spec: ${seen}` }
+        ? whyUnjudged(object, this.#options.log.state(), seen)
         : (this.#options.notAdmitting() ?? {
             reason: 'WaitingForMasters',
             message: 'The masters have not decided on it yet.',
