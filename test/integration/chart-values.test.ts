@@ -338,7 +338,7 @@ test.each<[Chart, string[]]>([
   expect(labels).toContain(`${chart}-0.1.0_6cc4b1f0a3d2`);
   expect(JSON.stringify(rendered)).not.toContain('0.1.0+');
 });
-test('no pod is killed because its node is busy: liveness probes wait for 5 s, and for 3 minutes in all', async () => {
+test('no pod is killed because its node is busy: liveness probes wait for 30 s, and for 3 minutes in all', async () => {
   const pods = podsOf([...(await helm.template('scs', { set: scs })), ...(await helm.template('scs-enterprise'))]);
   const waits = pods.flatMap(({ metadata, spec }) =>
     [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
@@ -349,7 +349,7 @@ test('no pod is killed because its node is busy: liveness probes wait for 5 s, a
       ]),
   );
   const names = ['scs-master-0', 'scs-devnet', 'scs-agent', 'vault-shoppers', 'slice', 'aggregator'];
-  expect(Object.fromEntries(waits)).toMatchObject(Object.fromEntries(names.map((name) => [name, [5, 10, 18]])));
+  expect(Object.fromEntries(waits)).toMatchObject(Object.fromEntries(names.map((name) => [name, [30, 30, 6]])));
 });
 type MonitorSpec = {
   readonly selector: { readonly matchLabels: Readonly<Record<string, string>> };

@@ -185,9 +185,9 @@ spec:
             {{- end }}
             - { name: SCS_LOG_LEVEL, value: {{ .Values.agent.logLevel | quote }} }
           ports: [{ name: health, containerPort: 8080 }]
-          startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, failureThreshold: 300 }
-          livenessProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 18 }
-          readinessProbe: { httpGet: { path: /readyz, port: health }, periodSeconds: 3 }
+          startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }
+          livenessProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }
+          readinessProbe: { httpGet: { path: /readyz, port: health }, periodSeconds: 3, timeoutSeconds: 5 }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -34,9 +34,9 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: ["--listen", "0.0.0.0:8080", "--data", "/var/lib/devnet", "--chain-id", {{ $g.chain.chainId | toString | quote }}{{ if .Values.devnet.timeTravel }}, "--allow-time-travel"{{ end }}]
           ports: [{ name: http, containerPort: 8080 }]
-          startupProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 1, failureThreshold: 180 }
-          readinessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 3 }
-          livenessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 18 }
+          startupProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 180 }
+          readinessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 3, timeoutSeconds: 5 }
+          livenessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }
           securityContext: {{- include "scs.containerSecurity" . | nindent 12 }}
           resources: { requests: { cpu: 50m, memory: 128Mi }, limits: { memory: 1Gi } }
           volumeMounts:

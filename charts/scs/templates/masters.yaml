@@ -128,9 +128,9 @@ spec:
             - { name: peers, containerPort: 7443 }
             - { name: public, containerPort: 7444 }
             - { name: health, containerPort: 8080 }
-          startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, failureThreshold: 300 }
-          livenessProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 18 }
-          readinessProbe: { httpGet: { path: /readyz, port: health }, periodSeconds: 3 }
+          startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }
+          livenessProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }
+          readinessProbe: { httpGet: { path: /readyz, port: health }, periodSeconds: 3, timeoutSeconds: 5 }
           securityContext: {{- include "scs.containerSecurity" $root | nindent 12 }}
           resources: {{- toYaml $root.Values.masters.resources | nindent 12 }}
           volumeMounts:

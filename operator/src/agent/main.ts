@@ -377,7 +377,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
 
   health.watchLoop({ name: 'queue', lastProgressAt: () => queue.lastProgressAt(), maxAgeMs: STUCK_MS });
   for (const [name, informer] of Object.entries({ vaults, slices, pods }))
-    health.watchLoop({ name, lastProgressAt: () => informer.lastEventAt(), maxAgeMs: 10 * 60_000 });
+    health.watchLoop({ name, lastProgressAt: () => informer.lastProgressAt(), maxAgeMs: 10 * 60_000 });
   await Promise.all([vaults.hasSynced(), slices.hasSynced(), pods.hasSynced()]);
   synced = true;
   queue.add(DELETED_VAULTS_KEY);

@@ -18,18 +18,34 @@ const ask = async (path: string, method = 'GET'): Promise<[number, string]> => {
   return [response.status, await response.text()];
 };
 
+/** Lets the process run `turns` times, `apartMs` apart. */
+const run = async (turns: number, apartMs = 1_000): Promise<void> => {
+  for (let i = 0; i < turns; i++) {
+    clock.advance(apartMs);
+    await clock.untilSleeping();
+  }
+};
+
 test('liveness follows progress: a loop that stands still too long fails it, by name', async () => {
   let progressAt = clock.now();
   const forget = health.watchLoop({ name: 'tasks', lastProgressAt: () => progressAt, maxAgeMs: 60_000 });
-  clock.advance(60_000);
+  await run(61);
   expect(await ask('/livez')).toEqual([200, 'ok\n']);
-  clock.advance(1);
+  await run(1);
   expect(await ask('/livez')).toEqual([503, 'tasks: no progress for more than 60000 ms\n']);
   progressAt = clock.now();
+  await run(1);
   expect((await ask('/livez'))[0]).toBe(200);
-  clock.advance(60_001);
+  await run(62);
   forget();
   expect((await ask('/livez'))[0]).toBe(200);
+});
+
+test('a process that its node starves is not stuck', async () => {
+  const progressAt = clock.now();
+  health.watchLoop({ name: 'tasks', lastProgressAt: () => progressAt, maxAgeMs: 60_000 });
+  await run(30, 20_000);
+  expect(await ask('/livez')).toEqual([200, 'ok\n']);
 });
 
 test('readiness is the sum of its conditions', async () => {

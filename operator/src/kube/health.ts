@@ -7,12 +7,10 @@ import {
   type HealthServer,
 } from '@scs/runtime';
 
-/**
- * A loop that must keep moving. The pod is restarted when its progress is older than `maxAgeMs`.
- */
+/** A loop that must keep moving. The pod is restarted when it stands still for `maxAgeMs`. */
 export interface LivenessCheck {
   readonly name: string;
-  /** Returns a wall-clock time in milliseconds. */
+  /** Returns a time, of which only the changes count. */
   readonly lastProgressAt: () => number;
   readonly maxAgeMs: number;
 }
@@ -42,10 +40,16 @@ export function createRegistry(): Registry {
   return registry;
 }
 
+/**
+ * A loop's age is the number of looks that found it unchanged. A process that gets no processor
+ * time looks late too, so it does not seem stuck.
+ */
+const LOOK_MS = 1_000;
+
 /** Serves /livez, /readyz and /metrics. Rejects if the port is taken. */
 export async function startHealth(options: HealthOptions): Promise<Health> {
   const { clock = realClock, registry = createRegistry(), ...address } = options;
-  const loops = new Set<LivenessCheck>();
+  const loops = new Set<LivenessCheck & { seen?: number; stillMs: number }>();
   const conditions = new Set<ReadinessCheck>();
   const member = <C>(set: Set<C>, check: C): (() => void) => {
     set.add(check);
@@ -53,21 +57,34 @@ export async function startHealth(options: HealthOptions): Promise<Health> {
   };
   const server = await serveHealth(
     {
-      stuck: () => {
-        const now = clock.now();
-        return [...loops]
-          .filter((loop) => now - loop.lastProgressAt() > loop.maxAgeMs)
-          .map((loop) => `${loop.name}: no progress for more than ${loop.maxAgeMs} ms`);
-      },
+      stuck: () =>
+        [...loops]
+          .filter((loop) => loop.stillMs > loop.maxAgeMs)
+          .map((loop) => `${loop.name}: no progress for more than ${loop.maxAgeMs} ms`),
       unready: () => [...conditions].filter((c) => !c.ready()).map((c) => `${c.name}: not ready`),
       metrics: () => registry.metrics(),
     },
     address,
   );
+  const closing = new AbortController();
+  const looking = (async () => {
+    while (!closing.signal.aborted) {
+      for (const loop of loops) {
+        const progress = loop.lastProgressAt();
+        loop.stillMs = progress === loop.seen ? loop.stillMs + LOOK_MS : 0;
+        loop.seen = progress;
+      }
+      await clock.sleep(LOOK_MS, closing.signal);
+    }
+  })();
   return {
     ...server,
+    close: async () => {
+      closing.abort();
+      await Promise.all([looking, server.close()]);
+    },
     registry,
-    watchLoop: (check) => member(loops, check),
+    watchLoop: (check) => member(loops, { ...check, stillMs: 0 }),
     require: (check) => member(conditions, check),
   };
 }

@@ -183,6 +183,14 @@ describe('what goes wrong', () => {
     expect(logger.lines).toHaveLength(5);
   });
 
+  test('each attempt is progress, so an API server that fails restarts no pod', async () => {
+    start();
+    (await api.next()).status(403, 'Forbidden');
+    await letRetry(firstBackoffMs);
+    await api.next();
+    expect(informer!.lastProgressAt()).toBe(clock.now());
+  });
+
   test('429: waits as long as the server asks', async () => {
     (await watching()).status(429, 'TooManyRequests', { 'retry-after': '17' });
     await letRetry(17_000);
@@ -233,12 +241,12 @@ describe('what goes wrong', () => {
     const watch = await watching();
     watch.line({ type: 'ADDED', object: item('w', '11') });
     await untilTold(2);
-    const before = informer!.lastEventAt();
+    const before = informer!.lastProgressAt();
     clock.advance(inactivityMs - 1000);
     watch.line({ type: 'BOOKMARK', object: { metadata: { resourceVersion: '15' } } });
     watch.line({ type: 'ADDED', object: item('y', '16') });
     await untilTold(3);
-    expect(informer!.lastEventAt() - before).toBe(inactivityMs - 1000);
+    expect(informer!.lastProgressAt() - before).toBe(inactivityMs - 1000);
     clock.advance(1000);
     await clock.untilSleeping((ms) => ms === inactivityMs - 1000); // looks again when the limit counts from the bookmark
     watch.line({ type: 'ADDED', object: item('z', '17') });

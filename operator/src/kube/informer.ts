@@ -46,8 +46,8 @@ export interface Informer<T extends KubeObject> {
   list(): readonly T[];
   /** Cluster-scoped objects have no namespace. */
   get(namespace: string | undefined, name: string): T | undefined;
-  /** Returns the wall-clock time of the last page, event or bookmark, to detect a stale view. */
-  lastEventAt(): number;
+  /** Returns the wall-clock time of the last event or attempt. A restart mends no API server. */
+  lastProgressAt(): number;
   /** Resolves when the informer has stopped. No change is delivered afterwards. */
   stop(): Promise<void>;
 }
@@ -66,7 +66,7 @@ const DEFAULT_BACKOFF: Backoff = { baseMs: 500, capMs: 30_000 };
 class Reflector<T extends KubeObject> {
   readonly store = createObjectStore<T>((change) => this.#notify(change));
   readonly synced = Promise.withResolvers<void>();
-  lastEventAt: number;
+  lastProgressAt: number;
 
   readonly #options: InformerOptions<T>;
   readonly #signal: AbortSignal;
@@ -96,7 +96,7 @@ class Reflector<T extends KubeObject> {
       ...(options.labelSelector === undefined ? {} : { labelSelector: options.labelSelector }),
       ...(options.fieldSelector === undefined ? {} : { fieldSelector: options.fieldSelector }),
     };
-    this.lastEventAt = this.#clock.now();
+    this.lastProgressAt = this.#clock.now();
     this.#lastActivity = monotonic(this.#clock);
     // Callers of hasSynced() get the rejection. Without a caller it must not count as unhandled.
     this.synced.promise.catch(() => {});
@@ -107,7 +107,7 @@ class Reflector<T extends KubeObject> {
   }
 
   #noteActivity(): void {
-    this.lastEventAt = this.#clock.now();
+    this.lastProgressAt = this.#clock.now();
     this.#lastActivity = monotonic(this.#clock);
   }
 
@@ -224,6 +224,7 @@ class Reflector<T extends KubeObject> {
 
   async run(): Promise<void> {
     while (!this.#stopped()) {
+      this.lastProgressAt = this.#clock.now();
       try {
         await this.#step();
       } catch (thrown) {
@@ -251,7 +252,7 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
     hasSynced: () => reflector.synced.promise,
     list: () => reflector.store.list(),
     get: (namespace, name) => reflector.store.get(namespace, name),
-    lastEventAt: () => reflector.lastEventAt,
+    lastProgressAt: () => reflector.lastProgressAt,
     stop: () => {
       stop();
       return running;

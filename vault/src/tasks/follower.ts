@@ -56,7 +56,7 @@ export class TaskFollower {
   }
 
   /**
-   * The Unix time of the store's last successful write, for the liveness probe. Unreachable masters
+   * The Unix time of the sweep's last step, for the liveness probe. Unreachable masters
    * are no reason to restart.
    */
   get progressAt(): number {
@@ -210,6 +210,7 @@ export class TaskFollower {
     this.#progressAt = Date.now();
     for (const { task } of await store.unfinished()) {
       const record = await certifiedTask(masters, task, { timeoutMs: 10_000 });
+      this.#progressAt = Date.now();
       if (record) this.#enqueue(record);
     }
   }

@@ -264,9 +264,9 @@ const sidecarContainer = (
   terminationMessagePolicy: 'File',
   resources: sidecarResources(subjects, config, holdsManyRows),
   livenessProbe: httpProbe('/livez', {
-    periodSeconds: 10,
-    timeoutSeconds: 5,
-    failureThreshold: 18,
+    periodSeconds: 30,
+    timeoutSeconds: 30,
+    failureThreshold: 6,
     initialDelaySeconds: 5,
   }),
   ...(task === undefined && { readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }) }),

@@ -243,9 +243,9 @@ export const vaultStatefulSet = (
               ports: [{ name: 'grpc', containerPort: VAULT_PORT }, HEALTH_PORT, ...rights.ports],
               securityContext: containerSecurity()!,
               resources: { requests: { cpu: '50m', memory: '192Mi' }, limits: { memory: `${resources.memoryMiB}Mi` } },
-              startupProbe: httpProbe('/livez', { periodSeconds: 2, failureThreshold: 300 }),
-              livenessProbe: httpProbe('/livez', { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 18 }),
-              readinessProbe: httpProbe('/readyz', { periodSeconds: 3 }),
+              startupProbe: httpProbe('/livez', { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }),
+              livenessProbe: httpProbe('/livez', { periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }),
+              readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }),
               volumeMounts: [
                 GENESIS_MOUNT,
                 TLS_MOUNT,
