@@ -28,7 +28,7 @@ import type { CertifiedBytes } from './certified.ts';
 import type { ContractOperation } from './operation.ts';
 
 const GAS = 10_000_000_000n;
-/** What a transaction has beside its arguments. */
+/** A transaction has this much beside its arguments. */
 const ENVELOPE_BYTES = 250;
 type Call = readonly [module: string, name: string, sender: number, args: readonly Uint8Array[]];
 

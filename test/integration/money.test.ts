@@ -425,7 +425,7 @@ describe('rewards and dividends', () => {
     const { transactions } = (await jsonOf(as('birch')('claim', '--dividends', file, '-o', 'json'))) as {
       transactions: Json[];
     };
-    expect(transactions.filter(({ call }) => call === 'dividends::claim')).toHaveLength(3);
+    expect(transactions.filter(({ call }) => call === 'dividends::claim')).toHaveLength(4);
   });
   test("another's proofs, altered proofs, no proofs", async () => {
     const tree = await publishRoot(5n, [share(alders, '0.001')]);
