@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import type { Sql } from './database/database.ts';
-import type { WriterTransaction } from './writer.ts';
 
 export const JoinBinding = z.object({
   task: z.string(),
@@ -27,7 +26,10 @@ export const recordBinding = (sql: Sql, { task, binding, hosts }: JoinBinding): 
   });
 
 /** Returns the task's binding. The first one is final. */
-export const bindOnce = async ({ sql, journal }: WriterTransaction, given: JoinBinding): Promise<JoinBinding> => {
+export const bindOnce = async (
+  { sql, journal }: { sql: Sql; journal: (kind: 'join', entry: JoinBinding) => void },
+  given: JoinBinding,
+): Promise<JoinBinding> => {
   const known = await bindingOfTask(sql, given.task);
   if (known) return known;
   await recordBinding(sql, given);
