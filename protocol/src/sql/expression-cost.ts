@@ -93,6 +93,8 @@ const OF_FUNCTION: Readonly<Record<FunctionName, Costs>> = {
   case: [17, 30],
 };
 const TO_DECIMAL = 50;
+/** A product of an integer and a decimal, of which one is a small constant. */
+const SCALING = 120;
 /** A look into a table, as by which two texts get the same codes. */
 const LOOKUP = 15;
 /** The calendar is slower for a computed date, which may lie in any century. */
@@ -115,6 +117,11 @@ const called = (op: FunctionName, args: readonly Costed[]): Costed => {
   return step(cost, args, ROUNDINGS.has(op) ? undefined : isDecimal ? 'decimal' : args.at(-1)!.type);
 };
 
+/** Such a product fits into 128 bits and needs no rounding, so nothing is divided. */
+const isScaling = (factors: readonly Expression[], args: readonly Costed[]): boolean =>
+  args.filter(({ type }) => type === 'decimal').length === 1 &&
+  factors.some((factor) => factor.op === 'constant' && Math.abs(Number(factor.value)) < 1e9);
+
 const SHORTEST_DAYS: Readonly<Record<Period, number>> = { week: 7, month: 28, quarter: 90, year: 365 };
 const VALUES_OF_PART: Readonly<Partial<Record<DatePart, number>>> = {
   quarter: 4,
@@ -132,11 +139,11 @@ export const costed = (expression: Expression, columns: ReadonlyMap<string, Cost
   if (expression.op === 'column') return columns.get(expression.name)!;
   const typeOf = (type: string) => (type === 'boolean' || type === 'decimal' || type === 'text' ? type : undefined);
   if (expression.op === 'constant') return step(0, [], typeOf(expression.type));
-  if ('args' in expression)
-    return called(
-      expression.op,
-      expression.args.map((arg) => costed(arg, columns, days)),
-    );
+  if ('args' in expression) {
+    const args = expression.args.map((arg) => costed(arg, columns, days));
+    if (expression.op === 'multiply' && isScaling(expression.args, args)) return step(SCALING, args, 'decimal');
+    return called(expression.op, args);
+  }
   const value = costed(expression.value, columns, days);
   if (expression.op === 'lookup') return step(2 * LOOKUP, [value], typeOf(expression.type));
   if (expression.op === 'in') {

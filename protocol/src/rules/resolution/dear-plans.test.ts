@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { explain } from '../../core/rejection.ts';
 import { encodePlan } from '../../plan/plan.ts';
-import { standardSeconds } from '../../sql/dear-plans.ts';
-import type { SqlPlan } from '../../sql/plan.ts';
+import { priceFactorOf, standardSeconds } from '../../sql/dear-plans.ts';
+import type { Expression, SqlPlan } from '../../sql/plan.ts';
 import { aCatalogue, aGenesis, aPolicy } from '../../testing/genesis.ts';
 import { attributionPlan } from '../../testing/sql-join.ts';
 import { call, column, constant, planOf, project, scan, sqlCatalogue, sum } from '../../testing/sql.ts';
@@ -14,12 +14,15 @@ import { resolveTerms } from './plan-of-terms.ts';
 
 const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };
 
+const summing = (value: Expression, statements: number): SqlPlan => {
+  const plan = planOf([scan('spend'), project(0, { value })], [], [sum({ fn: 'sum', value: column('value') })]);
+  return { ...plan, statements: Array.from({ length: statements }, () => plan.statements[0]!) };
+};
 /** Each statement divides each record twenty times. */
 const dividing = (statements: number): SqlPlan => {
   let value = column('spend');
   for (let i = 0; i < 20; i++) value = call('divide', value, constant('decimal', '1.5'));
-  const plan = planOf([scan('spend'), project(0, { value })], [], [sum({ fn: 'sum', value: column('value') })]);
-  return { ...plan, statements: Array.from({ length: statements }, () => plan.statements[0]!) };
+  return summing(value, statements);
 };
 const ended = (protocolVersion: number, plan: SqlPlan) => {
   const world = World.ready(aGenesis({ catalogue, protocolVersion }));
@@ -30,6 +33,15 @@ const ended = (protocolVersion: number, plan: SqlPlan) => {
 test('K1: the costs of some plans', () => {
   const plans = [planOf([scan()]), dividing(1), dividing(5), attributionPlan(128)];
   expect(plans.map(standardSeconds)).toEqual([1, 14, 66, 3]);
+});
+
+test.each([
+  ['an amount by a rate', column('spend'), constant('decimal', '1.19'), 1],
+  ['a decimal by a hundred', call('toDecimal', column('spend')), constant('integer', '100'), 1],
+  ['an amount by a huge rate', column('spend'), constant('decimal', '10000000000.5'), 3],
+  ['a decimal by a rate', call('toDecimal', column('spend')), constant('decimal', '1.19'), 3],
+])('K1: the price of 64 statements that multiply %s', (_name, value, factor, priceFactor) => {
+  expect(priceFactorOf(summing(call('multiply', value, factor), 64))).toBe(priceFactor);
 });
 
 test("K1: a dear plan pays the Vaults' fees several times, and an ordinary one once", () => {
