@@ -1,5 +1,6 @@
 /** The inputs and the result of running a plan. */
 import type { Plan } from '@scs/protocol/plan';
+import type { PublicSizes } from '@scs/protocol/sql';
 import type { LockedDatabase } from './locked-database.ts';
 import type { Input } from './sql/records.ts';
 import type { Columns } from './statement.ts';
@@ -16,8 +17,6 @@ export interface PlanInputs extends Omit<Input, 'subjects'> {
   readonly shareSubjects?: number;
   /** The days of the period that the Vault has declared, unless it is 0. */
   readonly days?: number;
-  /** The time until the task's deadline, unless it is 0. */
-  readonly leftMs?: number;
 }
 export interface PlanResult {
   /**
@@ -44,4 +43,6 @@ export interface ExecutionContext {
   readonly columns: Columns;
   readonly memoryBytes: number;
   readonly timeoutMs: number;
+  /** Learns into how many ranges a statement is split, for any numbers of records and subjects. */
+  readonly onSplit?: ((ranges: (sizes: Pick<PublicSizes, 'records' | 'subjects'>) => number) => void) | undefined;
 }

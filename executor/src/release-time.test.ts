@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { programMs, type Plan } from '@scs/protocol/plan';
-import type { Expression } from '@scs/protocol/sql';
+import type { Expression, ResolvedSql } from '@scs/protocol/sql';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { EMAIL, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, constant, DOMAIN, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
 import { StartedDatabase, type Timer } from './locked-database.ts';
 import { paddedSizes, releaseMs } from './release-time.ts';
 import { PlanRunner, type PlanInputs } from './run-plan.ts';
-import { compileReport } from './sql/report.ts';
+import { compileReport, groupBytes } from './sql/report.ts';
 import { resolvedPlan } from './sql/testing/run-on-rows.ts';
 import { aComputePlan, aFeature, aProgram } from './testing/compute-plans.ts';
 import { aJoinPlan, aReportPlan } from './testing/join-plans.ts';
@@ -37,8 +37,9 @@ const written = async (name: string, records: number, { first = '1', spread = 1 
 });
 const [plain, withAnn] = [await written('plain', 500), await written('ann', 900, { first: `${SECRET}`, spread: 9 })];
 
+type Circumstances = Partial<typeof LIMITS & { busyMs: number; slowness: number }>;
 /** When the outcome leaves on a machine whose clock says that the work took `busyMs`. */
-const released = async (plan: Plan, files: PlanInputs, { busyMs = 0, slowness = 1, timeoutMs = 600_000 } = {}) => {
+const released = async (plan: Plan, files: PlanInputs, { busyMs = 0, slowness = 1, ...limits }: Circumstances = {}) => {
   const [readings, waits] = [[0, busyMs], new Array<number>()];
   const timer: Timer = (ms, fire) => {
     if (waits.push(ms) > 1) fire();
@@ -46,7 +47,7 @@ const released = async (plan: Plan, files: PlanInputs, { busyMs = 0, slowness = 
   };
   let overruns = 0;
   const runner = new PlanRunner(1, { now: () => readings.shift()!, slowness: () => Promise.resolve(slowness) });
-  const outcome = await runner.run(plan, files, { ...LIMITS, timeoutMs }, timer, () => overruns++);
+  const outcome = await runner.run(plan, files, { ...LIMITS, ...limits }, timer, () => overruns++);
   return { atMs: Math.round(busyMs + waits[1]!), overruns, code: outcome.ok ? 'done' : outcome.fault.code };
 };
 
@@ -139,19 +140,35 @@ test('B4: an overrun goes to a doubling, is counted, and still gives the answer'
   const late = await released(QUERY, plain, { slowness: 100, busyMs: 2.5 * atMs });
   expect(late).toMatchObject({ code: 'done', overruns: 1 });
   expect(late.atMs / atMs).toBeCloseTo(4);
-  const nearDeadline = await released(QUERY, { ...plain, leftMs: 3 * atMs }, { slowness: 100, busyMs: 2.5 * atMs });
-  expect(nearDeadline.atMs).toBe(Math.round(2.5 * atMs));
 });
 
-test('B4: no deadline brings a release before its public time or before the end of the work', () => {
+test('B4: work of any length ends in one of a few classes, and none is before its end', () => {
   const ms = fc.integer({ min: 1, max: 1e6 });
   fc.assert(
-    fc.property(ms, ms, ms, (publicMs, busyMs, leftMs) => {
-      const least = Math.max(publicMs, busyMs);
-      expect(releaseMs(publicMs, busyMs, leftMs)).toBeGreaterThanOrEqual(least);
-      expect(releaseMs(publicMs, busyMs, leftMs)).toBeLessThanOrEqual(Math.max(least, leftMs / 2));
+    fc.property(ms, ms, ms, (publicMs, busyMs, windowMs) => {
+      const classes = [0.75 * windowMs, ...Array.from({ length: 21 }, (_, i) => publicMs * 2 ** i)];
+      const atMs = releaseMs(publicMs, busyMs, windowMs);
+      expect(classes).toContain(atMs);
+      expect(atMs).toBeGreaterThanOrEqual(Math.max(publicMs, busyMs));
+      expect(atMs).toBeLessThanOrEqual(Math.max(publicMs, busyMs <= 0.75 * windowMs ? 0.75 * windowMs : 2 * busyMs));
     }),
   );
+});
+
+test('B4: a plan that memory splits is held for each reading of the files, whatever its groups', async () => {
+  const [few, many] = [await written('few', 140_000), await written('many', 140_000, { spread: 140_000 })];
+  const [whole, memoryBytes] = [await released(distinct('basket'), few), 24 * 2 ** 20];
+  const split = await released(distinct('basket'), few, { memoryBytes });
+  expect(split.atMs).toBeGreaterThan(1.25 * whole.atMs);
+  expect(await released(distinct('basket'), many, { memoryBytes, busyMs: split.atMs - 1 })).toEqual(split);
+});
+
+test('B4: memory is planned for as many keys as records, so that their number halves no range', async () => {
+  using database = await (await StartedDatabase.start()).lock([plain.snapshot], LIMITS);
+  const report = distinct('basket').sql as ResolvedSql;
+  const [statement] = compileReport(report, await database.columns(plain.snapshot), plain).statements;
+  const { memory } = statement!.compiler.groupings[0]!;
+  expect(groupBytes(statement!, 1_000, 1e6)).toBeGreaterThanOrEqual(1e6 * memory.bytes);
 });
 
 test('B4: a plan whose public time is beyond the window fails whatever its work would take', async () => {

@@ -2,8 +2,9 @@
  * The moment at which the executor hands in its answer (rule B4, ADR 0100). It follows from the
  * plan's worst-case cost, the padded sizes of the files, and the machine's speed.
  */
+import { paddedCount } from '@scs/protocol/core';
 import { programMs, type Plan } from '@scs/protocol/plan';
-import { ALL_DAYS, isJoin, reportCost, sideCost, type PublicSizes } from '@scs/protocol/sql';
+import { ALL_DAYS, vaultCost, type PublicSizes } from '@scs/protocol/sql';
 import { builtInCost } from './compute/built-in.ts';
 import type { ExecutionContext, PlanInputs } from './execution-context.ts';
 import type { Machine } from './machine.ts';
@@ -11,24 +12,15 @@ import { recordsCost } from './sql/programs.ts';
 import { queryCost } from './sql/query.ts';
 import { countParquetRows, segmentPaths } from './subject-ranges.ts';
 
-/** Rounds up to a multiple of `step`, and from 16 steps on to one of eight sizes per doubling. */
-const padded = (size: number, step: number): number =>
-  size > 16 * step ? padded(size, 2 * step) : Math.max(1, Math.ceil(size / step)) * step;
-
 export const paddedSizes = (records: number, subjects: number, days = 0): PublicSizes => ({
-  records: padded(records, 8_192),
-  subjects: padded(subjects, 1_024),
+  records: paddedCount(records, 8_192),
+  subjects: paddedCount(subjects, 1_024),
   days: days || ALL_DAYS,
 });
 
 const costOf = (plan: Plan, sizes: PublicSizes): number => {
   const { sql, compute } = plan;
-  if (sql && !isJoin(sql)) return reportCost(sql, sizes);
-  if (sql)
-    return sideCost(
-      sql.sides.find(({ domain }) => domain === plan.domain)!,
-      sizes,
-    );
+  if (sql) return vaultCost(sql, plan.domain, sizes);
   if (!compute) return queryCost(plan, sizes);
   const { program } = compute;
   return program.kind === 'module' ? recordsCost(plan, program.inputs, sizes) : builtInCost(plan, program, sizes);
@@ -40,23 +32,30 @@ const OPENING_MS = 30;
 const [HASH_MS, HASH_STEP] = [0.012, 2_048];
 
 /** The longest that the plan takes on one core of the reference machine, a module aside. */
-const referenceMs = (plan: Plan, sizes: PublicSizes): number => OPENING_MS + costOf(plan, sizes) / 1e6;
+const referenceMs = (plan: Plan, sizes: PublicSizes): number =>
+  (sizes.passes ?? 1) * OPENING_MS + costOf(plan, sizes) / 1e6;
 
 /** A module's limits allow for slow machines already. */
 const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
   compute?.program.kind === 'module' ? programMs(compute.program, shareSubjects ?? bandSubjects) : 0;
 
+/** An answer that waits for no more than this part of the window can still be released in it. */
+const LAST_CLASS = 3 / 4;
+
 /**
- * An overrun goes to the next doubling of the public time. That never takes more than half of the
- * time that was left, so that waiting fails no task.
+ * An overrun goes to the next doubling of the public time, or to the last class of the policy's
+ * window. The task's deadline plays no part, because the submitter chooses it.
  */
-export const releaseMs = (publicMs: number, busyMs: number, leftMs: number): number => {
+export const releaseMs = (publicMs: number, busyMs: number, windowMs: number): number => {
   if (busyMs <= publicMs) return publicMs;
-  return Math.max(busyMs, Math.min(publicMs * 2 ** Math.ceil(Math.log2(busyMs / publicMs)), leftMs / 2));
+  const [doubledMs, lastMs] = [publicMs * 2 ** Math.ceil(Math.log2(busyMs / publicMs)), LAST_CLASS * windowMs];
+  return busyMs <= lastMs ? Math.min(doubledMs, lastMs) : doubledMs;
 };
 
 export interface Hold {
+  /** The public time if the files are read once. */
   readonly publicMs: number;
+  readonly onSplit: ExecutionContext['onSplit'];
   /** Call it when the work is done. Returns how long its answer must still wait. */
   readonly end: () => { readonly waitMs: number; readonly overran: boolean };
 }
@@ -73,13 +72,14 @@ export const beginHold = async (
     await countParquetRows(database, files.eligible),
     files.days,
   );
-  const publicMs = slowness * referenceMs(plan, sizes) + moduleMs(plan, files);
+  let passes = 1;
+  const onSplit: Hold['onSplit'] = (ranges) => void (passes = Math.max(passes, ranges(sizes)));
+  const publicMs = (): number => slowness * referenceMs(plan, { ...sizes, passes }) + moduleMs(plan, files);
   const end: Hold['end'] = () => {
     // A file's dictionary decides how many values are hashed. No condition of a plan does.
-    const hashingMs = database.hashedValues && slowness * HASH_MS * padded(database.hashedValues, HASH_STEP);
-    const [allowedMs, busyMs] = [publicMs + hashingMs, machine.now() - began];
-    const leftMs = Math.min(timeoutMs, files.leftMs || Infinity);
-    return { waitMs: releaseMs(allowedMs, busyMs, leftMs) - busyMs, overran: busyMs > allowedMs };
+    const hashingMs = database.hashedValues && slowness * HASH_MS * paddedCount(database.hashedValues, HASH_STEP);
+    const [allowedMs, busyMs] = [publicMs() + hashingMs, machine.now() - began];
+    return { waitMs: releaseMs(allowedMs, busyMs, timeoutMs) - busyMs, overran: busyMs > allowedMs };
   };
-  return { publicMs, end };
+  return { publicMs: publicMs(), onSplit, end };
 };

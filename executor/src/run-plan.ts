@@ -116,7 +116,7 @@ interface Pace {
 const tooLong = (publicMs: number, timeoutMs: number): ExecutorOutcome<never> =>
   failed(
     'ExecutorTimeout',
-    `At this Vault's size the plan takes up to ${Math.ceil(publicMs)} ms, and a slice has ${timeoutMs}. Split the report, or compute less for each record.`,
+    `At this Vault's size the plan takes up to ${Math.ceil(publicMs)} ms, and a slice has ${timeoutMs}. Split the report, compute less for each record, or have the Vault's operator lower spec.resources.rangeRecords.`,
   );
 
 /**
@@ -151,7 +151,7 @@ export const runPlan = async (
     const given = { ...limits, database, plan, files };
     const hold = pace && (await beginHold(given, pace.machine));
     if (hold && hold.publicMs >= limits.timeoutMs) return tooLong(hold.publicMs, limits.timeoutMs);
-    const outcome = await evaluate(given).catch(readFault);
+    const outcome = await evaluate({ ...given, onSplit: hold?.onSplit }).catch(readFault);
     if (hold && !expired) {
       // The time of closing follows from the memory that was used, so it is held too.
       close();

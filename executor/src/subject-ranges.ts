@@ -101,6 +101,7 @@ export const forEachRange = async (
     await countParquetRows(database, files.eligible),
     await countParquetRows(database, ...segmentPaths(files)),
   ];
+  execution.onSplit?.((sizes) => rangesFor(plan, { ...sizes, memoryBytes }, weight));
   const waiting = [...(await splitRange(execution, {}, rangesFor(plan, { subjects, records, memoryBytes }, weight)))];
   for (let next = waiting.shift(); next; next = waiting.shift())
     try {

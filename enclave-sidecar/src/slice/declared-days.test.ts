@@ -7,7 +7,7 @@ import type { Work } from '@scs/proto';
 import { eagerClock, startEnclave, type Executor } from '../testing/enclave.ts';
 import { TestGroup } from '../testing/group.ts';
 
-test("B4: the executor learns the Vault's declared days and the time left, and its overrun is counted", async () => {
+test("B4: the executor learns the Vault's declared days, and its overrun is counted", async () => {
   const period = { first: '2017-01-01', last: '2017-12-31' };
   await using group = await TestGroup.start(
     (task, world) => {
@@ -38,6 +38,5 @@ test("B4: the executor learns the Vault's declared days and the time left, and i
   };
   const declared = await workOf('alder/shoppers');
   expect(declared.days).toBe(365);
-  expect(declared.leftMs).toBeGreaterThan(world.genesis.policy.windows.executionMs / 2);
   expect((await workOf('birch/shoppers')).days).toBe(0);
 });

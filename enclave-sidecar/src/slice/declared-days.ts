@@ -1,6 +1,6 @@
 /** Reads how many days the Vault says its records span, which bounds a plan's cost (rule B4). */
 import { decodeRecord } from '@scs/protocol/log';
-import { parseDay } from '@scs/protocol/sql';
+import { daysOfPeriod } from '@scs/protocol/sql';
 import { errorCode } from '@scs/runtime';
 import type { EnclaveSession } from '../session.ts';
 
@@ -10,9 +10,7 @@ const TIMEOUT_MS = 2_000;
 export const declaredDays = async ({ masters, subject, signal, log }: EnclaveSession): Promise<number> => {
   try {
     const leaf = await masters.getLeaf(`vault/${subject}`, { signal, timeoutMs: TIMEOUT_MS });
-    const period = leaf && decodeRecord('vault', leaf.value).period;
-    const [first, last] = period ? [parseDay(period.first), parseDay(period.last)] : [];
-    return first === undefined || last === undefined ? 0 : Math.max(0, last - first + 1);
+    return daysOfPeriod(leaf && decodeRecord('vault', leaf.value).period);
   } catch (error) {
     if (!signal.aborted)
       log.warn({ code: errorCode(error) }, "the Vault's period is unknown, so the answer waits longer");

@@ -18,7 +18,6 @@ export interface WorkItem {
   readonly bandSubjects?: number;
   readonly shareSubjects?: number;
   readonly days?: number;
-  readonly leftMs?: number;
 }
 /** A work item as the executor receives it. */
 export interface GivenWork extends WorkItem {

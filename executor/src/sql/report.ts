@@ -85,18 +85,16 @@ export const runStatements = async <T>(
 };
 
 /**
- * Each range may read the whole snapshot, so the plan of memory assumes that a group has so many
- * records. A range with more groups is halved.
+ * Allows for a group for each record. With less, the records would decide whether a range runs out
+ * of memory and is halved, and that would show in the time (rule B4).
  */
-const TYPICAL_RECORDS_PER_GROUP = 8;
-
 export const groupBytes = (
   { compiler, rowBytes }: { readonly compiler: Compiler; readonly rowBytes: number },
   people: number,
   records: number,
 ): number => {
   const groupings = compiler.groupings.map(({ memory }) => ({
-    count: Math.min(Math.max(people, records / TYPICAL_RECORDS_PER_GROUP), people * memory.groups),
+    count: Math.min(Math.max(people, records), people * memory.groups),
     bytes: memory.bytes,
   }));
   const ofGroups = groupings.reduce((sum, { count, bytes }) => sum + count * bytes, 0);

@@ -44,5 +44,5 @@ export { nearestName } from './nearest-name.ts';
 export { FIRST_PROTOCOL, INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from './protocol-version.ts';
 export { RecentCache } from './recent-cache.ts';
 export { explain, rejectionCodes, type Rejection } from './rejection.ts';
-export { paddedFileSize, encodePadded, paddedDurationMs, stripPadding, WIDEST_SUM } from './size-class.ts';
+export { paddedCount, paddedFileSize, encodePadded, paddedDurationMs, stripPadding, WIDEST_SUM } from './size-class.ts';
 export { signStatement, verifyStatement, type StatementKind } from './statements.ts';

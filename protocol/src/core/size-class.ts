@@ -31,20 +31,16 @@ export const stripPadding = (bytes: Uint8Array): Uint8Array => {
   return bytes.subarray(0, end);
 };
 
+/** Rounds up to a multiple of `step`, and from 16 steps on to one of eight sizes per doubling. */
+export const paddedCount = (count: number, step: number): number =>
+  count > 16 * step ? paddedCount(count, 2 * step) : Math.max(step, roundUp(count, step));
+
 const SMALLEST_FILE = 65_536;
 /** Returns a file's padded size. From half a MiB on, padding adds at most an eighth. */
-export const paddedFileSize = (length: number): number => {
-  let step = SMALLEST_FILE;
-  while (step * 16 <= length) step *= 2;
-  return Math.max(SMALLEST_FILE, roundUp(length, step));
-};
+export const paddedFileSize = (length: number): number => paddedCount(length, SMALLEST_FILE);
 
 const SMALLEST_MS = 32;
 /**
  * Rounds a duration up to its bucket. From a quarter of a second on, this adds at most an eighth.
  */
-export const paddedDurationMs = (ms: number): number => {
-  let step = SMALLEST_MS;
-  while (step * 16 <= ms) step *= 2;
-  return Math.max(SMALLEST_MS, Math.ceil(ms / step) * step);
-};
+export const paddedDurationMs = (ms: number): number => paddedCount(ms, SMALLEST_MS);

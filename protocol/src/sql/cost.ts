@@ -3,20 +3,28 @@
  * and from public sizes alone, and counts nanoseconds of the reference machine. Records are taken
  * to fall into as many groups as their attributes allow.
  */
-import { MAX_DAY, MIN_DAY } from './constants.ts';
+import { MAX_DAY, MIN_DAY, parseDay } from './constants.ts';
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
-import type { PartialAggregate } from './join/plan.ts';
+import { isJoin, type PartialAggregate, type ResolvedJoin } from './join/plan.ts';
 import type { Contribution, Expression, Relation, SqlPlan, Statement } from './plan.ts';
-import type { ColumnSource } from './sources.ts';
+import type { ColumnSource, ResolvedSql } from './sources.ts';
 
 /** The span of records whose period nobody has declared. */
 export const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
+
+/** The days of the period that a Vault declares, or 0 if it declares none. */
+export const daysOfPeriod = (period: { readonly first: string; readonly last: string } | undefined): number => {
+  const [first, last] = period ? [parseDay(period.first), parseDay(period.last)] : [];
+  return first === undefined || last === undefined ? 0 : Math.max(0, last - first + 1);
+};
 
 export interface PublicSizes {
   readonly records: number;
   readonly subjects: number;
   /** The days that the records span. */
   readonly days: number;
+  /** The parts into which the executor's memory splits the subjects. Each reads all records. */
+  readonly passes?: number;
 }
 interface PersonPart {
   readonly relations: readonly Relation[];
@@ -238,14 +246,18 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
   );
 };
 
-/** The cost of reading the records once, and of computing and fetching these rows. */
-export const fetchCost = (part: PersonPart, fetched: readonly Fetched[], sizes: PublicSizes): number => {
+const fetchingAll = (part: PersonPart, fetched: readonly Fetched[], sizes: PublicSizes): number => {
   const frames = framesOf(part, sizes);
-  return (
-    sizes.records * COSTS.record +
-    sumOf((part.sources ?? []).map((source) => decoding(source, sizes.records))) +
-    sumOf(fetched.map((rows) => fetching(frames[rows.input]!, rows, sizes)))
-  );
+  return sumOf(fetched.map((rows) => fetching(frames[rows.input]!, rows, sizes)));
+};
+
+/** The cost of reading the records in each pass, and of computing and fetching these rows. */
+export const fetchCost = (part: PersonPart, fetched: readonly Fetched[], sizes: PublicSizes): number => {
+  const { records, passes = 1 } = sizes;
+  const reading = records * COSTS.record + sumOf((part.sources ?? []).map((source) => decoding(source, records)));
+  const onePass = reading + fetchingAll(part, fetched, sizes);
+  if (passes === 1) return onePass;
+  return onePass + (passes - 1) * (reading + fetchingAll(part, fetched, { ...sizes, records: 1, subjects: 1 }));
 };
 
 const ONE: Expression = { op: 'constant', type: 'integer', value: '1' };
@@ -278,5 +290,13 @@ export const sideCost = (side: PersonPart & { readonly carries: readonly Partial
     const counts = names.map((name): Expression => ({ op: 'column', name }));
     return fetchCost(side, [{ input, counts, perRow: 5 * limit * names.length }], sizes);
   });
-  return sizes.records * (COSTS.record + COSTS.key + COSTS.fetchCell) + sumOf(carried);
+  const { records, passes = 1 } = sizes;
+  return records * (passes * (COSTS.record + COSTS.key) + COSTS.fetchCell) + sumOf(carried);
+};
+
+/** The cost of a report, or of a join's side, in a Vault of that domain. */
+export const vaultCost = (plan: ResolvedSql | ResolvedJoin, domain: string, sizes: PublicSizes): number => {
+  if (!isJoin(plan)) return reportCost(plan, sizes);
+  const side = plan.sides.find((of) => of.domain === domain)!;
+  return sideCost(side, sizes);
 };

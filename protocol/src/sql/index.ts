@@ -14,7 +14,7 @@ export {
   parseDay,
   parseDecimal,
 } from './constants.ts';
-export { ALL_DAYS, fetchCost, reportCost, sideCost, type PublicSizes } from './cost.ts';
+export { ALL_DAYS, daysOfPeriod, fetchCost, vaultCost, type PublicSizes } from './cost.ts';
 export { costProblem, priceFactorOf } from './dear-plans.ts';
 export { decodeReportPlan, decodeSqlPlan, encodeSqlPlan, type ReportPlan } from './encoding.ts';
 export { resolveJoin } from './join/check.ts';

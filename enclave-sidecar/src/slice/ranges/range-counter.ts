@@ -4,6 +4,7 @@
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { paddedCount } from '@scs/protocol/core';
 import { encodePlan, outputLength, planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import { joinRowBytes } from '@scs/protocol/task';
@@ -23,6 +24,15 @@ import type { ExactSum, RangeSum } from './tally.ts';
 
 /** The executor hands in at most so many bytes of a join's rows at once. */
 const MAX_ROUND_BYTES = 48 * 1024 * 1024;
+
+/** A module can take a third of a second for one subject, so the step is small. */
+const SUBJECT_STEP = 16;
+/**
+ * The subjects for which a module is held. Those who have revoked have no share of the band, and a
+ * Vault can have outgrown its band. Their number must not show then (B4).
+ */
+export const heldSubjects = (shareOfBand: number, subjects: number): number =>
+  subjects <= shareOfBand ? shareOfBand : paddedCount(subjects, SUBJECT_STEP);
 
 interface FetchedRange {
   readonly range: number;
@@ -108,12 +118,6 @@ export class RangeCounter {
     return bandSubjects(taskPolicy(session), sizeBand);
   }
 
-  /** A review has no deadline but its timeout. */
-  #leftMs(): number {
-    const { role, view, clock } = this.vault.session;
-    return role === 'review' ? 0 : Math.min(2 ** 31, Math.max(1, Math.floor(view.latest!.deadline - clock.now())));
-  }
-
   async #run(
     folder: ScratchFolder,
     [first, ...later]: readonly OpenedSegment[],
@@ -142,11 +146,10 @@ export class RangeCounter {
       // A review has two periods, so work that only just fitted into one does not fail its replay.
       timeoutMs: taskPolicy(session).windows.executionMs * (session.role === 'review' ? 2 : 1),
       days: await this.#days,
-      leftMs: this.#leftMs(),
       ...(this.#program && {
         ...this.#program,
         bandSubjects: this.#bandSubjects(),
-        shareSubjects: Math.max(shareOfBand, subjects.length),
+        shareSubjects: heldSubjects(shareOfBand, subjects.length),
       }),
     };
     const result = await session.desk.offer(work, signal);
