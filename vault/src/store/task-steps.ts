@@ -52,12 +52,15 @@ export interface ReserveRequest {
   readonly time?: number;
   readonly quotas?: readonly Quota[];
   readonly join?: JoinTerms;
+  /** Says why a slice could not count a range of so many records in time, if it could not. */
+  readonly timeProblem?: (records: number) => string | undefined;
 }
 export type ReserveOutcome =
   | { readonly ok: true; readonly reservation: Reservation }
   | { readonly ok: false; readonly code: 'BudgetExhausted'; readonly left: bigint }
   /** The request exceeds the manifest's quota for the actor (C5). */
   | { readonly ok: false; readonly code: 'QuotaExceeded'; readonly message: string }
+  | { readonly ok: false; readonly code: 'ReportTooSlow'; readonly message: string }
   | { readonly ok: false; readonly code: 'NonceReused' };
 export interface OutputToStore {
   readonly task: string;
@@ -117,10 +120,16 @@ const reservationRefusal = async (
   return request.ask > left ? { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n } : undefined;
 };
 
+/** The records of the largest range. A refusal is free, so it goes by a power of two (B4). */
+const rangeClass = ({ ranges }: DataSnapshot): number => {
+  const sizes = ranges.map(({ segments }) => segments.reduce((sum, { rows }) => sum + rows, 0));
+  return 2 ** Math.ceil(Math.log2(sizes.reduce((most, size) => Math.max(most, size), 1)));
+};
+
 /**
  * Selects the eligible subjects, reserves their budget and takes the snapshot (B2, B4, B5). Only
- * public information, such as the odometer, can refuse the task. Subjects who lack consent or
- * budget are left out silently.
+ * public information, such as the odometer, and the class of the largest range can refuse the task.
+ * Subjects who lack consent or budget are left out silently.
  */
 export const reserveTask = async (step: TaskStepContext, request: ReserveRequest): Promise<ReserveOutcome> => {
   const { cache, buffer, journal } = step;
@@ -133,6 +142,8 @@ export const reserveTask = async (step: TaskStepContext, request: ReserveRequest
   if (refused) return refused;
   const { task, domain, usage, submitter, nonce, ask, join, time = 0 } = request;
   const current = snapshotFor(step, domain);
+  const message = request.timeProblem?.(rangeClass(current.snapshot));
+  if (message !== undefined) return { ok: false, code: 'ReportTooSlow', message };
   const eligible = await eligibleFor(step, request, request.limit, current);
   const { id, cohort } = await joinCohort(step, request, eligible);
   const attempt = createAttempt(step, { id, task, attempt: 1n }, current.snapshot, eligible);

@@ -24,6 +24,7 @@ import { joinTermsOf } from '../store/budget/reservations.ts';
 import { StoreError } from '../store/database/database.ts';
 import type { ReserveOutcome, ReserveRequest } from '../store/task-steps.ts';
 import { sendAnswer, type ReservationAnswer } from './statements.ts';
+import { timeProblem } from './time-check.ts';
 import { versionRefusal } from './version-check.ts';
 
 export interface TaskFollowerOptions extends ReleaseContext {
@@ -142,6 +143,7 @@ export class TaskFollower {
       limit,
       time: record.history[0]?.time ?? 0,
       quotas: this.#options.manifest.quotas,
+      timeProblem: (records) => timeProblem(record, this.#options, policy, records),
       ...(plan.join && { join: joinTermsOf(plan.join, store.vault) }),
     });
     if (reserved.ok) {
