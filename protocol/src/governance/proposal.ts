@@ -100,7 +100,7 @@ export interface PolicyRecord {
   readonly time: number;
   /**
    * The sum of all budgets that had begun when it came into force, and each usage's number of
-   * replenishments then (B1). It is absent before protocol version 5.
+   * replenishments then (B1). It is absent if it was voted before protocol version 5.
    */
   readonly granted?: { readonly microRho: bigint; readonly replenishments: Readonly<Record<string, number>> };
   /** The proposals that made it, in the order in which they were applied. */

@@ -181,7 +181,7 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   replenishDue(draft, { number: meta.epoch, start: meta.epochStart }, ctx);
   rewardNodes(draft, meta.epoch, ctx);
   closePots(draft, meta.epoch);
-  adoptPolicy(draft, ctx);
+  adoptPolicy(draft, ctx, meta.protocolVersion);
   recordEpoch(draft, meta.epoch, ctx);
   handOver(draft, ctx);
   return true;

@@ -1,6 +1,6 @@
 /** Builds the next policy version from all proposals accepted in one epoch (rule G1). */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
-import type { ProtocolFeature } from '../../core/protocol-version.ts';
+import { versionHas, type ProtocolFeature } from '../../core/protocol-version.ts';
 import { changedPolicy, policyDifference } from '../../governance/policy-change.ts';
 import { usages, type Policy } from '../../governance/policy.ts';
 import type { ChangeOf } from '../../governance/proposal.ts';
@@ -92,12 +92,15 @@ export const policyKind: ProposalKindRules<ChangeOf<'policy'>> = {
   },
 };
 
-/** Activates the next policy, after the closed epoch's rewards were paid under the old one. */
-export const adoptPolicy = (draft: Draft, { genesis }: Pick<GroupState, 'genesis'>): void => {
+/**
+ * Activates the next policy, after the closed epoch's rewards were paid under the old one. That
+ * epoch's protocol `version` shapes the record, so that its release can replay the block (X4).
+ */
+export const adoptPolicy = (draft: Draft, { genesis }: Pick<GroupState, 'genesis'>, version: number): void => {
   const policyVersion = nextVersion({ state: draft });
   const record = draft.get('policy', String(policyVersion));
   if (!record) return;
-  if (has(draft, 'yearlyLimits'))
+  if (versionHas(version, 'yearlyLimits'))
     draft.put('policy', String(policyVersion), {
       ...record,
       granted: grantedWith({ genesis, state: draft }, record.policy),

@@ -61,9 +61,10 @@ const closingKind = {
   enact: () => undefined,
   difference: (state: ReadableState) => [`epoch ${state.must('meta').epoch} closes at once`],
 };
-const closingProblem = (state: ReadableState, { closeEpoch, protocol = 0 }: ChangeOf<'policy'>): string | undefined =>
-  closeEpoch && !has(state, 'closingProposals') && protocol < INTRODUCED_IN.closingProposals
-    ? `before version ${INTRODUCED_IN.closingProposals} of the protocol, closing the epoch takes a proposal of its own`
+/** Release 4 can't read the field, so no block of version 4 may hold it (X4). */
+const closingProblem = (state: ReadableState, { closeEpoch }: ChangeOf<'policy'>): string | undefined =>
+  closeEpoch && !has(state, 'closingProposals')
+    ? `until version ${INTRODUCED_IN.closingProposals} of the protocol is in force, closing the epoch takes a proposal of its own: propose this without --close-epoch, and then --close-epoch alone`
     : undefined;
 
 const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } = {

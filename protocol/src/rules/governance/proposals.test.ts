@@ -285,19 +285,28 @@ test('G6: votes and the boundary at which they act leave a running task as it is
   expect(world.task(running.uid)).toEqual(running);
 });
 
-test('G5: one proposal allows the next image, activates version 5 and closes the epoch', () => {
+test('G5: one proposal changes the policy and closes the epoch', () => {
+  const world = aWorld(5);
+  const { epoch } = world.state.must('meta');
+  accept(world, { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], closeEpoch: true });
+  world.followUp();
+  expect(world.state.must('meta').epoch).toBe(epoch + 1);
+  expect(policyInForce(world).enclave.measurements).toContain(NEXT_IMAGE);
+});
+
+test("X4: the vote for version 5 holds nothing that release 4 can't replay", () => {
   const world = aWorld(4);
-  const change = { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], closeEpoch: true } satisfies Change;
-  expect(problem(world, change)).toContain('takes a proposal of its own');
-  expect(problem(world, { ...change, protocol: 5 })).toContain('has not announced version 5');
   for (const master of [0, 1, 2]) {
     const statement = { master, newest: 5, sequence: 1 };
     const signature = signStatement(masterKey(master).seed, 'version.announce', world.genesisDigest, statement);
     world.block({ type: 'version.announce', statement, signature });
   }
-  const { epoch } = world.state.must('meta');
-  accept(world, { ...change, protocol: 5 });
-  world.followUp();
-  expect(world.state.must('meta')).toMatchObject({ epoch: epoch + 1, protocolVersion: 5 });
-  expect(policyInForce(world).enclave.measurements).toContain(NEXT_IMAGE);
+  const upgrade = { kind: 'policy', allow: [{ measurement: NEXT_IMAGE }], protocol: 5 } satisfies Change;
+  const yearly = { 'privacy.yearlyLimit.epsilon': '5', 'privacy.yearlyLimit.shares.analytics': '10000' };
+  expect(problem(world, { ...upgrade, closeEpoch: true })).toContain('and then --close-epoch alone');
+  for (const set of [yearly, { 'privacy.demo': 'true' }, { 'privacy.demo': 'none' }])
+    expect(problem(world, { ...upgrade, set })).toContain('comes with version 5');
+  enact(world, upgrade);
+  expect(world.state.must('meta').protocolVersion).toBe(5);
+  expect(world.state.must('policy', '2')).not.toHaveProperty('granted');
 });
