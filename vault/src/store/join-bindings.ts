@@ -1,6 +1,7 @@
 /** The one set of inputs to which the Vault's noise for a join is added (rule J6, ADR 0103). */
 import * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
+import type { Reservation } from './budget/reservations.ts';
 import type { Sql } from './database/database.ts';
 
 export const JoinBinding = z.object({
@@ -16,14 +17,24 @@ export const bindingOfTask = async (sql: Sql, task: string): Promise<JoinBinding
   return row && JoinBinding.parse(decodeCanonical(Uint8Array.from(row['value'] as Uint8Array)));
 };
 
-export const hasBoundJoin = async (sql: Sql): Promise<boolean> =>
-  (await sql.rows("SELECT 1 FROM meta WHERE key LIKE 'join/%' LIMIT 1")).length > 0;
+/** Holds the ID of the Vault's last reservation when it first bound a join. */
+const BOUND_AFTER = 'joins/bound-after';
 
-export const recordBinding = (sql: Sql, { task, binding, hosts }: JoinBinding): Promise<void> =>
-  sql.run('INSERT INTO meta VALUES ($key, $value)', {
+/** Whether the Vault has bound this join, or had bound another before it agreed to this one. */
+export const mustBind = async (sql: Sql, { id, task }: Pick<Reservation, 'id' | 'task'>): Promise<boolean> => {
+  const [row] = await sql.rows('SELECT decode(value)::BIGINT AS id FROM meta WHERE key = $key', { key: BOUND_AFTER });
+  return row !== undefined && (id > (row['id'] as bigint) || (await bindingOfTask(sql, task)) !== undefined);
+};
+
+export const recordBinding = async (sql: Sql, { task, binding, hosts }: JoinBinding): Promise<void> => {
+  await sql.run('INSERT INTO meta VALUES ($key, $value)', {
     key: `join/${task}`,
     value: encodeCanonical({ task, binding, hosts }),
   });
+  await sql.run('INSERT OR IGNORE INTO meta SELECT $key, encode(coalesce(max(id), 0)::VARCHAR) FROM reservations', {
+    key: BOUND_AFTER,
+  });
+};
 
 /** Returns the task's binding. The first one is final. */
 export const bindOnce = async (

@@ -17,6 +17,8 @@ import { parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { bindJoin } from './bind-join.ts';
+import { reservationOfTask } from '../store/budget/reservations.ts';
+import { mustBind } from '../store/join-bindings.ts';
 import { TaskFollower } from './follower.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease } from './release.ts';
@@ -106,10 +108,24 @@ test('J2, J6: a Vault accepts one binding, for a joiner on a machine of a host t
   expect([await bind('other rows', withdrawn), await bind('rows', withdrawn)]).toEqual(['JoinChanged', 'bound']);
 });
 
-test('J6, X4: under version 4 a Vault binds no join, unless it has bound one before', async () => {
+test('J6, X4: under version 4 a Vault binds a join only if it had bound one when it agreed to it', async () => {
   const store = await aClub();
-  const { opened } = aJoiningGroup(store, 4);
-  expect((await opened()).input.bindsJoin).toBeUndefined();
-  await store.bindJoin({ task: 'earlier', binding: digestOf('rows'), hosts: HOSTS });
-  expect((await opened()).input.bindsJoin).toBe(true);
+  const { world, context, opened } = aJoiningGroup(store, 4);
+  const { uid, enclave, input } = await opened();
+  const bindsEarlier = async () => {
+    const slice = await openSlice(uid, enclave.sealKey, context);
+    if (!slice.ok) throw new Error(slice.refusal.code);
+    return 'bindsJoin' in (await enclave.receive(slice.parts, world.task(uid).envelope!)).input;
+  };
+  expect(input.bindsJoin).toBeUndefined();
+  await store.bindJoin({ task: 'another', binding: digestOf('rows'), hosts: HOSTS });
+  const later = await opened();
+  expect(later.input.bindsJoin).toBe(true);
+  // Its partners may have bound none, and all sides of a replay must agree.
+  expect(await bindsEarlier()).toBe(false);
+  await store.bindJoin({ task: uid, binding: digestOf('rows'), hosts: HOSTS });
+  expect(await bindsEarlier()).toBe(true);
+  expect(await store.database.read(async (sql) => mustBind(sql, (await reservationOfTask(sql, later.uid))!))).toBe(
+    true,
+  );
 });

@@ -28,7 +28,7 @@ import { decideRelease, type ReleaseContext } from './release.ts';
 import { cachedRollbackRefusal } from './rollback-check.ts';
 import { decodeReadSet, encodeReadSet, withoutKept } from '../store/snapshots/read-set.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
-import { hasBoundJoin } from '../store/join-bindings.ts';
+import { mustBind } from '../store/join-bindings.ts';
 import { commitmentsOf } from '../store/task-steps.ts';
 
 export type { SealedPart };
@@ -211,11 +211,15 @@ const rangeToSend = ({ from, below, segments }: SnapshotRange): SnapshotRange =>
 
 /**
  * Under version 4, a partner may run a release that binds no join. Lying masters could claim that
- * version, so a Vault that knows better does not ask them (J6).
+ * version, so a Vault that knew better when it agreed to the task does not ask them (J6).
  */
-const bindsJoin = async (record: TaskRecord, { genesis, store, masters }: ReleaseContext): Promise<boolean> =>
+const bindsJoin = async (
+  record: TaskRecord,
+  reservation: Reservation,
+  { genesis, store, masters }: ReleaseContext,
+): Promise<boolean> =>
   versionHas(genesis.protocolVersion, 'boundJoins') ||
-  (await store.database.read(hasBoundJoin)) ||
+  (await store.database.read((sql) => mustBind(sql, reservation))) ||
   versionHas((await certifiedEnvelope(masters, record))?.protocolVersion ?? Infinity, 'boundJoins');
 
 const sealSnapshot = async (
@@ -250,7 +254,7 @@ const sealSnapshot = async (
     noiseSeed: noiseSeed(store.keys.noiseKey, { envelope, snapshotCommitment: commitment, list, vault }),
     vaultSealKey: store.keys.sealKey,
     ...(record.plan!.join && measurements.length > 0 && { joinerMeasurements: measurements }),
-    ...(record.plan!.join && (await bindsJoin(record, context)) && { bindsJoin: true }),
+    ...(record.plan!.join && (await bindsJoin(record, reservation, context)) && { bindsJoin: true }),
     ...(released && { released }),
   };
   return readsRanges
