@@ -5,7 +5,7 @@
  * periodic sweep looks up the tasks that the Vault still holds.
  */
 import { setMaxListeners } from 'node:events';
-import type { CertifiedLeaf } from '@scs/protocol/core';
+import { percentText, type CertifiedLeaf } from '@scs/protocol/core';
 import { taskOfLeaf } from '@scs/protocol/log';
 import type { TaskRecord } from '@scs/protocol/task';
 import { replenishmentText } from '@scs/protocol/rules';
@@ -160,7 +160,7 @@ export class TaskFollower {
     const message =
       reserved.code === 'NonceReused'
         ? 'the authorization’s nonce was used for another task: sign this task with a new one'
-        : `the task asks for ${plan.microRho} micro-rho of ${plan.usage}; of this Vault's limit of ${limit}, ${reserved.left} are left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`;
+        : `the task takes ${percentText(plan.microRho, limit)} of this Vault's budget for ${plan.usage}, and ${percentText(reserved.left > 0n ? reserved.left : 0n, limit)} is left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`;
     return { kind: 'refused', code: reserved.code, message };
   }
 

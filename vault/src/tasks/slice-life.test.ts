@@ -233,11 +233,11 @@ test.each`
   },
 );
 
-test('B4: what is left is refused with limit, asked and left apart, and with what to change', async () => {
-  const narrow = manifestOf({ limits: [{ usage: 'marketing', microRho: '124999' }] });
+test('B4: what is left is refused with asked and left in percent, and with what to change', async () => {
+  const narrow = manifestOf({ limits: [{ usage: 'marketing', microRho: '100000' }] });
   follower = new TaskFollower({ ...context, manifest: narrow, masters, log: silent });
   expect(part(await dispatched()).refusal!.message).toBe(
-    "the task asks for 125000 micro-rho of marketing; of this Vault's limit of 124999, 124999 are left: ask for a smaller epsilon, or wait: budgets come back only when two masters approve it",
+    "the task takes 125 % of this Vault's budget for marketing, and 100 % is left: ask for a smaller epsilon, or wait: budgets come back only when two masters approve it",
   );
 });
 

@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { Quota } from '@scs/protocol/resources';
 import { bought, DOMAIN, granted } from '../../testing/a-store.ts';
 import { aFilledStore } from '../../testing/store-for-test.ts';
-import { quotasFor } from './quotas.ts';
+import { quotaProblem, quotasFor } from './quotas.ts';
 import type { VaultStore } from '../vault-store.ts';
 
 const [ROASTERY, BAKERY] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(64)}`];
@@ -66,6 +66,13 @@ test('C5: tasks and micro-rho in 24 hours of the log; a task that gave back coun
   expect([await reserve(quotas), await reserve(quotas, { ask: 1n })]).toEqual(['reserved', 'QuotaExceeded']);
   expect(await reserve(quotas, { time: 123 * HOUR })).toBe('QuotaExceeded');
   expect(await reserve(quotas, { time: 124 * HOUR + 1 })).toBe('reserved');
+});
+
+test('C5: a refusal gives the budget of a day in percent', () => {
+  const request = { task: 'task', submitter: ROASTERY, usage: 'marketing', ask: 30n, time: HOUR };
+  expect(quotaProblem([{ microRhoPerDay: '50' }], request, [{ ...request, state: 'committed' }])).toBe(
+    'the task takes 60 % of the budget that this actor may reserve in 24 hours here, and 40 % is left: try later, or ask for a smaller epsilon',
+  );
 });
 
 test('B4: nobody eligible, or everybody: the quota says the same', async () => {

@@ -3,6 +3,7 @@
  * the privacy budget. They depend only on the requests in the masters' log, which is public (B4),
  * and never on eligible subjects or their remaining budget.
  */
+import { percentText } from '@scs/protocol/core';
 import type { Quota } from '@scs/protocol/resources';
 
 export interface QuotaRequest {
@@ -49,9 +50,9 @@ const singleQuotaProblem = (quota: Quota, uses: QuotaTotals, ask: bigint): strin
     return `this actor may hold ${openTasks} reservations at a time here: wait until a task has ended`;
   if (tasksPerDay !== undefined && uses.tasks >= BigInt(tasksPerDay))
     return `this actor may reserve for ${tasksPerDay} tasks in 24 hours here: try later`;
-  if (microRho !== undefined && uses.microRho + ask > microRho)
-    return `this actor may reserve ${microRho} micro-rho in 24 hours here, has taken ${uses.microRho} and asks for ${ask}: try later, or ask for a smaller epsilon`;
-  return undefined;
+  if (microRho === undefined || uses.microRho + ask <= microRho) return undefined;
+  const left = microRho > uses.microRho ? microRho - uses.microRho : 0n;
+  return `the task takes ${percentText(ask, microRho)} of the budget that this actor may reserve in 24 hours here, and ${percentText(left, microRho)} is left: try later, or ask for a smaller epsilon`;
 };
 
 /**
