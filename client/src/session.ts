@@ -22,9 +22,10 @@ import { ask, plannedRequests, prepare, type PostProcessor } from './sql/asking/
 import type { Preparation } from './sql/asking/preparation.ts';
 import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
-import { forecastIn } from './sql/asking/forecast.ts';
+import { forecastIn, likelyRho } from './sql/asking/forecast.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
 import { notWorthAsking } from './sql/asking/not-worth-asking.ts';
+import { paceWarning } from './sql/asking/pace-warning.ts';
 import { costOf, domainObject, leftOutWarnings, obstacleTo } from './sql/asking/quote-context.ts';
 import type { Cost, QuoteContext } from './sql/asking/quote-context.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
@@ -78,6 +79,8 @@ export interface Quote {
   readonly obstacle: ScsError | undefined;
   /** These say why the answer may be of little use, and which Vaults a join lacks. */
   readonly warnings: readonly string[];
+  /** The one of them that says how long the budget lasts. */
+  readonly paceWarning?: string | undefined;
   readonly isStored: boolean;
 }
 
@@ -205,15 +208,24 @@ export class Session {
     const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, stored);
     const requests = plannedRequests(preparation);
     const planned = spendingOn(requests, quoteContext);
+    const cost = costOf(requests, quoteContext);
+    const pace = paceWarning(
+      { most: cost.rho, likely: () => likelyRho(preparation) },
+      quoteContext,
+      options,
+      settings.now(),
+    );
     const quote: Quote = {
       preparation,
       quoteContext,
-      cost: costOf(requests, quoteContext),
+      cost,
       obstacle: obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation) ?? this.#tally.obstacleTo(planned),
       warnings: [
         ...leftOutWarnings(quoteContext),
+        ...(pace ? [pace] : []),
         ...forecastIn(preparation, quoteContext).flatMap(({ warnings }) => warnings),
       ],
+      paceWarning: pace,
       isStored: requests.length === 0,
     };
     return { quote, runner, planned, created };

@@ -101,7 +101,8 @@ export const withFieldNames = (message: string): string =>
     .replace('--usage', '"Purpose"');
 
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
-  const { preparation, quoteContext, cost, obstacle, isStored } = quote;
+  const { preparation, quoteContext, cost, obstacle, isStored, paceWarning } = quote;
+  const general = [...leftOutWarnings(quoteContext), ...(paceWarning ? [withFieldNames(paceWarning)] : [])];
   const tables = quoteContext.joinedTables ?? [preparation.report.table!];
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
@@ -116,7 +117,7 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
     statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
-      warnings: [...(i === 0 ? leftOutWarnings(quoteContext) : []), ...warnings],
+      warnings: [...(i === 0 ? general : []), ...warnings],
       errors: columns.flatMap(({ name, isSum, sums }) =>
         sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({
           column: name,

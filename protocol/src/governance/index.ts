@@ -17,6 +17,7 @@ export {
   type PolicyRecord,
   type ProposalRecord,
 } from './proposal.ts';
+export { nextQuarterStart } from './quarters.ts';
 export { Seat, signSeat } from './seat.ts';
 export { affiliationInGenesis, sideOf } from './side.ts';
 export {

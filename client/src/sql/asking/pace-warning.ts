@@ -1,0 +1,27 @@
+/** Warns a submitter whose budget for the quarter would run out at this pace (ADR 0101). */
+import { nextQuarterStart } from '@scs/protocol/governance';
+import type { AskOptions } from '../../api.ts';
+import { percentOfEpoch, type QuoteContext } from './quote-context.ts';
+
+const PLENTY = 100;
+/** Keeps ten tenths of a budget from counting as nine. */
+const ROUNDING = 1 + 1e-9;
+
+/** `most` is the rho that the quote names, and `likely` what precedents foretell. */
+export const paceWarning = (
+  { most, likely }: { readonly most: number; readonly likely: () => number | undefined },
+  quoteContext: QuoteContext,
+  { questions, budget, epsilon }: AskOptions,
+  now: Date,
+): string | undefined => {
+  const { policy, leftRho } = quoteContext;
+  if (!policy.privacy.yearlyLimit || questions !== undefined || most === 0 || most > leftRho) return undefined;
+  const foretold = likely();
+  const rho = Math.min(most, foretold ?? most);
+  const count = Math.floor((ROUNDING * leftRho) / rho);
+  if (count >= PLENTY) return undefined;
+  const [takes, pays] = foretold === undefined ? ['up to', 'at least'] : ['about', 'about'];
+  const day = new Date(nextQuarterStart(now.getTime())).toISOString().slice(0, 10);
+  const advice = (budget ?? epsilon) === undefined ? 'Give --questions' : 'Ask with less';
+  return `This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, which comes back on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left pays for ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`;
+};
