@@ -72,6 +72,16 @@ export const databaseScenes = (system: () => Sources): void => {
     expect(await held()).toEqual(['ann:tea', 'bob:jam']);
   });
 
+  test("a note names a log's delete that comes in a later read, and no row that is changed or read again", async () => {
+    const { sql } = system();
+    await read();
+    await sql("UPDATE sales SET changed = DEFAULT WHERE customer = 'bob'");
+    await sql(sell('cem', 'ale'));
+    expect(await read()).not.toContain('mapping.deleted');
+    await sql("INSERT INTO sales VALUES (1, 'ann', 'tea')");
+    expect(await read()).toContain('column id: rows repeat a key; if this is a log of changes');
+  });
+
   test('without a cursor the Vault follows the whole table, in its usual types', async () => {
     const { sql, held } = system();
     const query = `SELECT md5(customer)::uuid AS customer, product::char(9), 4.5::numeric AS price, 2::numeric(9, 2) AS n,

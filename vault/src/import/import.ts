@@ -56,7 +56,7 @@ export const importRecords = (
   options: RecordOptions = {},
 ): Promise<ImportResult> => {
   const { mapping, name = '', origin, asSource, version, whole, isUnordered, alongside, commit } = options;
-  const { countsGone, isConfirmed, doubt, notes } = options;
+  const { isAppended, countsGone, isConfirmed, doubt, notes } = options;
   const rules = rulesOf(store, domain, mapping);
   // A table's new rows are not all the rows of their period.
   const named = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
@@ -83,7 +83,7 @@ export const importRecords = (
     stage: (sql, table) => stage(sql, table, rules),
     load: (step) =>
       loadRecords(
-        { ...step, domain, mapping: mapping ?? {}, isUnordered },
+        { ...step, domain, mapping: mapping ?? {}, isUnordered, isAppended },
         {
           ...file,
           replacement,

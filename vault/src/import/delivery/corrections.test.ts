@@ -205,6 +205,14 @@ test("a table's rows that repeat a key may be deletes, and a note says so", asyn
   expect(notes).toContainEqual(expect.stringContaining('name its deletes in mapping.deleted'));
 });
 
+test("so may a table's new row that repeats a record, but not a row that is read again", async () => {
+  await bring('ann tea r1 03-01 I', REPLACING, { isUnordered: true });
+  const again = await bring('ann tea r1 03-01 U', REPLACING, { isUnordered: true });
+  expect(again.notes.join()).not.toContain('mapping.deleted');
+  const { notes } = await bring('ann tea r1 03-01 D', REPLACING, { isUnordered: true, isAppended: true });
+  expect(notes).toContainEqual(expect.stringContaining('name its deletes in mapping.deleted'));
+});
+
 test('a late row does not replace its whole month, and the parts of one delivery do not replace each other', async () => {
   await bring('ann tea - 02-01;'.repeat(20), MONTHLY);
   await expect(bring('bob jam - 02-28; bob jam - 03-01', MONTHLY)).rejects.toMatchObject({ code: 'PeriodShrinks' });

@@ -14,6 +14,8 @@ export interface Delivery {
   readonly whole?: boolean | undefined;
   /** The order of the rows means nothing, as in a table of a lake or a database. */
   readonly isUnordered?: boolean | undefined;
+  /** The rows are new in their table, so none of them was read before. */
+  readonly isAppended?: boolean | undefined;
   /** The file is all that its source holds, and the result counts the records that it lacks. */
   readonly countsGone?: boolean | undefined;
   /** Another read has just brought the source's new rows, so these have probably come before. */

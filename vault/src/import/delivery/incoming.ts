@@ -17,6 +17,7 @@ export interface RecordStep extends ImportStep {
   readonly domain: string;
   readonly mapping: Partial<Mapping>;
   readonly isUnordered: boolean | undefined;
+  readonly isAppended: boolean | undefined;
 }
 /** The effect of one stage of an import. */
 export interface Changes {

@@ -61,6 +61,12 @@ const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: C
     );
 };
 
+/** A log's delete has the key and the values of the row before it. */
+export const changeLogNote = (key: string): string =>
+  `column ${key}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
+const logNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): string[] =>
+  duplicates > 0n && !mapping.deleted ? [changeLogNote(columnOf(staged, 'key'))] : [];
+
 /** Drops the rows that repeat a key within the file. Throws ImportError KeyNotUnique. */
 export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   const { sql, staged, mapping } = step;
@@ -73,10 +79,7 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   });
   const duplicates = await deleteRows(sql, 'incoming WHERE number IN (SELECT number FROM repeats)');
   await dropTables(sql, 'repeats');
-  // A log's delete has the key and the values of the row before it.
-  const mayBeLog = step.isUnordered && duplicates > 0n && !mapping.deleted;
-  const advice = `column ${columnOf(staged, 'key')}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
-  if (shared === undefined) return { duplicates, notes: mayBeLog ? [advice] : [] };
+  if (shared === undefined) return { duplicates, notes: step.isUnordered ? logNotes(step, duplicates) : [] };
   const message = (rule === 'replace' ? lastRowNote : sharedKeyMessage)(columnOf(staged, 'key'), shared);
   if (rule === 'refuse' && mapping.unmatched !== 'skip') throw new ImportError('KeyNotUnique', message);
   return { duplicates, notes: [message] };
@@ -165,7 +168,8 @@ export const applyKeys = async (step: RecordStep): Promise<readonly Changes[]> =
   const changes: Changes[] = [await dropFormerRepeats(step, rule)];
   if (mapping.deleted) changes.push(await applyDeletions(step));
   if (rule === 'replace') changes.push({ notes: await movedNotes(step) });
-  if (isAnyKnown) changes.push(await applyChanges(step));
+  const known = isAnyKnown ? await applyChanges(step) : {};
+  changes.push(known, { notes: step.isAppended ? logNotes(step, known.duplicates) : [] });
   await dropTables(sql, 'matches');
   return changes;
 };

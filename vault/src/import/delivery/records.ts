@@ -130,7 +130,7 @@ export const loadRecords = async (step: RecordStep, file: RecordFile): Promise<L
     replaced: sum('replaced'),
     deleted: sum('deleted'),
     unmatched,
-    notes: changes.flatMap(({ notes = [] }) => notes),
+    notes: [...new Set(changes.flatMap(({ notes = [] }) => notes))],
     journaled: newAccounts(sql, accounts),
   };
 };

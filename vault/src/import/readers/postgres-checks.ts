@@ -93,3 +93,18 @@ export const tallyBelow = async (engine: Engine, from: string, cursor: string, {
     tally: { rows: Number(found['rows_now']), sum: found['sum_now'], highest: found['highest'] } as Tally,
   };
 };
+
+/**
+ * Tells whether a row that meets `condition` has the key of one that does not. `alike` are further
+ * values that both must share. They are compared as text, because some types have no equality.
+ */
+export const repeatsEarlierRow = async (
+  engine: Engine,
+  from: string,
+  condition: string,
+  { key, alike }: { readonly key: string; readonly alike: readonly string[] },
+): Promise<boolean> => {
+  const values = `${key}, ROW(${alike.join(', ')})::text`;
+  const repeated = `SELECT FROM ${from} WHERE NOT (${condition}) AND (${values}) IN (SELECT ${values} FROM ${from} WHERE ${condition})`;
+  return (await remoteRow(engine, `SELECT EXISTS (${repeated}) AS found`))['found'] === true;
+};

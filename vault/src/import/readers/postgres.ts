@@ -6,15 +6,17 @@ import { randomUUID } from 'node:crypto';
 import type { PostgresSource } from '@scs/protocol/resources';
 import { formatColumnNames, hasFractions, ImportError, isInteger, isTime } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { contentOf } from '../content.ts';
 import { sourceNameOf } from '../delivery/delivery.ts';
+import { changeLogNote } from '../delivery/keys.ts';
 import { heldBack } from '../delivery/losses.ts';
-import type { Progress } from '../import.ts';
+import { rulesOf, type Progress } from '../import.ts';
 import { withCopy, type Engine, type EngineOptions } from './engine.ts';
 import { positionAt, writeMarks } from './marks.ts';
-import { assertCopyEqual, rowSecurityOf, tallyBelow, type Tally } from './postgres-checks.ts';
-import { copiedColumns, describeQuery, engineTypes, remote, remoteRow, type Query } from './postgres-columns.ts';
+import { assertCopyEqual, repeatsEarlierRow, rowSecurityOf, tallyBelow, type Tally } from './postgres-checks.ts';
+import { copiedColumns, describeQuery, engineTypes, remote, remoteRow } from './postgres-columns.ts';
+import type { CopiedColumn, Query } from './postgres-columns.ts';
 import { advance, type CursorPosition } from './postgres-cursor.ts';
 import { explainPostgres } from './postgres-errors.ts';
 import { columnsCalled } from './read-columns.ts';
@@ -174,6 +176,30 @@ const sayRisks = async (engine: Engine, { cursor }: PostgresSource, say: Progres
     );
 };
 
+/**
+ * A read takes some rows twice, so the records can't show that a log's delete repeats an earlier
+ * row. The server can. With `changed: add`, only a row that is equal in all values is a repeat.
+ */
+const changeLogNotes = async (
+  { store, source: { domain, mapping, schedule } }: Reading,
+  engine: Engine,
+  { from, names, columns }: Query & { readonly columns: readonly CopiedColumn[] },
+  condition: string,
+): Promise<string[]> => {
+  if (domain === undefined || mapping?.key === undefined || mapping.deleted || schedule?.compareAfterHours === 0)
+    return [];
+  const valuesOf = (called: string): string[] =>
+    columnsCalled(called, names).flatMap(
+      (i) => columns.find(({ name }) => name === quoteIdentifier(names[i]!))?.value ?? [],
+    );
+  const alike = rulesOf(store, domain, mapping)
+    .expected.filter(({ name }) => mapping.changed === 'add' || name === 'subject' || name.startsWith('key/'))
+    .flatMap((field) => valuesOf(field.from));
+  const [key] = valuesOf(mapping.key);
+  const isRepeated = key !== undefined && (await repeatsEarlierRow(engine, from, condition, { key, alike }));
+  return isRepeated ? [changeLogNote(mapping.key)] : [];
+};
+
 /** Copies and checks the rows in one transaction of PostgreSQL, which sees one state of them. */
 const copyRows = async (reading: Reading, engine: Engine, postgres: PostgresSource, position: Position) => {
   const { cursor } = postgres;
@@ -188,6 +214,10 @@ const copyRows = async (reading: Reading, engine: Engine, postgres: PostgresSour
     `FROM ${remote(`SELECT ${columns.map(({ name, value }) => `${value} AS ${name}`).join(', ')} FROM ${rows}`)}`,
   );
   await assertCopyEqual(engine, rows, columns);
+  const logNotes =
+    extent.condition === undefined
+      ? []
+      : await changeLogNotes(reading, engine, { ...query, columns }, extent.condition);
   await engine.rows('COMMIT');
   if (rowSecurity !== undefined && count === 0 && position.allowed !== 'none' && !reading.isConfirmed)
     throw heldBack(sourceNameOf(reading.source), `${rowSecurity}, and it sees none`);
@@ -197,7 +227,7 @@ const copyRows = async (reading: Reading, engine: Engine, postgres: PostgresSour
     ...extent.next,
     allowed: isWhole ? (rowSecurity === undefined ? undefined : allowed) : position.allowed,
   };
-  return { isWhole, next, notes: extent.notes, rowSecurity };
+  return { isWhole, next, notes: [...extent.notes, ...logNotes], rowSecurity };
 };
 
 const GONE = 'the Vault holds records whose rows are gone; say in postgres.deletedRows whether to keep or remove them';
