@@ -489,7 +489,7 @@ spec:
                           required:
                             - actor
                             - taken
-                        description: Actors who took some of it.
+                        description: Actors whose side took some of it.
                     required:
                       - vault
                       - usage

@@ -280,7 +280,7 @@ export const DomainStatus = z.object({
             z.object({ actor: Address.describe('Account address.'), taken: microRho.describe('Taken of its share.') }),
           )
           .max(100)
-          .describe('Actors who took some of it.'),
+          .describe('Actors whose side took some of it.'),
       }),
     )
     .max(4000)

@@ -163,7 +163,7 @@ const domain = ({ genesis, state, leaf }: ProjectionSources, name: string): Desi
       status: {
         observedGeneration: 1,
         ...domainSlotStatus(state, found.name, policyInForce({ genesis, state })),
-        odometers: odometersOf(state, found, policyInForce({ genesis, state })),
+        odometers: odometersOf({ state, genesis }, found, policyInForce({ genesis, state })),
         ...proofField(leaf(`domain/${found.name}`)),
       },
     }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { DomainStatus } from '@scs/protocol/resources';
 import { aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aWorldOfEnterprises } from '@scs/protocol/testing/many-vaults.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -14,7 +15,7 @@ test('B4: each Vault and usage it offers, with what each actor took in the epoch
   const world = World.ready(genesis);
   world.runTo(world.submit(aTask()), 'verifying');
   world.submit(aTask());
-  const rows = odometersOf(world.state, domain, aPolicy());
+  const rows = odometersOf(world, domain, aPolicy());
   expect(rows.filter(({ usage }) => usage === 'marketing')).toEqual(
     vaultNames.map((vault) => ({
       vault,
@@ -29,6 +30,20 @@ test('B4: each Vault and usage it offers, with what each actor took in the epoch
   expect(rows.find(({ usage }) => usage !== 'marketing')).toMatchObject({ reserved: '0', spent: '0', actors: [] });
   const wanted = desiredObject({ genesis, state: world.state, leaf: () => undefined }, 'Domain', 'retail.purchase');
   expect(DomainStatus.parse(wanted?.status).odometers).toEqual(rows);
+});
+
+test.each([
+  [4, ['roastery']],
+  [5, ['roastery', 'alder', 'stranger']],
+])('B4: under version %i, what a submitter took shows in the share of %j', (protocolVersion, names) => {
+  const actors = genesis.actors.map((one) => ({
+    ...one,
+    ...(['roastery', 'stranger'].includes(one.name) && { affiliation: actorKey('alder').address }),
+  }));
+  const world = World.ready(aGenesis({ protocolVersion, actors }));
+  world.submit(aTask());
+  const row = odometersOf(world, domain, aPolicy()).find(({ usage }) => usage === 'marketing')!;
+  expect(new Set(row.actors)).toEqual(new Set(names.map((name) => ({ actor: world.address(name), taken: '125000' }))));
 });
 
 test('B4: a domain of hundreds of Vaults shows them all, so that `resolve` can count a large quorum', () => {

@@ -1,8 +1,8 @@
 /** Lists a domain's public odometers for display, one per Vault and usage (rule B4). */
 import type { Domain } from '@scs/protocol/catalogue';
-import { usages, type Policy, type Usage } from '@scs/protocol/governance';
+import { sideOf, usages, type Genesis, type Policy, type Usage } from '@scs/protocol/governance';
 import type { State, VaultRecord } from '@scs/protocol/log';
-import { budgetShareOfVault, odometerOf, offeringIndex, type OdometerKey } from '@scs/protocol/rules';
+import { actorsIn, budgetShareOfVault, has, odometerOf, offeringIndex, type OdometerKey } from '@scs/protocol/rules';
 
 /** The size of an object is limited, but the size of the state is not. */
 const MAX_ROWS = 4000;
@@ -23,14 +23,27 @@ export interface OdometerRow {
 const usagesOf = ({ domains }: VaultRecord, domain: string): readonly Usage[] =>
   [...new Set(domains.flatMap(({ name, usages }) => (name === domain ? usages : [])))].toSorted();
 
-const rowOf = (state: State, key: OdometerKey, part: bigint, policy: Policy): OdometerRow => {
+/** Returns the addresses that have one share with an actor, its own among them. */
+type Allies = (actor: string) => readonly string[];
+const alliesIn = (state: State, genesis: Genesis): Allies => {
+  if (!has(state, 'lastingShares')) return (actor) => [actor];
+  const headOf = (address: string): string => sideOf(address, state.get('actor', address)).at(-1)!;
+  const addresses = actorsIn(state, genesis).flatMap(({ address, role }) => (role === 'producer' ? [] : [address]));
+  const sides = Map.groupBy(addresses, headOf);
+  return (actor) => sides.get(headOf(actor)) ?? [actor];
+};
+
+const rowOf = (state: State, key: OdometerKey, part: bigint, policy: Policy, alliesOf: Allies): OdometerRow => {
   const { vault, usage } = key;
   const { limit, reserved, spent, byActor, share, replenishEvery } = odometerOf(state, key, part, policy);
-  const actors = Object.entries(byActor)
-    .filter(([, taken]) => taken > 0n)
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .slice(0, MAX_ACTORS)
-    .map(([actor, taken]) => ({ actor, taken: String(taken) }));
+  const takers = Object.keys(byActor)
+    .filter((actor) => byActor[actor]! > 0n)
+    .toSorted();
+  // An ally that has taken nothing is listed too, so that its plugin sees what is left.
+  const actors = [...new Set([...takers, ...takers.flatMap(alliesOf)])].slice(0, MAX_ACTORS).map((actor) => ({
+    actor,
+    taken: String(alliesOf(actor).reduce((sum, ally) => sum + (byActor[ally] ?? 0n), 0n)),
+  }));
   return {
     vault,
     usage,
@@ -44,16 +57,17 @@ const rowOf = (state: State, key: OdometerKey, part: bigint, policy: Policy): Od
 };
 
 export const odometersOf = (
-  state: State,
+  { state, genesis }: { readonly state: State; readonly genesis: Genesis },
   { name: domain, overlapBound }: Domain,
   policy: Policy,
 ): readonly OdometerRow[] => {
   const parts = new Map(usages.map((usage) => [usage, budgetShareOfVault(state, usage, overlapBound, policy)]));
+  const alliesOf = alliesIn(state, genesis);
   let bytes = 0;
   return (state.get('index', offeringIndex(domain)) ?? [])
     .map((name) => state.must('vault', name))
     .flatMap((offer) => usagesOf(offer, domain).map((usage) => ({ vault: offer.vault, usage, domain })))
     .slice(0, MAX_ROWS)
-    .map((key) => rowOf(state, key, parts.get(key.usage)!, policy))
+    .map((key) => rowOf(state, key, parts.get(key.usage)!, policy, alliesOf))
     .filter((row) => (bytes += JSON.stringify(row).length) <= MAX_BYTES);
 };
