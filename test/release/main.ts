@@ -67,7 +67,7 @@ const trials = [
   { name: 'install', title: 'docs/operate/install.md on two fresh clusters', work: tryInstall },
   {
     name: 'upgrade',
-    title: 'a running group of release 3 is upgraded',
+    title: 'a running group of release 4 is upgraded',
     work: (_: string, folder: string) => tryUpgrade(folder),
   },
 ];

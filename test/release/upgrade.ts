@@ -1,5 +1,5 @@
 /**
- * Upgrades a running group of release 3 as docs/operate/upgrading.md says: one command for each
+ * Upgrades a running group of release 4 as docs/operate/upgrading.md says: one command for each
  * chart, and one vote. A submitter asks all the while, and every answer must be near the truth.
  */
 import assert from 'node:assert/strict';
@@ -14,10 +14,10 @@ import { repository } from '../../release/artefact.ts';
 import { say, step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { down, ensureHelm, ensureKubectl, loadImages } from '../cluster/cluster.ts';
-import { enterprises } from '../demo/data.ts';
+import { enterprises, withDuckDb, type DemoData } from '../demo/data.ts';
 import { diagnose, SYSTEM, until } from '../demo/system.ts';
 
-const RELEASE_3 = '9573b453';
+const RELEASE_4 = '7f3db1ca';
 const MINUTES = 60_000;
 const IMAGES = { master: 'master', agent: 'agent', vault: 'vault', sidecar: 'enclave-sidecar', executor: 'executor' };
 type Part = keyof typeof IMAGES;
@@ -30,25 +30,43 @@ interface Running {
   readonly group: string;
   readonly truth: readonly { readonly label: string; readonly count: number }[];
 }
-/** This runs in the checkout of release 3, with that release's own demo. */
+/** This runs in the checkout of release 4, with that release's own demo. */
 const SET_UP = `
-  const [{ demoScript, setUp }, { trueAnswer }] = [await import('./test/demo/scenario.ts'), await import('./test/demo/data.ts')];
+  const { demoScript, setUp } = await import('./test/demo/scenario.ts');
   console.info = () => {};
   const { kubeconfig, as, group, data, chainUrl } = await setUp('upgrade', undefined, demoScript);
   await group.symphony('fund', '1000', '--keys', group.keys('submitter-roastery'), '--chain-url', chainUrl + '/v1');
-  const truth = (await trueAnswer(data, '2017-10-04', '2018-01-02')).map(({ label, count }) => ({ label, count: Number(count) }));
-  console.log(JSON.stringify({ kubeconfig, submitter: as.roastery, group: group.folder, truth }));
+  console.log(JSON.stringify({ kubeconfig, submitter: as.roastery, group: group.folder, data }));
   process.exit();`;
 
-const startRelease3 = async (checkout: string): Promise<Running> => {
+/** The exact answer to examples/campaign/task.yaml. */
+const trueAnswer = ({ records, consents }: DemoData): Promise<Running['truth']> =>
+  withDuckDb(async (db) => {
+    const union = (files: DemoData['records']): string =>
+      enterprises.map((name) => `FROM '${files[name]}'`).join(' UNION ALL ');
+    const reader = await db.runAndReadAll(`
+      SELECT CASE WHEN "household.age" IN ('19-24', '25-34', '35-44') THEN 'under_45'
+        WHEN "household.age" IS NULL THEN 'unknown' ELSE '45_and_over' END, count(DISTINCT subject)
+      FROM (${union(records)})
+      WHERE "purchase.commodity" = 'COFFEE' AND "purchase.day" >= DATE '2017-10-04' AND "purchase.day" < DATE '2018-01-02'
+        AND subject IN (SELECT subject FROM (${union(consents)}) WHERE usage = 'marketing'
+          GROUP BY subject HAVING arg_max(state, time) = 'granted')
+      GROUP BY 1`);
+    return reader.getRows().map(([label, count]) => ({ label: String(label), count: Number(count) }));
+  });
+
+const startRelease4 = async (checkout: string): Promise<Running> => {
   await run('git', ['clone', '--quiet', repository, checkout]);
-  await run('git', ['checkout', '--quiet', RELEASE_3], { cwd: checkout });
+  await run('git', ['checkout', '--quiet', RELEASE_4], { cwd: checkout });
   await run('make', ['node_modules'], { cwd: checkout, timeoutMs: 20 * MINUTES });
   const printed = await run(process.execPath, ['--input-type=module', '-e', SET_UP], {
     cwd: checkout,
     timeoutMs: 30 * MINUTES,
   });
-  return JSON.parse(printed.trim().split('\n').at(-1)!) as Running;
+  const { data, ...running } = JSON.parse(printed.trim().split('\n').at(-1)!) as Omit<Running, 'truth'> & {
+    data: DemoData;
+  };
+  return { ...running, truth: await trueAnswer(data) };
 };
 
 /** Returns the sidecar's measurement. */
@@ -83,11 +101,10 @@ class Submitter implements AsyncDisposable {
       const { cells } = JSON.parse(await symphony('result', `task/${name}`, '-o', 'json')) as {
         cells: Running['truth'];
       };
-      for (const [i, { label, count }] of truth.entries())
-        assert.ok(
-          Math.abs(cells[i]!.count - count) < MAX_ERROR,
-          `${name}: ${label} is ${cells[i]!.count}, not ${count}`,
-        );
+      for (const { label, count } of truth) {
+        const found = cells.find((cell) => cell.label === label)?.count ?? NaN;
+        assert.ok(Math.abs(found - count) < MAX_ERROR, `${name}: ${label} is ${found}, not ${count}`);
+      }
     }
   }
   /** Resolves when a question that began after this call has its answer. */
@@ -134,9 +151,9 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     call(plugin, ...args, '--keys', join(running.group, `keys/master-${master}`));
   const question = readFileSync(join(folder, 'old/examples/campaign/task.yaml'), 'utf8');
   const file = join(folder, 'task.yaml');
-  writeFileSync(file, question.replace('epsilon: "0.5"', 'epsilon: "0.1"').replace('quorum: 2', 'quorum: 3'));
+  writeFileSync(file, question.replace('epsilon: "0.5"', 'epsilon: "0.1"').replace('quorum: all', 'quorum: 3'));
   await using submitter = new Submitter(running, file);
-  await step('a question under release 3', () => submitter.another());
+  await step('a question under release 4', () => submitter.another());
 
   await step('a master that does not come back stops the upgrade', async () => {
     await helm('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=1000');
@@ -163,7 +180,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     assert.ok((await imagesOf('scs-slice')).every((image) => !image.endsWith(':next')));
   });
   await step('one vote, which holds from the end of the epoch', async () => {
-    await asMaster(0, 'propose', 'upgrade', '--reason=The next release', `--allow=${measurement}`, '--protocol=4');
+    await asMaster(0, 'propose', 'upgrade', '--reason=The next release', `--allow=${measurement}`, '--protocol=5');
     await asMaster(1, 'vote', 'upgrade', 'yes');
     // The demo's epoch would take up to ten minutes to end.
     await asMaster(0, 'propose', 'now', '--reason=No need to wait', '--close-epoch');
@@ -172,7 +189,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     await submitter.another();
     await Promise.race([allRun('scs-slice'), submitter.asking]);
   });
-  await step('a question in SQL, which needs version 4', async () => {
+  await step('a question in SQL, under version 5', async () => {
     const sql = 'SELECT age_group, count(DISTINCT subject) FROM retail.purchase GROUP BY 1';
     const keys = ['--keys', join(running.group, 'keys/submitter-roastery'), '-n', 'roastery'];
     const asked = ['sql', sql, '--usage=marketing', '--epsilon=0.1', '--kubeconfig', running.submitter, ...keys];
@@ -182,7 +199,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
 };
 
 export const tryUpgrade = async (folder: string): Promise<void> => {
-  const running = await step('a group of release 3', () => startRelease3(join(folder, 'old')));
+  const running = await step('a group of release 4', () => startRelease4(join(folder, 'old')));
   try {
     await upgrade(running, folder);
   } catch (error) {
