@@ -1,10 +1,10 @@
 /**
  * The typed plan of a report that matches people across Vaults (ADR 0077).
  *
- *   sides        run in the slices, for each subject, as the relations of any report do   carries
- * are partial aggregates: the groups that a slice sends to the joiner for each identifier
- * relations    run in the joiner, for each identifier   statements   are those of any report, with
- * the identifier in the subject's place
+ *   sides        run in the slices, for each subject, as the relations of any report do
+ *   carries      are partial aggregates: the groups that a slice sends for each identifier
+ *   relations    run in the joiner, for each identifier
+ *   statements   are those of any report, with the identifier in the subject's place
  *
  * No expression can name the identifier. A subject without one adds nothing.
  *
