@@ -12,8 +12,9 @@ const attributesOf = (columns: Readonly<Record<string, string>>) =>
     ...(name === 'cents' && { scale: 2 }),
   }));
 
-export const databaseScenes = (system: () => Sources): void => {
-  const read = (postgres: object = {}, mapping: object = { key: 'id', changed: 'replace' }): Promise<string> =>
+const readerOf =
+  (system: () => Sources) =>
+  (postgres: object = {}, mapping: object = { key: 'id', changed: 'replace' }): Promise<string> =>
     system().read({
       name: 'shop',
       postgres: {
@@ -28,6 +29,9 @@ export const databaseScenes = (system: () => Sources): void => {
       },
       mapping,
     });
+
+export const databaseScenes = (system: () => Sources): void => {
+  const read = readerOf(system);
   beforeEach(async () => {
     await system().emptyVault();
     await system().sql(
