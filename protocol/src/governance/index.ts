@@ -19,7 +19,7 @@ export {
 } from './proposal.ts';
 export { nextQuarterStart } from './quarters.ts';
 export { Seat, signSeat } from './seat.ts';
-export { affiliationInGenesis, sideOf } from './side.ts';
+export { affiliationInGenesis, confirmedSideOf, sideOf } from './side.ts';
 export {
   BESIDE_YEARLY_LIMIT_PROBLEM,
   ceilingProblem,

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { DomainStatus } from '@scs/protocol/resources';
 import { aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { aRegistration } from '@scs/protocol/testing/joining.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aWorldOfEnterprises } from '@scs/protocol/testing/many-vaults.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -44,6 +46,23 @@ test.each([
   world.submit(aTask());
   const row = odometersOf(world, domain, aPolicy()).find(({ usage }) => usage === 'marketing')!;
   expect(new Set(row.actors)).toEqual(new Set(names.map((name) => ({ actor: world.address(name), taken: '125000' }))));
+});
+
+test('B4: a claimed affiliation shows in the share of the claimant alone', () => {
+  const founders = genesis.actors.map((one) => ({ ...one, kubernetesUsers: [one.name] }));
+  const world = World.ready(aGenesis({ protocolVersion: 5, actors: founders }));
+  const actors = ['alder', 'claimant'].map((name) => world.address(name));
+  world.block(aRegistration(world, 'claimant', { affiliation: world.address('alder') }));
+  world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, actors }))));
+  for (const name of ['alder', 'claimant']) world.fund(name, '100');
+  world.observe();
+  const takenAfter = (name: string) => {
+    world.submit(aTask().by(name));
+    const row = odometersOf(world, domain, aPolicy()).find(({ usage }) => usage === 'marketing')!;
+    return actors.map((address) => row.actors.find(({ actor }) => actor === address)?.taken);
+  };
+  expect(takenAfter('claimant')).toEqual([undefined, '125000']);
+  expect(takenAfter('alder')).toEqual(['125000', '250000']);
 });
 
 test('B4: a domain of hundreds of Vaults shows them all, so that `resolve` can count a large quorum', () => {

@@ -1,6 +1,6 @@
 /** Lists a domain's public odometers for display, one per Vault and usage (rule B4). */
 import type { Domain } from '@scs/protocol/catalogue';
-import { sideOf, usages, type Genesis, type Policy, type Usage } from '@scs/protocol/governance';
+import { confirmedSideOf, sideOf, usages, type Genesis, type Policy, type Usage } from '@scs/protocol/governance';
 import type { State, VaultRecord } from '@scs/protocol/log';
 import { actorsIn, budgetShareOfVault, has, odometerOf, offeringIndex, type OdometerKey } from '@scs/protocol/rules';
 
@@ -23,14 +23,17 @@ export interface OdometerRow {
 const usagesOf = ({ domains }: VaultRecord, domain: string): readonly Usage[] =>
   [...new Set(domains.flatMap(({ name, usages }) => (name === domain ? usages : [])))].toSorted();
 
-/** Returns the addresses that have one share with an actor, its own among them. */
-type Allies = (actor: string) => readonly string[];
+/** Returns the actors against whose share a taker's use counts, itself among them. */
+type Allies = (taker: string) => readonly string[];
 const alliesIn = (state: State, genesis: Genesis): Allies => {
-  if (!has(state, 'lastingShares')) return (actor) => [actor];
-  const headOf = (address: string): string => sideOf(address, state.get('actor', address)).at(-1)!;
+  if (!has(state, 'lastingShares')) return (taker) => [taker];
   const addresses = actorsIn(state, genesis).flatMap(({ address, role }) => (role === 'producer' ? [] : [address]));
-  const sides = Map.groupBy(addresses, headOf);
-  return (actor) => sides.get(headOf(actor)) ?? [actor];
+  const ties = addresses.flatMap((actor) => sideOf(actor, state.get('actor', actor)).map((to) => ({ actor, to })));
+  const tiesTo = Map.groupBy(ties, ({ to }) => to);
+  return (taker) => {
+    const tied = confirmedSideOf(taker, state.get('actor', taker)).flatMap((one) => tiesTo.get(one) ?? []);
+    return [...new Set([taker, ...tied.map(({ actor }) => actor)])];
+  };
 };
 
 const rowOf = (state: State, key: OdometerKey, part: bigint, policy: Policy, alliesOf: Allies): OdometerRow => {
@@ -40,10 +43,10 @@ const rowOf = (state: State, key: OdometerKey, part: bigint, policy: Policy, all
     .filter((actor) => byActor[actor]! > 0n)
     .toSorted();
   // An ally that has taken nothing is listed too, so that its plugin sees what is left.
-  const actors = [...new Set([...takers, ...takers.flatMap(alliesOf)])].slice(0, MAX_ACTORS).map((actor) => ({
-    actor,
-    taken: String(alliesOf(actor).reduce((sum, ally) => sum + (byActor[ally] ?? 0n), 0n)),
-  }));
+  const taken = new Map(takers.map((taker) => [taker, 0n]));
+  for (const taker of takers)
+    for (const ally of alliesOf(taker)) taken.set(ally, (taken.get(ally) ?? 0n) + byActor[taker]!);
+  const actors = [...taken].slice(0, MAX_ACTORS).map(([actor, sum]) => ({ actor, taken: String(sum) }));
   return {
     vault,
     usage,

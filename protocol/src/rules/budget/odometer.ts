@@ -10,7 +10,7 @@
 import { planOfVault } from '../../plan/join.ts';
 import { domainsRead, type Plan } from '../../plan/plan.ts';
 import { overlapOf, type Policy, type Usage } from '../../governance/policy.ts';
-import { sideOf } from '../../governance/side.ts';
+import { confirmedSideOf, sideOf } from '../../governance/side.ts';
 import type { OdometerRecord } from '../../log/state.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import type { ResolvedTask } from '../../task/task-stages.ts';
@@ -158,12 +158,16 @@ export const odometerOf = (
 const shareOf = (limit: bigint, policy: Policy): bigint =>
   (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
 
-/** An enterprise and its submitters have one share, or their keys could empty a Vault. */
+/**
+ * An enterprise and its submitters have one share, or their keys could empty a Vault. An actor that
+ * only claims to belong to it is charged with that side's use, and adds nothing to it.
+ */
 const takenBySide = (state: ReadableState, byActor: OdometerView['byActor'], actor: string): bigint => {
   if (!has(state, 'lastingShares')) return byActor[actor] ?? 0n;
-  const sideFor = (address: string): string[] => sideOf(address, state.get('actor', address));
-  const side = sideFor(actor);
-  const allies = Object.entries(byActor).filter(([other]) => sideFor(other).some((one) => side.includes(one)));
+  const side = sideOf(actor, state.get('actor', actor));
+  const allies = Object.entries(byActor).filter(([other]) =>
+    confirmedSideOf(other, state.get('actor', other)).some((one) => side.includes(one)),
+  );
   return sumOf(allies.map(([, taken]) => taken));
 };
 

@@ -4,6 +4,7 @@ import { parseSym } from '../../core/amounts.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { aGenesis, vaultNames } from '../../testing/genesis.ts';
+import { aRegistration } from '../../testing/joining.ts';
 import { aJoin, ALDER, BIRCH, joiningWorld, offer } from '../../testing/joins.ts';
 import { actorKey } from '../../testing/keys.ts';
 import { accept, closeEpoch, enact } from '../../testing/proposals.ts';
@@ -27,11 +28,14 @@ const ACTORS = aGenesis().actors.map((one) => ({
   kubernetesUsers: [one.name],
   ...(one.name === 'roastery' && { affiliation: actorKey('alder').address }),
 }));
+/** These register later, and only they say that they belong to alder. */
+const CLAIMANTS = ['claimant', 'second-claimant'];
 const aWorld = (privacy: Partial<Policy['privacy']> = {}, protocolVersion = 5): World => {
   const world = World.ready(
     aGenesis({ protocolVersion, actors: ACTORS, policy: aPolicyWith({ ...HALVES, ...privacy }) }),
   );
-  const actors = ['roastery', 'stranger', 'alder'].map((name) => actorKey(name).address);
+  world.block(...CLAIMANTS.map((name) => aRegistration(world, name, { affiliation: world.address('alder') })));
+  const actors = ['roastery', 'stranger', 'alder', ...CLAIMANTS].map((name) => actorKey(name).address);
   world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, actors }))));
   return world;
 };
@@ -61,12 +65,19 @@ describe('B4: a share', () => {
     [5, 'roastery', 'alder', 'BudgetExhausted'],
     [5, 'alder', 'roastery', 'BudgetExhausted'],
     [5, 'roastery', 'stranger', undefined],
+    [5, 'claimant', 'alder', undefined],
+    [5, 'claimant', 'roastery', undefined],
+    [5, 'claimant', 'second-claimant', undefined],
+    [5, 'claimant', 'claimant', 'BudgetExhausted'],
+    [5, 'alder', 'claimant', 'BudgetExhausted'],
+    [5, 'roastery', 'claimant', 'BudgetExhausted'],
     [4, 'roastery', 'alder', undefined],
+    [4, 'alder', 'claimant', undefined],
   ])(
-    'is one for an enterprise and its submitters: under version %i, after %s, %s gets %s',
+    'is one for a company, and a claim binds only its maker: under version %i, after %s, %s gets %s',
     (version, first, second, code) => {
       const world = aWorld({}, version);
-      world.fund('alder', '100');
+      for (const name of ['alder', ...CLAIMANTS]) world.fund(name, '100');
       world.observe();
       withEnclave(world, wholeShare().by(first));
       expect(refusalOf(world, wholeShare().by(second))).toBe(code);
