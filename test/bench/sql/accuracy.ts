@@ -31,30 +31,26 @@ interface Question {
   readonly keys: string;
   readonly value: string;
   readonly where: string;
-  /** The largest acceptable error, in percent. */
-  readonly target: number;
 }
 
 const [WEEK, MONTH] = ["date_trunc('week', purchase_day)", "date_trunc('month', purchase_day)"];
 const YEAR = "purchase_day BETWEEN '2017-01-02' AND '2017-12-31'";
 const COFFEE = `category = 'COFFEE' AND ${YEAR}`;
 const QUESTIONS: readonly Question[] = [
-  { label: 'spend by week', keys: WEEK, value: 'sum(spend)', where: YEAR, target: 10 },
-  { label: 'coffee spend by month', keys: MONTH, value: 'sum(spend)', where: COFFEE, target: 12 },
-  { label: 'coffee spend by week', keys: WEEK, value: 'sum(spend)', where: COFFEE, target: 30 },
+  { label: 'spend by week', keys: WEEK, value: 'sum(spend)', where: YEAR },
+  { label: 'coffee spend by month', keys: MONTH, value: 'sum(spend)', where: COFFEE },
+  { label: 'coffee spend by week', keys: WEEK, value: 'sum(spend)', where: COFFEE },
   {
     label: 'buyers by category',
     keys: 'category',
     value: 'count(DISTINCT subject)',
     where: 'category IS NOT NULL',
-    target: 10,
   },
   {
     label: 'baskets by month and age',
     keys: `${MONTH}, age_band`,
     value: 'count(DISTINCT basket)',
     where: YEAR,
-    target: 28,
   },
 ];
 
@@ -150,29 +146,26 @@ const askPeers = async (question: Question, truth: Cells, { db, peerCells, pytho
 
 const percent = (value: number): string => `${value.toFixed(1)} %`;
 
-const measure = async (scene: Scene): Promise<{ tables: BenchTable[]; met: number }> => {
+const measure = async (scene: Scene): Promise<BenchTable[]> => {
   const errors: string[][] = [];
   const bounds: string[][] = [];
-  let met = 0;
   for (const question of QUESTIONS) {
-    const { label, target } = question;
+    const { label } = question;
     const text = statementOf(question);
     const truth = cellsOf((await scene.db.runAndReadAll(text)).getRows());
     const scs = await step(`SCS: ${label}`, () => askScs(text, truth, scene));
     const peers = await step(`Peers: ${label}`, () => askPeers(question, truth, scene));
     const figures = [scs.error, scs.tail, ...peers.map(({ error }) => error)];
-    errors.push([label, String(truth.size), `${target} %`, ...figures.map(percent)]);
+    errors.push([label, String(truth.size), ...figures.map(percent)]);
     bounds.push([label, ...[scs, ...peers].map((outcome) => outcome.bounds)]);
-    if (scs.error <= target) met++;
   }
-  const tables = [
-    { head: ['error', 'cells', 'target', 'SCS', 'SCS, 95th percentile of runs', ...PEERS], rows: errors },
+  return [
+    { head: ['error', 'cells', 'SCS', 'SCS, 95th percentile of runs', ...PEERS], rows: errors },
     {
       head: ['bounds for a household', 'found by SCS, median', ...PEERS.map((peer) => `given to ${peer}`)],
       rows: bounds,
     },
   ];
-  return { tables, met };
 };
 
 export const sqlAccuracy = async (quick: boolean): Promise<BenchReport> => {
@@ -181,7 +174,7 @@ export const sqlAccuracy = async (quick: boolean): Promise<BenchReport> => {
   const data = await purchases();
   using snapshot = await LocalSnapshot.open(data.snapshot);
   const group = groupOf(data.catalogue, snapshot, 1);
-  const { tables, met } = await withDuckDb(async (db) => {
+  const tables = await withDuckDb(async (db) => {
     await createPurchaseView(db, data);
     return measure({ db, catalogue: data.catalogue, group, runs, peerCells, pythonPath });
   });
@@ -191,7 +184,7 @@ export const sqlAccuracy = async (quick: boolean): Promise<BenchReport> => {
       `All ${data.households.toLocaleString('en')} households of The Complete Journey, each in one of ${SETTING.draws} Vaults. ` +
         `Each table costs rho ${RHO} in each Vault, which is ${lossText(LOSS)}. The minimum is one person, and a suppressed cell counts as zero. ` +
         `The error is the root mean square over cells and runs, bias included, as a share of the mean true cell.`,
-      `SCS runs ${runs} times, and meets ${met} of ${QUESTIONS.length} targets. Each peer runs until it has given ${peerCells.toLocaleString('en')} cells ` +
+      `SCS runs ${runs} times. Each peer runs until it has given ${peerCells.toLocaleString('en')} cells ` +
         `(${PACKAGES.map((name) => name.replace('==', ' ')).join(', ')}).`,
     ],
     tables,

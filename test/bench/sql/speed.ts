@@ -165,7 +165,7 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
       `${data.records.toLocaleString('en')} purchases of ${data.households.toLocaleString('en')} households, copied from The Complete Journey, ` +
         `sorted by household. The executor reads them in ${ranges.length} ranges, and the baselines as one Parquet file. Processor time on one thread, ${runs === 1 ? 'one run' : `the median of ${runs} runs`}. ` +
         `The executor has ${mebibytes(SLICE.memoryBytes)} for DuckDB, and the baselines have no limit.`,
-      `The aim is at most ${MAX_RATIO} times the grouping. It holds for ${within} of ${timings.length} questions.`,
+      `${within} of ${timings.length} questions take at most ${MAX_RATIO} times the grouping.`,
     ],
     tables: [
       {
