@@ -57,6 +57,18 @@ export const readsDomainSql = (column: string, parameter: string): string =>
   `(${column} = ${parameter} OR starts_with(${column}, ${parameter} || '+') OR contains(${column}, '+' || ${parameter} || ':'))`;
 
 /**
+ * Builds a query of the kept features in rows like those of `feature_values`. It filters no row, so
+ * a statement that selects no feature does the same work whoever took part (B4).
+ */
+export const keptValuesSql = (kept: readonly KeptColumn[], from: string): string => {
+  const values = kept.map(
+    ({ place, name }) =>
+      `if(took_part, numbers[${4 * place + 1}:${4 * place + 4}]::BIT::INTEGER::BIGINT, NULL) AS ${quoteIdentifier(keptColumn(name))}`,
+  );
+  return `SELECT id, ${values.join(', ')} FROM ${from}`;
+};
+
+/**
  * Builds the query for a read set's rows in a range of subjects. They have the columns of the home
  * domain's `records` and, from each other domain, the value on which all of the subject's records
  * agree. The value is NULL if those records differ or one lacks it. The result therefore does not
@@ -80,14 +92,9 @@ export const readSetRowsSql = (
   });
   const kept = keptColumnsOfReadSet(name);
   if (kept[0]) {
-    const values = kept.map(
-      (of) =>
-        `numbers[${4 * of.place + 1}:${4 * of.place + 4}]::BIT::INTEGER::BIGINT AS ${quoteIdentifier(keptColumn(of.name))}`,
-    );
+    const stored = `feature_values WHERE task = ${quoteLiteral(kept[0].task)} AND ${within('id')}`;
     fetched.push('k.* EXCLUDE (id)');
-    joined.push(
-      `LEFT JOIN (SELECT id, ${values.join(', ')} FROM feature_values WHERE task = ${quoteLiteral(kept[0].task)} AND took_part AND ${within('id')}) k ON k.id = r.subject`,
-    );
+    joined.push(`LEFT JOIN (${keptValuesSql(kept, stored)}) k ON k.id = r.subject`);
   }
   return `SELECT ${[...own, ...fetched].join(', ')} FROM ${records} r ${joined.join(' ')} WHERE ${within('r.subject')}`;
 };

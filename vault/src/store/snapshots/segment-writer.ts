@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { packSubjectIds } from '../../journal/subject-ids.ts';
 import { quoteLiteral, StoreError, type Sql } from '../database/database.ts';
 import { lastAccount } from '../subjects/accounts.ts';
+import { held, withMadeUpValuesSql, type HoldClock } from './kept-hold.ts';
 import { padKeptFeatures } from './kept-padding.ts';
 import type { KeptColumn } from './read-set.ts';
 import { sealedPath, sealFile } from './sealed-file.ts';
@@ -39,6 +40,7 @@ export interface CutContext {
   readonly kept: readonly KeptColumn[];
   /** Unix time in milliseconds. */
   readonly time: number;
+  readonly clock: HoldClock;
   /** Called before a file is sealed. It throws if the volume has no room or the store closes. */
   readonly beforeSealing: (id: bigint, bytes: number) => Promise<void>;
   readonly onStep: ((step: string) => void) | undefined;
@@ -74,19 +76,33 @@ const writeParquet = async ({ sql, kept }: CutContext, rows: string, path: strin
   }
 };
 
+/** Like `writeParquet`, in a time that no kept value decides. Returns undefined if too large. */
+const writeHeld = async (context: CutContext, rows: string, path: string, mostBytes: number) => {
+  const { clock, kept } = context;
+  const began = clock.now();
+  await writeParquet(context, withMadeUpValuesSql(rows, kept), path);
+  const madeUpMs = clock.now() - began;
+  // Padding gives both files one size.
+  if ((await stat(path)).size > mostBytes) return undefined;
+  await rm(path);
+  return held(clock, madeUpMs, () => writeParquet(context, rows, path));
+};
+
 /** Returns undefined if the segment would exceed `mostBytes`. */
 export const writeSegment = async (
   context: CutContext,
   rows: string,
   mostBytes = Infinity,
 ): Promise<NewSegment | undefined> => {
-  const { folders, time } = context;
+  const { folders, kept, time } = context;
   const id = BigInt(`0x${randomBytes(7).toString('hex')}`);
   const plain = join(folders.scratch, `${id}.parquet`);
   try {
-    const written = await writeParquet(context, rows, plain);
+    const written = await (kept.length > 0
+      ? writeHeld(context, rows, plain, mostBytes)
+      : writeParquet(context, rows, plain));
     const { size: bytes } = await stat(plain);
-    if (bytes > mostBytes) return undefined;
+    if (!written || bytes > mostBytes) return undefined;
     await context.beforeSealing(id, bytes);
     const sealed = await sealFile(plain, sealedPath(folders.sealed, id));
     context.onStep?.('segment:sealed');

@@ -3,6 +3,7 @@
  * by ranges of people. Tasks of every usage share it. Segments are written beside the writer, which
  * only stores their entries, so a crash leaves at most files that the next sweep removes.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { SubjectSet } from '@scs/protocol/task';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 import { StoreError, type Database, type Sql } from '../database/database.ts';
@@ -13,6 +14,7 @@ import { SubjectBits } from '../subjects/subject-bits.ts';
 import type { Writer } from '../writer.ts';
 import { addChanges, cutReadSet } from './changes.ts';
 import { isCheapToPurge, isPurgeDue, MAX_SEGMENTS, mergeSegments, mergeStart } from './compaction.ts';
+import type { HoldClock } from './kept-hold.ts';
 import { decodeReadSet, domainsOfReadSet, keptColumnsOfReadSet } from './read-set.ts';
 import { SegmentFiles } from './segment-files.ts';
 import * as rows from './segment-rows.ts';
@@ -42,6 +44,7 @@ export interface SnapshotsOptions {
 const IDLE_MS = 10 * 60_000;
 /** A scratch that can't take this many records is full for another reason. */
 const MIN_RANGE_ROWS = 1000;
+const clock: HoldClock = { now: () => performance.now(), sleep: (ms) => sleep(ms) };
 
 const withSegments = (bits: SubjectBits, segments: readonly { subjects: string; removes?: boolean }[]): SubjectBits => {
   for (const { subjects, removes } of segments) bits[removes ? 'remove' : 'add'](unpackSubjectIds(subjects));
@@ -210,7 +213,15 @@ export class Snapshots {
         await ensureRoom(bytes);
         announce(id);
       };
-      const context = { folders, limits, kept: keptColumnsOfReadSet(readSet), time: now(), beforeSealing, onStep };
+      const context = {
+        folders,
+        limits,
+        kept: keptColumnsOfReadSet(readSet),
+        time: now(),
+        clock,
+        beforeSealing,
+        onStep,
+      };
       const changed = await database.read((sql) => cut({ ...context, sql }, before), 'segments');
       if (!changed) return;
       await this.files.flush();
