@@ -236,6 +236,6 @@ test('K1: a dear report is quoted at its higher price, and one beyond the limit 
   };
   const [ordinary, dear, tooDear] = [await quote(1), await quote(6), await quote(50)];
   expect([ordinary.obstacle, dear.obstacle]).toEqual([undefined, undefined]);
-  expect(dear.cost.price).toBeGreaterThan(ordinary.cost.price);
+  expect(dear.cost().price).toBeGreaterThan(ordinary.cost().price);
   expect(tooDear.obstacle?.message).toMatch(/^The report could take \d+ s for a million records, and the limit is 300/);
 });
