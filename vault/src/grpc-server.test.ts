@@ -65,6 +65,23 @@ test('A2: over mutual TLS, a slice is opened in chunks and released, by its own 
   expect(await client.health({})).toMatchObject({ ready: true, publicKey: store.keys.publicKey });
 });
 
+test('S1: a health reply names changed sources only together with their loading', async () => {
+  let digest = 'before';
+  const changing = await serveVault(tls, aGroup(store, tls.genesis).context, {
+    health: () => {
+      const reason = digest === 'before' ? 'Serving' : 'Importing';
+      queueMicrotask(() => (digest = 'after'));
+      return { ready: true, reason, message: '' };
+    },
+    sources: () => ({ digest, sources: [] }),
+  });
+  const client = vaultClient(tls, changing, 'alder');
+  const { reason, sources } = await client.health({});
+  client.close();
+  await changing.close();
+  expect([reason, JSON.parse(sources).digest]).toEqual(['Serving', 'before']);
+});
+
 test('N10: another enterprise gets nothing; a refusal says its code; rubbish is refused', async () => {
   const stranger = clientOf('birch');
   const read = async (client: GrpcClient<typeof VaultNode>, sealKey: string): Promise<unknown> => {

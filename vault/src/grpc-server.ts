@@ -179,10 +179,11 @@ class VaultService {
     // A rolled-back Vault must not be registered again (B8). If the masters are unreachable, the
     // next call retries the check.
     const isRolledBack = await refreshedRollbackRefusal(this.#options, HEALTH_MS).catch(() => undefined);
-    const { ready, reason, message } = isRolledBack ? ROLLED_BACK_HEALTH : health();
     const { sequence, head } = await peekNextJournalHead(store);
     const { publicKey, noiseKeyCommitment } = store.keys;
     const local = await localAttributes(store);
+    // Nothing is awaited from here on. Otherwise new sources could seem loaded, and be offered.
+    const { ready, reason, message } = isRolledBack ? ROLLED_BACK_HEALTH : health();
     return create(HealthReplySchema, {
       ready,
       reason,
