@@ -33,7 +33,7 @@ test('is one executable file', () => {
   expect(readFileSync(plugin, 'utf8')).toMatch(/^#!\/usr\/bin\/env node\nimport /);
 });
 test('runs anywhere, with exit codes', async () => {
-  expect((await execute('help')).stdout).toContain('verify               check the chain of proof');
+  expect((await execute('help')).stdout).toMatch(/verify +check the chain of proof/);
   mkdirSync(join(folder, 'keys'));
   expect((await execute('keygen', 'submitter', 'x', '--out', 'keys')).stdout).toContain(
     'keys/submitter-x: submitter x, address 0x',

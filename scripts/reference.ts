@@ -5,12 +5,13 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { commands } from '../cli/src/commands/index.ts';
+import { loadAll } from '../cli/src/shell/listed-command.ts';
 import { definitions } from '@scs/protocol/resources';
 import { commandsPage } from './reference/commands.ts';
 import { resourcesPage } from './reference/resources.ts';
 
 const pages = {
-  'docs/reference/commands.md': commandsPage(commands),
+  'docs/reference/commands.md': commandsPage(await loadAll(commands)),
   'docs/reference/resources.md': resourcesPage(definitions),
 };
 

@@ -2,10 +2,9 @@
 /** The entry point of kubectl-symphony. `kubectl symphony help` lists the commands. */
 import { Console } from 'node:console';
 import { createInterface } from 'node:readline';
-import { buffer } from 'node:stream/consumers';
 import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
-import { decodeText, UsageError } from '@scs/client/core';
+import { UsageError } from '@scs/client/errors';
 import { run } from './shell/run.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets back.
@@ -49,7 +48,7 @@ void run(process.argv.slice(2), {
   environment: process.env,
   now: () => new Date(),
   signal: abort.signal,
-  input: async () => decodeText(await buffer(process.stdin), 'standard input'),
+  input: async () => (await import('./shell/standard-input.ts')).readStandardInput(),
   ...(isatty(0) ? { ask } : { piped: () => process.stdin }),
 }).then((exitCode) => {
   // An aborted or unanswered call may still hold its socket. So the process waits only for its

@@ -1,5 +1,5 @@
 /** The reference of the command line, made from the text that each command prints for `--help`. */
-import type { CliCommand } from '../../cli/src/shell/command.ts';
+import type { LoadedCommand } from '../../cli/src/shell/listed-command.ts';
 import { wrapped } from '../../protocol/scripts/wrapped.ts';
 import { code, codeBlock, link, page, prose, table, withFullStop } from './markdown.ts';
 
@@ -7,7 +7,7 @@ import { code, codeBlock, link, page, prose, table, withFullStop } from './markd
 const FLAG_LINE = /^ {2}((?:-\w, )?--[\w-]+(?: [A-Z][^a-z\s]*(?=\s|$))?)\s*(.*)$/;
 const CONTINUED_LINE = /^ {3,}(\S.*)$/;
 
-const nameOf = (command: CliCommand): string => command.words.join(' ');
+const nameOf = (command: LoadedCommand): string => command.words.join(' ');
 
 /** Splits a paragraph of help into its flags and the lines that describe no flag. */
 const splitFlags = (paragraph: string): { flags: [string, string][]; others: string[] } => {
@@ -39,7 +39,7 @@ const paragraphBlocks = (paragraph: string): string[] => {
 };
 
 /** Throws when the help leaves out a flag that the command takes. */
-const commandSection = (command: CliCommand): string[] => {
+const commandSection = (command: LoadedCommand): string[] => {
   const mentioned = new Set(command.help.match(/(?<=--)[\w-]+/g));
   const missing = Object.keys(command.options).find((flag) => !mentioned.has(flag));
   if (missing !== undefined)
@@ -49,7 +49,7 @@ const commandSection = (command: CliCommand): string[] => {
   return [`## ${nameOf(command)}`, prose(summary), codeBlock('text', usage), ...paragraphs.flatMap(paragraphBlocks)];
 };
 
-export const commandsPage = (commands: readonly CliCommand[]): string =>
+export const commandsPage = (commands: readonly LoadedCommand[]): string =>
   page('cli/src/commands', [
     '# Commands',
     'These are all commands of the plugin `kubectl symphony`. `kubectl symphony COMMAND --help` prints the\nsame text in a terminal.',

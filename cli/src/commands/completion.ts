@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand } from '../shell/command.ts';
 import { completer, quoted } from '../shell/completer.ts';
+import { loadAll, type ListedCommand } from '../shell/listed-command.ts';
 
 const shells = new Map<string, (folder: string) => string>([
   ['bash', (folder) => `export PATH="$PATH":${folder}\nsource <(kubectl completion bash)`],
@@ -27,9 +28,7 @@ const install = async (folder: string, script: string): Promise<void> => {
   await rename(`${file}.${process.pid}`, file);
 };
 
-export const completion = (commands: () => readonly CliCommand[]): CliCommand => ({
-  words: ['completion'],
-  summary: 'complete commands, options and names in bash, zsh or fish',
+export const completion = (commands: readonly ListedCommand[]): CliCommand => ({
   help: `kubectl symphony completion bash|zsh|fish
 
 Writes the program that kubectl asks for completions into $XDG_DATA_HOME/symphony-scs (default: ~/.local/share/symphony-scs),
@@ -44,7 +43,7 @@ and prints the lines that turn it on. Bash needs the package bash-completion. Pu
     const lines = shells.get(shell);
     if (!lines) throw new UsageError('Which shell? Give bash, zsh or fish.');
     const folder = join(variable('XDG_DATA_HOME') ?? join(homedir(), '.local/share'), 'symphony-scs');
-    await install(folder, completer(commands())).catch((cause: Error) => {
+    await install(folder, completer(await loadAll(commands))).catch((cause: Error) => {
       throw new ScsError(
         'FileUnwritable',
         `${folder} can't be written, so set XDG_DATA_HOME to another folder: ${cause.message}`,

@@ -149,8 +149,6 @@ const nameOf = (name: string | undefined): string => {
 };
 
 export const keygen: CliCommand = {
-  words: ['keygen'],
-  summary: 'make the keys of one identity, in a folder of its own',
   help: `kubectl symphony keygen KIND NAME --out FOLDER [--simulated-root FOLDER]
 
 KIND   master (NAME is its index 0, 1 or 2), enterprise, agent, submitter, producer, publisher, recovery or simulated-root.

@@ -5,8 +5,6 @@ import type { CliCommand } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
 
 export const version: CliCommand = {
-  words: ['version'],
-  summary: 'show the version of the plugin',
   help: `kubectl symphony version
 
 Asks no cluster. "masters" shows what the masters run.

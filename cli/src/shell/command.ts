@@ -1,7 +1,6 @@
-/** Defines a subcommand: its words, help, options (for node:util parseArgs) and action. */
+/** Defines a subcommand: its help, options (for node:util parseArgs) and action. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
-import { UsageError } from '@scs/client/core';
-import { nearestWord } from './suggestion.ts';
+import { UsageError } from '@scs/client/errors';
 
 export type CommandOptions = NonNullable<ParseArgsConfig['options']>;
 /** A command's access to its process. Tests supply their own. */
@@ -31,9 +30,6 @@ export interface Invocation extends Omit<ProcessIo, 'environment'> {
   readonly variable: (name: string) => string | undefined;
 }
 export interface CliCommand {
-  /** For example ['genesis', 'build']. */
-  readonly words: readonly string[];
-  readonly summary: string;
   /** Synopsis lines, options and examples. */
   readonly help: string;
   readonly options: CommandOptions;
@@ -41,13 +37,14 @@ export interface CliCommand {
   readonly arguments?: number;
   readonly run: (invocation: Invocation) => Promise<void>;
 }
+type NamedCommand = CliCommand & { readonly words: readonly string[] };
 
 /** Keeps control characters in untrusted text, such as a label, from reaching the terminal. */
 export const printable = (line: string): string => line.replace(/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu, '\ufffd');
 
 /** Throws UsageError or ScsError. Any other error is a bug. */
-export const invoke = async (command: CliCommand, args: readonly string[], around: ProcessIo): Promise<void> => {
-  const { values, positionals } = parse(command, args);
+export const invoke = async (command: NamedCommand, args: readonly string[], around: ProcessIo): Promise<void> => {
+  const { values, positionals } = await parse(command, args);
   const value = (name: string) => values[name];
   const text = (name: string): string | undefined => {
     const given = value(name);
@@ -68,14 +65,14 @@ export const invoke = async (command: CliCommand, args: readonly string[], aroun
   });
 };
 
-const parse = (command: CliCommand, args: readonly string[]) => {
-  const parsed = parsedArgs(command, args);
+const parse = async (command: NamedCommand, args: readonly string[]) => {
+  const parsed = await parsedArgs(command, args);
   const surplus = parsed.positionals[command.arguments ?? 0];
   if (surplus !== undefined) wrong(command, `Unexpected argument '${surplus}'.`);
   return parsed;
 };
 
-const parsedArgs = (command: CliCommand, args: readonly string[]) => {
+const parsedArgs = async (command: NamedCommand, args: readonly string[]) => {
   try {
     // An argument that begins with a SQL comment is no option. A space in front tells the parser
     // so.
@@ -84,12 +81,13 @@ const parsedArgs = (command: CliCommand, args: readonly string[]) => {
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
     const unknown = /^Unknown option '--([^']+)'/.exec(cause.message)?.[1];
+    const { nearestWord } = await import('./suggestion.ts');
     const meant = unknown && nearestWord(unknown, Object.keys(command.options));
     if (meant) return wrong(command, `Unknown option '--${unknown}'. Did you mean --${meant}?`);
     return wrong(command, `${cause.message.split('. To specify')[0]!.replace(/\.?\n.*$/s, '')}.`);
   }
 };
 
-const wrong = (command: CliCommand, problem: string): never => {
+const wrong = (command: NamedCommand, problem: string): never => {
   throw new UsageError(`${problem} See kubectl symphony ${command.words.join(' ')} --help.`);
 };

@@ -3,13 +3,13 @@
  * script, so pressing tab starts no Node. It prints one candidate per line, and finally `:4` for
  * "no files" or `:0` for "files".
  */
-import type { CliCommand } from './command.ts';
+import type { LoadedCommand } from './listed-command.ts';
 
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 const offer = (candidates: readonly string[]): string => `offer ${candidates.map(quoted).join(' ')}`;
 
 /** The words that may follow `start`, each with its summary where it ends a command. */
-const wordsAfter = (commands: readonly CliCommand[], start: readonly string[]): string[] => {
+const wordsAfter = (commands: readonly LoadedCommand[], start: readonly string[]): string[] => {
   const below = commands.filter(
     ({ words }) => words.length > start.length && start.every((word, i) => words[i] === word),
   );
@@ -23,7 +23,7 @@ const wordsAfter = (commands: readonly CliCommand[], start: readonly string[]): 
  * The first line of a command's help names its argument: a task, a Vault, or a choice like
  * `bash|zsh`.
  */
-const argumentsOf = (commands: readonly CliCommand[], { words, help, arguments: most }: CliCommand): string => {
+const argumentsOf = (commands: readonly LoadedCommand[], { words, help, arguments: most }: LoadedCommand): string => {
   const taken = help.split(/\s+/)[2 + words.length] ?? '';
   if (taken.includes('task/')) return 'objects tasks.scp.symphony.foundation task/';
   if (words[0] === 'vault') return 'objects vaults.scp.symphony.foundation';
@@ -31,7 +31,7 @@ const argumentsOf = (commands: readonly CliCommand[], { words, help, arguments: 
   return choices.length === 0 && most ? 'files' : offer(choices);
 };
 
-const caseOf = (commands: readonly CliCommand[], command: CliCommand): string => {
+const caseOf = (commands: readonly LoadedCommand[], command: LoadedCommand): string => {
   const options = Object.entries(command.options);
   const valued = options.flatMap(([name, { type, short }]) =>
     type === 'string' ? [`--${name}`, ...(short ? [`-${short}`] : [])] : [],
@@ -42,7 +42,7 @@ const caseOf = (commands: readonly CliCommand[], command: CliCommand): string =>
     ${argumentsOf(commands, command)} ;;`;
 };
 
-export const completer = (commands: readonly CliCommand[]): string => {
+export const completer = (commands: readonly LoadedCommand[]): string => {
   const groups = new Set(commands.flatMap(({ words }) => (words.length > 1 ? [words[0]!] : [])));
   const longestFirst = commands.toSorted((a, b) => b.words.length - a.words.length);
   return `#!/bin/sh

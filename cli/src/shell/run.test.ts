@@ -1,22 +1,34 @@
 /** Dispatch, help, exit codes, and that errors read well. */
 import { describe, expect, test, vi } from 'vitest';
 import { commands } from '../commands/index.ts';
-import { invoke, type CliCommand, type Invocation } from './command.ts';
+import { invoke, type Invocation } from './command.ts';
 import { symphony, NOW } from '../testing/cli.ts';
 
 describe('help', () => {
-  test.each([[], ['help'], ['--help'], ['-h']])('the overview names every command: %j', async (...args: string[]) => {
+  test.each([[], ['help'], ['--help'], ['-h']])('the default help fits a screen: %j', async (...args: string[]) => {
     const { code, out } = await symphony(args);
+    const lines = out.split('\n');
     expect(code).toBe(0);
-    for (const { words, summary } of commands) expect(out).toContain(`  ${words.join(' ').padEnd(20)} ${summary}`);
+    expect(out).toMatch(/^For analysts:$.*^ {2}sql .*^For owners of data:$.*^ {2}vault import .*help --all/ms);
+    expect(lines.length).toBeLessThanOrEqual(24);
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  });
+  test.each(['help', '--help'])('%s --all names every command once', async (word) => {
+    const lines = (await symphony([word, '--all'])).out.split('\n').filter((line) => line.startsWith('  '));
+    const names = commands.map(({ words }) => words.join(' '));
+    expect(lines.map((line) => line.trim().replace(/ +/g, ' '))).toEqual(
+      commands.map(({ summary }, i) => `${names[i]} ${summary}`),
+    );
+    expect(new Set(names).size).toBe(names.length);
   });
   test.each(commands.map((command) => [command.words.join(' '), command] as const))(
     '%s --help',
-    async (name, command) => {
+    async (name, { words, load }) => {
+      const command = await load();
       for (const args of [
-        [...command.words, '--help'],
-        [...command.words, '-h'],
-        ['help', ...command.words],
+        [...words, '--help'],
+        [...words, '-h'],
+        ['help', ...words],
       ]) {
         const { code, out } = await symphony(args);
         expect(code).toBe(0);
@@ -103,9 +115,8 @@ describe('what the user can mend: exit code 1', () => {
   });
 });
 
-const command = (run: (invocation: Invocation) => Promise<void>): CliCommand => ({
+const command = (run: (invocation: Invocation) => Promise<void>) => ({
   words: ['x'],
-  summary: '',
   help: '',
   options: {},
   run,

@@ -1,17 +1,12 @@
-/** Dispatches the command line: finds the command, shows help, and turns errors into exit codes. */
-import { ScsError, UsageError } from '@scs/client/core';
+/**
+ * Dispatches the command line: finds the command, shows help, and turns errors into exit codes.
+ * Every start pays for this file's imports, so it loads the rest when it needs it.
+ */
+import { ScsError, UsageError } from '@scs/client/errors';
 import { commands } from '../commands/index.ts';
-import { invoke, printable, type CliCommand, type ProcessIo } from './command.ts';
-import { nearestCommand } from './suggestion.ts';
-
-const overview = (of: readonly CliCommand[]): string =>
-  [
-    'kubectl symphony: submit tasks to the Symphony Core System, open and verify their results.',
-    '',
-    ...of.map((c) => `  ${c.words.join(' ').padEnd(20)} ${c.summary}`),
-    '',
-    'kubectl symphony COMMAND --help says more of each.',
-  ].join('\n');
+import { invoke, printable, type ProcessIo } from './command.ts';
+import type { ListedCommand } from './listed-command.ts';
+import { commonOverview, overview } from './overview.ts';
 
 const HELP = new Set(['help', '--help', '-h']);
 const asksForHelp = (args: readonly string[]): boolean => {
@@ -21,7 +16,7 @@ const asksForHelp = (args: readonly string[]): boolean => {
 const startsWith = (words: readonly string[], start: readonly string[]): boolean =>
   start.every((word, i) => words[i] === word);
 /** Picks the longest match, so that `keygen secrets` does not run `keygen`. */
-const find = (args: readonly string[]): CliCommand | undefined =>
+const find = (args: readonly string[]): ListedCommand | undefined =>
   commands.filter((c) => startsWith(args, c.words)).toSorted((a, b) => b.words.length - a.words.length)[0];
 
 /**
@@ -31,43 +26,41 @@ const find = (args: readonly string[]): CliCommand | undefined =>
 export const run = async (args: readonly string[], around: ProcessIo): Promise<number> => {
   const out = (line: string) => around.out(printable(line));
   const err = (line: string) => around.err(printable(line));
-  if (args.length === 0 || HELP.has(args[0]!)) return help(args.slice(1), out, err);
-  const command = find(args[0] === '--version' ? ['version'] : args);
-  if (!command)
-    return asksForHelp(args)
-      ? help(
-          args.filter((arg) => !HELP.has(arg)),
-          out,
-          err,
-        )
-      : unknown(args, err);
-  const rest = args.slice(command.words.length);
-  if (asksForHelp(rest)) {
-    out(command.help);
-    return 0;
-  }
   try {
-    await invoke(command, rest, { ...around, out, err });
-    return 0;
+    return await dispatch(args, { ...around, out, err });
   } catch (cause) {
     return failed(cause, err);
   }
 };
 
-const help = (words: readonly string[], out: (line: string) => void, err: (line: string) => void): number => {
-  const exact = words.length > 0 ? find(words) : undefined;
-  const group = commands.filter((c) => startsWith(c.words, words));
-  if (!exact && group.length === 0) return unknown(words, err);
-  out(exact ? exact.help : overview(group));
+const dispatch = async (args: readonly string[], io: ProcessIo): Promise<number> => {
+  const [first = 'help', ...others] = args;
+  if (HELP.has(first)) return help(others, io);
+  const listed = find(first === '--version' ? ['version'] : args);
+  if (!listed) return asksForHelp(args) ? help(args, io) : unknown(args, io);
+  const rest = args.slice(listed.words.length);
+  if (asksForHelp(rest)) return help(listed.words, io);
+  await invoke({ words: listed.words, ...(await listed.load()) }, rest, io);
   return 0;
 };
-const unknown = (args: readonly string[], err: (line: string) => void): number => {
+
+const help = async (args: readonly string[], io: ProcessIo): Promise<number> => {
+  const words = args.filter((arg) => !HELP.has(arg) && arg !== '--all');
+  const exact = find(words);
+  const group = commands.filter((c) => startsWith(c.words, words));
+  if (!exact && group.length === 0) return unknown(words, io);
+  if (exact) io.out((await exact.load()).help);
+  else io.out(words.length > 0 || args.includes('--all') ? overview(group) : commonOverview());
+  return 0;
+};
+const unknown = async (args: readonly string[], { err }: ProcessIo): Promise<number> => {
+  const { nearestCommand } = await import('./suggestion.ts');
   const meant = nearestCommand(
     args,
     commands.map(({ words }) => words),
   );
   const group = commands.filter(({ words }) => words[0] === args[0]);
-  const choices = group.length > 0 ? `\n\n${overview(group)}` : ' kubectl symphony help lists them all.';
+  const choices = group.length > 0 ? `\n\n${overview(group)}` : ' kubectl symphony help --all lists them all.';
   const typed = args.slice(0, group.length > 0 ? 2 : 1).join(' ');
   err(`There is no command "${typed}".${meant ? ` Did you mean "kubectl symphony ${meant}"?` : choices}`);
   return 2;

@@ -18,7 +18,6 @@ interface Reached {
 }
 interface Verb {
   readonly verb: string;
-  readonly summary: string;
   /** The arguments after NAME, for each form of the command. */
   readonly usage?: readonly string[];
   readonly about: string;
@@ -63,7 +62,7 @@ const reach = (invocation: Invocation, args: readonly string[]): Reached => {
   return { name, call, lines };
 };
 
-export const vaultCommand = ({ verb, summary, usage = [''], about, options = {}, run }: Verb): CliCommand => {
+export const vaultCommand = ({ verb, usage = [''], about, options = {}, run }: Verb): CliCommand => {
   const own = Object.entries(options).map(([name, [value, help]]) => ({ name, value, help, short: SHORT[name] }));
   const parsed = own.map(({ name, value, short }) => {
     const option = {
@@ -75,8 +74,6 @@ export const vaultCommand = ({ verb, summary, usage = [''], about, options = {},
   });
   const passed = Object.keys(options).filter((name) => !OWN.has(name));
   return {
-    words: ['vault', verb],
-    summary,
     help: [
       ...usage.map((rest) => `kubectl symphony vault ${verb} NAME -n NAMESPACE ${rest}`.trimEnd()),
       `\n${about}\n`,

@@ -7,8 +7,6 @@ import type { CliCommand } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 
 export const agentAppoint: CliCommand = {
-  words: ['agent', 'appoint'],
-  summary: "write the statement that gives an enterprise's agent another key",
   help: `kubectl symphony agent appoint --keys keys/enterprise-acme --agent keys/agent-acme > agent.json
 
 The enterprise's key signs which key its agent has. With --genesis this needs no network, so that the enterprise's

@@ -101,8 +101,6 @@ const consentCheck =
   };
 
 export const importCheck: CliCommand = {
-  words: ['import'],
-  summary: 'propose a mapping for a file, and show what a Vault would store of it',
   help: `kubectl symphony import --check FILE --domain DOMAIN [--catalogue FILE]
 kubectl symphony import --check FILE --consents
 kubectl symphony import --check FILE --source source.yaml [--catalogue FILE]

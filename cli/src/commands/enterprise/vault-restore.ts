@@ -106,9 +106,8 @@ const run = async (invocation: Invocation, name: string): Promise<void> => {
   }
 };
 
-export const restoreCommand: CliCommand = vaultCommand({
+export const vaultRestore: CliCommand = vaultCommand({
   verb: 'restore',
-  summary: 'restore a Vault from a backup',
   usage: ['[--backup ID] [--new-volume] [--yes]'],
   about:
     'Starts the Vault again from a backup, and replays its journal: no consent, revocation, erasure or charge is lost.\nA restore that fails leaves the Vault as it was. You need the rights to get and patch the Vault, and to get pods.',

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { consentKinds } from '@scs/protocol/resources';
 import { ScsError, UsageError } from '@scs/client/core';
-import type { CliCommand, Invocation } from '../../shell/command.ts';
+import type { Invocation } from '../../shell/command.ts';
 import { fileInput, subjectInput } from '../../vault/input.ts';
 import { vaultCommand } from '../../vault/verb.ts';
 
@@ -17,87 +17,84 @@ const confirmErasure = async ({ flag, ask, required }: Invocation, vault: string
   if (!/^y(es)?$/i.test(answer.trim())) throw new ScsError('NotConfirmed', 'Nothing was erased.');
 };
 
-export const subjectCommands: readonly CliCommand[] = [
-  vaultCommand({
-    verb: 'subject',
-    summary: 'show what a Vault holds about a person, and who used it',
-    usage: ['--subject SUBJECT'],
-    about: 'Prints records, consents and uses as JSON. The subject sees that you looked.',
-    options: { subject },
-    run: (invocation, vault) => vault.call([subjectInput(invocation)]),
-  }),
-  vaultCommand({
-    verb: 'consent',
-    summary: "record a person's consent or revocation",
-    usage: ['--subject SUBJECT --usage USAGE --state granted|revoked'],
-    about: 'A revocation takes effect at once, for tasks under way too.',
-    options: { subject, usage: ['USAGE', consentKinds.join(', ')], state: ['STATE', 'granted or revoked'] },
-    run: async (invocation, vault) => {
-      const [who, usage, state] = ['subject', 'usage', 'state'].map(invocation.required);
-      await vault.call([subjectInput(invocation)]);
-      invocation.out(`Recorded: ${who} has ${state} ${usage}.`);
-    },
-  }),
-  vaultCommand({
-    verb: 'erase',
-    summary: "erase a person's data",
-    usage: ['--subject SUBJECT [--yes]'],
-    about: "Asks first, and then removes the subject's records, documents, consents and keys for good.",
-    options: { subject, yes: ['', 'do not ask'] },
-    run: async (invocation, vault) => {
-      const who = subjectInput(invocation);
-      await confirmErasure(invocation, vault.name);
+export const vaultSubject = vaultCommand({
+  verb: 'subject',
+  usage: ['--subject SUBJECT'],
+  about: 'Prints records, consents and uses as JSON. The subject sees that you looked.',
+  options: { subject },
+  run: (invocation, vault) => vault.call([subjectInput(invocation)]),
+});
+
+export const vaultConsent = vaultCommand({
+  verb: 'consent',
+  usage: ['--subject SUBJECT --usage USAGE --state granted|revoked'],
+  about: 'A revocation takes effect at once, for tasks under way too.',
+  options: { subject, usage: ['USAGE', consentKinds.join(', ')], state: ['STATE', 'granted or revoked'] },
+  run: async (invocation, vault) => {
+    const [who, usage, state] = ['subject', 'usage', 'state'].map(invocation.required);
+    await vault.call([subjectInput(invocation)]);
+    invocation.out(`Recorded: ${who} has ${state} ${usage}.`);
+  },
+});
+
+export const vaultErase = vaultCommand({
+  verb: 'erase',
+  usage: ['--subject SUBJECT [--yes]'],
+  about: "Asks first, and then removes the subject's records, documents, consents and keys for good.",
+  options: { subject, yes: ['', 'do not ask'] },
+  run: async (invocation, vault) => {
+    const who = subjectInput(invocation);
+    await confirmErasure(invocation, vault.name);
+    await vault.call([who]);
+  },
+});
+
+export const vaultKey = vaultCommand({
+  verb: 'key',
+  usage: ['--subject SUBJECT --key HEX [--remove]'],
+  about: "The key's holder can then use the Vault's page as this subject.",
+  options: { subject, key: ['HEX', 'Ed25519 public key'], remove: ['', 'take it back'] },
+  run: async (invocation, vault) => {
+    invocation.required('key');
+    await vault.call([subjectInput(invocation)]);
+    invocation.out(
+      `The key ${invocation.flag('remove') ? 'no longer signs' : 'signs'} for ${invocation.required('subject')}.`,
+    );
+  },
+});
+
+export const vaultDocument = vaultCommand({
+  verb: 'document',
+  usage: [
+    '--subject SUBJECT -f FILE',
+    '--subject SUBJECT --document ID > FILE',
+    '--subject SUBJECT --document ID --remove',
+  ],
+  about: "Adding prints the document's id. The subject sees it when you read a document.",
+  options: {
+    subject,
+    file: ['FILE', 'the document to add (default: standard input)'],
+    name: ['NAME', "its name (default: the file's)"],
+    domain: ['DOMAIN', 'domain of the record that it belongs to'],
+    record: ['KEY', 'key of that record'],
+    document: ['ID', 'the document to read or remove'],
+    remove: ['', 'remove it'],
+  },
+  run: async (invocation, vault) => {
+    const who = subjectInput(invocation);
+    if (invocation.flag('remove')) {
+      invocation.required('document');
       await vault.call([who]);
-    },
-  }),
-  vaultCommand({
-    verb: 'key',
-    summary: 'let a key sign for a person',
-    usage: ['--subject SUBJECT --key HEX [--remove]'],
-    about: "The key's holder can then use the Vault's page as this subject.",
-    options: { subject, key: ['HEX', 'Ed25519 public key'], remove: ['', 'take it back'] },
-    run: async (invocation, vault) => {
-      invocation.required('key');
-      await vault.call([subjectInput(invocation)]);
-      invocation.out(
-        `The key ${invocation.flag('remove') ? 'no longer signs' : 'signs'} for ${invocation.required('subject')}.`,
-      );
-    },
-  }),
-  vaultCommand({
-    verb: 'document',
-    summary: "add, read or remove a person's document",
-    usage: [
-      '--subject SUBJECT -f FILE',
-      '--subject SUBJECT --document ID > FILE',
-      '--subject SUBJECT --document ID --remove',
-    ],
-    about: "Adding prints the document's id. The subject sees it when you read a document.",
-    options: {
-      subject,
-      file: ['FILE', 'the document to add (default: standard input)'],
-      name: ['NAME', "its name (default: the file's)"],
-      domain: ['DOMAIN', 'domain of the record that it belongs to'],
-      record: ['KEY', 'key of that record'],
-      document: ['ID', 'the document to read or remove'],
-      remove: ['', 'remove it'],
-    },
-    run: async (invocation, vault) => {
-      const who = subjectInput(invocation);
-      if (invocation.flag('remove')) {
-        invocation.required('document');
-        await vault.call([who]);
-        invocation.out('The document was removed.');
-      } else if (invocation.text('document') === undefined) await vault.call([who, await fileInput(invocation)]);
-      else await vault.call([who], async (output) => invocation.outBytes(await buffer(output)));
-    },
-  }),
-  vaultCommand({
-    verb: 'documents',
-    summary: "list a person's documents",
-    usage: ['--subject SUBJECT'],
-    about: 'Prints a line of JSON for each document.',
-    options: { subject },
-    run: (invocation, vault) => vault.call([subjectInput(invocation)]),
-  }),
-];
+      invocation.out('The document was removed.');
+    } else if (invocation.text('document') === undefined) await vault.call([who, await fileInput(invocation)]);
+    else await vault.call([who], async (output) => invocation.outBytes(await buffer(output)));
+  },
+});
+
+export const vaultDocuments = vaultCommand({
+  verb: 'documents',
+  usage: ['--subject SUBJECT'],
+  about: 'Prints a line of JSON for each document.',
+  options: { subject },
+  run: (invocation, vault) => vault.call([subjectInput(invocation)]),
+});

@@ -5,15 +5,12 @@ import { formatOf } from '../../shell/options.ts';
 import { importLines } from '../../vault/import-lines.ts';
 import { fileInput } from '../../vault/input.ts';
 import { eachLine, vaultCommand } from '../../vault/verb.ts';
-import { restoreCommand } from './vault-restore.ts';
-import { subjectCommands } from './vault-subject.ts';
 
 const BACKUP_ID = /^\d{8}T\d{6}Z$/;
 
-const listing = (verb: string, summary: string, about: string): CliCommand =>
+const listing = (verb: string, about: string): CliCommand =>
   vaultCommand({
     verb,
-    summary,
     about,
     run: async ({ out, err }, vault) => {
       const lines = await vault.lines();
@@ -22,115 +19,110 @@ const listing = (verb: string, summary: string, about: string): CliCommand =>
     },
   });
 
-export const vaultCommands: readonly CliCommand[] = [
-  vaultCommand({
-    verb: 'import',
-    summary: 'load a file of records or consents into a Vault',
-    usage: [
-      '--domain DOMAIN -f FILE [--check] [--changed RULE] [--replace PERIOD]',
-      '--consents -f FILE [--check]',
-      '--undo NUMBER',
-    ],
-    about: 'Sends a file of this machine to the Vault. The same file a second time adds nothing.',
-    options: {
-      file: ['FILE', 'the file (default: standard input)'],
-      domain: ['DOMAIN', 'the file holds records of this domain, such as retail.purchase'],
-      consents: ['', 'the file holds consents; without a mapping, in the columns subject, usage, state and time'],
-      check: ['', 'store nothing: propose a mapping, and show what would be stored and lost'],
-      mapping: ['JSON', 'which column is what, as in spec.sources'],
-      changed: ['RULE', 'a row with a known key and other values: refuse (default), replace, add or ignore'],
-      replace: ['PERIOD', 'the file replaces the records of 2026-03, 2026-03-02..2026-03-08, or all'],
-      'as-source': ['NAME', 'the source whose records it replaces, if the period has those of several'],
-      undo: ['NUMBER', 'take back the import that "vault imports" lists under this number'],
-      format: ['FORMAT', 'csv, parquet, jsonl or xlsx (default: what the first bytes say)'],
-      encoding: ['NAME', 'encoding of a CSV file, such as latin1'],
-      'time-zone': ['ZONE', 'zone of consent times without an offset, such as America/New_York'],
-      name: ['NAME', "the file's name in reports (default: its own)"],
-    },
-    run: async (invocation, vault) => {
-      if (invocation.text('undo') !== undefined) {
-        if (invocation.text('file') !== undefined)
-          throw new UsageError('--undo takes no file. Take the import back, then load the file.');
-        return vault.call();
-      }
-      if (invocation.flag('consents') === (invocation.text('domain') !== undefined))
-        throw new UsageError('What is in the file? Give either --domain DOMAIN or --consents.');
-      await vault.call([await fileInput(invocation)]);
-    },
-  }),
-  vaultCommand({
-    verb: 'imports',
-    summary: 'show what each file brought, and what was left out',
-    about: 'Shows the latest imports, oldest first.',
-    options: { output: ['FORMAT', 'text, or json with the figures of each producer'] },
-    run: async (invocation, vault) => {
-      const format = formatOf(invocation, ['text', 'json']);
-      const reports = (await vault.lines()).map((line): unknown => JSON.parse(line));
-      if (format === 'json') invocation.out(JSON.stringify(reports, null, 2));
-      else if (reports.length === 0) invocation.err(`Vault ${vault.name} has no imports.`);
-      else invocation.out(reports.flatMap(importLines).join('\n'));
-    },
-  }),
-  vaultCommand({
-    verb: 'sources',
-    summary: "read a Vault's sources now",
-    usage: ['[--compare] [--confirm SOURCE]'],
-    about: 'Reads what is new in each entry of spec.sources, ahead of its schedule, and says what came.',
-    options: {
-      compare: ['', 'also compare all rows of databases and tables with the records'],
-      confirm: ['SOURCE', "let this read remove most of that source's records"],
-    },
-    run: (_invocation, vault) => vault.call(),
-  }),
-  vaultCommand({
-    verb: 'receipts',
-    summary: "read a Vault's folders of pictures now",
-    about: 'Reads the new pictures and PDFs in the folders that spec.receipts names, and says how far it is.',
-    run: (_invocation, vault) => vault.call(),
-  }),
-  ...subjectCommands,
-  listing(
-    'audiences',
-    'list the audiences that a Vault keeps',
-    "Each line has a task's uid, its submitter, when the audience expires, and the task's name.",
-  ),
-  vaultCommand({
-    verb: 'activate',
-    summary: "send an audience to the Vault's webhook",
-    usage: ['--task TASK --message TEXT'],
-    about: 'Sends those who still consent to the address in spec.activation. After a failure, run it again.',
-    options: {
-      task: ['TASK', 'its name or uid, as "vault audiences" lists it'],
-      message: ['TEXT', 'what the webhook gets with each batch'],
-    },
-    run: ({ required }, vault) => {
-      for (const name of ['task', 'message']) required(name);
+export const vaultImport = vaultCommand({
+  verb: 'import',
+  usage: [
+    '--domain DOMAIN -f FILE [--check] [--changed RULE] [--replace PERIOD]',
+    '--consents -f FILE [--check]',
+    '--undo NUMBER',
+  ],
+  about: 'Sends a file of this machine to the Vault. The same file a second time adds nothing.',
+  options: {
+    file: ['FILE', 'the file (default: standard input)'],
+    domain: ['DOMAIN', 'the file holds records of this domain, such as retail.purchase'],
+    consents: ['', 'the file holds consents; without a mapping, in the columns subject, usage, state and time'],
+    check: ['', 'store nothing: propose a mapping, and show what would be stored and lost'],
+    mapping: ['JSON', 'which column is what, as in spec.sources'],
+    changed: ['RULE', 'a row with a known key and other values: refuse (default), replace, add or ignore'],
+    replace: ['PERIOD', 'the file replaces the records of 2026-03, 2026-03-02..2026-03-08, or all'],
+    'as-source': ['NAME', 'the source whose records it replaces, if the period has those of several'],
+    undo: ['NUMBER', 'take back the import that "vault imports" lists under this number'],
+    format: ['FORMAT', 'csv, parquet, jsonl or xlsx (default: what the first bytes say)'],
+    encoding: ['NAME', 'encoding of a CSV file, such as latin1'],
+    'time-zone': ['ZONE', 'zone of consent times without an offset, such as America/New_York'],
+    name: ['NAME', "the file's name in reports (default: its own)"],
+  },
+  run: async (invocation, vault) => {
+    if (invocation.text('undo') !== undefined) {
+      if (invocation.text('file') !== undefined)
+        throw new UsageError('--undo takes no file. Take the import back, then load the file.');
       return vault.call();
-    },
-  }),
-  vaultCommand({
-    verb: 'backup',
-    summary: 'back up a Vault now',
-    about: 'Writes an encrypted backup to the place in spec.backup, and prints its id.',
-    run: ({ out, err }, vault) =>
-      vault.call(
-        [],
-        eachLine((line) => (BACKUP_ID.test(line) ? out(line) : err(line))),
-      ),
-  }),
-  listing(
-    'backups',
-    "list a Vault's backups",
-    'Prints the id of each backup at the place in spec.backup, oldest first.',
-  ),
-  restoreCommand,
-  vaultCommand({
-    verb: 'rotate-key',
-    summary: 'encrypt a Vault under a new data key',
-    about: "Reads go on meanwhile, and writes wait. The volume needs as much free room as the Vault's file takes.",
-    run: async ({ out }, vault) => {
-      await vault.call();
-      out(`Vault ${vault.name} is encrypted under a new data key.`);
-    },
-  }),
-];
+    }
+    if (invocation.flag('consents') === (invocation.text('domain') !== undefined))
+      throw new UsageError('What is in the file? Give either --domain DOMAIN or --consents.');
+    await vault.call([await fileInput(invocation)]);
+  },
+});
+
+export const vaultImports = vaultCommand({
+  verb: 'imports',
+  about: 'Shows the latest imports, oldest first.',
+  options: { output: ['FORMAT', 'text, or json with the figures of each producer'] },
+  run: async (invocation, vault) => {
+    const format = formatOf(invocation, ['text', 'json']);
+    const reports = (await vault.lines()).map((line): unknown => JSON.parse(line));
+    if (format === 'json') invocation.out(JSON.stringify(reports, null, 2));
+    else if (reports.length === 0) invocation.err(`Vault ${vault.name} has no imports.`);
+    else invocation.out(reports.flatMap(importLines).join('\n'));
+  },
+});
+
+export const vaultSources = vaultCommand({
+  verb: 'sources',
+  usage: ['[--compare] [--confirm SOURCE]'],
+  about: 'Reads what is new in each entry of spec.sources, ahead of its schedule, and says what came.',
+  options: {
+    compare: ['', 'also compare all rows of databases and tables with the records'],
+    confirm: ['SOURCE', "let this read remove most of that source's records"],
+  },
+  run: (_invocation, vault) => vault.call(),
+});
+
+export const vaultReceipts = vaultCommand({
+  verb: 'receipts',
+  about: 'Reads the new pictures and PDFs in the folders that spec.receipts names, and says how far it is.',
+  run: (_invocation, vault) => vault.call(),
+});
+
+export const vaultAudiences = listing(
+  'audiences',
+  "Each line has a task's uid, its submitter, when the audience expires, and the task's name.",
+);
+
+export const vaultActivate = vaultCommand({
+  verb: 'activate',
+  usage: ['--task TASK --message TEXT'],
+  about: 'Sends those who still consent to the address in spec.activation. After a failure, run it again.',
+  options: {
+    task: ['TASK', 'its name or uid, as "vault audiences" lists it'],
+    message: ['TEXT', 'what the webhook gets with each batch'],
+  },
+  run: ({ required }, vault) => {
+    for (const name of ['task', 'message']) required(name);
+    return vault.call();
+  },
+});
+
+export const vaultBackup = vaultCommand({
+  verb: 'backup',
+  about: 'Writes an encrypted backup to the place in spec.backup, and prints its id.',
+  run: ({ out, err }, vault) =>
+    vault.call(
+      [],
+      eachLine((line) => (BACKUP_ID.test(line) ? out(line) : err(line))),
+    ),
+});
+
+export const vaultBackups = listing(
+  'backups',
+  'Prints the id of each backup at the place in spec.backup, oldest first.',
+);
+
+export const vaultRotateKey = vaultCommand({
+  verb: 'rotate-key',
+  about: "Reads go on meanwhile, and writes wait. The volume needs as much free room as the Vault's file takes.",
+  run: async ({ out }, vault) => {
+    await vault.call();
+    out(`Vault ${vault.name} is encrypted under a new data key.`);
+  },
+});

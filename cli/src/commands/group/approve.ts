@@ -23,8 +23,6 @@ const readFile = async (invocation: Invocation) => {
 };
 
 export const approve: CliCommand = {
-  words: ['approve'],
-  summary: "add a master's approval to a statement that needs two",
   help: `kubectl symphony approve -f statement.yaml --keys FOLDER > approval.json
 
 Signs the statement with the master's durable key and prints the file with all approvals so far; the next master runs it on that.
@@ -53,8 +51,6 @@ ${KUBE_HELP}`,
 };
 
 export const decide: CliCommand = {
-  words: ['decide'],
-  summary: "bring a statement to the masters that two of them approved, or an agent's appointment",
   help: `kubectl symphony decide -f approval.json --keys FOLDER --masters A:7444,B:7444,C:7444
 
   -f, --file FILE       what the second approve printed, or agent appoint; - reads standard input

@@ -7,8 +7,6 @@ export const REGISTRY_HELP = `  --registry-ca FILE    the authorities of a priva
   --registry-proxy URL  a proxy through which guests pull`;
 
 export const attestPrepare: CliCommand = {
-  words: ['attest', 'prepare'],
-  summary: "write all that Kata's genpolicy needs",
   help: `kubectl symphony attest prepare FOLDER --registry PREFIX --oci-version 1.3.0 --out policy
 
 FOLDER is a release, such as dist. Writes the pod, the settings and the rules from which genpolicy makes one policy
@@ -42,8 +40,6 @@ for slices, aggregators, joiners and readers, and prints the command to run. It 
 };
 
 export const attestPod: CliCommand = {
-  words: ['attest', 'pod'],
-  summary: "print a pod that serves a machine's evidence, under your policy",
   help: `kubectl symphony attest pod --initdata initdata.toml --runtime-class kata-qemu-snp | kubectl create -f -
 
 The pod scs-check has the containers, the size and the initdata of a slice. It needs no group, and serves its guest's
@@ -66,8 +62,6 @@ evidence on port 8080, for kubectl symphony attest check.
 };
 
 export const attestInitdata: CliCommand = {
-  words: ['attest', 'initdata'],
-  summary: 'write what a confidential guest may run',
   help: `kubectl symphony attest initdata --policy policy.rego --image IMAGE ... --out initdata.toml
 
 Writes the document whose digest every enclave attests. The genesis (policy.enclave.initdata) and the enterprise's
@@ -94,8 +88,6 @@ ${REGISTRY_HELP}
 };
 
 export const attestCheck: CliCommand = {
-  words: ['attest', 'check'],
-  summary: "check a machine's SEV-SNP report or TDX quote as the masters do",
   help: `kubectl symphony attest check FILE [--collateral FOLDER] [--genesis FILE] [--at TIME]
 
 FILE is a report or a quote, as bytes or as the JSON of a Kata guest's attestation agent, also on Azure. Prints the

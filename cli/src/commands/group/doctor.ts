@@ -6,8 +6,6 @@ import { formatOf, kubeOptions } from '../../shell/options.ts';
 const VERDICTS = { good: 'ok', idle: 'ok', waiting: 'note', bad: 'wrong' } as const;
 
 export const doctor: CliCommand = {
-  words: ['doctor'],
-  summary: 'say what is wrong with the masters or an enterprise',
   help: `kubectl symphony doctor [-n NAMESPACE]
 
 Looks at the genesis, pods, volumes, masters and Vaults in a namespace, and ends with 1 if something is wrong. It changes

@@ -6,8 +6,6 @@ import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 
 export const explainPolicyCommand: CliCommand = {
-  words: ['explain', 'policy'],
-  summary: 'say what may be done with the data, by which programs, since when, and who voted for it',
   help: `kubectl symphony explain policy [VERSION] [--parameters]
 
 Explains the policy in force, or that version of it, as two masters have certified it. For the policy in force, it

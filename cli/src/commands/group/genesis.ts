@@ -35,8 +35,6 @@ const print = (genesis: Genesis, { out, err, now }: Invocation): void => {
 };
 
 export const genesisBuild: CliCommand = {
-  words: ['genesis', 'build'],
-  summary: 'make the genesis file from public keys, policy and catalogue',
   help: `kubectl symphony genesis build -f genesis.yaml --out genesis.bin [--allow HEX=COMMIT ...] [--measurement HEX ...]
 
 Collects the masters' and first actors' public keys, the policy, the catalogue and the chain into one file of canonical
@@ -71,8 +69,6 @@ ${ALLOW_HELP}; repeatable
 };
 
 export const genesisShow: CliCommand = {
-  words: ['genesis', 'show'],
-  summary: 'say what a genesis file holds',
   help: `kubectl symphony genesis show FILE
 
 FILE is a genesis file (default: $SCS_GENESIS).`,

@@ -111,8 +111,6 @@ const bondOf = async (ledger: Ledger, address: string) => {
 };
 
 export const register: CliCommand = {
-  words: ['register'],
-  summary: 'become a submitter or a producer of the group',
   help: `kubectl symphony register --keys keys/submitter-bakery
 
 The key signs its own registration. No vote is needed.
@@ -168,8 +166,6 @@ const bondUpTo = async (
 };
 
 export const join: CliCommand = {
-  words: ['join'],
-  summary: 'apply as an enterprise: register, stake, and ask the masters for their votes',
   help: `kubectl symphony join --keys keys/enterprise-acme --agent keys/agent-acme -n acme [--compute]
 
 Once two masters have voted yes, the enterprise is a member from the end of the epoch on. Its
@@ -254,8 +250,6 @@ const unbondAll = async ({ out }: Invocation, ledger: Ledger, { address, seed }:
 };
 
 export const leave: CliCommand = {
-  words: ['leave'],
-  summary: "end an enterprise's membership or application, and unbond its stake",
   help: `kubectl symphony leave --keys keys/enterprise-acme
 
 The enterprise gets no new task, and finishes those that it has. Coming back takes a new vote.

@@ -70,8 +70,6 @@ export const findMasters = async (
 };
 
 export const masters: CliCommand = {
-  words: ['masters'],
-  summary: 'show how far each master is, who proposes next, and what hinders any',
   help: `kubectl symphony masters [-n NAMESPACE]
 
 Reads the metrics of scs-master-0 to scs-master-2 through the API server (needs "get" on pods/proxy). It is what the masters say

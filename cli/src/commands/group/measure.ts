@@ -4,8 +4,6 @@ import type { CliCommand } from '../../shell/command.ts';
 import { REGISTRY_HELP, REGISTRY_OPTIONS } from './attest.ts';
 
 export const measure: CliCommand = {
-  words: ['measure'],
-  summary: "compute what a policy must allow for a release's images",
   help: `kubectl symphony measure FOLDER
 kubectl symphony measure FOLDER --policy policy.rego --registry PREFIX --out initdata.toml
 kubectl symphony measure FOLDER --initdata initdata.toml

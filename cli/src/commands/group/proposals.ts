@@ -66,8 +66,6 @@ const voter = async (
 };
 
 export const propose: CliCommand = {
-  words: ['propose'],
-  summary: 'ask the masters for a change of the policy, the catalogue, the protocol or the epoch',
   help: `kubectl symphony propose NAME --reason TEXT CHANGE [--keys FOLDER]
 
 Makes a Proposal and prints what it would change, or why the masters refuse it. Once two masters
@@ -106,8 +104,6 @@ ${KUBE_HELP}`,
 };
 
 export const vote: CliCommand = {
-  words: ['vote'],
-  summary: "vote on a proposal with a master's durable key",
   help: `kubectl symphony vote NAME yes|no --keys FOLDER [--digest HEX]
 
 Signs the vote, adds it to the Proposal and waits until the masters have counted it. Until the epoch
@@ -138,8 +134,6 @@ ${KUBE_HELP}`,
 };
 
 export const proposals: CliCommand = {
-  words: ['proposals'],
-  summary: 'list the proposals, or show what one changes and who voted how',
   help: `kubectl symphony proposals [NAME]
 
   -o, --output FORMAT   text or json

@@ -52,9 +52,7 @@ const newMaster = async (word: string): Promise<NewMaster> => {
   return { master: Number(index), ...(await readMasterFolder(folder)) };
 };
 
-const recoverClaim: CliCommand = {
-  words: ['recover', 'claim'],
-  summary: 'say from where, and with which masters, a lost group goes on',
+export const recoverClaim: CliCommand = {
   help: `kubectl symphony recover claim --log LOG --out recovery.json [--replace INDEX=FOLDER ...]
 
 The next generation of masters begins above the last certified block that anybody has: take the log of the master that is
@@ -89,9 +87,7 @@ ${CHAIN_HELP}`,
   },
 };
 
-const recoverSign: CliCommand = {
-  words: ['recover', 'sign'],
-  summary: 'sign a recovery with one of the three offline keys',
+export const recoverSign: CliCommand = {
   help: `kubectl symphony recover sign -f recovery.json --keys FOLDER [--yes]
 
 Says what would be signed; with --yes it signs. Compare each line with what you were told by another way, above
@@ -119,9 +115,7 @@ ${KUBE_HELP}`,
   },
 };
 
-const recoverOpen: CliCommand = {
-  words: ['recover', 'open'],
-  summary: 'bring a signed recovery to the chain; its delay begins',
+export const recoverOpen: CliCommand = {
   help: `kubectl symphony recover open -f recovery.json --keys FOLDER
 
 Whoever holds a certificate of a higher height may end it meanwhile. The account only pays gas.
@@ -135,9 +129,7 @@ ${TRANSACTION_HELP}`,
   },
 };
 
-const recoverCancel: CliCommand = {
-  words: ['recover', 'cancel'],
-  summary: 'end a recovery by a block that was certified above the height it starts from',
+export const recoverCancel: CliCommand = {
   help: `kubectl symphony recover cancel --log LOG --keys FOLDER
 
 For a recovery that was opened from too low a height, or by stolen keys: while it is not completed, anyone with
@@ -154,9 +146,7 @@ ${TRANSACTION_HELP}`,
   },
 };
 
-const recoverComplete: CliCommand = {
-  words: ['recover', 'complete'],
-  summary: "make a recovery's masters the chain's, after the delay; anyone may",
+export const recoverComplete: CliCommand = {
   help: `kubectl symphony recover complete --keys FOLDER
 
 ${TRANSACTION_HELP}`,
@@ -169,9 +159,7 @@ interface ShownStatus {
   readonly highest: string;
   readonly pending: { readonly generation: string; readonly height: string; readonly ripensAt: string } | null;
 }
-const recoverStatus: CliCommand = {
-  words: ['recover', 'status'],
-  summary: 'generation of the masters on chain, and the recovery under way',
+export const recoverStatus: CliCommand = {
   help: `kubectl symphony recover status
 
 ${CHAIN_HELP}`,
@@ -200,9 +188,7 @@ ${CHAIN_HELP}`,
   },
 };
 
-const recoverFinish: CliCommand = {
-  words: ['recover', 'finish'],
-  summary: 'write the genesis file with which all programs go on',
+export const recoverFinish: CliCommand = {
   help: `kubectl symphony recover finish -f recovery.json --genesis genesis.bin --out genesis-1.bin --second-url URL
 
 Once the chain has completed the recovery. The group keeps its digest; give the new file to both charts (--set-file genesis=...).
@@ -246,13 +232,3 @@ ${CHAIN_HELP}`,
     invocation.out(`${out}: generation ${link.claim.generation}, above height ${link.claim.height}`);
   },
 };
-
-export const recoverCommands: readonly CliCommand[] = [
-  recoverClaim,
-  recoverSign,
-  recoverOpen,
-  recoverStatus,
-  recoverCancel,
-  recoverComplete,
-  recoverFinish,
-];

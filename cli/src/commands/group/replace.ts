@@ -16,9 +16,7 @@ import { MASTERS_HELP, mastersOptions, masterEndpoints } from '../../masters/end
 import { readManifestFile } from '../../shell/manifest-file.ts';
 import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 
-const replacePropose: CliCommand = {
-  words: ['replace', 'propose'],
-  summary: "write the statement that gives a master's seat to another durable key",
+export const replacePropose: CliCommand = {
   help: `kubectl symphony replace propose --master 1 --keys new/master-1 > replace.json
 
 The new master says with its own key which seat it takes. Two of the three masters then approve it
@@ -47,9 +45,7 @@ ${KUBE_HELP}`,
   },
 };
 
-const replaceWithdraw: CliCommand = {
-  words: ['replace', 'withdraw'],
-  summary: 'write the statement that takes back a replacement before the epoch ends',
+export const replaceWithdraw: CliCommand = {
   help: `kubectl symphony replace withdraw -f replace.json > withdraw.json
 
 The seat stays with the master who has it. Two of the three masters approve it (kubectl symphony approve), and
@@ -66,9 +62,7 @@ anyone brings it to them (decide), before the end of the epoch. The key that was
   },
 };
 
-const replaceFinish: CliCommand = {
-  words: ['replace', 'finish'],
-  summary: 'write the genesis file with which all programs go on after a replacement',
+export const replaceFinish: CliCommand = {
   help: `kubectl symphony replace finish --keys FOLDER --masters A:7444,B:7444,C:7444 --genesis genesis.bin --out genesis-1.bin
 
 Once the epoch has ended and masters say GenerationOver. Any one of them is enough: what it gives proves itself.
@@ -106,5 +100,3 @@ ${KUBE_HELP}`,
     for (const key of keys) invocation.out(`  ${key}`);
   },
 };
-
-export const replaceCommands: readonly CliCommand[] = [replacePropose, replaceWithdraw, replaceFinish];

@@ -26,8 +26,6 @@ const PROGRESS_BLOCKS = 1000n;
 const PROGRESS_ENTRIES = 20_000;
 
 export const replay: CliCommand = {
-  words: ['replay'],
-  summary: 'rebuild the state from the log and compare it with what the masters certified',
   help: `kubectl symphony replay [-f LOG] [--from STATE] [--save STATE] [--genesis FILE]
 
 Reads the log of a master, applies every block again by the rules, and checks that each is certified by two masters and gives

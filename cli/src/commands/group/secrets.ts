@@ -26,8 +26,6 @@ const layouts: Readonly<Record<string, (name: string) => readonly SecretLayout[]
 };
 
 export const keygenSecrets: CliCommand = {
-  words: ['keygen', 'secrets'],
-  summary: 'print a key folder as Secret manifests',
   help: `kubectl symphony keygen secrets FOLDER -n NAMESPACE | kubectl apply --server-side -f -
 
 FOLDER is a master's or an agent's (an enterprise's works too, and puts the key that moves its money into the cluster).

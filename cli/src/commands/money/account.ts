@@ -17,8 +17,6 @@ const onChain = async (invocation: Invocation): Promise<AccountOutput> => {
 };
 
 export const account: CliCommand = {
-  words: ['account'],
-  summary: 'show balance, escrow, locks, debts, stakes and what can be claimed',
   help: `kubectl symphony account [ADDRESS]
 
 Without ADDRESS the wallet's own. Looking needs no secret key. The chain does not know what tasks have locked of the escrow:

@@ -8,9 +8,7 @@ import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { parseAmountArgument } from '../../money/money.ts';
 import { transact, TRANSACTION_HELP, transactionOptions } from '../../money/transact.ts';
 
-const depositAs = (word: string, summary: string): CliCommand => ({
-  words: [word],
-  summary,
+const depositAs = (word: string): CliCommand => ({
   help: `kubectl symphony ${word} AMOUNT
 
 Moves AMOUNT SYM from the account into its escrow, from which settled tasks are charged. A debt is repaid first.
@@ -26,8 +24,8 @@ ${TRANSACTION_HELP}`,
     return transact(invocation, () => Promise.resolve([call]));
   },
 });
-export const deposit = depositAs('deposit', 'move SYM from the account into its escrow, for tasks');
-export const fund = depositAs('fund', 'the same as deposit');
+export const deposit = depositAs('deposit');
+export const fund = depositAs('fund');
 
 const withdrawal = (invocation: Invocation): ContractCall => {
   const [amount] = invocation.positionals;
@@ -39,8 +37,6 @@ const withdrawal = (invocation: Invocation): ContractCall => {
     : { name: 'escrow::withdraw', args: [] };
 };
 export const withdraw: CliCommand = {
-  words: ['withdraw'],
-  summary: 'ask for SYM back from escrow (AMOUNT), or collect what is ripe',
   help: `kubectl symphony withdraw AMOUNT     asks: from now on AMOUNT can't be locked by new tasks
 kubectl symphony withdraw            collects what is ripe, into the account
 kubectl symphony withdraw --cancel   ends the request

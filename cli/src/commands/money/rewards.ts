@@ -26,8 +26,6 @@ const claimableOf = (claims: readonly AssessedClaim[]) =>
   claims.filter(({ state }) => state === 'claimable').map(({ claim }) => claim);
 
 export const rewards: CliCommand = {
-  words: ['rewards'],
-  summary: 'show what can be claimed, what is owed, and the next dividends',
   help: `kubectl symphony rewards [--dividends FILE]
 
 ${DIVIDENDS_HELP}
@@ -75,8 +73,6 @@ const claimCalls = async (invocation: Invocation, ledger: Ledger, address: strin
 };
 
 export const claim: CliCommand = {
-  words: ['claim'],
-  summary: 'collect rewards, and dividends by a file of proofs',
   help: `kubectl symphony claim [--dividends FILE]
 
 Pays rewards, as far as they are funded, and every dividend of the file that is published and not claimed yet: 64 in one

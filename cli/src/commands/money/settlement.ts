@@ -40,8 +40,6 @@ const inCluster = async (
 };
 
 export const settlement: CliCommand = {
-  words: ['settlement'],
-  summary: 'show a settlement batch: root, transaction, tasks and their states',
   help: `kubectl symphony settlement NUMBER
 
 Asks the chain, if --chain-url names one, and the cluster: both sides side by side, exit code 1 if they differ. Names and states

@@ -47,8 +47,6 @@ const masterCall = async (
 };
 
 export const stake: CliCommand = {
-  words: ['stake'],
-  summary: 'bond SYM as master, enterprise or producer',
   help: `kubectl symphony stake AMOUNT [--role ROLE]
 
 How much each role needs is policy's to say. What is bonded can be slashed for proven misbehaviour.
@@ -78,8 +76,6 @@ const unstakeCall = (invocation: Invocation, role: StakeRole): ContractCall => {
     : { name: 'staking::withdraw', args: [stakeRoles[role]] };
 };
 export const unstake: CliCommand = {
-  words: ['unstake'],
-  summary: 'ask for bonded SYM back (AMOUNT), or collect what is ripe',
   help: `kubectl symphony unstake AMOUNT     asks: AMOUNT no longer counts as bonded, and ripens after the delay
 kubectl symphony unstake            collects what is ripe, into the account
 kubectl symphony unstake --cancel   bonds it again, as from now

@@ -6,8 +6,6 @@ import { CHAIN_HELP, chainOptions, openLedger, printerOf } from '../../money/mon
 import { readSupply, toSupplyOutput, supplyLines } from '../../money/supply-view.ts';
 
 export const supply: CliCommand = {
-  words: ['supply'],
-  summary: 'show where all SYM is, and check that it adds up',
   help: `kubectl symphony supply
 
 Reads every part at one ledger version and checks rule K9. Exit code 1 if a line fails. Needs no key. With --contract in place

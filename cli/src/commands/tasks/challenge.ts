@@ -90,8 +90,6 @@ const disclosureFor = async (
 };
 
 export const challenge: CliCommand = {
-  words: ['challenge'],
-  summary: 'object to a result within its window, against a bond',
   help: `kubectl symphony challenge task/NAME --reason TEXT --keys FOLDER [--target TARGET]
 
 Has the work of a task reviewed, and prints each step. If the task still runs, it waits for the

@@ -6,8 +6,6 @@ import { GENESIS_HELP, genesisOptions, kubeOptions } from '../../shell/options.t
 import { mastersOptions } from '../../masters/endpoints.ts';
 
 export const consoleCommand: CliCommand = {
-  words: ['console'],
-  summary: 'ask, watch, see results and money in your browser',
   help: `kubectl symphony console [--keys FOLDER] [--chain-url URL]
 
 Serves a page on 127.0.0.1 and opens it. Your keys stay on this machine, and the page shows what your kubeconfig may see.

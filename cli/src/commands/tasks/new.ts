@@ -26,8 +26,6 @@ const printJoin = async (invocation: Invocation, kind: JoinStarter): Promise<voi
 };
 
 export const newTask: CliCommand = {
-  words: ['new'],
-  summary: 'write a commented Task manifest, or a join in SQL, to begin with',
   help: `kubectl symphony new ${KINDS.join('|')} [NAME] > task.yaml
 
 ${Object.entries(starters)

@@ -35,8 +35,6 @@ const writeAll = async (folder: string, files: Readonly<Record<string, string>>)
 };
 
 export const programNew: CliCommand = {
-  words: ['program', 'new'],
-  summary: 'make the project of a program for compute tasks',
   help: `kubectl symphony program new [FOLDER] --language ${LANGUAGES.join('|')}
 
 Writes a small program with its build, a Task that runs it, and sample records. The folder is
@@ -58,8 +56,6 @@ Writes a small program with its build, a Task that runs it, and sample records. 
 };
 
 export const programTest: CliCommand = {
-  words: ['program', 'test'],
-  summary: "run a task's program here on sample records",
   help: `kubectl symphony program test --records sample.csv [-f task.yaml]
 
 Runs the program of a compute task with the checks, metering and clipping of a slice, and shows each

@@ -23,8 +23,6 @@ import { planManifest } from '../../sql/manifest.ts';
 import { accuracyOptions, BOUND_HELP, boundOptions, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
 
 export const resolve: CliCommand = {
-  words: ['resolve'],
-  summary: 'say what a task would ask and cost at most; charges nothing',
   help: `kubectl symphony resolve -f task.yaml [--vaults BAND,BAND,...] [--budget] [--keys FOLDER]
 
 Resolves the query here, by the rules, catalogue and policy that the masters use: the plan with its digest, the predicates as

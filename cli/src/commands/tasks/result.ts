@@ -45,8 +45,6 @@ const catalogueFor = async (invocation: Invocation, { bundle }: TaskProof): Prom
 };
 
 export const result: CliCommand = {
-  words: ['result'],
-  summary: 'open the sealed result of a task; keep it in a file',
   help: `kubectl symphony result task/NAME --keys FOLDER [--save FILE]
 kubectl symphony result -f FILE --keys FOLDER
 

@@ -24,8 +24,6 @@ const run = async (invocation: Invocation): Promise<void> => {
 };
 
 export const serve: CliCommand = {
-  words: ['serve'],
-  summary: "answer psql, pandas and dashboards, in PostgreSQL's protocol",
   help: `kubectl symphony serve --keys FOLDER --cap SYM [--hide-noise] [--port PORT] [--password-file FILE]
 
 Listens on 127.0.0.1 and prints a connection string. Your keys stay in this process. Looking at tables, EXPLAIN and

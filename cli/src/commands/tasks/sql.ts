@@ -101,8 +101,6 @@ const run = async (invocation: Invocation): Promise<void> => {
 };
 
 export const sql: CliCommand = {
-  words: ['sql'],
-  summary: 'ask in SQL, and get the answer with its intervals',
   help: `kubectl symphony sql "SELECT ..." --keys FOLDER [--within 2% | --budget 5%] [--explain]
 kubectl symphony sql -f report.sql --keys FOLDER
 kubectl symphony sql --check --catalogue FILE "SELECT ..."

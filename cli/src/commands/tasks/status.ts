@@ -82,8 +82,6 @@ const showList = async (invocation: Invocation): Promise<void> => {
 };
 
 export const status: CliCommand = {
-  words: ['status'],
-  summary: 'list tasks; show where one stands, what it waits for, its fee',
   help: `kubectl symphony status [task/NAME] [--watch]
 
 Without a name, lists the tasks of the namespace, with the rounds of a training beneath it. With a name, shows what the masters

@@ -116,8 +116,6 @@ const signManifest = async (
 };
 
 export const signCommand: CliCommand = {
-  words: ['sign'],
-  summary: 'sign a Task manifest and print it, for kubectl apply',
   help: `kubectl symphony sign -f task.yaml --keys FOLDER | kubectl apply -f -
 
 Fills in spec.submitter and spec.resultKey from the key folder, signs the spec, and prints the manifest. "quorum: all" becomes
@@ -137,8 +135,6 @@ ${SIGN_HELP}`,
 };
 
 export const submit: CliCommand = {
-  words: ['submit'],
-  summary: 'sign a Task manifest and apply it',
   help: `kubectl symphony submit -f task.yaml --keys FOLDER [--wait]
 
 Signs as "sign" does and creates the Task. It replaces a task of yours of the same name that failed and cost nothing.

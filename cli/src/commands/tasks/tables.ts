@@ -20,8 +20,6 @@ ${GENESIS_HELP}
 ${KUBE_HELP}`;
 
 export const tables: CliCommand = {
-  words: ['tables'],
-  summary: 'list the tables that can be asked in SQL',
   help: `kubectl symphony tables
 
 Lists each table with the Vaults that serve it, their size bands, and the periods that they say they cover.
@@ -39,8 +37,6 @@ ${OPTIONS_HELP}`,
 };
 
 export const describe: CliCommand = {
-  words: ['describe'],
-  summary: "show a table's columns, their values and its Vaults",
   help: `kubectl symphony describe TABLE
 
 Shows each column with its type, unit, granularity and values, and each Vault with its size band and the period that it covers.

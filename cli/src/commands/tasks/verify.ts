@@ -7,8 +7,6 @@ import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 
 export const verify: CliCommand = {
-  words: ['verify'],
-  summary: 'check the chain of proof of a task, from manifest to transaction',
   help: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL] [--rebuild REPOSITORY]
 kubectl symphony verify -f FILE --genesis FILE
 

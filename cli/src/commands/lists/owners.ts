@@ -1,0 +1,107 @@
+/** The commands of an enterprise that keeps data in Vaults. */
+import type { ListedCommand } from '../../shell/listed-command.ts';
+
+export const forOwners: readonly ListedCommand[] = [
+  {
+    words: ['join'],
+    summary: 'apply as an enterprise: register, stake, and ask for votes',
+    common: true,
+    load: async () => (await import('../group/joining.ts')).join,
+  },
+  {
+    words: ['import'],
+    summary: 'propose a mapping for a file, and show what a Vault would store of it',
+    load: async () => (await import('../enterprise/import.ts')).importCheck,
+  },
+  {
+    words: ['vault', 'import'],
+    summary: 'load a file of records or consents into a Vault',
+    common: true,
+    load: async () => (await import('../enterprise/vault.ts')).vaultImport,
+  },
+  {
+    words: ['vault', 'imports'],
+    summary: 'show what each file brought, and what was left out',
+    load: async () => (await import('../enterprise/vault.ts')).vaultImports,
+  },
+  {
+    words: ['vault', 'sources'],
+    summary: "read a Vault's sources now",
+    load: async () => (await import('../enterprise/vault.ts')).vaultSources,
+  },
+  {
+    words: ['vault', 'receipts'],
+    summary: "read a Vault's folders of pictures now",
+    load: async () => (await import('../enterprise/vault.ts')).vaultReceipts,
+  },
+  {
+    words: ['vault', 'subject'],
+    summary: 'show what a Vault holds about a person, and who used it',
+    load: async () => (await import('../enterprise/vault-subject.ts')).vaultSubject,
+  },
+  {
+    words: ['vault', 'consent'],
+    summary: "record a person's consent or revocation",
+    load: async () => (await import('../enterprise/vault-subject.ts')).vaultConsent,
+  },
+  {
+    words: ['vault', 'erase'],
+    summary: "erase a person's data",
+    load: async () => (await import('../enterprise/vault-subject.ts')).vaultErase,
+  },
+  {
+    words: ['vault', 'key'],
+    summary: 'let a key sign for a person',
+    load: async () => (await import('../enterprise/vault-subject.ts')).vaultKey,
+  },
+  {
+    words: ['vault', 'document'],
+    summary: "add, read or remove a person's document",
+    load: async () => (await import('../enterprise/vault-subject.ts')).vaultDocument,
+  },
+  {
+    words: ['vault', 'documents'],
+    summary: "list a person's documents",
+    load: async () => (await import('../enterprise/vault-subject.ts')).vaultDocuments,
+  },
+  {
+    words: ['vault', 'audiences'],
+    summary: 'list the audiences that a Vault keeps',
+    load: async () => (await import('../enterprise/vault.ts')).vaultAudiences,
+  },
+  {
+    words: ['vault', 'activate'],
+    summary: "send an audience to the Vault's webhook",
+    load: async () => (await import('../enterprise/vault.ts')).vaultActivate,
+  },
+  {
+    words: ['vault', 'backup'],
+    summary: 'back up a Vault now',
+    load: async () => (await import('../enterprise/vault.ts')).vaultBackup,
+  },
+  {
+    words: ['vault', 'backups'],
+    summary: "list a Vault's backups",
+    load: async () => (await import('../enterprise/vault.ts')).vaultBackups,
+  },
+  {
+    words: ['vault', 'restore'],
+    summary: 'restore a Vault from a backup',
+    load: async () => (await import('../enterprise/vault-restore.ts')).vaultRestore,
+  },
+  {
+    words: ['vault', 'rotate-key'],
+    summary: 'encrypt a Vault under a new data key',
+    load: async () => (await import('../enterprise/vault.ts')).vaultRotateKey,
+  },
+  {
+    words: ['agent', 'appoint'],
+    summary: "write the statement that gives an enterprise's agent another key",
+    load: async () => (await import('../enterprise/agent.ts')).agentAppoint,
+  },
+  {
+    words: ['leave'],
+    summary: "end an enterprise's membership or application, and unbond its stake",
+    load: async () => (await import('../group/joining.ts')).leave,
+  },
+];
