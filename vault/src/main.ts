@@ -18,7 +18,8 @@
  *
  * `import` reads standard input, unless a file in the pod is named. `key` lets a key sign for a
  * subject over HTTPS. `--subject -` reads the name from the first line of the input, which keeps it
- * out of the API server's audit log. `--bytes <n>` rejects input of another size.
+ * out of the API server's audit log. `--bytes <n>` rejects input of another size. With
+ * `--digest <SHA-256>` too, `import` says from which byte on it needs the file.
  *
  * All commands but `serve` call the serving process over its admin socket. People run them through
  * `kubectl symphony vault`. `config.ts` lists the environment.
@@ -72,6 +73,7 @@ const options = {
   message: { type: 'string' },
   name: { type: 'string' },
   bytes: { type: 'string' },
+  digest: { type: 'string' },
   record: { type: 'string' },
   document: { type: 'string' },
   remove: { type: 'boolean', default: false },
@@ -106,7 +108,11 @@ const run = async (args: readonly string[]): Promise<number> => {
   const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
   let input: Readable = process.stdin;
   if (values.subject === '-') ({ line: values.subject, rest: input } = await firstLine(process.stdin));
-  if (values.bytes !== undefined) input = Readable.from(wholeInput(input, values.bytes), { objectMode: false });
+  const { bytes, digest } = values;
+  if (digest !== undefined && (positionals.join() !== 'import' || !/^\d+$/.test(bytes ?? '')))
+    throw new ConfigError('--digest is for an import from standard input, and needs --bytes');
+  const upload = digest === undefined ? undefined : { digest, bytes: Number(bytes) };
+  if (bytes !== undefined && !upload) input = Readable.from(wholeInput(input, bytes), { objectMode: false });
   const data = dataFolder();
   switch (positionals[0] ?? 'serve') {
     case 'serve':
@@ -134,7 +140,7 @@ const run = async (args: readonly string[]): Promise<number> => {
       if (file !== undefined) input = await fileInPod(file);
       const query = { format, domain, timeZone, encoding, changed, replace, asSource, name: values.name ?? file };
       const checking = kind === 'records' ? 'check' : 'check-consents';
-      return finish(await importFrom({ data, kind: check ? checking : kind, query, mapping, input, say }));
+      return finish(await importFrom({ data, kind: check ? checking : kind, query, mapping, input, upload, say }));
     }
     case 'backup':
     case 'backups':

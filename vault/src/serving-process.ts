@@ -10,6 +10,7 @@ import { errorCode, logIfSlow, parseHostPort, sleep, type Logger } from '@scs/ru
 import { Catalogues } from './tasks/catalogues.ts';
 import { activationCommands } from './activation/commands.ts';
 import { socketPath, startAdmin } from './admin/socket.ts';
+import { removeAbandonedUploads } from './admin/uploads.ts';
 import { ConfigError, readManifest, type VaultConfig } from './config.ts';
 import { vaultReading } from './tasks/certified.ts';
 import { TaskFollower } from './tasks/follower.ts';
@@ -174,6 +175,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     Promise.all([
       follower.run(ending),
       repeat(() => maintenance.runDueJobs(), MAINTENANCE_MS, ending),
+      repeat(() => removeAbandonedUploads(store.folders.incoming, Date.now()), MAINTENANCE_MS, ending),
       repeat(() => maintenance.compact(), COMPACTION_MS, ending),
       dividends.run(ending),
       bucket?.run(ending),

@@ -9,6 +9,8 @@ export interface VaultCommandInput {
   /** The arguments that announce this input to the Vault. */
   readonly args: readonly string[];
   readonly open: () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  /** The input is this regular file, so it can be read again. */
+  readonly file?: { readonly path: string; readonly bytes: number };
 }
 
 /**
@@ -44,6 +46,7 @@ export const fileInput = async ({ text, piped }: Invocation): Promise<VaultComma
       ...(found.isFile() ? [`--bytes=${found.size}`] : []),
     ],
     open: () => createReadStream(path),
+    ...(found.isFile() && { file: { path, bytes: found.size } }),
   };
 };
 

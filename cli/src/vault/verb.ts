@@ -6,7 +6,7 @@ import { KUBE_HELP, kubeOptions } from '../shell/options.ts';
 import { execInVault, forwardedArguments, type VaultCall } from './exec.ts';
 import { concatInputs, type VaultCommandInput } from './input.ts';
 
-interface Reached {
+export interface Reached {
   readonly name: string;
   /**
    * Runs the verb with the options given. Prints the Vault's lines as they come, unless `read`

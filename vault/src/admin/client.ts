@@ -2,7 +2,7 @@
  * The admin socket's client, which `kubectl exec ... main.js import` runs next to the serving
  * process.
  */
-import { randomUUID } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import http from 'node:http';
@@ -12,11 +12,13 @@ import { Transform, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { CodedError, errorCode } from '@scs/runtime';
 import { MAX_FILE_BYTES } from '@scs/ingest';
+import { UPLOAD_PREFIX } from '../store/database/files.ts';
 import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import { readLimitedBody } from './documents.ts';
 import type { ImportKind } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { socketPath } from './socket.ts';
+import { receiveUpload, type Upload } from './uploads.ts';
 
 export interface ImportArguments {
   /** The Vault's data folder. */
@@ -27,6 +29,8 @@ export interface ImportArguments {
   /** The mapping as JSON. */
   readonly mapping?: string | undefined;
   readonly input: Readable;
+  /** The sender can begin in the middle of the file. */
+  readonly upload?: Upload | undefined;
   readonly say: (line: string) => void;
 }
 
@@ -85,16 +89,20 @@ export const importFrom = async ({
   query,
   mapping,
   input,
+  upload,
   say,
 }: ImportArguments): Promise<AdminOutcome> => {
-  const file = randomUUID();
+  const file = upload ? UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping])) : randomUUID();
   const path = join(data, 'incoming', file);
+  const given = new URLSearchParams({ file });
+  for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, value);
+  const call = () => callAdminSocket(data, `/${kind}?${given.toString()}`, mapping, say);
+  // Only the serving process removes an upload, so it stays if that process stops.
+  if (upload) return receiveUpload(path, upload, input, say).then(call);
   try {
     say('receiving the file');
     await pipeline(input, bounded(MAX_FILE_BYTES), createWriteStream(path, { mode: 0o600 }));
-    const given = new URLSearchParams({ file });
-    for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, value);
-    return await callAdminSocket(data, `/${kind}?${given.toString()}`, mapping, say);
+    return await call();
   } finally {
     await rm(path, { force: true });
   }

@@ -2,7 +2,7 @@
  * The admin socket's import routes. The client puts the file into the folder `incoming`, and it is
  * removed afterwards.
  */
-import { rm, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import type http from 'node:http';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -22,10 +22,11 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { readLimitedBody } from './documents.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { withProgressReports } from './progress.ts';
+import { useIncoming } from './uploads.ts';
 
 const text = (most: number) => z.string().min(1).max(most).optional();
 const FileQuery = z.strictObject({
-  file: z.string().regex(/^[0-9a-f-]{36}$/),
+  file: z.string().regex(/^([0-9a-f-]{36}|upload-[0-9a-f]{64})$/),
   format: z.enum(fileFormats).optional(),
   domain: text(100),
   timeZone: text(64),
@@ -82,33 +83,29 @@ export const importFile = async (
   const query = FileQuery.parse(Object.fromEntries(url.searchParams));
   const { file: id, format, domain, timeZone, encoding, name } = query;
   const path = join(store.folders.incoming, id);
-  try {
-    const ofConsents = kind === 'consents' || kind === 'check-consents';
-    if (!ofConsents && domain === undefined)
-      return { ok: false, code: 'DomainMissing', message: 'say which: --domain' };
-    const found = await stat(path).catch(() => undefined);
-    if (!found) throw new ImportError('FileMissing', 'there is no such file');
-    if (found.size === 0)
-      throw new ImportError(
-        'FormatInvalid',
-        'the input is empty; give the file on standard input, and run kubectl exec with -i',
-      );
-    const file = { path, format: format ?? (await formatOfFile(path)), encoding };
-    let load: (tell: Progress) => Promise<ImportResult>;
-    if (ofConsents) {
-      const options = { mapping: await mappingOf(request, ConsentMapping.strict()), name, timeZone };
-      if (kind === 'check-consents') return await checkConsents(store, file, say, options).then(() => ({ ok: true }));
-      load = (tell) => importConsents(store, file, Date.now(), tell, options);
-    } else {
-      const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), query);
-      if (kind === 'check') return await checkRecords(store, domain!, file, say, options).then(() => ({ ok: true }));
-      load = (tell) => importRecords(store, domain!, file, tell, options);
-    }
-    const imported = await withProgressReports(IMPORT_STEPS, say, load);
-    return { ok: true, fresh: imported.fresh, rows: imported.rows.toString() };
-  } finally {
-    await rm(path, { force: true });
+  await using _file = useIncoming(path);
+  const ofConsents = kind === 'consents' || kind === 'check-consents';
+  if (!ofConsents && domain === undefined) return { ok: false, code: 'DomainMissing', message: 'say which: --domain' };
+  const found = await stat(path).catch(() => undefined);
+  if (!found) throw new ImportError('FileMissing', 'there is no such file');
+  if (found.size === 0)
+    throw new ImportError(
+      'FormatInvalid',
+      'the input is empty; give the file on standard input, and run kubectl exec with -i',
+    );
+  const file = { path, format: format ?? (await formatOfFile(path)), encoding };
+  let load: (tell: Progress) => Promise<ImportResult>;
+  if (ofConsents) {
+    const options = { mapping: await mappingOf(request, ConsentMapping.strict()), name, timeZone };
+    if (kind === 'check-consents') return await checkConsents(store, file, say, options).then(() => ({ ok: true }));
+    load = (tell) => importConsents(store, file, Date.now(), tell, options);
+  } else {
+    const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), query);
+    if (kind === 'check') return await checkRecords(store, domain!, file, say, options).then(() => ({ ok: true }));
+    load = (tell) => importRecords(store, domain!, file, tell, options);
   }
+  const imported = await withProgressReports(IMPORT_STEPS, say, load);
+  return { ok: true, fresh: imported.fresh, rows: imported.rows.toString() };
 };
 
 export const takeImportBack = async (store: VaultStore, url: URL, say: Progress): Promise<AdminOutcome> => {

@@ -3,7 +3,7 @@ import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf } from '../../shell/options.ts';
 import { importLines } from '../../vault/import-lines.ts';
-import { fileInput } from '../../vault/input.ts';
+import { sendImport } from '../../vault/upload.ts';
 import { eachLine, vaultCommand } from '../../vault/verb.ts';
 
 const BACKUP_ID = /^\d{8}T\d{6}Z$/;
@@ -50,7 +50,7 @@ export const vaultImport = vaultCommand({
     }
     if (invocation.flag('consents') === (invocation.text('domain') !== undefined))
       throw new UsageError('What is in the file? Give either --domain DOMAIN or --consents.');
-    await vault.call([await fileInput(invocation)]);
+    await sendImport(invocation, vault);
   },
 });
 

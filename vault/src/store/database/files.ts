@@ -26,9 +26,11 @@ export const removeOtherFiles = async (folder: string, file: string): Promise<vo
  * can resume.
  */
 export const FETCHED_PREFIX = 'object-';
+/** The name prefix of files that a command has begun to send. They survive a restart too. */
+export const UPLOAD_PREFIX = 'upload-';
 /** Removes the leftovers of a killed import. */
 export const removeIncoming = (folder: string): Promise<void> =>
-  removeFiles(folder, (name) => !name.startsWith(FETCHED_PREFIX));
+  removeFiles(folder, (name) => !name.startsWith(FETCHED_PREFIX) && !name.startsWith(UPLOAD_PREFIX));
 /**
  * Call this once all sources are loaded. Any remaining download belongs to a source that has left
  * the manifest.
