@@ -96,7 +96,7 @@ export const importRecords = (
   return importOnce(store, request, progress);
 };
 
-export interface ConsentOptions extends Pick<Delivery, 'name' | 'version' | 'commit' | 'notes' | 'isRepeated'> {
+export interface ConsentOptions extends Delivery {
   readonly mapping?: ConsentMapping | undefined;
   readonly origin?: Origin | undefined;
   /** The zone of times without an offset, in place of the mapping's. */
@@ -141,6 +141,12 @@ export const importConsents = async (
     mapping && JSON.stringify(mapping),
     naming.kind !== 'code' && JSON.stringify(naming),
   ];
+  // Only a mapping admits a revocation without a time.
+  const undated = mapping && {
+    ...options,
+    source: origin?.name ?? hash('sha256', JSON.stringify(mapping)),
+    file: name,
+  };
   const request: ImportRequest = {
     ...consentStaging(now, options),
     kind: 'consents',
@@ -151,7 +157,7 @@ export const importConsents = async (
     commit,
     notes: options.notes,
     readAs: readAs.filter(Boolean).join(' '),
-    load: (step) => loadConsents(step, now, options.isRepeated),
+    load: (step) => loadConsents(step, now, undated),
   };
   return importOnce(store, request, progress).catch(withAdvice);
 };

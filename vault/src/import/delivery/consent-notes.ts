@@ -25,13 +25,22 @@ export const lostRevocationNotes = async (sql: Sql, { losses, impossible }: Stag
       );
 
 /** Counts the revocations whose subjects consent all the same. */
-const overruledNotes = (sql: Sql): Promise<readonly string[]> =>
-  revocationNote(
-    sql,
-    `revocations SEMI JOIN (
-       SELECT id, usage FROM consents SEMI JOIN revocations USING (id, usage) GROUP BY ALL HAVING ${LATEST_CONSENT_SQL}) USING (id, usage)`,
-    'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
-  );
+const overruledNotes = async (sql: Sql): Promise<readonly string[]> => {
+  const overruled = `revocations SEMI JOIN (
+    SELECT id, usage FROM consents SEMI JOIN revocations USING (id, usage) GROUP BY ALL HAVING ${LATEST_CONSENT_SQL}) USING (id, usage)`;
+  return [
+    ...(await revocationNote(
+      sql,
+      `${overruled} WHERE NOT is_undated`,
+      'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
+    )),
+    ...(await revocationNote(
+      sql,
+      `${overruled} WHERE is_undated`,
+      'have no effect, because they have no time and came before, and their subjects have consented since; if they are new, give them a time',
+    )),
+  ];
+};
 
 const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
 /** Says how many of the file's subjects have no records, and the likely cause. */
@@ -75,7 +84,7 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
   return notes;
 };
 
-/** Needs `people` and `revocations` (number, id, usage), after the entries are stored. */
+/** Needs the stored entries, `people`, and `revocations` (number, id, usage, is_undated). */
 export const idleConsentNotes = async (sql: Sql): Promise<readonly string[]> => [
   ...((await hasRows(sql, 'revocations')) ? await overruledNotes(sql) : []),
   ...(await strangerNotes(sql)),

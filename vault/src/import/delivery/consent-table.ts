@@ -142,6 +142,7 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
   return `SELECT number, subject, '${usage}' AS usage,
       if(has_ended, 'revoked', stated) AS state,
       ${time} AS time,
+      ${exportedAt === undefined} AND NOT has_ended AND stated = 'revoked' AND start_text IS NULL AS is_undated,
       NOT has_ended AND coalesce(from_ms > ${now}, false) AS is_early,
       end_text IS NOT NULL AND NOT has_ended AS ends_later
     FROM (${judged}) WHERE has_ended OR stated IS NOT NULL`;

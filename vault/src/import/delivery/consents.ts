@@ -10,6 +10,7 @@ import type { UnmatchedCount } from '../staging.ts';
 import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
 import type { ImportStep, Loaded } from './import-once.ts';
 import { columnOf, countLeftOut, stagedRowsSql } from './staged-people.ts';
+import { dropUndatedRepeats, type UndatedDelivery } from './undated-revocations.ts';
 
 /**
  * A name that only revokes, and differs from a known subject's in letter case alone, means that
@@ -43,17 +44,16 @@ const skip = async (
 
 /**
  * A nightly export repeats all decisions. A revocation without a time is dated `now`, and is a
- * repeat if the subject has revoked already. Where rows are only read again, it is one if the
- * subject has ever revoked, or it would overrule each later grant.
+ * repeat if the subject's last decision revokes already.
  */
-const dropRepeats = async (sql: Sql, now: number, isRepeated: boolean): Promise<bigint> => {
+const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
   const stored = await deleteRows(
     sql,
     'entries e WHERE EXISTS (FROM consents c WHERE c.id = e.id AND c.usage = e.usage AND c.time = e.time AND c.granted = e.granted)',
   );
   if (!(await hasRows(sql, `entries WHERE time = ${now} AND NOT granted`))) return stored;
   const revoked = `SELECT id, usage FROM (FROM consents UNION ALL BY NAME FROM entries WHERE time < ${now})
-    GROUP BY id, usage HAVING NOT ${isRepeated ? 'bool_and(granted)' : LATEST_CONSENT_SQL}`;
+    GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL}`;
   return (
     stored +
     (await deleteRows(
@@ -67,7 +67,7 @@ const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
   await findCarriedRevocations(sql);
   const count = await countRows(sql, '(SELECT DISTINCT id FROM carried)');
   await addConsents(sql, 'carried');
-  await sql.run('INSERT INTO entries SELECT id, usage, granted, time FROM carried');
+  await sql.run('INSERT INTO entries BY NAME SELECT id, usage, granted, time FROM carried');
   await dropTables(sql, 'carried');
   return count === 0n
     ? []
@@ -78,7 +78,7 @@ const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
 export const loadConsents = async (
   { sql, staged, subjectKey }: ImportStep,
   now: number,
-  isRepeated = false,
+  undated?: UndatedDelivery,
 ): Promise<Loaded> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE spoken AS SELECT number, written, usage, state = 'granted' AS granted, epoch_ms(time) AS time
@@ -101,14 +101,18 @@ export const loadConsents = async (
       ];
   if (unmatched.length > 0) await sql.run('DELETE FROM people WHERE written NOT IN (SELECT written FROM spoken)');
   const accounts = await enrol(sql, subjectKey, staged.subjects);
+  const isUndated = undated
+    ? 'EXISTS (FROM decisions d WHERE is_undated AND d.number = s.number AND d.usage = s.usage)'
+    : 'false';
   await sql.run(
-    'CREATE OR REPLACE TEMP TABLE entries AS SELECT id, usage, granted, time FROM spoken JOIN people USING (written)',
+    `CREATE OR REPLACE TEMP TABLE entries AS SELECT number, id, usage, granted, time, ${isUndated} AS is_undated
+       FROM spoken s JOIN people USING (written)`,
   );
   await sql.run(
-    'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage FROM spoken JOIN people USING (written) WHERE NOT granted',
+    'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage, is_undated FROM entries WHERE NOT granted',
   );
   await dropTables(sql, 'spoken');
-  const duplicates = await dropRepeats(sql, now, isRepeated);
+  const duplicates = (undated ? await dropUndatedRepeats(sql, undated) : 0n) + (await dropRepeats(sql, now));
   const rows = await countRows(sql, 'entries');
   await addConsents(sql, 'entries');
   notes.push(...(await carryRevocations(sql)), ...(await idleConsentNotes(sql)));

@@ -18,6 +18,8 @@ export interface Delivery {
   readonly isAppended?: boolean | undefined;
   /** The file is all that its source holds, and the result counts the records that it lacks. */
   readonly countsGone?: boolean | undefined;
+  /** The file has all rows of a table, whether or not it replaces anything. */
+  readonly isComplete?: boolean | undefined;
   /** Another read has just brought the source's new rows, so these have probably come before. */
   readonly isRepeated?: boolean | undefined;
   /** The operator has confirmed that the read may remove most of the source's records. */

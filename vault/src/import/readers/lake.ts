@@ -138,6 +138,7 @@ export const readLake =
           version: randomUUID(),
           whole: copied.isWhole,
           isUnordered: true,
+          isComplete: copied.isWhole,
           isAppended: !copied.isWhole,
           isRepeated: position?.id === version.id && isComparing,
           commit: moveTo({ ...version, ...copied, readAs }),

@@ -268,6 +268,7 @@ export const readPostgres =
           countsGone: compares && deletedRows === undefined,
           // The cursor gives no order either, because the rows of one transaction may share a time.
           isUnordered: true,
+          isComplete: isWhole,
           isRepeated: isComparing,
           doubt: isWhole && position.allowed === undefined ? rowSecurity : undefined,
           notes: rowSecurity === undefined ? notes : [...notes, rowSecurity],

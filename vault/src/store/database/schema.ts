@@ -58,6 +58,7 @@ import { quoteIdentifier, type Database, type Row, type Sql } from './database.t
  *   last reservation before it (C4).
  * - own_revocations: the usages that subjects revoked themselves. An import cannot override these
  *   (C4).
+ * - undated_revocations: the revocations without a time that each source has brought.
  * - documents: subjects' documents and their keys. Each is a sealed file named by `id`. Erasure
  *   deletes them.
  * - receipts: the fields parsed from document `id`. `reading` and `nonce` open the commitment of
@@ -219,6 +220,10 @@ const migrations: readonly (readonly string[])[] = [
     'ALTER TABLE named RENAME TO subjects',
   ],
   ['ALTER TABLE reservations ADD COLUMN join_terms VARCHAR'],
+  [
+    `CREATE TABLE undated_revocations (
+       source VARCHAR NOT NULL, file VARCHAR NOT NULL, id BIGINT NOT NULL, usage VARCHAR NOT NULL, rows BIGINT NOT NULL, is_last BOOLEAN NOT NULL)`,
+  ],
 ];
 export const SCHEMA_VERSION = migrations.length;
 

@@ -260,6 +260,8 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
       await replayAccounts(sql, e.accounts);
       await sql.append('consents', e.said === '' ? [] : e.said.split(',').map(parseConsentRow));
       if (e.more) return;
+      // The journal does not say which revocations this export had, so the next ones count anew.
+      await sql.run('DELETE FROM undated_revocations');
       return sql.run("INSERT INTO imports VALUES ('consents', '', $digest, $sequence::BIGINT)", {
         digest: e.digest,
         sequence,

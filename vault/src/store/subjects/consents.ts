@@ -147,6 +147,7 @@ export const eraseAccount = async (
   for (const table of recordTables) await sql.run(`DELETE FROM ${table} WHERE subject = $id::BIGINT`, { id });
   await sql.run('DELETE FROM consents WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM own_revocations WHERE id = $id::BIGINT', { id });
+  await sql.run('DELETE FROM undated_revocations WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM audience_members WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM feature_values WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM subject_keys WHERE id = $id::BIGINT', { id });
