@@ -86,7 +86,37 @@ spec:
                     - integer
                     - date
                     - identifier
+                    - decimal
+                    - boolean
+                    - timestamp
                   description: Type of its values.
+                places:
+                  description: "For type decimal: digits after the point."
+                  type: integer
+                  minimum: 1
+                  maximum: 9
+                  format: int64
+                field:
+                  description: Its short name in the table's file and in imported files.
+                  type: string
+                  minLength: 1
+                  maxLength: 100
+                tables:
+                  description: "For type identifier: the only domains that have it."
+                  maxItems: 200
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 100
+                formerTables:
+                  description: "For type identifier: domains that had it."
+                  maxItems: 200
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 100
                 identifier:
                   description: "For type identifier: what joins match people by. No question reads its values."
                   type: object

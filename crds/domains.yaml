@@ -93,6 +93,19 @@ spec:
                   description: At most so many Vaults serve the domain. Without privacy.vaultsPerPerson in the policy, each may hold every
                     person (B1).
                   format: int64
+                rows:
+                  description: Present if Vaults are to hold one record of each subject.
+                  type: string
+                  enum:
+                    - one-per-subject
+                joins:
+                  description: Domains of a Vault that a task may read together with it (S4).
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 100
                 description:
                   type: string
                   maxLength: 500

@@ -93,6 +93,9 @@ spec:
                   minLength: 1
                   maxLength: 100
                   description: Domain that it belongs to.
+                qualified:
+                  description: True if another attribute had the name first. Changes call it DOMAIN.NAME.
+                  type: boolean
                 vault:
                   description: The Vault whose own it is, on a local attribute (S3); absent = the catalogue's.
                   type: string
@@ -110,6 +113,11 @@ spec:
                         - aggregate
                         - values
                         - key
+                        - number
+                        - listedNumbers
+                        - nullableBoolean
+                        - timestamp
+                        - text
                       description: How values are derived (S2).
                     from:
                       type: string
@@ -125,13 +133,34 @@ spec:
                         minLength: 1
                         maxLength: 64
                     values:
-                      description: The values; for kind values.
+                      description: The values; for kinds values and listedNumbers.
                       maxItems: 5000
                       type: array
                       items:
                         type: string
                         minLength: 1
                         maxLength: 64
+                    places:
+                      description: Digits after the point; for kinds number and listedNumbers.
+                      type: integer
+                      minimum: 1
+                      maximum: 9
+                      format: int64
+                    range:
+                      description: Values outside are clamped; for kind number.
+                      type: object
+                      properties:
+                        low:
+                          type: string
+                          maxLength: 30
+                          description: Least value.
+                        high:
+                          type: string
+                          maxLength: 30
+                          description: Greatest value.
+                      required:
+                        - low
+                        - high
                     otherwise:
                       description: Group of the values that no other lists.
                       type: string

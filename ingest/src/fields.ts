@@ -28,7 +28,7 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
    * A `name` is a subject or a key, a `part` is a further key column, and a `time` is a consent's
    * timestamp, and a `filter` decides whether the row is read.
    */
-  readonly kind: ImportAttribute['type'] | 'name' | 'part' | 'address' | 'time' | 'filter';
+  readonly kind: 'string' | 'integer' | 'date' | 'identifier' | 'name' | 'part' | 'address' | 'time' | 'filter';
   /** The values of a filter in lower case, and whether they keep a row or leave it out. */
   readonly filter?: { readonly values: readonly string[]; readonly keeps: boolean };
   /** The reason why a file may lack the column. */
@@ -104,6 +104,13 @@ const mappingProblem = (
   return undefined;
 };
 
+/** Throws ImportError MappingInvalid. */
+export const kindOf = ({ name, type }: ImportAttribute): ImportField['kind'] => {
+  if (type === 'decimal' || type === 'boolean' || type === 'timestamp')
+    throw new ImportError('MappingInvalid', `attribute ${name} is a ${type}, which no import reads`);
+  return type;
+};
+
 /** Returns the fields in the order in which they are checked. Throws ImportError MappingInvalid. */
 export const fieldsOf = (
   domain: string,
@@ -123,7 +130,7 @@ export const fieldsOf = (
       ...mapped,
       name,
       from: mapped?.column ?? local ?? name,
-      kind: type,
+      kind: kindOf({ name, type }),
       ...(identifier && { identifier }),
       values,
       optional: mapped ? undefined : unmapped,

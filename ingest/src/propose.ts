@@ -5,7 +5,14 @@
 import { identifierName } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import { cellReader } from './cells.ts';
-import { foldColumnName, INSTANT_TYPE, unreadColumns, type ImportAttribute, type FileColumn } from './fields.ts';
+import {
+  kindOf,
+  foldColumnName,
+  INSTANT_TYPE,
+  unreadColumns,
+  type ImportAttribute,
+  type FileColumn,
+} from './fields.ts';
 import { readIdentifier } from './identifiers.ts';
 import { isNationalNumber } from './phone-numbers.ts';
 import { DOUBTFUL_MARKERS, MARKERS, normalizeName, offsetPatterns, type CellFormat } from './spelling.ts';
@@ -100,7 +107,7 @@ const bestFormatOf = (
   const cells = [...new Set(present(column))];
   const tried = candidateFormats(attribute, column)
     .map((way) => {
-      const read = cellReader({ ...way, name: '', from: '', kind: attribute.type, markers: [] }, column.type);
+      const read = cellReader({ ...way, name: '', from: '', kind: kindOf(attribute), markers: [] }, column.type);
       return { way, values: cells.map(read).filter((value) => typeof value === 'string') };
     })
     .toSorted((a, b) => b.values.length - a.values.length);

@@ -19,7 +19,9 @@ const attributeOf = ({ name, description, derivation, granularity, groupable }: 
 export const choicesOf = ({ genesis: { catalogue, policy }, domains }: ConsoleGroupView): Choices => {
   const vaultsIn = (name: string): number => domains.find(({ spec }) => spec.name === name)?.status.vaults ?? 0;
   const usable = catalogue.queryAttributes.filter(
-    ({ state, derivation }) => (state === 'active' || state === 'deprecated') && derivation.kind !== 'key',
+    ({ state, derivation }) =>
+      (state === 'active' || state === 'deprecated') &&
+      (derivation.kind === 'aggregate' || groupNames(derivation).length > 0),
   );
   return {
     domains: catalogue.domains

@@ -1,5 +1,5 @@
 /** Writes the form's question in SQL, so that a user can go on from there in the editor. */
-import type { Catalogue } from '@scs/protocol/catalogue';
+import { queryAttributeOf, type Catalogue } from '@scs/protocol/catalogue';
 import type { TaskSpec } from '@scs/protocol/resources';
 import type { Preview } from './api.ts';
 import { quoteLiteral } from '@scs/client/postgres';
@@ -41,7 +41,7 @@ export const sqlOfQuestion = (
     const text = [`SELECT ${key}count(DISTINCT subject) AS people`, ...source, ...groupBy].join('\n');
     return { text, ...(query.audience && { note: AUDIENCE }) };
   }
-  const range = catalogue.queryAttributes.find(({ name }) => name === measure.attribute)?.measure;
+  const range = queryAttributeOf(catalogue, query.domain, measure.attribute)?.measure;
   const sum = `sum(${quoted(measure.attribute)})`;
   const total = range ? `least(greatest(${sum}, ${range.low}), ${range.high})` : sum;
   const inner = [`SELECT subject, ${key}${total} AS total`, ...source, key ? 'GROUP BY 1, 2' : 'GROUP BY 1'];

@@ -41,7 +41,7 @@ const templateValuesOf = (
       throw new ScsError('UnknownAttribute', `Domain ${domain} has no ${what}. Choose another with --domain.`);
     return found;
   };
-  const groupBy = attributes?.find(({ groupable }) => groupable);
+  const groupBy = attributes?.find((of) => of.groupable && groupsOf(of).length > 0);
   const apart = attributes?.find(
     (of) => groupsOf(of).length > 0 && of.domain === domain && of.derivation.from !== groupBy?.derivation.from,
   );

@@ -3,7 +3,14 @@
  * S6, G1).
  */
 import * as z from 'zod';
-import { CanonicalAttribute, Domain, QueryAttribute, semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import {
+  CanonicalAttribute,
+  Domain,
+  fullName,
+  QueryAttribute,
+  semanticVersion,
+  type Catalogue,
+} from '@scs/protocol/catalogue';
 import { decodeCanonical, encodeCanonical, fromHex, hex } from '@scs/protocol/core';
 import { GROUP, Proof, VERSION } from '@scs/protocol/resources';
 import type { Genesis } from '@scs/protocol/governance';
@@ -39,7 +46,7 @@ const readLayer = async <T extends { readonly name: string }>(
       if (!data) throw new ScsError('AnswerMalformed', `This plugin can't read ${key} of the catalogue. Upgrade it.`);
       return data;
     });
-    return [...new Map([...original, ...changed].map((object) => [object.name, object])).values()];
+    return [...new Map([...original, ...changed].map((object) => [fullName(object), object])).values()];
   };
   return { proofs, definitions, versions: items.flatMap(({ status }) => status?.semanticVersion ?? []) };
 };

@@ -143,6 +143,12 @@ const decoded = (
     sql: `coalesce([${labels.map((label) => codes.get(label)).join(', ')}][${place} + 1], 0)`,
   });
   switch (derivation.kind) {
+    case 'number':
+    case 'listedNumbers':
+    case 'nullableBoolean':
+    case 'timestamp':
+    case 'text':
+      throw new Error(`checkScan lets no plan read a column of kind ${derivation.kind}`);
     case 'key':
       return { sql: column };
     case 'aggregate':

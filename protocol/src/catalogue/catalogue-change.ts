@@ -1,7 +1,8 @@
 /**
  * The changes to the semantic catalogue that masters can approve (rules S1, S3, S4, S7, G5).
- * Nothing is ever removed, and no attribute changes its meaning. A new meaning needs a new
- * attribute, which becomes the old one's successor.
+ * Nothing is ever removed, and no canonical attribute changes its meaning. A new meaning needs a
+ * new attribute, which becomes the old one's successor.
+ * Only `setTable` defines a query attribute anew under its name.
  *
  *     proposed -> registered -> active -> deprecated -> retired -> superseded
  */
@@ -10,15 +11,20 @@ import {
   attributeStates,
   CanonicalAttribute,
   Domain,
+  fullName,
   JoinApproval,
   QueryAttribute,
   type Catalogue,
 } from './catalogue.ts';
 import { catalogueFaults, type CatalogueFault } from './catalogue-problem.ts';
 import { isApprovalOf } from './identifiers.ts';
+import { withTable } from './tables/change.ts';
+import { TableDefinition } from './tables/definition.ts';
 
 const name = z.string().min(1).max(100);
 export const CatalogueChange = z.discriminatedUnion('kind', [
+  /** Adds a table, or makes it what its file says. It needs protocol version 5. */
+  z.strictObject({ kind: z.literal('setTable'), table: TableDefinition }),
   z.strictObject({ kind: z.literal('addDomain'), domain: Domain }),
   z.strictObject({ kind: z.literal('addCanonical'), attribute: CanonicalAttribute }),
   z.strictObject({ kind: z.literal('addQuery'), attribute: QueryAttribute }),
@@ -54,6 +60,7 @@ export const CatalogueChange = z.discriminatedUnion('kind', [
 ]);
 export type CatalogueChange = z.infer<typeof CatalogueChange>;
 type Move = Extract<CatalogueChange, { kind: 'move' }>;
+type ObjectChange = Exclude<CatalogueChange, { kind: 'setTable' }>;
 
 /** Returns the next state in an attribute's life cycle (S1). */
 export const nextState = (state: (typeof attributeStates)[number]): (typeof attributeStates)[number] | undefined =>
@@ -67,7 +74,7 @@ const moveIn = <A extends CanonicalAttribute | QueryAttribute>(
   layer: readonly A[],
   { name: of, to, successor }: Move,
 ): readonly A[] | string => {
-  const found = layer.find((a) => a.name === of);
+  const found = layer.find((a) => fullName(a) === of);
   if (!found) return `there is no attribute ${of} to move`;
   if (nextState(found.state) !== to)
     return `attribute ${of} is ${found.state}: ${nextState(found.state) ?? 'nothing'} comes next, not ${to}`;
@@ -90,7 +97,7 @@ const withBound = (catalogue: Catalogue, { domain, overlapBound }: Raise): Catal
 type Crossing = Extract<CatalogueChange, { kind: 'approveCrossDomain' | 'withdrawCrossDomain' }>;
 /** Approves or withdraws a cross-domain derivation (S4). `catalogueProblem` checks the rest. */
 const withCrossing = (catalogue: Catalogue, change: Crossing): CatalogueChangeResult => {
-  const found = catalogue.queryAttributes.find(({ name: of }) => of === change.name);
+  const found = catalogue.queryAttributes.find((a) => fullName(a) === change.name);
   if (!found) return no(`there is no query attribute ${change.name} to approve`);
   const approved = change.kind === 'approveCrossDomain';
   const before = found.crossDomain;
@@ -119,7 +126,7 @@ const withJoin = (catalogue: Catalogue, { kind, name: of, domains, why }: Joinin
   return { ok: true, catalogue: { ...catalogue, canonicalAttributes } };
 };
 
-const withChange = (catalogue: Catalogue, change: CatalogueChange): CatalogueChangeResult => {
+const withChange = (catalogue: Catalogue, change: ObjectChange): CatalogueChangeResult => {
   switch (change.kind) {
     case 'addDomain':
       return { ok: true, catalogue: { ...catalogue, domains: [...catalogue.domains, change.domain] } };
@@ -162,7 +169,7 @@ const withChange = (catalogue: Catalogue, change: CatalogueChange): CatalogueCha
   }
 };
 
-const nameIn = (change: CatalogueChange): string => {
+const nameIn = (change: ObjectChange): string => {
   if ('attribute' in change) return change.attribute.name;
   if ('name' in change) return change.name;
   return change.kind === 'addDomain' ? change.domain.name : change.domain;
@@ -176,7 +183,14 @@ export const tryChanges = (
   let catalogue = base;
   const faults: CatalogueFault[] = [];
   for (const change of changes) {
-    const [step, name] = [withChange(catalogue, change), nameIn(change)];
+    if (change.kind === 'setTable') {
+      const outcome = withTable(catalogue, change.table);
+      ({ catalogue } = outcome);
+      faults.push(...outcome.faults);
+      continue;
+    }
+    const step = withChange(catalogue, change);
+    const name = nameIn(change);
     if (step.ok) ({ catalogue } = step);
     else faults.push({ name, missing: name, message: step.problem });
   }

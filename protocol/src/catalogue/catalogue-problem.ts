@@ -3,14 +3,21 @@
  * S2, S4, S7, S8).
  */
 import {
+  canBeGroupable,
+  fullName,
   groupNames,
+  isTableRule,
   lineageOf,
   type CanonicalAttribute,
   type Catalogue,
+  type DerivationRule,
   type Domain,
   type QueryAttribute,
 } from './catalogue.ts';
-import { identifierProblems } from './identifiers.ts';
+import { nearestName } from '../core/nearest-name.ts';
+import { identifierName, identifierProblems } from './identifiers.ts';
+import { shareRecords } from './lookup.ts';
+import { numberProblem, scaledNumber } from './numbers.ts';
 
 /** The levels are global domain, family, concrete domain and sub-domain (S4). */
 const MAX_LEVELS = 4;
@@ -21,6 +28,8 @@ export interface CatalogueFault {
   readonly message: string;
   /** The missing object that it refers to, if that is the fault. */
   readonly missing?: string;
+  /** Where a table's file has the fault: the table, and the name of a column, field or setting. */
+  readonly place?: readonly [table: string, part: string];
 }
 
 const repeated = (names: readonly string[]): readonly string[] => {
@@ -42,7 +51,19 @@ const domainFaults = function* ({ domains }: Catalogue): Generator<CatalogueFaul
     yield {
       name,
       message: `domain ${name} is below more than global domain, family and concrete domain, or below itself`,
+      place: [name, 'table'],
     };
+  for (const { name, joins = [] } of domains)
+    for (const missing of joins.filter((joined) => !known.has(joined))) {
+      const nearest = nearestName(missing, [...known.keys()]);
+      const advice = nearest === undefined ? 'describe that table too' : `did you mean ${nearest}?`;
+      yield {
+        name,
+        missing,
+        message: `${name} joins ${missing}, which there is not; ${advice}`,
+        place: [name, 'joins'],
+      };
+    }
 };
 
 /** The source types that each kind of derivation accepts. */
@@ -54,6 +75,32 @@ const sourceTypes: { readonly [K in QueryAttribute['derivation']['kind']]: reado
   key: ['string', 'integer'],
   threshold: ['integer'],
   aggregate: ['date', 'integer'],
+  number: ['integer', 'decimal'],
+  listedNumbers: ['integer', 'decimal'],
+  nullableBoolean: ['boolean'],
+  timestamp: ['timestamp'],
+  text: ['string'],
+};
+
+/** Why the rule would misread the source's values, as the end of a sentence. */
+export const sourceProblem = (rule: DerivationRule, { type, places }: CanonicalAttribute): string | undefined => {
+  if (type === 'identifier') return 'nothing derives from an identifier';
+  if (!sourceTypes[rule.kind].includes(type)) return `${rule.kind} does not begin from a ${type}`;
+  if (rule.kind === 'aggregate' && (rule.unit === 'day') !== (type === 'date'))
+    return `unit ${rule.unit} is not of a ${type}`;
+  return (rule.kind === 'number' || rule.kind === 'listedNumbers') && rule.places !== places
+    ? `it has ${rule.places ?? 0} places, and its source has ${places ?? 0}`
+    : undefined;
+};
+
+const numberProblems = function* (rule: DerivationRule): Generator<string, undefined> {
+  if (rule.kind === 'listedNumbers') yield* rule.values.flatMap((value) => numberProblem(value, rule.places) ?? []);
+  if (rule.kind !== 'number' || !rule.range) return;
+  const { low, high } = rule.range;
+  const problem = numberProblem(low, rule.places) ?? numberProblem(high, rule.places);
+  if (problem !== undefined) yield problem;
+  else if (scaledNumber(low, rule.places) >= scaledNumber(high, rule.places))
+    yield `its range runs from ${low} to ${high}; write the lower bound first, and a higher one after it`;
 };
 
 /** Each problem is the end of a sentence. */
@@ -63,18 +110,18 @@ const derivationProblems = function* (
 ): Generator<string, undefined> {
   const { derivation, granularity, groupable, measure } = attribute;
   const { kind } = derivation;
-  if (source.type === 'identifier') yield 'nothing derives from an identifier';
-  else if (!sourceTypes[kind].includes(source.type)) yield `${kind} does not begin from a ${source.type}`;
-  else if (kind === 'aggregate' && (derivation.unit === 'day') !== (source.type === 'date'))
-    yield `unit ${derivation.unit} is not of a ${source.type}`;
+  const misread = sourceProblem(derivation, source);
+  if (misread !== undefined) yield misread;
+  yield* numberProblems(derivation);
   const bounds = kind === 'threshold' ? derivation.bands.map(({ atLeast }) => atLeast) : [];
   if (bounds.some((bound, i) => i > 0 && bound <= bounds[i - 1]!)) yield 'its bands do not ascend';
   const groups = groupNames(derivation);
   for (const same of repeated(groups)) yield `two of its groups are named ${same}`;
   if (groups.length > 0 && (granularity.minimumBuckets ?? 1) > groups.length)
     yield 'its granularity asks for more groups than it has';
-  if (groupable && kind !== 'bucket' && kind !== 'boolean' && kind !== 'values')
-    yield `kind ${kind} can't be grouped by`;
+  if (isTableRule(derivation) && (granularity.minimumBuckets ?? (kind !== 'timestamp' && granularity.minimumDays)))
+    yield `kind ${kind} has no such granularity`;
+  if (groupable && !canBeGroupable(derivation)) yield `kind ${kind} can't be grouped by`;
   if (measure && !(kind === 'aggregate' && derivation.unit === 'number')) yield 'only numbers are measured';
 };
 export const derivationProblem = (attribute: QueryAttribute, source: CanonicalAttribute): string | undefined =>
@@ -94,11 +141,40 @@ const crossingProblem = (
     : undefined;
 };
 
+const typeProblem = ({ type, places, directlyQueryable }: CanonicalAttribute): string | undefined => {
+  if ((type === 'decimal') !== (places !== undefined)) return 'a decimal has places, and no other type has';
+  return directlyQueryable && (type === 'decimal' || type === 'boolean' || type === 'timestamp')
+    ? `a ${type} is never directly queryable`
+    : undefined;
+};
+
+const hasEnded = ({ state }: QueryAttribute): boolean => state === 'retired' || state === 'superseded';
+
+/** Attributes may have one name only if no table has both. */
+const namesakeFaults = function* (catalogue: Catalogue): Generator<CatalogueFault> {
+  const byFullName = Map.groupBy(catalogue.queryAttributes, fullName);
+  const byName = Map.groupBy(catalogue.queryAttributes, ({ name }) => name);
+  for (const attribute of catalogue.queryAttributes.filter(({ qualified }) => qualified)) {
+    const name = fullName(attribute);
+    const place = [attribute.domain, attribute.name] as const;
+    if (byFullName.get(name)?.length !== 1) yield { name, message: `two objects are named ${name}`, place };
+    const other = byName
+      .get(attribute.name)
+      ?.find((one) => one !== attribute && !hasEnded(one) && shareRecords(catalogue, one.domain, attribute.domain));
+    if (other && !hasEnded(attribute))
+      yield {
+        name,
+        message: `${attribute.domain} and ${other.domain} both have a column ${attribute.name}, and the lower one inherits the other's; keep one, or rename one`,
+        place,
+      };
+  }
+};
+
 /** All faults of a catalogue. The rules record the first one, so their order must not change. */
 export const catalogueFaults = function* (catalogue: Catalogue): Generator<CatalogueFault, undefined> {
   const { domains, canonicalAttributes, queryAttributes } = catalogue;
   const attributes = [...canonicalAttributes, ...queryAttributes];
-  for (const objects of [domains, attributes])
+  for (const objects of [domains, [...canonicalAttributes, ...queryAttributes.filter(({ qualified }) => !qualified)]])
     for (const name of repeated(objects.map((object) => object.name)))
       yield { name, message: `two objects are named ${name}` };
   yield* domainFaults(catalogue);
@@ -107,20 +183,31 @@ export const catalogueFaults = function* (catalogue: Catalogue): Generator<Catal
       yield { name, missing: domain, message: `attribute ${name} is of domain ${domain}, which there is not` };
   const sources = new Map(canonicalAttributes.map((a) => [a.name, a]));
   for (const attribute of queryAttributes) {
-    const [{ name }, { from }] = [attribute, attribute.derivation];
+    const name = fullName(attribute);
+    const { from } = attribute.derivation;
     const source = sources.get(from);
     if (!source) yield { name, missing: from, message: `attribute ${name} derives from ${from}, which there is not` };
     else
       for (const problem of [...derivationProblems(attribute, source), crossingProblem(catalogue, attribute, source)])
-        if (problem !== undefined) yield { name, message: `attribute ${name}: ${problem}` };
+        if (problem !== undefined)
+          yield { name, message: `attribute ${name}: ${problem}`, place: [attribute.domain, attribute.name] };
   }
   for (const layer of [canonicalAttributes, queryAttributes]) {
-    const known = new Map<string, Attribute>(layer.map((a) => [a.name, a]));
+    const known = new Map<string, Attribute>(layer.map((a) => [fullName(a), a]));
     yield* layer.flatMap((attribute) => successorFault(attribute, known) ?? []);
   }
-  for (const attribute of canonicalAttributes)
-    for (const problem of identifierProblems(catalogue, attribute))
-      yield { name: attribute.name, message: `attribute ${attribute.name}: ${problem}` };
+  for (const attribute of canonicalAttributes) {
+    const { name, domain, field = name } = attribute;
+    for (const [problem, table] of identifierProblems(catalogue, attribute))
+      yield {
+        name,
+        message: `attribute ${name}: ${problem}`,
+        place: table ? [table, identifierName(name)] : [domain, field],
+      };
+    const problem = typeProblem(attribute);
+    if (problem !== undefined) yield { name, message: `attribute ${name}: ${problem}`, place: [domain, field] };
+  }
+  yield* namesakeFaults(catalogue);
 };
 
 /** Returns the first problem as a sentence, or undefined if the catalogue is valid. */
@@ -130,7 +217,7 @@ export const catalogueProblem = (catalogue: Catalogue): string | undefined =>
 type Attribute = CanonicalAttribute | QueryAttribute;
 /** A successor must be in the same layer, and the chain of successors must not loop (S7). */
 const successorFault = (attribute: Attribute, layer: ReadonlyMap<string, Attribute>): CatalogueFault | undefined => {
-  const { name } = attribute;
+  const name = fullName(attribute);
   if (attribute.state === 'superseded' && attribute.successor === undefined)
     return { name, message: `attribute ${name} is superseded by none` };
   const seen = new Set<string>();
@@ -142,8 +229,8 @@ const successorFault = (attribute: Attribute, layer: ReadonlyMap<string, Attribu
         missing: at.successor,
         message: `attribute ${at.name} is succeeded by ${at.successor}, which there is not`,
       };
-    if (seen.has(next.name)) return { name, message: `attribute ${name} succeeds itself` };
-    seen.add(next.name);
+    if (seen.has(fullName(next))) return { name, message: `attribute ${name} succeeds itself` };
+    seen.add(fullName(next));
     at = next;
   }
   return undefined;

@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
+import { NumberText, Places } from './numbers.ts';
 
 const name = z
   .string()
@@ -22,6 +23,10 @@ export const Domain = z.strictObject({
    * it, and no further Vault can join (B1).
    */
   overlapBound: z.int().min(1).max(1000),
+  /** Vaults are to hold one record of each subject. No slice relies on it (ADR 0109). */
+  rows: z.literal('one-per-subject').exactOptional(),
+  /** Governance lets a plan read these domains of a Vault together with this one (S4). */
+  joins: z.array(name).min(1).max(32).exactOptional(),
   description: z.string().max(500),
 });
 export const identifierKinds = ['email', 'phone', 'code'] as const;
@@ -35,12 +40,26 @@ export const IdentifierForm = z.strictObject({
 export type IdentifierForm = z.infer<typeof IdentifierForm>;
 /** Governance lets an identifier match people across these two domains (S4). */
 export const JoinApproval = z.strictObject({ domains: z.array(name).length(2), why: z.string().min(1).max(500) });
-export const attributeTypes = ['string', 'integer', 'date', 'identifier'] as const;
+/**
+ * A Vault stores the last three as integers:
+ *
+ *   decimal     the number times 10^places
+ *   boolean     0 or 1
+ *   timestamp   microseconds since 1970-01-01 00:00, on the clock that also gives a date its day
+ */
+export const attributeTypes = ['string', 'integer', 'date', 'identifier', 'decimal', 'boolean', 'timestamp'] as const;
 export const CanonicalAttribute = z.strictObject({
   name,
   domain: name,
   type: z.enum(attributeTypes),
+  places: Places.exactOptional(),
+  /** Its short name in the table's file, which is also its column's name in imported files. */
+  field: name.exactOptional(),
   identifier: IdentifierForm.exactOptional(),
+  /** An identifier with this list belongs to these domains, and not to all below its own. */
+  tables: z.array(name).max(200).exactOptional(),
+  /** These domains had the identifier. Their Vaults keep its column, and no new join uses it. */
+  formerTables: z.array(name).min(1).max(200).exactOptional(),
   joins: z.array(JoinApproval).min(1).max(32).exactOptional(),
   state,
   directlyQueryable: z.boolean(),
@@ -101,11 +120,31 @@ export const DerivationRule = z.discriminatedUnion('kind', [
    * counts it.
    */
   z.strictObject({ kind: z.literal('key'), from: name }),
+  /** An integer, or with `places` a decimal. A value outside the range is clamped when read. */
+  z.strictObject({
+    kind: z.literal('number'),
+    from: name,
+    places: Places.exactOptional(),
+    range: z.strictObject({ low: NumberText, high: NumberText }).exactOptional(),
+  }),
+  /** The listed numbers as they are. Any other value, and a missing one, is NULL. */
+  z.strictObject({
+    kind: z.literal('listedNumbers'),
+    from: name,
+    places: Places.exactOptional(),
+    values: z.array(NumberText).min(1).max(MAX_LISTED_VALUES),
+  }),
+  /** True, false, or NULL for a missing value. */
+  z.strictObject({ kind: z.literal('nullableBoolean'), from: name }),
+  /** With `granularity.minimumDays`, its cells and constants are limited as a date's are. */
+  z.strictObject({ kind: z.literal('timestamp'), from: name }),
+  /** A text whose values nobody lists. Its cells are values that the statement names. */
+  z.strictObject({ kind: z.literal('text'), from: name }),
 ]);
 export type DerivationRule = z.infer<typeof DerivationRule>;
 
 /**
- * The groups that a rule sorts values into, in the catalogue's order. Numbers, dates and keys have
+ * The groups that a rule sorts values into, in the catalogue's order. A rule without a list has
  * none.
  */
 export const groupNames = (rule: DerivationRule): readonly string[] => {
@@ -116,7 +155,10 @@ export const groupNames = (rule: DerivationRule): readonly string[] => {
       return rule.otherwise === undefined || rule.values.includes(rule.otherwise)
         ? rule.values
         : [...rule.values, rule.otherwise];
+    case 'listedNumbers':
+      return rule.values;
     case 'boolean':
+    case 'nullableBoolean':
       return ['true', 'false'];
     case 'threshold':
       return [rule.below, ...rule.bands.map((band) => band.name)];
@@ -124,9 +166,20 @@ export const groupNames = (rule: DerivationRule): readonly string[] => {
       return Array.from({ length: rule.groups }, (_, group) => String(group));
     case 'aggregate':
     case 'key':
+    case 'number':
+    case 'timestamp':
+    case 'text':
       return [];
   }
 };
+
+/** Whether an attribute with this rule may be `groupable`. */
+export const canBeGroupable = ({ kind }: DerivationRule): boolean =>
+  ['bucket', 'boolean', 'values', 'listedNumbers', 'nullableBoolean', 'text'].includes(kind);
+
+/** Whether the rule came with table files, in version 5 of the protocol. */
+export const isTableRule = ({ kind }: DerivationRule): boolean =>
+  ['number', 'listedNumbers', 'nullableBoolean', 'timestamp', 'text'].includes(kind);
 
 /**
  * The bounds of a subject's total (B7) and the possible values of quantiles (S8). They are public
@@ -148,6 +201,8 @@ export const MeasureBounds = z
 export const QueryAttribute = z.strictObject({
   name,
   domain: name,
+  /** Another attribute had the name first, so the log knows this one as `DOMAIN.NAME`. */
+  qualified: z.literal(true).exactOptional(),
   state,
   derivation: DerivationRule,
   granularity: z.strictObject({
@@ -164,10 +219,12 @@ export const QueryAttribute = z.strictObject({
   successor: name.optional(),
   description: z.string().max(500),
 });
+export const MAX_DOMAINS = 200;
+export const MAX_ATTRIBUTES = 2000;
 export const Catalogue = z.strictObject({
-  domains: z.array(Domain).max(200),
-  canonicalAttributes: z.array(CanonicalAttribute).max(2000),
-  queryAttributes: z.array(QueryAttribute).max(2000),
+  domains: z.array(Domain).max(MAX_DOMAINS),
+  canonicalAttributes: z.array(CanonicalAttribute).max(MAX_ATTRIBUTES),
+  queryAttributes: z.array(QueryAttribute).max(MAX_ATTRIBUTES),
 });
 export type Domain = z.infer<typeof Domain>;
 export type CanonicalAttribute = z.infer<typeof CanonicalAttribute>;
@@ -190,10 +247,21 @@ export const lineageOf = ({ domains }: Pick<Catalogue, 'domains'>, of: string): 
   return names;
 };
 
+/** The name of an object that no other of its layer has. Leaves, moves and successors use it. */
+export const fullName = (object: {
+  readonly name: string;
+  readonly domain?: string;
+  readonly qualified?: true;
+}): string => (object.qualified ? `${object.domain}.${object.name}` : object.name);
+
+/** Whether new tasks may use the attribute (S7). */
+export const isServed = ({ state: life }: Pick<CanonicalAttribute, 'state'>): boolean =>
+  life === 'active' || life === 'deprecated';
+
 /** Sorts each list of the catalogue by name. */
 export const sortedCatalogue = ({ domains, canonicalAttributes, queryAttributes }: Catalogue): Catalogue => {
   const sorted = <T extends { name: string }>(items: readonly T[]) =>
-    items.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    items.toSorted((a, b) => ((a.name === b.name ? fullName(a) < fullName(b) : a.name < b.name) ? -1 : 1));
   return {
     domains: sorted(domains),
     canonicalAttributes: sorted(canonicalAttributes),

@@ -2,7 +2,8 @@
  * Identifiers are the canonical attributes by which a join finds one person in several Vaults
  * (rules S1, S4). Nothing derives from one, so no other question can read it (ADR 0080).
  */
-import { lineageOf, type CanonicalAttribute, type Catalogue, type IdentifierForm } from './catalogue.ts';
+import { isServed, lineageOf, type CanonicalAttribute, type Catalogue, type IdentifierForm } from './catalogue.ts';
+import { homesOf, shareRecords } from './lookup.ts';
 
 export interface Identifier extends IdentifierForm {
   /** Its name in SQL, such as `email`. */
@@ -17,11 +18,12 @@ export const identifierName = (column: string): string => column.slice(column.la
 /** The identifiers in service that the records of a domain can have. */
 export const identifiersOf = (catalogue: Catalogue, domain: string): readonly Identifier[] => {
   const lineage = lineageOf(catalogue, domain);
-  return catalogue.canonicalAttributes.flatMap(({ name, domain: home, state, identifier, description }) =>
-    identifier && lineage.includes(home) && (state === 'active' || state === 'deprecated')
+  return catalogue.canonicalAttributes.flatMap((attribute) => {
+    const { name, identifier, description } = attribute;
+    return identifier && isServed(attribute) && homesOf(attribute).some((home) => lineage.includes(home))
       ? [{ ...identifier, name: identifierName(name), column: name, description }]
-      : [],
-  );
+      : [];
+  });
 };
 
 export const isApprovalOf = (approval: { readonly domains: readonly string[] }, pair: readonly string[]): boolean =>
@@ -40,34 +42,42 @@ export const unapprovedJoin = (
     .find((pair) => !approvals.some((approval) => isApprovalOf(approval, pair)));
 };
 
-const shareRecords = (catalogue: Catalogue, a: string, b: string): boolean =>
-  lineageOf(catalogue, a).includes(b) || lineageOf(catalogue, b).includes(a);
+/** `problem` is the end of a sentence. `table` is the one whose file can mend it. */
+type IdentifierProblem = readonly [problem: string, table?: string];
 
-/** Each problem is the end of a sentence. */
 export const identifierProblems = function* (
   catalogue: Catalogue,
   attribute: CanonicalAttribute,
-): Generator<string, undefined> {
-  const { name, domain, type, identifier, joins = [], directlyQueryable } = attribute;
+): Generator<IdentifierProblem, undefined> {
+  const { name, domain, type, identifier, joins = [], directlyQueryable, tables, formerTables } = attribute;
   if (type !== 'identifier') {
-    if (identifier || joins.length > 0) yield 'only the type identifier takes the fields identifier and joins';
+    if (identifier || joins.length > 0) yield ['only the type identifier takes the fields identifier and joins'];
+    if (tables ?? formerTables) yield ['only the type identifier takes the fields tables and formerTables'];
     return;
   }
-  if (!identifier) yield 'say what it is, as in identifier: { kind: email }';
-  if (identifier?.kind === 'code' && identifier.normalization) yield 'a code has no normalization';
-  if (directlyQueryable) yield 'an identifier is never directly queryable';
+  if (!identifier) yield ['say what it is, as in identifier: { kind: email }'];
+  if (identifier?.kind === 'code' && identifier.normalization) yield ['a code has no normalization'];
+  if (directlyQueryable) yield ['an identifier is never directly queryable'];
   const inSql = identifierName(name);
   const namesakes = [
-    ...catalogue.queryAttributes.filter((other) => other.name === inSql),
+    // A table's file may turn a column into an identifier, which leaves a retired namesake.
+    ...catalogue.queryAttributes.filter((other) => other.name === inSql && (!tables || isServed(other))),
     ...catalogue.canonicalAttributes.filter(
       (other) => other.identifier && other.name !== name && identifierName(other.name) === inSql,
     ),
-  ];
-  if (inSql === 'subject' || namesakes.some((other) => shareRecords(catalogue, domain, other.domain)))
-    yield `SQL calls it ${inSql}, as it does another column of the same table`;
+  ].flatMap(homesOf);
+  const homes = homesOf(attribute);
+  for (const home of homes)
+    if (inSql === 'subject' || namesakes.some((other) => shareRecords(catalogue, home, other)))
+      yield [`SQL calls it ${inSql}, as it does another column of the same table`, home];
   for (const { domains } of joins) {
-    if (domains[0] === domains[1]) yield `joins within ${domains[0]} need no approval`;
-    for (const joined of domains.filter((of) => !lineageOf(catalogue, of).includes(domain)))
-      yield `it can't join ${joined}, which is neither ${domain} nor a domain below it`;
+    if (domains[0] === domains[1]) yield [`joins within ${domains[0]} need no approval`, domains[0]!];
+    for (const joined of domains.filter((of) => !lineageOf(catalogue, of).some((above) => homes.includes(above))))
+      yield [
+        tables
+          ? `it can't join ${joined}, which is no table with this identifier; give both tables a column ${inSql} of the same kind and normalization`
+          : `it can't join ${joined}, which is neither ${domain} nor a domain below it`,
+        domains[0]!,
+      ];
   }
 };

@@ -9,13 +9,18 @@ export {
   Catalogue,
   DerivationRule,
   Domain,
+  fullName,
   groupNames,
   type IdentifierForm,
+  isTableRule,
   lineageOf,
   QueryAttribute,
   semanticVersion,
 } from './catalogue.ts';
 export { identifierName, identifiersOf, unapprovedJoin, type Identifier } from './identifiers.ts';
+export { unapprovedTables } from './joined-tables.ts';
+export { queryAttributeOf, recordAttributesOf } from './lookup.ts';
+export { scaledNumber } from './numbers.ts';
 export { OwnAttribute } from './own-attribute-spec.ts';
 export {
   deriveOwnAttribute,
@@ -27,3 +32,5 @@ export {
   type OwnAttributesOf,
 } from './own-attributes.ts';
 export { hashGroup, semanticHashKey } from './semantic-hash.ts';
+export { definitionOf } from './tables/definition-of.ts';
+export { ColumnDefinition, FieldDefinition, IdentifierDefinition, TableDefinition } from './tables/definition.ts';

@@ -100,6 +100,8 @@ export const INTRODUCED_IN = {
   lastingShares: 5,
   /** A task that its submitter cuts short pays for each Vault whose budget it spent (ADR 0102). */
   paidCancellation: 5,
+  /** One change sets a whole table, with its own names and the usual types (ADR 0109). */
+  tables: 5,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

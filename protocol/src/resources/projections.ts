@@ -211,6 +211,12 @@ export const DomainSpec = z.object({
     .describe(
       'At most so many Vaults serve the domain. Without privacy.vaultsPerPerson in the policy, each may hold every person (B1).',
     ),
+  rows: z.enum(['one-per-subject']).optional().describe('Present if Vaults are to hold one record of each subject.'),
+  joins: z
+    .array(attributeName)
+    .max(32)
+    .optional()
+    .describe('Domains of a Vault that a task may read together with it (S4).'),
   description,
 });
 export const DomainStatus = z.object({
@@ -297,6 +303,10 @@ export const CanonicalAttributeSpec = z.object({
   name: attributeName.describe('Name in the semantic catalogue.'),
   domain: attributeName.describe('The one domain that it belongs to (S1).'),
   type: z.enum(attributeTypes).describe('Type of its values.'),
+  places: z.int().min(1).max(9).optional().describe('For type decimal: digits after the point.'),
+  field: attributeName.optional().describe("Its short name in the table's file and in imported files."),
+  tables: z.array(attributeName).max(200).optional().describe('For type identifier: the only domains that have it.'),
+  formerTables: z.array(attributeName).max(200).optional().describe('For type identifier: domains that had it.'),
   identifier: z
     .object({
       kind: z.enum(identifierKinds).describe('E-mail address, phone number, or a code that partners share.'),
@@ -323,6 +333,10 @@ export const CanonicalAttributeStatus = z.object(attributeStatus);
 export const QueryAttributeSpec = z.object({
   name: attributeName.describe('Name in the semantic catalogue.'),
   domain: attributeName.describe('Domain that it belongs to.'),
+  qualified: z
+    .boolean()
+    .optional()
+    .describe('True if another attribute had the name first. Changes call it DOMAIN.NAME.'),
   vault: z
     .string()
     .max(128)
@@ -331,7 +345,20 @@ export const QueryAttributeSpec = z.object({
   derivation: z
     .object({
       kind: z
-        .enum(['bucket', 'boolean', 'threshold', 'hash', 'aggregate', 'values', 'key'])
+        .enum([
+          'bucket',
+          'boolean',
+          'threshold',
+          'hash',
+          'aggregate',
+          'values',
+          'key',
+          'number',
+          'listedNumbers',
+          'nullableBoolean',
+          'timestamp',
+          'text',
+        ])
         .describe('How values are derived (S2).'),
       from: attributeName.describe('Canonical attribute that it derives from.'),
       buckets: z
@@ -343,7 +370,15 @@ export const QueryAttributeSpec = z.object({
         .array(z.string().min(1).max(64))
         .max(MAX_LISTED_VALUES)
         .optional()
-        .describe('The values; for kind values.'),
+        .describe('The values; for kinds values and listedNumbers.'),
+      places: z.int().min(1).max(9).optional().describe('Digits after the point; for kinds number and listedNumbers.'),
+      range: z
+        .object({
+          low: z.string().max(30).describe('Least value.'),
+          high: z.string().max(30).describe('Greatest value.'),
+        })
+        .optional()
+        .describe('Values outside are clamped; for kind number.'),
       otherwise: z.string().min(1).max(64).optional().describe('Group of the values that no other lists.'),
       groups: z.int().min(2).max(100).optional().describe('Number of groups "0" to "n-1"; for kind hash.'),
       unit: z

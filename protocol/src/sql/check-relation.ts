@@ -1,6 +1,7 @@
 /**
  * Checks the operators of the person's part: their rows and groups never follow from a condition.
  */
+import { isTableRule } from '../catalogue/catalogue.ts';
 import {
   checkComparison,
   checkCondition,
@@ -61,6 +62,13 @@ export const checkScan = (
   const found = columns.map((name, i): readonly [string, Checked] => {
     const column = table.columns.find((candidate) => candidate.name === name);
     if (!column) throw new PlanError('UnknownColumn', `${table.name} has no column ${name}`, [...path, 'columns', i]);
+    const { derivation } = column.attribute;
+    if (isTableRule(derivation))
+      throw new PlanError('UnknownColumn', `no slice reads ${name}, which is of kind ${derivation.kind}`, [
+        ...path,
+        'columns',
+        i,
+      ]);
     const itself = new Set([column]);
     return [
       name,

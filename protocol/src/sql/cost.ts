@@ -204,7 +204,7 @@ const decoding = ({ derivation: rule }: ColumnSource, records: number): number =
   if (rule.kind === 'aggregate') return records * COSTS.number;
   if (rule.kind === 'key') return records * COSTS.key;
   if (rule.kind === 'threshold') return records * (COSTS.text + 3 * rule.bands.length);
-  const lists = rule.kind === 'bucket' ? rule.buckets : rule.kind === 'hash' ? [] : [rule];
+  const lists = rule.kind === 'bucket' ? rule.buckets : 'values' in rule ? [rule] : [];
   return records * COSTS.text + COSTS.listed * sumOf(lists.map(({ values }) => values.length));
 };
 

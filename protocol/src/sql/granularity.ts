@@ -3,6 +3,7 @@
  * of an attribute somewhere. All cuts that apply to the same rows must together leave no piece that
  * is finer than the catalogue allows.
  */
+import { fullName } from '../catalogue/catalogue.ts';
 import { formatDay } from './constants.ts';
 import type { Period } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
@@ -117,7 +118,7 @@ export const checkCuts = (cuts: readonly Cut[]): void => {
  */
 export const checkSources = (columns: Iterable<TableColumn>, path: PlanPath): void => {
   // The tables of a join can have the same attribute.
-  const distinct = new Map([...columns].map((column) => [column.name, column]));
+  const distinct = new Map([...columns].map((column) => [fullName(column.attribute), column]));
   const grouping = [...distinct.values()].filter(({ type }) => type !== 'integer' && type !== 'key');
   for (const [source, [first, second, ...rest]] of Map.groupBy(
     grouping,

@@ -8,7 +8,7 @@ import type { Table } from './tables.ts';
 
 /** A Vault's own attribute derives from a column whose name no catalogue can have. */
 const source = { from: z.string().max(100) };
-const [bucket, boolean, threshold, hash, aggregate, values, key] = DerivationRule.options;
+const [bucket, boolean, threshold, hash, aggregate, ...others] = DerivationRule.options;
 
 export const ColumnSource = z.strictObject({
   name: z.string().max(256),
@@ -18,8 +18,7 @@ export const ColumnSource = z.strictObject({
     threshold.extend(source),
     hash.extend(source),
     aggregate.extend(source),
-    values,
-    key,
+    ...others,
   ]),
   /** The key of a hashed attribute in the epoch of admission. */
   hashKey: z

@@ -2,25 +2,29 @@
  * The tables that an analyst sees (rules S1, S2, S4, S7). A domain is a table. Its columns are
  * `subject` and the query attributes that are served for it.
  */
-import {
-  groupNames,
-  lineageOf,
-  type CanonicalAttribute,
-  type Catalogue,
-  type QueryAttribute,
-} from '../catalogue/catalogue.ts';
+import { groupNames, isServed, lineageOf, type Catalogue, type QueryAttribute } from '../catalogue/catalogue.ts';
 import { identifiersOf, type Identifier } from '../catalogue/identifiers.ts';
 import type { ColumnType } from './plan.ts';
+import { isNumber } from './types.ts';
 
 export interface TableColumn {
   readonly name: string;
   readonly type: ColumnType;
-  /** All values that a text column can have beside NULL, in the catalogue's order. */
+  /**
+   * All values that a listed text or number can have beside NULL, in the catalogue's order. Numbers
+   * are written as in a plan. A text without them is open.
+   */
   readonly values?: readonly string[];
+  /** A decimal has this many digits after the point. */
+  readonly places?: number;
+  /** A number is clamped to these bounds, which are written as in a plan. */
+  readonly range?: { readonly low: string; readonly high: string };
+  /** A date with a time of day is a timestamp. */
+  readonly hasTime?: true;
   readonly nullable: boolean;
   /** Whether its values may be cells. Dates are grouped by periods that are long enough. */
   readonly groupable: boolean;
-  /** A condition or a cell on a date spans at least this many days. */
+  /** A condition or a cell on a date spans at least this many days. 0 leaves a timestamp free. */
   readonly minimumDays: number;
   /** A condition on a text names at least this many values. */
   readonly minimumValues: number;
@@ -34,17 +38,26 @@ export interface Table {
   readonly name: string;
   readonly description: string;
   readonly overlapBound: number;
+  /** Vaults are to hold one row of each subject. Neither privacy nor cost may rely on it. */
+  readonly onePerSubject?: true;
   /** Without `subject`, which every table has. */
   readonly columns: readonly TableColumn[];
   /** Only a join can name these, and only to match people. */
   readonly identifiers?: readonly Identifier[];
 }
 
-type Shape = Pick<TableColumn, 'type' | 'values' | 'nullable'>;
+type Shape = Pick<TableColumn, 'type' | 'values' | 'nullable' | 'places' | 'range' | 'hasTime'>;
 
 /** Undefined for buckets that overlap, because a column has one value in each row. */
 const shapeOf = ({ derivation }: QueryAttribute): Shape | undefined => {
   if (derivation.kind === 'boolean') return { type: 'boolean', nullable: false };
+  if (derivation.kind === 'nullableBoolean') return { type: 'boolean', nullable: true };
+  if (derivation.kind === 'timestamp') return { type: 'date', hasTime: true, nullable: true };
+  if (derivation.kind === 'text') return { type: 'text', nullable: true };
+  if (derivation.kind === 'number' || derivation.kind === 'listedNumbers') {
+    const { kind: _kind, from: _from, ...declared } = derivation;
+    return { type: declared.places ? 'decimal' : 'integer', ...declared, nullable: true };
+  }
   if (derivation.kind === 'key') return { type: 'key', nullable: true };
   if (derivation.kind === 'aggregate') return { type: derivation.unit === 'day' ? 'date' : 'integer', nullable: true };
   const raw = derivation.kind === 'bucket' ? derivation.buckets.flatMap(({ values }) => [...new Set(values)]) : [];
@@ -60,22 +73,19 @@ const shapeOf = ({ derivation }: QueryAttribute): Shape | undefined => {
 export const columnOf = (attribute: QueryAttribute, crossesDomains: boolean): TableColumn | undefined => {
   const shape = shapeOf(attribute);
   if (!shape || attribute.name === 'subject') return undefined;
-  if (crossesDomains && (shape.type === 'integer' || shape.type === 'key')) return undefined;
+  if (crossesDomains && (isNumber(shape.type) || shape.type === 'key')) return undefined;
   const { name, granularity, measure, unit } = attribute;
   return {
     name,
     ...shape,
-    groupable: attribute.groupable || shape.type === 'date' || shape.type === 'integer',
-    minimumDays: granularity.minimumDays ?? 1,
+    groupable: attribute.groupable || shape.type === 'date' || (isNumber(shape.type) && !shape.values),
+    minimumDays: granularity.minimumDays ?? (shape.hasTime ? 0 : 1),
     minimumValues: granularity.minimumBuckets ?? 1,
     ...(measure?.grid && { grid: measure.grid }),
     ...(unit !== undefined && { unit }),
     attribute,
   };
 };
-
-const isServed = ({ state }: Pick<CanonicalAttribute, 'state'>): boolean =>
-  state === 'active' || state === 'deprecated';
 
 /** Undefined if the catalogue has no such domain. */
 export const tableOf = (catalogue: Catalogue, name: string): Table | undefined => {
@@ -92,7 +102,14 @@ export const tableOf = (catalogue: Catalogue, name: string): Table | undefined =
   });
   const { description, overlapBound } = domain;
   const identifiers = identifiersOf(catalogue, name);
-  return { name, description, overlapBound, columns, ...(identifiers.length > 0 && { identifiers }) };
+  return {
+    name,
+    description,
+    overlapBound,
+    ...(domain.rows && { onePerSubject: true }),
+    columns,
+    ...(identifiers.length > 0 && { identifiers }),
+  };
 };
 
 /** The domains that have columns. */

@@ -1,6 +1,6 @@
 /** `import --check` shows how a Vault would import a file. The file stays on this machine. */
 import * as z from 'zod';
-import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
+import { recordAttributesOf, type Catalogue } from '@scs/protocol/catalogue';
 import { ConsentMapping, Mapping } from '@scs/protocol/resources';
 import {
   checkConsentFile,
@@ -54,11 +54,7 @@ const attributesOf = (catalogue: Catalogue, domain: string): readonly ImportAttr
   const domains = catalogue.domains.map(({ name }) => name);
   if (!domains.includes(domain))
     throw new ScsError('DomainUnknown', `The catalogue has no domain ${domain}. It has ${domains.join(', ')}.`);
-  return catalogue.canonicalAttributes
-    .filter(
-      (a) => lineageOf(catalogue, domain).includes(a.domain) && a.state !== 'proposed' && a.state !== 'registered',
-    )
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  return recordAttributesOf(catalogue, domain);
 };
 
 type SampledFile = Awaited<ReturnType<typeof sampledFile>>;

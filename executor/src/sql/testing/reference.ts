@@ -174,6 +174,12 @@ const evaluate = (expression: Expression, row: Row): Cell => {
 const sourceCell = ({ derivation, hashKey = '' }: ColumnSource, record: TestRecord): Cell => {
   const raw = record[derivation.from]?.toString() ?? null;
   switch (derivation.kind) {
+    case 'number':
+    case 'listedNumbers':
+    case 'nullableBoolean':
+    case 'timestamp':
+    case 'text':
+      throw new Error(`checkScan lets no plan read a column of kind ${derivation.kind}`);
     case 'key':
       return constant('key', raw);
     case 'aggregate':

@@ -1,5 +1,5 @@
 /** Computes the desired cluster-scoped objects from the genesis and the log (rule G7). */
-import { deriveOwnAttribute, stateIn } from '@scs/protocol/catalogue';
+import { deriveOwnAttribute, fullName, stateIn } from '@scs/protocol/catalogue';
 import { digest, encodeCanonical, formatEpsilon, formatSym } from '@scs/protocol/core';
 import { firstPolicy, usages, type Actor } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
@@ -209,12 +209,12 @@ const ownAttribute = ({ state, leaf }: ProjectionSources, objectName: string): D
 };
 const queryAttribute = (sources: ProjectionSources, name: string): DesiredObject | undefined => {
   if (name.includes('--')) return ownAttribute(sources, name);
-  const found = catalogueInForce(sources.state).queryAttributes.find((a) => catalogueName(a.name) === name);
+  const found = catalogueInForce(sources.state).queryAttributes.find((a) => catalogueName(fullName(a)) === name);
   if (!found) return undefined;
   const { state, derivation, ...rest } = found;
   return {
     spec: { ...rest, derivation: flatRule(derivation) },
-    status: attributeStatus(sources, `attribute/${found.name}`, state),
+    status: attributeStatus(sources, `attribute/${fullName(found)}`, state),
   };
 };
 
@@ -265,7 +265,7 @@ const ownNames = (state: State): readonly (readonly [ClusterKind, string])[] => 
 const catalogueNames = (state: State): readonly (readonly [ClusterKind, string])[] => [
   ...domainNames(state),
   ...catalogueInForce(state).canonicalAttributes.map((a) => ['CanonicalAttribute', catalogueName(a.name)] as const),
-  ...catalogueInForce(state).queryAttributes.map((a) => ['QueryAttribute', catalogueName(a.name)] as const),
+  ...catalogueInForce(state).queryAttributes.map((a) => ['QueryAttribute', catalogueName(fullName(a))] as const),
 ];
 
 /** Returns the objects that show a state record. Objects from the genesis never change. */

@@ -17,6 +17,11 @@ export const flatRule = (rule: DerivationRule): object => {
       return { kind, from, buckets: [rule.below, ...rule.bands.map((b) => b.name)] };
     case 'values':
     case 'key':
+    case 'number':
+    case 'listedNumbers':
+    case 'nullableBoolean':
+    case 'timestamp':
+    case 'text':
       return rule;
     case 'hash':
       return { kind, from, groups: rule.groups };

@@ -19,6 +19,13 @@ type ProposalStatusFields = Omit<ProposalStatus, 'observedGeneration'>;
 type ProposalInputs = ProjectionSources & Omit<RuleContext, 'state'>;
 
 const truncate = (text: string): string => (text.length > 1000 ? `${text.slice(0, 997)}...` : text).toWellFormed();
+/** A status holds this many lines, and a file of many tables can make more. */
+const MAX_LINES = 256;
+const shownLines = (lines: readonly string[]): string[] =>
+  (lines.length > MAX_LINES
+    ? [...lines.slice(0, MAX_LINES - 1), `and ${lines.length - MAX_LINES + 1} more lines; read spec.change`]
+    : lines
+  ).map(truncate);
 const UNVOTED = { difference: [], tally: 'none', votes: [], uncounted: [] };
 const refused = (problem: string): ProposalStatusFields => ({
   ...UNVOTED,
@@ -54,7 +61,7 @@ const statusOfRecord = (record: ProposalRecord, at: ProposalInputs): ProposalSta
     message: truncate(
       typeof outcome === 'string' ? `as things stand it can't be made: ${outcome}` : messageOf(record, at),
     ),
-    difference: (typeof outcome === 'string' ? record.difference : outcome).map(truncate),
+    difference: shownLines(typeof outcome === 'string' ? record.difference : outcome),
     tally: `${yes} yes, ${votes.length - yes} no`,
     votes: votes.map((vote) => ({ ...vote, time: new Date(vote.time).toISOString() })),
     uncounted: [],
@@ -69,7 +76,7 @@ const currentStatus = (proposal: Proposal, at: ProposalInputs): ProposalStatusFi
   const outcome = simulateProposal(at.state, proposal, at);
   return typeof outcome === 'string'
     ? refused(outcome)
-    : { ...UNVOTED, state: 'open', message: OPEN, difference: outcome.map(truncate) };
+    : { ...UNVOTED, state: 'open', message: OPEN, difference: shownLines(outcome) };
 };
 
 export const decideProposalStep = (

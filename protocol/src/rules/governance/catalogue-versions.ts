@@ -4,8 +4,9 @@
  * projections. Two masters approve a change, which takes effect at the end of the epoch. A task is
  * resolved with the catalogue under which it was admitted.
  */
-import { semanticVersion, sortedCatalogue, type Catalogue } from '../../catalogue/catalogue.ts';
+import { fullName, semanticVersion, sortedCatalogue, type Catalogue } from '../../catalogue/catalogue.ts';
 import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
+import { changeNeedsTables } from '../../catalogue/tables/version.ts';
 import type { Command } from '../../log/commands.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { State, VaultRecord } from '../../log/state.ts';
@@ -41,14 +42,14 @@ const putObjects = (
   before: Catalogue | undefined,
 ): void => {
   const isNew = <T extends { readonly name: string }>(known: readonly T[] = []) => {
-    const byName = new Map(known.map((object) => [object.name, object]));
-    return (object: T) => !sameJson(byName.get(object.name), object);
+    const byName = new Map(known.map((object) => [fullName(object), object]));
+    return (object: T) => !sameJson(byName.get(fullName(object)), object);
   };
   for (const domain of domains.filter(isNew(before?.domains))) draft.put('domain', domain.name, domain);
   for (const attribute of canonicalAttributes.filter(isNew(before?.canonicalAttributes)))
     draft.put('canonical', attribute.name, attribute);
   for (const attribute of queryAttributes.filter(isNew(before?.queryAttributes)))
-    draft.put('attribute', attribute.name, attribute);
+    draft.put('attribute', fullName(attribute), attribute);
 };
 
 /** Adds the genesis catalogue to the state at height 0. */
@@ -103,6 +104,8 @@ export const stageCatalogue = (
   { number, base, changes }: Change['statement'],
   ctx: RuleContext,
 ): Fault | undefined => {
+  if (changes.some(changeNeedsTables) && !has(draft, 'tables'))
+    return featureInactiveFault('a table file, and each type that came with it,', 'tables');
   if (changes.some(({ kind }) => kind === 'raiseBound') && !has(draft, 'raisedBounds'))
     return featureInactiveFault('raiseBound', 'raisedBounds');
   if (changes.some(needsSql) && !has(draft, 'sqlReports'))

@@ -2,7 +2,8 @@
  * The table of proposal kinds (rule G5). Most share their rule with the command that two masters
  * approve by hand.
  */
-import type { CatalogueChange } from '../../catalogue/catalogue-change.ts';
+import { tryChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
+import { tableDifference } from '../../catalogue/tables/difference.ts';
 import { INTRODUCED_IN } from '../../core/protocol-version.ts';
 import { fromUtf8 } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -14,12 +15,12 @@ import { policyKind } from './policy-versions.ts';
 import type { ProposalKindRules } from './proposal-kind.ts';
 import { stageSeat } from '../members/replace-master.ts';
 import { stageReplenishment } from '../budget/replenishment.ts';
-import { stageCatalogue } from './catalogue-versions.ts';
+import { catalogueOf, stageCatalogue } from './catalogue-versions.ts';
 import { policyInForce } from '../common/context.ts';
 import type { ReadableState } from '../common/draft.ts';
 import { has, stageVersion } from '../common/versions.ts';
 
-const catalogueLine = (change: CatalogueChange, { privacy }: Policy): string => {
+const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, { privacy }: Policy): string => {
   const isPlaces = privacy.vaultsPerPerson !== undefined;
   switch (change.kind) {
     case 'addDomain':
@@ -43,6 +44,14 @@ const catalogueLine = (change: CatalogueChange, { privacy }: Policy): string => 
     case 'move':
       return `makes the ${change.layer} attribute ${change.name} ${change.to}${change.successor ? `, with the successor ${change.successor}` : ''}`;
   }
+};
+
+const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[], policy: Policy): string[] => {
+  const before = catalogueOf(state, state.must('semantics').staged ?? state.must('meta').semanticVersion);
+  const after = changes.some(({ kind }) => kind === 'setTable') ? tryChanges(before, changes).catalogue : before;
+  return changes.flatMap((change) =>
+    change.kind === 'setTable' ? tableDifference(before, after, change.table.name) : catalogueLine(change, policy),
+  );
 };
 
 const membership = ({ enterprise }: { readonly enterprise: string }): string[] => [`the membership of ${enterprise}`];
@@ -88,7 +97,10 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
   dismiss: { about: membership, enact: dismissEnterprise, difference: dismissalLines },
   catalogue: {
     about: ({ changes }) =>
-      changes.flatMap((change) => ('why' in change ? [`whether ${change.name} may cross domains`] : [])),
+      changes.flatMap((change) => {
+        if (change.kind === 'setTable') return [`the table ${change.table.name}`];
+        return 'why' in change ? [`whether ${change.name} may cross domains`] : [];
+      }),
     enact: (draft, { changes }, ctx) => {
       const { changes: decided, staged } = draft.must('semantics');
       return stageCatalogue(
@@ -97,7 +109,7 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
         ctx,
       )?.message;
     },
-    difference: (_, { changes }, ctx) => changes.map((change) => catalogueLine(change, policyInForce(ctx))),
+    difference: (state, { changes }, ctx) => catalogueLines(state, changes, policyInForce(ctx)),
   },
   replenish: {
     about: ({ usage }) => [`the budgets for ${usage}`],

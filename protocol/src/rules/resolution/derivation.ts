@@ -3,7 +3,13 @@
  * bands become ranges, and dates become ranges of days. A predicate finer than the attribute's
  * granularity is rejected. The cells of a grouping come from the catalogue, never from the data.
  */
-import type { CanonicalAttribute, DerivationRule, QueryAttribute } from '../../catalogue/catalogue.ts';
+import {
+  canBeGroupable,
+  type CanonicalAttribute,
+  type DerivationRule,
+  type QueryAttribute,
+} from '../../catalogue/catalogue.ts';
+import { scaledNumber } from '../../catalogue/numbers.ts';
 import { MAX_CELLS, type Plan, type PlanPredicate } from '../../plan/plan.ts';
 import type { Predicate } from '../../resources/task.ts';
 import { dayNumber } from '../../core/dates.ts';
@@ -11,6 +17,7 @@ import { refused, resolved, type Resolved } from './outcome.ts';
 
 type Alternatives = Plan['where'][number];
 type RuleOf<K extends DerivationRule['kind']> = Extract<DerivationRule, { kind: K }>;
+type ListedRule = RuleOf<'bucket' | 'boolean' | 'values' | 'listedNumbers' | 'nullableBoolean'>;
 /** Returns an attribute's hash key for the epoch in which the task was admitted. */
 export type HashKeyOf = (attribute: string) => string;
 
@@ -44,9 +51,25 @@ const groupsAsked = (
  * A boolean is two buckets, of which the second is everything else. A listed value is a bucket of
  * its own.
  */
-const asBuckets = (rule: RuleOf<'bucket' | 'boolean' | 'values'>): RuleOf<'bucket'> => {
+const asBuckets = (rule: ListedRule): RuleOf<'bucket'> => {
   if (rule.kind === 'bucket') return rule;
-  const { from, values } = rule;
+  const { from } = rule;
+  if (rule.kind === 'nullableBoolean')
+    return {
+      kind: 'bucket',
+      from,
+      buckets: [
+        { name: 'true', values: ['1'] },
+        { name: 'false', values: ['0'] },
+      ],
+    };
+  const { values } = rule;
+  if (rule.kind === 'listedNumbers')
+    return {
+      kind: 'bucket',
+      from,
+      buckets: values.map((name) => ({ name, values: [String(scaledNumber(name, rule.places))] })),
+    };
   if (rule.kind === 'boolean') return { kind: 'bucket', from, buckets: [{ name: 'true', values }], otherwise: 'false' };
   const buckets = values.filter((value) => value !== rule.otherwise).map((value) => ({ name: value, values: [value] }));
   return { kind: 'bucket', from, buckets, otherwise: rule.otherwise };
@@ -143,6 +166,8 @@ export const predicateOf = (
     case 'bucket':
     case 'boolean':
     case 'values':
+    case 'listedNumbers':
+    case 'nullableBoolean':
       return inBuckets(attribute, asBuckets(derivation), predicate);
     case 'threshold':
       return inBands(attribute, derivation, predicate);
@@ -150,6 +175,10 @@ export const predicateOf = (
       return inHashGroups(attribute, derivation, predicate, keyOf);
     case 'key':
       return invalid(name, 'it is a key, which is only counted');
+    case 'number':
+    case 'timestamp':
+    case 'text':
+      return invalid(name, `only SQL compares a ${derivation.kind} without a list`);
     case 'aggregate':
       return derivation.unit === 'day'
         ? inDays({ ...attribute, derivation }, predicate)
@@ -168,10 +197,11 @@ export const directPredicateOf = ({ name, type }: CanonicalAttribute, predicate:
   return resolved([{ op: 'in', column: name, values: sortedUnique(predicate.in) }]);
 };
 
+const isListed = (rule: DerivationRule): rule is ListedRule => canBeGroupable(rule) && rule.kind !== 'text';
+
 /** Returns the cells in the catalogue's order, with the `otherwise` cell last (rule S8). */
 export const groupOf = ({ name, groupable, derivation }: QueryAttribute): Resolved<Plan['group']> => {
-  if (!groupable || (derivation.kind !== 'bucket' && derivation.kind !== 'boolean' && derivation.kind !== 'values'))
-    return refused({ code: 'NotGroupable', attribute: name });
+  if (!groupable || !isListed(derivation)) return refused({ code: 'NotGroupable', attribute: name });
   const rule = asBuckets(derivation);
   if (rule.buckets.length >= MAX_CELLS) return refused({ code: 'NotGroupable', attribute: name });
   const cells = rule.buckets.map((bucket) => ({ label: bucket.name, values: sortedUnique(bucket.values) }));

@@ -16,7 +16,7 @@ const unfit = (attribute: string, why: string): Resolved<PlanInput> =>
 
 /** Lists groups in the catalogue's order. For a boolean, false is 0 and true is 1. */
 const groupsInOrder = (rule: DerivationRule): readonly string[] =>
-  rule.kind === 'boolean' ? ['false', 'true'] : groupNames(rule);
+  rule.kind === 'boolean' || rule.kind === 'nullableBoolean' ? ['false', 'true'] : groupNames(rule);
 
 /**
  * Steps start with the task's range of days. The range must hold whole steps, because a partial
@@ -56,7 +56,7 @@ export const inputOf = (derived: Derived, where: Plan['where'], keyOf: HashKeyOf
       ? dayInput(name, canonical.name, granularity.minimumDays ?? 1, where)
       : numberInput(attribute, derived);
   const names = groupsInOrder(derivation);
-  if (names.length === 0) return unfit(name, 'it is a key');
+  if (names.length === 0) return unfit(name, derivation.kind === 'key' ? 'it is a key' : 'only SQL reads it');
   if (names.length > MAX_CELLS) return unfit(name, `it has more than ${MAX_CELLS} values`);
   const groups = all(names.map((group) => predicateOf(attribute, { attribute: name, in: [group] }, keyOf)));
   return groups.ok ? resolved({ kind: 'group', groups: [...groups.value] }) : groups;

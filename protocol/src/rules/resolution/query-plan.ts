@@ -11,6 +11,7 @@ import {
   type Catalogue,
   type QueryAttribute,
 } from '../../catalogue/catalogue.ts';
+import { queryAttributeOf } from '../../catalogue/lookup.ts';
 import { hex } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { rhoOfParts } from '../../plan/output-noise.ts';
@@ -70,7 +71,7 @@ export const derive = (semantics: Semantics, wanted: string, name: string): Reso
   const scoped = parseOwnName(name);
   if (scoped) return deriveOwn(semantics, wanted, name, scoped);
   const { catalogue } = semantics;
-  const attribute = catalogue.queryAttributes.find((a) => a.name === name);
+  const attribute = queryAttributeOf(catalogue, wanted, name);
   const source = attribute ? attribute.derivation.from : name;
   const canonical = catalogue.canonicalAttributes.find(
     (a) => a.name === source && (attribute !== undefined || a.directlyQueryable),

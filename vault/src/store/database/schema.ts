@@ -5,8 +5,8 @@
 import {
   attributeTypes,
   Catalogue,
-  lineageOf,
   localColumn,
+  recordAttributesOf,
   type IdentifierForm,
   type OwnAttribute,
 } from '@scs/protocol/catalogue';
@@ -248,7 +248,15 @@ export const keysTable = (domain: string): string => quoteIdentifier(`keys/${dom
  * and matches all records whose key begins with the rest.
  */
 export const KEY_SEPARATOR = 'chr(31)';
-const SQL_TYPES = { string: 'VARCHAR', integer: 'BIGINT', date: 'DATE', identifier: 'UUID' } as const;
+const SQL_TYPES = {
+  string: 'VARCHAR',
+  integer: 'BIGINT',
+  date: 'DATE',
+  identifier: 'UUID',
+  decimal: 'BIGINT',
+  boolean: 'BIGINT',
+  timestamp: 'BIGINT',
+} as const;
 const isSystemColumn = (name: string): boolean =>
   name === 'subject' || name === 'producer' || name.startsWith('import/');
 
@@ -262,17 +270,13 @@ export interface LocalColumn extends RecordColumn {
   readonly local: string;
 }
 const sqlType = ({ type }: RecordColumn): (typeof SQL_TYPES)[keyof typeof SQL_TYPES] => SQL_TYPES[type];
-/**
- * Returns a domain's record columns, sorted by name: every canonical attribute of the domain or its
- * ancestors that was ever in force (S4).
- */
+/** Returns a domain's record columns, sorted by name (S4). */
 export const columnsOf = (catalogue: Catalogue, domain: string): readonly RecordColumn[] =>
-  catalogue.canonicalAttributes
-    .filter(
-      (a) => lineageOf(catalogue, domain).includes(a.domain) && a.state !== 'proposed' && a.state !== 'registered',
-    )
-    .map(({ name, type, identifier }) => ({ name, type, ...(identifier && { identifier }) }))
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  recordAttributesOf(catalogue, domain).map(({ name, type, identifier }) => ({
+    name,
+    type,
+    ...(identifier && { identifier }),
+  }));
 
 /**
  * Returns the distinct columns of the local attributes that the manifest keeps for a domain (S3),

@@ -1,0 +1,148 @@
+/**
+ * The change `setTable` makes a table what its definition says (rules S1, S2, S4, ADR 0109). A
+ * column's rule is applied when a task reads it, so a new rule needs nothing of stored records.
+ */
+import { encodeCanonical } from '../../core/encoding/canonical.ts';
+import {
+  canBeGroupable,
+  fullName,
+  isServed,
+  MAX_ATTRIBUTES,
+  MAX_DOMAINS,
+  type Catalogue,
+  type QueryAttribute,
+} from '../catalogue.ts';
+import { sourceProblem, type CatalogueFault } from '../catalogue-problem.ts';
+import {
+  DEFAULT_OVERLAP_BOUND,
+  defaultParent,
+  formOf,
+  formText,
+  rootOf,
+  type ColumnDefinition,
+  type TableDefinition,
+} from './definition.ts';
+import { TableEdit } from './edit.ts';
+import { findField, setFields } from './fields.ts';
+import { setIdentifiers } from './identifiers.ts';
+
+/** The cluster shows no larger definition, and clients read the catalogue from there. */
+const MAX_COLUMN_BYTES = 32 * 1024;
+
+const addFamily = (edit: TableEdit, name: string | undefined, root: string): void => {
+  if (name === undefined || edit.domains.has(name)) return;
+  const parent = defaultParent(name, root);
+  addFamily(edit, parent, root);
+  edit.domains.set(name, { name, ...(parent && { parent }), overlapBound: DEFAULT_OVERLAP_BOUND, description: '' });
+};
+
+const setDomain = (edit: TableEdit, { name, rows, joins, description = '', ...given }: TableDefinition): void => {
+  const old = edit.domains.get(name);
+  const root = rootOf([...edit.domains.values()]);
+  const parent = old ? old.parent : (given.parent ?? defaultParent(name, root));
+  const least = old?.overlapBound ?? 1;
+  const { overlapBound = old?.overlapBound ?? DEFAULT_OVERLAP_BOUND } = given;
+  if (overlapBound < least)
+    edit.refuse('overlapBound', `its overlapBound is ${least}, and can only rise; leave it out to keep it`);
+  if (given.parent !== undefined && given.parent !== parent)
+    edit.refuse(
+      'parent',
+      'stored records have the fields of its parent, so that stays; leave it out, or give the table another name',
+    );
+  else if (given.parent !== undefined && given.parent !== root && !edit.domains.has(given.parent))
+    edit.refuse('parent', `there is no table ${given.parent}; describe it first, or leave parent out`);
+  if (!old) edit.checkName('table', name);
+  addFamily(edit, parent, root);
+  edit.domains.set(name, {
+    name,
+    ...(parent && { parent }),
+    overlapBound,
+    ...(rows && { rows }),
+    ...(joins && { joins }),
+    description,
+  });
+};
+
+/** A column must not lose its records because the file lacks a `from`. */
+const checkField = (edit: TableEdit, { name, derivation }: ColumnDefinition, old: QueryAttribute | undefined): void => {
+  const present = old && isServed(old) ? edit.canonical.get(old.derivation.from) : undefined;
+  if (!present || !isServed(present) || derivation.from !== name || findField(edit, name) === present) return;
+  edit.refuse(
+    name,
+    `${name} is stored in the field ${present.name}; write from: ${present.name} to keep its records, or from: ${edit.table}.${name} for a field of its own`,
+  );
+};
+
+const setColumn = (edit: TableEdit, column: ColumnDefinition, old: QueryAttribute | undefined): void => {
+  const { name, derivation, granularity = {}, groupable = canBeGroupable(derivation), description = '' } = column;
+  if (name === 'subject') return edit.refuse(name, 'every table has the column subject; leave it out');
+  const source = findField(edit, derivation.from);
+  if (!source) return;
+  const isSameSource = old?.derivation.from === source.name;
+  if (!isSameSource && !edit.lineage.includes(source.domain))
+    return edit.refuse(
+      name,
+      `the field ${source.name} belongs to ${source.domain}; give the field of ${name} another name`,
+    );
+  if (sourceProblem(derivation, source) !== undefined)
+    return edit.refuse(
+      name,
+      `${name} needs ${formText(formOf(derivation))}, and the field ${source.name} holds ${formText(source)}; write from: ${edit.freeName(edit.table, name)} for a new field`,
+    );
+  const isQualified = old ? old.qualified : edit.canonical.has(name) || edit.query.has(name);
+  const isDeprecated = old?.state === 'deprecated';
+  const attribute: QueryAttribute = {
+    ...column,
+    domain: edit.table,
+    ...(isQualified && { qualified: true }),
+    state: isDeprecated ? 'deprecated' : 'active',
+    derivation: { ...derivation, from: source.name },
+    granularity,
+    groupable,
+    ...(isSameSource && old.crossDomain && { crossDomain: old.crossDomain }),
+    ...(isDeprecated && old.successor !== undefined && { successor: old.successor }),
+    description,
+  };
+  if (!old && name.includes('.')) edit.refuse(name, `the name of the column ${name} has a dot; write _ in its place`);
+  // The name of a column's own field has been checked, and it holds the column's name.
+  else if (!old && source.field !== name) edit.checkName(name, fullName(attribute));
+  const bytes = encodeCanonical(attribute).length;
+  if (bytes > MAX_COLUMN_BYTES && bytes > encodeCanonical(old ?? null).length)
+    edit.refuse(
+      name,
+      `${name} takes ${bytes} bytes, above ${MAX_COLUMN_BYTES}; list fewer values, or write ${name}: text`,
+    );
+  edit.query.set(fullName(attribute), attribute);
+};
+
+const checkSize = (edit: TableEdit): void => {
+  if (edit.domains.size > MAX_DOMAINS)
+    edit.refuse('table', `a catalogue has at most ${MAX_DOMAINS} tables and families`);
+  const attributes = Math.max(edit.canonical.size, edit.query.size);
+  if (attributes > MAX_ATTRIBUTES)
+    edit.refuse(
+      'columns',
+      `a catalogue has at most ${MAX_ATTRIBUTES} columns and as many fields; leave out ${attributes - MAX_ATTRIBUTES}`,
+    );
+};
+
+/** The catalogue is fit for nothing but finding more faults, unless there are none. */
+export const withTable = (
+  base: Catalogue,
+  definition: TableDefinition,
+): { catalogue: Catalogue; faults: readonly CatalogueFault[] } => {
+  const { name: table, columns, identifiers = [], fields = [] } = definition;
+  const edit = new TableEdit(base, table);
+  const before = new Map(base.queryAttributes.filter(({ domain }) => domain === table).map((old) => [old.name, old]));
+  for (const parts of [[...columns, ...identifiers], fields])
+    for (const [name, same] of Map.groupBy<string, { name: string }>(parts, (part) => part.name))
+      if (same.length > 1) edit.refuse(name, `it has ${name} twice; keep one`);
+  setDomain(edit, definition);
+  for (const column of columns) checkField(edit, column, before.get(column.name));
+  setFields(edit, definition);
+  setIdentifiers(edit, definition);
+  for (const old of before.values()) if (isServed(old)) edit.query.set(fullName(old), { ...old, state: 'retired' });
+  for (const column of columns) setColumn(edit, column, before.get(column.name));
+  checkSize(edit);
+  return { catalogue: edit.catalogue, faults: edit.faults };
+};

@@ -1,0 +1,81 @@
+/** Tells those who vote what a table's file changes (rule G5). The lines enter the log. */
+import { equalBytes } from '../../core/encoding/bytes.ts';
+import { encodeCanonical } from '../../core/encoding/canonical.ts';
+import { isServed, type Catalogue } from '../catalogue.ts';
+import { identifierName, identifiersOf } from '../identifiers.ts';
+
+const isSame = (a: unknown, b: unknown): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
+
+/** Each statement continues a sentence that begins with the table's name. */
+const statementsOn = (catalogue: Catalogue, table: string): readonly string[] => {
+  const domain = catalogue.domains.find(({ name }) => name === table);
+  if (!domain) return [];
+  const served = catalogue.canonicalAttributes.filter(isServed);
+  return [
+    ...(domain.rows ? ['has one row for each subject'] : []),
+    ...(domain.joins ?? []).map((other) => `goes together with ${other} within a Vault`),
+    ...identifiersOf(catalogue, table).map(({ column, kind }) => `has the identifier ${column} (${kind})`),
+    ...served.flatMap(({ name, joins = [] }) =>
+      joins
+        .filter(({ domains }) => domains.includes(table))
+        .map(
+          ({ domains }) => `matches people with ${domains.find((other) => other !== table)} by ${identifierName(name)}`,
+        ),
+    ),
+    ...served.flatMap(({ name, domain: home, directlyQueryable }) =>
+      home === table && directlyQueryable ? [`lets tasks name the field ${name} directly`] : [],
+    ),
+  ];
+};
+
+const listing = (sentence: string, objects: readonly { readonly name: string }[]): string[] =>
+  objects.length > 0 ? [`${sentence}: ${objects.map(({ name }) => name).join(', ')}`] : [];
+
+const attributeLines = (before: Catalogue, after: Catalogue, table: string): string[] => {
+  const columnsIn = ({ queryAttributes }: Catalogue) =>
+    new Map(queryAttributes.filter((one) => one.domain === table && isServed(one)).map((one) => [one.name, one]));
+  const old = columnsIn(before);
+  const now = columnsIn(after);
+  const columns = [...now.values()];
+  const kept = columns.filter(({ name }) => old.has(name));
+  const stored = new Map(before.canonicalAttributes.map((field) => [field.name, field]));
+  const read = new Set(columns.map(({ derivation }) => derivation.from));
+  const fields = after.canonicalAttributes.filter(({ domain, tables }) => domain === table && !tables);
+  return [
+    ...listing(
+      `${table} gains columns`,
+      columns.filter(({ name }) => !old.has(name)),
+    ),
+    ...listing(
+      `${table} changes columns`,
+      kept.filter((column) => !isSame(column, old.get(column.name))),
+    ),
+    ...listing(
+      `${table} loses columns`,
+      [...old.values()].filter(({ name }) => !now.has(name)),
+    ),
+    ...listing(
+      `${table} stores these columns anew, so they are NULL until each Vault imports its records again`,
+      kept.filter(({ derivation }) => !stored.has(derivation.from)),
+    ),
+    ...listing(
+      `${table} gains fields that no column reads`,
+      fields.filter(({ name }) => !stored.has(name) && !read.has(name)),
+    ),
+  ];
+};
+
+export const tableDifference = (before: Catalogue, after: Catalogue, table: string): string[] => {
+  const old = before.domains.find(({ name }) => name === table);
+  const { parent, overlapBound } = after.domains.find(({ name }) => name === table)!;
+  const held = new Set(statementsOn(before, table));
+  const holds = new Set(statementsOn(after, table));
+  const lines = [
+    ...(old ? [] : [`adds the table ${table}${parent ? ` below ${parent}` : ''}`]),
+    ...(old?.overlapBound === overlapBound ? [] : [`${table} has places for ${overlapBound} Vaults`]),
+    ...[...holds].filter((statement) => !held.has(statement)).map((statement) => `${table} ${statement}`),
+    ...[...held].filter((statement) => !holds.has(statement)).map((statement) => `${table} no longer ${statement}`),
+    ...attributeLines(before, after, table),
+  ];
+  return lines.length > 0 ? lines : [`${table} stays as it is, but for descriptions`];
+};

@@ -1,0 +1,69 @@
+/** A catalogue while one table of it is being set, with the faults found so far. */
+import {
+  fullName,
+  lineageOf,
+  type CanonicalAttribute,
+  type Catalogue,
+  type Domain,
+  type QueryAttribute,
+} from '../catalogue.ts';
+import type { CatalogueFault } from '../catalogue-problem.ts';
+
+/** Names of this form stay distinct when they become names of Kubernetes objects. */
+const PLAIN_NAME = /^[a-z][a-z0-9]*(_[a-z0-9]+|\.[a-z][a-z0-9]*)*$/;
+const MAX_NAME_LENGTH = 100;
+
+const byFullName = <T extends { readonly name: string }>(objects: readonly T[]): Map<string, T> =>
+  new Map(objects.map((object) => [fullName(object), object]));
+
+export class TableEdit {
+  readonly table: string;
+  readonly domains: Map<string, Domain>;
+  readonly canonical: Map<string, CanonicalAttribute>;
+  readonly query: Map<string, QueryAttribute>;
+  readonly faults: CatalogueFault[] = [];
+
+  constructor(base: Catalogue, table: string) {
+    this.table = table;
+    this.domains = byFullName(base.domains);
+    this.canonical = byFullName(base.canonicalAttributes);
+    this.query = byFullName(base.queryAttributes);
+  }
+
+  get catalogue(): Catalogue {
+    return {
+      domains: [...this.domains.values()],
+      canonicalAttributes: [...this.canonical.values()],
+      queryAttributes: [...this.query.values()],
+    };
+  }
+
+  get lineage(): readonly string[] {
+    return lineageOf({ domains: [...this.domains.values()] }, this.table);
+  }
+
+  /** `part` is a column, a field or a setting of the table's file. */
+  refuse(part: string, problem: string): void {
+    const { table } = this;
+    this.faults.push({ name: table, message: `table ${table}: ${problem}`, place: [table, part] });
+  }
+
+  /** Refuses a name that is unfit for a new object. */
+  checkName(part: string, name: string): void {
+    if (name.length > MAX_NAME_LENGTH)
+      this.refuse(part, `the name ${name} has more than ${MAX_NAME_LENGTH} characters; shorten it`);
+    else if (!PLAIN_NAME.test(name))
+      this.refuse(part, `the name ${name} has a _ at the end of a word, or two in a row; leave that one out`);
+  }
+
+  isTaken(name: string): boolean {
+    return this.canonical.has(name) || (this.query.has(name) && !this.query.get(name)?.qualified);
+  }
+
+  /** The first of `study.patient.age`, `study.patient.v2.age` and so on that nothing has. */
+  freeName(prefix: string, field: string): string {
+    let name = `${prefix}.${field}`;
+    for (let version = 2; this.isTaken(name); version++) name = `${prefix}.v${version}.${field}`;
+    return name;
+  }
+}

@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import type { CatalogueChange } from '../../catalogue/catalogue-change.ts';
+import type { ColumnDefinition } from '../../catalogue/tables/definition.ts';
+import { Genesis } from '../../governance/genesis.ts';
+import { aCatalogueChange } from '../../testing/catalogue-change.ts';
+import { aGenesis } from '../../testing/genesis.ts';
+import { enact } from '../../testing/proposals.ts';
+import { World } from '../../testing/world.ts';
+import { predicateOf } from '../resolution/derivation.ts';
+import { derive, semanticsOf } from '../resolution/query-plan.ts';
+import { catalogueInForce, catalogueOf } from './catalogue-versions.ts';
+
+const setTable = (...columns: ColumnDefinition[]): CatalogueChange => ({
+  kind: 'setTable',
+  table: { name: 'study.patient', columns },
+});
+const decimal = (name: string, places = 2): ColumnDefinition => ({
+  name,
+  derivation: { kind: 'number', from: name, places, range: { low: '0', high: '12.5' } },
+});
+const enacted = (world: World, change: CatalogueChange) => {
+  const name = enact(world, { kind: 'catalogue', changes: [change] });
+  return world.state.must('proposal', name);
+};
+
+test('S1, G5: one vote adds a table of 200 columns', () => {
+  const world = new World();
+  const columns = Array.from({ length: 200 }, (_, i) => decimal(`laboratory_value_${i}`));
+  expect(enacted(world, setTable(...columns)).state).toBe('enacted');
+  expect(catalogueInForce(world.state).queryAttributes.filter(({ domain }) => domain === 'study.patient')).toHaveLength(
+    200,
+  );
+});
+
+test('S1, S6: voters read what a mended type costs, and the earlier version stays', () => {
+  const world = new World();
+  enacted(world, setTable(decimal('dose')));
+  const earlier = world.state.must('meta').semanticVersion;
+  expect(enacted(world, setTable(decimal('dose', 3))).difference).toEqual([
+    'study.patient changes columns: dose',
+    'study.patient stores these columns anew, so they are NULL until each Vault imports its records again: dose',
+  ]);
+  expect(
+    catalogueOf(world.state, earlier).queryAttributes.find(({ name }) => name === 'dose')?.derivation,
+  ).toMatchObject({ places: 2 });
+});
+
+test('S4: a name that another table has means the column of the table that is asked', () => {
+  const world = new World();
+  const derivation = { kind: 'listedNumbers' as const, from: 'age_group', places: 1, values: ['1.5', '2'] };
+  enacted(world, setTable({ name: 'age_group', derivation }));
+  const attribute = world.state.must('attribute', 'study.patient.age_group');
+  const semantics = semanticsOf(catalogueInForce(world.state), 1, () => undefined);
+  expect(derive(semantics, 'study.patient', 'age_group')).toMatchObject({ value: { attribute } });
+  expect(derive(semantics, 'retail.purchase', 'age_group')).toMatchObject({
+    value: { canonical: { name: 'household.age' } },
+  });
+  expect(predicateOf(attribute, { attribute: 'age_group', in: ['1.5'] }, () => '')).toMatchObject({
+    value: [{ op: 'in', values: ['15'] }],
+  });
+});
+
+test('X4: neither a block nor a genesis of version 4 holds what came with tables', () => {
+  const world = new World(aGenesis({ protocolVersion: 4 }));
+  const domain = { name: 'bank', parent: 'global', overlapBound: 1, rows: 'one-per-subject', description: '' } as const;
+  for (const change of [setTable(), { kind: 'addDomain', domain } as const])
+    expect(world.faultOf(aCatalogueChange(world, [change]))).toBe('ProtocolVersionOld');
+  const { catalogue } = world.genesis;
+  const genesis = { ...world.genesis, catalogue: { ...catalogue, domains: [...catalogue.domains, domain] } };
+  expect(Genesis.safeParse(genesis).error?.message).toContain('table files');
+});
