@@ -1,0 +1,167 @@
+/** Writes the file that describes tables, so that `parseTableFile` reads the same definitions. */
+import type {
+  ColumnDefinition,
+  DerivationRule,
+  FieldDefinition,
+  IdentifierDefinition,
+  IdentifierForm,
+  TableDefinition,
+} from '@scs/protocol/catalogue';
+import { LIST_PLACES, PERIOD_DAYS } from './rules.ts';
+
+const LINE_WIDTH = 120;
+/** A line may break at this mark, which no quoted text contains. */
+const COMMA = ',\n';
+/** Other readers of YAML take these for something else than a text. */
+const NO_TEXT = /^([\d._:+-]+|y|n|yes|no|on|off|true|false|null)$/i;
+
+const scalar = (text: string): string =>
+  /^[\p{L}\p{N}]([\p{L}\p{N}_ +./&()'%;-]*[\p{L}\p{N}_+.)%])?$/u.test(text) && !NO_TEXT.test(text)
+    ? text
+    : JSON.stringify(text);
+const list = (items: readonly (string | number)[]): string => `[${items.join(COMMA)}]`;
+const texts = (values: readonly string[]): string => list(values.map(scalar));
+
+type Entry = readonly [key: string, value: string | number | boolean | undefined];
+const given = (entries: readonly Entry[]): readonly Entry[] => entries.filter(([, value]) => value !== undefined);
+const map = (entries: readonly Entry[]): string =>
+  `{ ${given(entries)
+    .map(([key, value]) => `${key}: ${value}`)
+    .join(COMMA)} }`;
+const textEntry = (key: string, text: string | undefined): Entry => [key, text ? scalar(text) : undefined];
+
+/** A lone type or list needs no braces. */
+const line = (name: string, entries: readonly Entry[]): string => {
+  const [first, second] = given(entries);
+  const isBare = first && !second && (first[0] === 'type' || first[0] === 'values');
+  return wrapped(`  ${name}: ${isBare ? first[1] : map(entries)}`);
+};
+const wrapped = (text: string): string => {
+  const [first = '', ...pieces] = text.split('\n');
+  const lines = [first];
+  for (const piece of pieces) {
+    const joined = `${lines.at(-1)} ${piece}`;
+    if (joined.length > LINE_WIDTH) lines.push(`    ${piece}`);
+    else lines[lines.length - 1] = joined;
+  }
+  return lines.join('\n');
+};
+
+const ruleEntries = (rule: DerivationRule): readonly Entry[] => {
+  switch (rule.kind) {
+    case 'values':
+      return [['values', texts(rule.values)], textEntry('otherwise', rule.otherwise)];
+    case 'listedNumbers': {
+      const isImplied = rule.places === LIST_PLACES && rule.values.some((value) => value.includes('.'));
+      return [
+        ['values', list(rule.values)],
+        ['places', isImplied ? undefined : rule.places],
+      ];
+    }
+    case 'bucket':
+      return [
+        ['groups', map(rule.buckets.map(({ name, values }) => [scalar(name), texts(values)]))],
+        textEntry('otherwise', rule.otherwise),
+      ];
+    case 'threshold':
+      return [
+        textEntry('below', rule.below),
+        ['bands', map(rule.bands.map(({ name, atLeast }) => [scalar(name), atLeast]))],
+      ];
+    case 'boolean':
+      return [['trueFor', texts(rule.values)]];
+    case 'hash':
+      return [['hash', rule.groups]];
+    case 'aggregate':
+      return [['type', rule.unit === 'day' ? 'date' : 'integer']];
+    case 'number':
+      return [
+        ['type', rule.places ? 'decimal' : 'integer'],
+        ['places', rule.places],
+        ['range', rule.range && list([rule.range.low, rule.range.high])],
+      ];
+    case 'nullableBoolean':
+      return [['type', 'boolean']];
+    case 'timestamp':
+    case 'text':
+    case 'key':
+      return [['type', rule.kind]];
+  }
+};
+
+const columnLine = ({
+  name,
+  derivation,
+  granularity = {},
+  groupable,
+  measure,
+  unit,
+  description,
+}: ColumnDefinition): string => {
+  const { minimumDays, minimumBuckets } = granularity;
+  const period = [...PERIOD_DAYS].find(([, days]) => days === minimumDays)?.[0];
+  return line(name, [
+    ...ruleEntries(derivation),
+    ['from', derivation.from === name ? undefined : derivation.from],
+    ['finest', period ?? minimumDays ?? minimumBuckets],
+    ['groupable', groupable],
+    textEntry('unit', unit),
+    [
+      'measure',
+      measure &&
+        map([
+          ['low', measure.low],
+          ['high', measure.high],
+          ['grid', measure.grid && list(measure.grid)],
+        ]),
+    ],
+    textEntry('description', description),
+  ]);
+};
+
+const formEntries = ({ kind, normalization }: IdentifierForm): readonly Entry[] => [
+  ['identifier', kind],
+  ['normalization', normalization],
+];
+
+const identifierLine = ({ name, form, joins, description }: IdentifierDefinition): string =>
+  line(name, [...formEntries(form), ['joins', joins && list(joins)], textEntry('description', description)]);
+
+const fieldLine = ({ name, type, places, identifier, directlyQueryable, description }: FieldDefinition): string =>
+  line(name, [
+    ...(identifier ? formEntries(identifier) : [['type', type === 'string' ? 'text' : type] as const]),
+    ['places', places],
+    ['directlyQueryable', directlyQueryable],
+    textEntry('description', description),
+  ]);
+
+const section = (key: string, lines: readonly string[]): readonly string[] =>
+  lines.length > 0 ? [`${key}:`, ...lines] : [];
+
+const documentOf = ({
+  name,
+  description,
+  rows,
+  joins,
+  overlapBound,
+  parent,
+  columns,
+  identifiers = [],
+  fields = [],
+}: TableDefinition): string =>
+  [
+    ...given([
+      ['table', name],
+      textEntry('description', description),
+      ['rows', rows],
+      ['joins', joins && list(joins)],
+      ['overlapBound', overlapBound],
+      ['parent', parent],
+    ]).map(([key, value]) => wrapped(`${key}: ${value}`)),
+    ...section('columns', [...columns.map(columnLine), ...identifiers.map(identifierLine)]),
+    ...section('fields', fields.map(fieldLine)),
+  ].join('\n');
+
+/** `definitionOf` gives the definition of a catalogue's table. */
+export const tableFileText = (tables: readonly TableDefinition[]): string =>
+  `${tables.map(documentOf).join('\n---\n')}\n`;

@@ -1,0 +1,182 @@
+/** Reads how a column's values follow from its field. Each function throws LineFault. */
+import type { DerivationRule } from '@scs/protocol/catalogue';
+import { nearestName } from '@scs/protocol/core';
+import { entriesOf, integerOf, itemsOf, LineFault, textOf, wordOf, type Item } from './items.ts';
+
+export type Settings = ReadonlyMap<string, Item>;
+
+/** The shortest length of each period, in days. */
+export const PERIOD_DAYS: ReadonlyMap<string, number> = new Map(
+  Object.entries({ day: 1, week: 7, month: 28, quarter: 90, year: 365 }),
+);
+/** A list with fractions is stored with places to spare, so that it can grow without an import. */
+export const LIST_PLACES = 6;
+
+const TYPES = ['integer', 'decimal', 'boolean', 'date', 'timestamp', 'text', 'key'] as const;
+const SYNONYMS: readonly (readonly [RegExp, string])[] = [
+  [/^(small|big)?int\d*$/i, 'integer'],
+  [/^(float\d*|double.*|real|numeric.*|number|decimal.*)$/i, '{ type: decimal, places: 2 }'],
+  [/^(string|(var)?char.*)$/i, 'text, or list its values'],
+  [/^bool$/i, 'boolean'],
+  [/^(datetime|timestamp.+)$/i, 'timestamp'],
+  [/^(identifier|email|phone)$/i, '{ identifier: email }, with email, phone or code'],
+];
+
+export const typeOf = (item: Item): (typeof TYPES)[number] => {
+  const written = textOf(item, 'age: integer');
+  const type = TYPES.find((one) => one === written);
+  if (type) return type;
+  const meant = SYNONYMS.find(([pattern]) => pattern.test(written))?.[1] ?? nearestName(written.toLowerCase(), TYPES);
+  throw new LineFault(
+    item,
+    `there is no type ${written}; write ${meant ?? `one of ${TYPES.join(', ')}, or a list in [ ]`}`,
+  );
+};
+
+export const placesOf = (settings: Settings, column: Item): number => {
+  const item = settings.get('places');
+  if (!item)
+    throw new LineFault(column, 'a decimal needs its digits after the point, as in { type: decimal, places: 2 }');
+  const places = integerOf(item, 'places: 2');
+  if (places < 1 || places > 9)
+    throw new LineFault(item, 'places runs from 1 to 9; for whole numbers write type: integer');
+  return places;
+};
+
+const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?$/;
+const numberOf = (item: Item): string => {
+  if (item.kind !== 'text' || !NUMBER.test(item.text))
+    throw new LineFault(item, 'write a number with digits and a point alone, as in 1500 or -0.25');
+  return item.text
+    .replace(/(\.\d*?)0+$/, '$1')
+    .replace(/\.$/, '')
+    .replace(/^-0$/, '0');
+};
+
+const distinct = (items: readonly Item[], read: (item: Item) => string): string[] => {
+  const values = new Set<string>();
+  for (const item of items) {
+    const value = read(item);
+    if (values.has(value))
+      throw new LineFault(item, `${value} is listed twice; keep one, and put a text with a comma in quotes`);
+    values.add(value);
+  }
+  return [...values];
+};
+const listedText = (item: Item): string => {
+  if (item.kind !== 'text')
+    throw new LineFault(item, 'a list holds single values; put a text with a colon or brackets in quotes');
+  if (item.isPlain && /^(null|Null|NULL|~)$/.test(item.text))
+    throw new LineFault(
+      item,
+      `a missing value needs no entry; leave ${item.text} out, or put it in quotes if it is a text`,
+    );
+  return item.text;
+};
+const textsOf = (item: Item): string[] => distinct(itemsOf(item, '[red, green]'), listedText);
+
+/** Without a type, `250.00` could be a number or a code, and only the user knows which. */
+const unambiguousNumber = (item: Item): string => {
+  const number = numberOf(item);
+  if (item.kind === 'text' && item.text !== number)
+    throw new LineFault(
+      item,
+      `${item.text} could be a number or a text; write ${number} for the number, or "${item.text}" for the text`,
+    );
+  return number;
+};
+
+const otherwiseOf = (settings: Settings): { otherwise?: string } => {
+  const item = settings.get('otherwise');
+  return item ? { otherwise: textOf(item, 'otherwise: other') } : {};
+};
+
+/** `keys` are the settings that go with the rule. */
+interface Reading {
+  readonly rule: DerivationRule;
+  readonly keys: readonly string[];
+}
+type Reader = (item: Item, settings: Settings, from: string) => Reading;
+const GROUPED = ['groupable', 'finest'];
+
+const values: Reader = (item, settings, from) => {
+  const items = itemsOf(item, 'values: [red, green]');
+  if (items.length === 0) throw new LineFault(item, 'list at least one value, or write text');
+  const typeItem = settings.get('type');
+  const type = typeItem && wordOf(typeItem, 'the type of a list', ['text', 'integer', 'decimal']);
+  const areNumbers = items.every((one) => one.kind === 'text' && one.isPlain && NUMBER.test(one.text));
+  if (type === 'text' || (!type && !areNumbers))
+    return {
+      rule: { kind: 'values', from, values: textsOf(item), ...otherwiseOf(settings) },
+      keys: ['type', 'otherwise', ...GROUPED],
+    };
+  const numbers = distinct(items, type ? numberOf : unambiguousNumber);
+  const isDecimal = type
+    ? type === 'decimal'
+    : settings.has('places') || numbers.some((number) => number.includes('.'));
+  const places = isDecimal ? { places: settings.has('places') ? placesOf(settings, item) : LIST_PLACES } : {};
+  return {
+    rule: { kind: 'listedNumbers', from, ...places, values: numbers },
+    keys: ['type', 'unit', 'groupable', ...(isDecimal ? ['places'] : [])],
+  };
+};
+
+const groups: Reader = (item, settings, from) => {
+  const buckets = [...entriesOf(item, 'groups: { hot: [tea, coffee] }')].map(([name, list]) => ({
+    name,
+    values: textsOf(list),
+  }));
+  return { rule: { kind: 'bucket', from, buckets, ...otherwiseOf(settings) }, keys: ['otherwise', ...GROUPED] };
+};
+
+const BANDS = '{ below: child, bands: { adult: 18, senior: 65 } }';
+const bands: Reader = (item, settings, from) => {
+  const below = settings.get('below');
+  if (!below) throw new LineFault(item, `name the band below the first bound, as in ${BANDS}`);
+  const bounds = [...entriesOf(item, BANDS)].map(([name, bound]) => ({ name, atLeast: integerOf(bound, BANDS) }));
+  return { rule: { kind: 'threshold', from, below: textOf(below, BANDS), bands: bounds }, keys: ['below', 'finest'] };
+};
+
+const rangeOf = (settings: Settings): { range?: { low: string; high: string } } => {
+  const item = settings.get('range');
+  if (!item) return {};
+  const [low, high, more] = itemsOf(item, 'range: [0, 110]');
+  if (!low || !high || more)
+    throw new LineFault(item, 'a range has two numbers without commas in them, as in range: [0, 1500]');
+  return { range: { low: numberOf(low), high: numberOf(high) } };
+};
+
+const typed: Reader = (item, settings, from) => {
+  const type = typeOf(item);
+  switch (type) {
+    case 'integer':
+      return settings.has('range')
+        ? { rule: { kind: 'number', from, ...rangeOf(settings) }, keys: ['range', 'unit'] }
+        : { rule: { kind: 'aggregate', from, unit: 'number' }, keys: ['range', 'unit', 'measure'] };
+    case 'decimal':
+      return {
+        rule: { kind: 'number', from, places: placesOf(settings, item), ...rangeOf(settings) },
+        keys: ['places', 'range', 'unit'],
+      };
+    case 'boolean':
+      return { rule: { kind: 'nullableBoolean', from }, keys: ['groupable'] };
+    case 'date':
+      return { rule: { kind: 'aggregate', from, unit: 'day' }, keys: ['finest'] };
+    case 'timestamp':
+      return { rule: { kind: type, from }, keys: ['finest'] };
+    case 'text':
+      return { rule: { kind: type, from }, keys: ['groupable'] };
+    case 'key':
+      return { rule: { kind: type, from }, keys: [] };
+  }
+};
+
+/** The first of these settings that a column has decides its kind. */
+export const READERS: Readonly<Record<string, Reader>> = {
+  values,
+  groups,
+  bands,
+  trueFor: (item, _, from) => ({ rule: { kind: 'boolean', from, values: textsOf(item) }, keys: GROUPED }),
+  hash: (item, _, from) => ({ rule: { kind: 'hash', from, groups: integerOf(item, 'hash: 10') }, keys: ['finest'] }),
+  type: typed,
+};

@@ -1,0 +1,155 @@
+/** Reads a file that describes tables, one in each YAML document (ADR 0109). */
+import { TableDefinition, tryChanges, type Catalogue, type CatalogueChange } from '@scs/protocol/catalogue';
+import { ScsError } from '../errors.ts';
+import { descriptionOf, optional, readColumn, readField } from './columns.ts';
+import {
+  entriesOf,
+  integerOf,
+  LineFault,
+  nameOf,
+  namesOf,
+  readDocuments,
+  textOf,
+  unknownKeys,
+  within,
+  wordOf,
+  type Item,
+} from './items.ts';
+
+const KEYS = ['table', 'description', 'rows', 'joins', 'overlapBound', 'parent', 'columns', 'fields'];
+
+export interface TableFile {
+  /** One change for each table, families first. They are incomplete unless `isWellFormed`. */
+  readonly changes: readonly Extract<CatalogueChange, { kind: 'setTable' }>[];
+  readonly isWellFormed: boolean;
+  /** Lists the file's own faults and, given the base catalogue, those of the outcome. */
+  readonly faultsOn: (base: Catalogue | undefined) => readonly string[];
+}
+
+interface Fault {
+  readonly message: string;
+  readonly place?: string;
+  readonly line?: number | undefined;
+}
+
+/** Collects a file's faults, and the line of each table, setting, column and field. */
+class Findings {
+  readonly faults: Fault[] = [];
+  readonly lines = new Map<string, number>();
+
+  /** Returns undefined after a fault, so that reading goes on with the next part. */
+  read<Value>(place: string, { line }: Item, read: () => Value): Value | undefined {
+    this.lines.set(place, line);
+    try {
+      return read();
+    } catch (cause) {
+      if (!(cause instanceof LineFault)) throw cause;
+      this.add(place, cause);
+      return undefined;
+    }
+  }
+
+  add(place: string, { message, line }: LineFault): void {
+    this.faults.push({ message, place, line });
+  }
+}
+
+const readTable = (document: Item, findings: Findings): TableDefinition | undefined => {
+  const named = document.kind === 'map' ? document.entries.get('table') : undefined;
+  const name = findings.read('table', document, () => {
+    if (!named) throw new LineFault(document, 'begin each document with its name, as in table: study.patient');
+    return within(TableDefinition.shape.name, nameOf(textOf(named, 'table: study.patient'), named), named);
+  });
+  if (document.kind !== 'map') return undefined;
+  const { entries } = document;
+  const label = name ?? 'table';
+  const earlier = name && findings.lines.get(name);
+  if (earlier) findings.add(label, new LineFault(document, `line ${earlier} describes this table already; keep one`));
+  findings.lines.set(label, document.line);
+  for (const fault of unknownKeys(entries, KEYS)) findings.add(label, fault);
+  const setting = <Key extends 'description' | 'joins' | 'overlapBound' | 'parent'>(
+    key: Key,
+    read: (item: Item) => unknown,
+  ) =>
+    findings.read(`${label}.${key}`, entries.get(key) ?? document, () =>
+      optional(entries, key, (item) => within(TableDefinition.shape[key], read(item), item)),
+    );
+  const section = <Value>(key: string, read: (name: string, item: Item) => Value): Value[] => {
+    const item = entries.get(key);
+    const parts = item && findings.read(`${label}.${key}`, item, () => entriesOf(item, `${key}: { age: integer }`));
+    return [...(parts ?? [])].flatMap(
+      ([part, one]) => findings.read(`${label}.${part}`, one, () => read(part, one)) ?? [],
+    );
+  };
+  const rows = entries.get('rows');
+  const isOne =
+    rows &&
+    findings.read(`${label}.rows`, rows, () => wordOf(rows, 'rows', ['one-per-subject', 'many'])) === 'one-per-subject';
+  const settings = {
+    ...setting('description', descriptionOf),
+    ...setting('joins', (item) => namesOf(item, 'joins: [study.patient]')),
+    ...setting('overlapBound', (item) => integerOf(item, 'overlapBound: 3')),
+    ...setting('parent', (item) => nameOf(textOf(item, 'parent: study'), item)),
+  };
+  const fields = section('fields', readField);
+  const columns = section('columns', readColumn);
+  const identifiers = columns.filter((column) => 'form' in column);
+  const table = {
+    name,
+    ...settings,
+    ...(isOne && { rows: 'one-per-subject' }),
+    columns: columns.filter((column) => 'derivation' in column),
+    ...(identifiers.length > 0 && { identifiers }),
+    ...(fields.length > 0 && { fields }),
+  };
+  return name === undefined ? undefined : findings.read(name, document, () => within(TableDefinition, table, document));
+};
+
+const faultText = ({ message, place, line }: Fault): string => {
+  const where = [...(place === undefined ? [] : [`at ${place}`]), ...(line === undefined ? [] : [`line ${line}`])];
+  return `✖ ${message}${where.length > 0 ? `\n  → ${where.join(', ')}` : ''}`;
+};
+
+/** The root comes first, and each family before its tables. */
+const depthOf = ({ name }: TableDefinition): number => (name === 'global' ? 0 : name.split('.').length);
+
+/** Tells a table file from a whole catalogue and from a change, even if it has faults. */
+export const isTableFile = (text: string): boolean =>
+  readDocuments(text).documents.some(
+    (item) => item.kind === 'map' && (item.entries.has('table') || item.entries.has('columns')),
+  );
+
+export const parseTableFile = (text: string): TableFile => {
+  const { documents, faults: notYaml } = readDocuments(text);
+  const findings = new Findings();
+  findings.faults.push(...notYaml.map(({ message, line }) => ({ message, line })));
+  if (documents.length === 0) findings.faults.push({ message: 'it is empty; begin with table: NAME' });
+  const tables = notYaml.length > 0 ? [] : documents.flatMap((document) => readTable(document, findings) ?? []);
+  const changes = tables
+    .toSorted((a, b) => depthOf(a) - depthOf(b))
+    .map((table) => ({ kind: 'setTable', table }) as const);
+  const outcomeFaults = (base: Catalogue): Fault[] =>
+    tryChanges(base, changes).faults.map(({ message, place }) => {
+      if (!place) return { message };
+      const found = [place.join('.'), place[0]].find((name) => findings.lines.has(name));
+      return { message, place: found ?? place.join('.'), line: findings.lines.get(found ?? '') };
+    });
+  return {
+    changes,
+    isWellFormed: findings.faults.length === 0,
+    faultsOn: (base) =>
+      [...findings.faults, ...(base ? outcomeFaults(base) : [])]
+        .toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
+        .map(faultText),
+  };
+};
+
+const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
+
+/** Returns the catalogue with the file's tables. Throws a ScsError that lists all faults. */
+export const withTableFile = (text: string, file: string, code: string, base = EMPTY): Catalogue => {
+  const { changes, faultsOn } = parseTableFile(text);
+  const faults = faultsOn(base);
+  if (faults.length > 0) throw new ScsError(code, `${file} is not valid:\n${faults.join('\n')}`);
+  return tryChanges(base, changes).catalogue;
+};
