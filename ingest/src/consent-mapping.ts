@@ -46,9 +46,12 @@ const GRANT_TIME_EXPECTED =
 const NO_YEAR = '(0000|0001|1753|1899|1900|9999)';
 /** Matches what systems write for "no end", in lower case. It means the same in RE2. */
 export const NO_END = [
-  '\\+?infinity|never|none|n/?a|nat|-|-1|0+(\\.0+)?|99991231',
+  '\\+?inf(inity)?|never|forever|no end|unlimited|indefinite(ly)?|permanent|none|nil|n/?a|nat|[-–—]+',
+  '-1|0+(\\.0+)?|99991231(\\d{6})?|9223372036854775807',
+  // These are the last days of Java's and JavaScript's dates.
+  '\\+(999999999|275760)-.*',
   `${NO_YEAR}[-/.]\\d\\d?[-/.]\\d.*`,
-  `\\d\\d?[-/.]\\d\\d?[-/.]${NO_YEAR}([ ,].*)?`,
+  `(\\d\\d?|[a-z]{3,9})[-/. ](\\d\\d?|[a-z]{3,9}),?[-/. ]${NO_YEAR}([ ,].*)?`,
 ].join('|');
 export const ZONE_EXPECTED =
   'a time with its offset from UTC. If the file has local times, give the mapping a timeZone, such as America/New_York';

@@ -6,6 +6,7 @@ import {
   getCountries,
   getCountryCallingCode,
   Metadata,
+  parseDigits,
   parsePhoneNumberFromString,
   type CountryCode,
   type NumberingPlan,
@@ -93,14 +94,18 @@ const readDialled = (digits: string, code: string): string | undefined => {
   return (hasTrunkDigit || !digits.startsWith(code)) && isPlain(guess) ? guess : parse(digits, code);
 };
 
-/** Spreadsheets keep the plus by an apostrophe, and data frames turn numbers into floats. */
+/**
+ * Spreadsheets keep the plus by an apostrophe, and data frames turn numbers into floats. Arabic and
+ * Persian keyboards have other digits, and Japanese ones other dashes.
+ */
 const digitsOf = (text: string): string =>
   text
     .normalize('NFKC')
     .replaceAll(/\p{Cf}|\p{DI}/gu, '')
-    .replace(/^'/, '')
-    .replace(/^(\+?\d{7,})\.0{1,2}$/, '$1')
-    .replaceAll(/[\s()./\p{Pd}]/gu, '');
+    .replaceAll(/[\u0660-\u0669\u06f0-\u06f9]/g, (digit) => parseDigits(digit))
+    .replace(/^('|tel:)/i, '')
+    .replace(/^(\+?\d{7,})[.,]0{1,2}$/, '$1')
+    .replaceAll(/[\s()[\]./\p{Pd}\u2212\u30fc]/gu, '');
 const read = (digits: string, countryCode: number | undefined): string | undefined => {
   // The library would drop an extension, and so make one person of all behind a switchboard.
   if (!/^\+?\d{4,20}$/.test(digits)) return undefined;

@@ -30,7 +30,10 @@ export const asSeen = (text: string): string =>
   /^[!-~]*$/.test(text)
     ? text
     : normalizeName(
-        text.replaceAll(/\p{Cf}|\p{DI}/gu, '').replaceAll(/[\uff01-\uff5e]/g, (wide) => wide.normalize('NFKC')),
+        text
+          .replaceAll(/\p{Cf}|\p{DI}|(?!\s)\p{Cc}|\u2800/gu, '')
+          .replaceAll(/[\uff01-\uff5e]/g, (wide) => wide.normalize('NFKC'))
+          .replaceAll(/[\u3002\uff61]/g, '.'),
       );
 
 /** UID2 writes a SHA-256 in Base64, SQL Server puts 0x before it, and PostgreSQL \x. */

@@ -180,10 +180,16 @@ test('C4: "no end" has its usual spellings', async () => {
     '0001-01-01T00:00:00Z',
     '1/1/1900',
     '9999-12-31',
+    '31-DEC-9999',
+    'Dec 31, 9999',
+    '99991231235959',
+    '+999999999-12-31',
+    'Unlimited',
+    '—',
   ];
   const lines = ['who;said;when;until', ...ends.map((end, i) => `c${i};yes;2026-01-05T10:00:00Z;${end}`)];
   expect((await load(lines, given())).notes.join()).not.toContain('time to come');
-  expect(await decisions()).toEqual(ends.map((_, i) => `c${i} marketing yes 01-05 10:00`));
+  expect(await decisions()).toEqual(ends.map((_, i) => `c${i} marketing yes 01-05 10:00`).toSorted());
   expect(await checked(lines, given())).toMatchObject({ counts: [{ state: 'granted', rows: ends.length }], notes: [] });
   expect(proposeConsents(sampleOf(['who;status;time;expiry_date', 'a;yes;1767607200;0'])).mapping.timeFormat).toBe(
     'unix-seconds',
