@@ -118,6 +118,12 @@ export const comparisonScenes = (system: () => Sources): void => {
     expect(await system().held()).toEqual([]);
   });
 
+  test('a numeric with a negative scale keeps its value', async () => {
+    const query = 'SELECT customer, 12300::numeric(5, -2) AS n FROM sales WHERE id = 1';
+    await system().read(shop({ query, cursor: undefined }, quantity));
+    expect(await system().held('"purchase.quantity"')).toEqual(['c1:12300']);
+  });
+
   test('domains, enums and columns that are only reported are read', async () => {
     const { sql, read, held } = system();
     await sql("CREATE DOMAIN amount AS numeric(9, 2); CREATE TYPE kind AS ENUM ('tea')");

@@ -48,8 +48,9 @@ const valueOf = (column: string, type: string, engineType: string): string => {
   if (type === 'json' || type === 'jsonb') return `${column} #>> '{}'`;
   if (type !== 'numeric') return column;
   // The extension reads NaN and Infinity as 0 (duckdb/duckdb#23971). With a precision, a number
-  // can't be infinite.
-  return engineType === 'DOUBLE' ? `${column}::float8` : `nullif(${column}, 'NaN')`;
+  // can't be infinite. It also takes a negative scale for a very large one.
+  const [, precision, scale] = /^DECIMAL\((\d+),(\d+)\)$/.exec(engineType) ?? [];
+  return Number(scale) <= Number(precision) ? `nullif(${column}, 'NaN')` : `${column}::float8`;
 };
 
 /** Throws ImportError if a mapped column is there twice, or is an array. */
