@@ -83,6 +83,13 @@ test('a file is imported whole or not at all, and its report is short', async ()
   );
 });
 
+test('an import whose connection breaks says what to do', async () => {
+  await writeFile(at('kubectl'), '#!/bin/sh\necho receiving the file; echo error: connection reset >&2; exit 1');
+  expect((await vault('import', ['--domain', DOMAIN, '-f', at('sales.csv')])).err).toMatch(
+    /was interrupted. Run the same command again.*connection reset/,
+  );
+});
+
 test('a large file goes on where its connection broke, and comes whole to a Vault of release 4', async () => {
   const rows = `zed,${PRODUCER},2017-03-01,${'tea'.repeat(30)}\n`.repeat(7000);
   await writeFile(at('large.csv'), `subject,producer,purchase.day,purchase.commodity\n${rows}`);

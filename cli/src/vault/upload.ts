@@ -12,10 +12,10 @@ import { eachLine, type Reached } from './verb.ts';
  */
 const RESUMED_FROM_BYTES = 1024 ** 2;
 
-export const sendImport = async (invocation: Invocation, vault: Reached): Promise<void> => {
+const send = async (invocation: Invocation, vault: Reached, print: (line: string) => void): Promise<void> => {
   const whole = await fileInput(invocation);
   const { file } = whole;
-  if (!file || file.bytes < RESUMED_FROM_BYTES) return vault.call([whole]);
+  if (!file || file.bytes < RESUMED_FROM_BYTES) return vault.call([whole], eachLine(print));
 
   const hash = createHash('sha256');
   for await (const chunk of whole.open()) hash.update(chunk);
@@ -28,12 +28,27 @@ export const sendImport = async (invocation: Invocation, vault: Reached): Promis
   };
   const read = eachLine((line) => {
     const [, held] = /^resume at (\d+)$/.exec(line) ?? [];
-    if (held === undefined) invocation.out(line);
+    if (held === undefined) print(line);
     else start.resolve(Number(held));
   });
   await vault.call([rest], read).catch((error: unknown) => {
     // A Vault of release 4 takes only whole files.
-    if (error instanceof ScsError && error.code === 'VaultTooOld') return vault.call([whole]);
+    if (error instanceof ScsError && error.code === 'VaultTooOld') return vault.call([whole], eachLine(print));
     throw error;
+  });
+};
+
+export const sendImport = (invocation: Invocation, vault: Reached): Promise<void> => {
+  let hasBegun = false;
+  const print = (line: string): void => {
+    hasBegun = true;
+    invocation.out(line);
+  };
+  return send(invocation, vault, print).catch((error: unknown) => {
+    if (!hasBegun || !(error instanceof ScsError) || error.code !== 'VaultUnreachable') throw error;
+    throw new ScsError(
+      error.code,
+      `The import was interrupted. Run the same command again; it stores nothing twice. ${error.message}`,
+    );
   });
 };
