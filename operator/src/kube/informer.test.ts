@@ -219,6 +219,7 @@ describe('what goes wrong', () => {
     await watch.gone;
     await letRetry(firstBackoffMs);
     await nextWatch('11');
+    expect(logger.lines[0]?.level).toBe('info');
     expect(logger.lines[0]?.fields).toMatchObject({
       code: 'Timeout',
       message: `the watch was silent for ${inactivityMs} ms`,

@@ -215,7 +215,9 @@ class Reflector<T extends KubeObject> {
       backoffMs(this.#failures, this.#options.backoff ?? DEFAULT_BACKOFF, this.#random),
       isApiError(thrown) ? (thrown.retryAfterMs ?? 0) : 0,
     );
-    this.#options.logger.warn(
+    // A watch of objects that rarely change falls silent on a healthy cluster too.
+    const level = isApiError(thrown, 'Timeout') && this.#failures === 1 ? 'info' : 'warn';
+    this.#options.logger[level](
       { plural: this.#options.kind.plural, failures: this.#failures, waitMs, ...errorFields(thrown) },
       'listing or watching failed; trying again',
     );
