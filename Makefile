@@ -54,8 +54,8 @@ bench: node_modules ## Figures beside their baselines, into docs/reference/bench
 	@node test/bench/main.ts
 
 .PHONY: plugin
-plugin: node_modules ## The kubectl plugin as one file, and the TypeScript library, in cli/build
-	@node cli/build.ts
+plugin: $(wildcard node_modules) ## The kubectl plugin as one file, and the TypeScript library, in cli/build
+	@node release/light-build.mjs
 
 DIST ?= dist
 .PHONY: release images release-test

@@ -49,6 +49,11 @@ const fromGit = async (_: string, folder: string): Promise<void> => {
       `kubectl symphony ${version},`,
     ),
   );
+  const plugin = join(folder, 'lib/node_modules/symphony-core-system/cli/build');
+  assert.match(
+    await run(process.execPath, ['-p', "require('@duckdb/node-bindings').library_version()"], { cwd: plugin }),
+    /^v\d/,
+  );
   const library = "process.stdout.write(typeof (await import('symphony-core-system')).connect)";
   assert.equal(
     await run(process.execPath, ['--input-type=module', '-e', library], { cwd: join(folder, 'lib') }),
