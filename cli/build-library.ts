@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import manifest from './package.json' with { type: 'json' };
-import { bundle } from './bundle.ts';
+import { bundleModule } from './bundle.ts';
 import { OLDEST_NODE } from './older-node-prelude.ts';
 
 const DECLARATIONS = `
@@ -24,7 +24,7 @@ export const libraryManifest = {
 
 /** The library has no package that the plugin lacks, so the plugin's licence files cover it. */
 export const libraryFiles = async (): Promise<Readonly<Record<string, string>>> => ({
-  'index.mjs': (await bundle('client/src/index.ts', 'esm', { keepsLines: true })).code,
+  'index.mjs': await bundleModule('client/src/index.ts'),
   'index.d.mts': readFileSync(join(import.meta.dirname, '../client/src/api.ts'), 'utf8') + DECLARATIONS,
 });
 

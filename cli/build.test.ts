@@ -10,11 +10,7 @@ import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { fetchPackage } from '../scripts/host/npm-package.mjs';
 import { toolsFolder } from '../scripts/host/paths.ts';
 import { buildPlugin, shebangFor } from './build.ts';
-
-const NODE_20 = {
-  version: '20.19.0',
-  integrity: 'sha512-HzVYgEgabV/n3nP2F9mcxS0Nxgg99jynX9CMovakLmSYTuTdQRbbtw0yadY8+qKcqXfiDAtb2hmtR7nDPzclGA==',
-};
+import { NODE_20 } from './src/testing/node-20.ts';
 
 let folder: string;
 let plugin: string;
@@ -30,7 +26,7 @@ const execute = (...args: string[]) => promisify(execFile)(plugin, args, { cwd: 
 
 test('is one executable file', () => {
   expect(statSync(plugin).mode & 0o777 & 0o111).toBeGreaterThan(0);
-  expect(readFileSync(plugin, 'utf8')).toMatch(/^#!\/usr\/bin\/env node\nimport /);
+  expect(readFileSync(plugin, 'utf8')).toMatch(/^#!\/usr\/bin\/env node\n/);
 });
 test('runs anywhere, with exit codes', async () => {
   expect((await execute('help')).stdout).toMatch(/verify +check the chain of proof/);
@@ -39,6 +35,11 @@ test('runs anywhere, with exit codes', async () => {
     'keys/submitter-x: submitter x, address 0x',
   );
   await expect(execute('result')).rejects.toMatchObject({ code: 2, stderr: 'Which task? Give task/NAME. (Usage)\n' });
+});
+test('every command loads without DuckDB, as completion needs them all', async () => {
+  const env = { PATH: bare, XDG_DATA_HOME: folder };
+  await promisify(execFile)(plugin, ['completion', 'bash'], { cwd: folder, env });
+  expect(readFileSync(join(folder, 'symphony-scs/kubectl_complete-symphony'), 'utf8')).toContain('--explain');
 });
 test('-f - reads a pipe', async () => {
   const child = execFile(plugin, ['resolve', '-f', '-', '--genesis', 'none'], { cwd: folder, env: { PATH: bare } });

@@ -1,27 +1,25 @@
 /**
  * Builds the plugin as one executable file: `node cli/build.ts [FILE]` (make plugin). The file
- * needs only Node 20 or later. kubectl finds it on the PATH as `kubectl symphony`. The library
- * goes into cli/build/library.
+ * needs only Node 20 or later, and DuckDB for a trial. kubectl finds it on the PATH as
+ * `kubectl symphony`. The library goes into cli/build/library.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Metafile } from 'esbuild';
 import { buildLibrary } from './build-library.ts';
-import { bundle } from './bundle.ts';
+import { bundleProgram, type Bundle } from './bundle.ts';
 import { OLDEST_NODE } from './older-node-prelude.ts';
 
-const VERSION_CHECK = `
-if (!process.getBuiltinModule) {
+const VERSION_CHECK = `if (!process.getBuiltinModule) {
   process.stderr.write('kubectl symphony needs Node ${OLDEST_NODE}, 22.3 or later; this is ' + process.version + '.\\n');
   process.exit(69);
-}`;
+}
+`;
 
-/**
- * Returns the plugin's code without its shebang. A Node single executable application accepts only
- * CommonJS and brings its own Node.
- */
-export const bundlePlugin = (format: 'esm' | 'cjs'): Promise<{ code: string; metafile: Metafile }> =>
-  bundle('cli/src/main.ts', format, { prelude: VERSION_CHECK });
+/** Returns the plugin's code without its shebang. Tests name another `entry`. */
+export const bundlePlugin = async (entry = 'cli/src/main.ts'): Promise<Bundle> => {
+  const { code, metafile } = await bundleProgram(entry);
+  return { code: VERSION_CHECK + code, metafile };
+};
 
 /**
  * Writes the plugin to `file` and returns that path. `interpreter` is the absolute path of a Node
@@ -29,10 +27,18 @@ export const bundlePlugin = (format: 'esm' | 'cjs'): Promise<{ code: string; met
  * long for the kernel.
  */
 export const buildPlugin = async (file: string, interpreter?: string): Promise<string> => {
-  const { code } = await bundlePlugin('esm');
+  const { code } = await bundlePlugin();
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, `${shebangFor(interpreter)}\n${code}`, { mode: 0o755 });
   return file;
+};
+
+/** Lets a plugin in `folder`, outside the checkout, find the checkout's DuckDB. */
+export const linkDuckDb = (folder: string): void => {
+  const path = 'node_modules/@duckdb/node-bindings';
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  rmSync(join(folder, path), { force: true });
+  symlinkSync(join(import.meta.dirname, '..', path), join(folder, path));
 };
 
 const MAX_SHEBANG_LENGTH = 127;

@@ -1,7 +1,9 @@
-/** Bundles the plugin or the library into one file of code that needs no other package. */
+/** Bundles the plugin or the library into one file of code. Only DuckDB stays outside. */
 import { resolve } from 'node:path';
-import { build, type BuildOptions, type Metafile } from 'esbuild';
+import { build, type BuildOptions, type Metafile, type OutputFile } from 'esbuild';
 import { embeddedPostgres } from '../client/postgres-files.ts';
+import { FIRST_CHUNK, packChunks } from './chunks.ts';
+import { foundDuckDb } from './duckdb-binding.ts';
 import { embeddedEngine } from './engine-thread.ts';
 import { latePackages, namedApiMethods, withBytesInComments } from './late-loading.ts';
 import { leanBundle } from './lean-bundle.ts';
@@ -11,6 +13,7 @@ import { builtPage } from './page-files.ts';
 /** CommonJS packages inside the bundle still call require for Node's own modules. */
 const REQUIRE = `import { createRequire as scsRequire } from 'node:module';
 const require = scsRequire(import.meta.url);`;
+const REQUIRE_ANYWHERE = "const require = process.getBuiltinModule('node:module').createRequire(process.execPath);\n";
 
 const options = {
   absWorkingDir: resolve(import.meta.dirname, '..'),
@@ -27,35 +30,51 @@ const options = {
   plugins: [embeddedPostgres, leanBundle],
 } satisfies BuildOptions;
 
-/**
- * `prelude` runs before the code of an ES module. `keepsLines` is for code in another's program,
- * where Node prints the line that threw an uncaught error. The result has no shebang.
- */
-export const bundle = async (
-  entry: string,
-  format: 'esm' | 'cjs',
-  { prelude = '', keepsLines = false } = {},
-): Promise<{ code: string; metafile: Metafile }> => {
+export interface Bundle {
+  /** It has no shebang. */
+  readonly code: string;
+  readonly metafile: Metafile;
+}
+
+/** `start` must run before the code of `files`. The metafile also lists the packages within it. */
+const compile = async (more: BuildOptions): Promise<{ start: string; files: OutputFile[]; metafile: Metafile }> => {
   const olderNode = await olderNodePrelude();
   const late: Metafile['outputs'] = { 'older Node': olderNode.output };
   const { outputFiles, metafile } = await build({
     ...options,
-    ...(keepsLines && { minifyWhitespace: false, minifySyntax: false }),
-    entryPoints: [entry],
-    format,
+    ...more,
+    format: 'esm',
     write: false,
     metafile: true,
-    plugins: [latePackages(options, late), namedApiMethods, builtPage, embeddedEngine, ...options.plugins],
-    banner: { js: format === 'esm' ? REQUIRE + prelude + olderNode.code : '' },
+    plugins: [latePackages(options, late), namedApiMethods, builtPage, embeddedEngine, foundDuckDb, ...options.plugins],
   });
+  const outputs = Object.fromEntries(Object.entries(late).toSorted(([a], [b]) => (a < b ? -1 : 1)));
   return {
-    code: withBytesInComments(outputFiles[0]!.text.replace(/^#!.*\n/, '')),
-    metafile: {
-      ...metafile,
-      outputs: {
-        ...metafile.outputs,
-        ...Object.fromEntries(Object.entries(late).toSorted(([a], [b]) => (a < b ? -1 : 1))),
-      },
-    },
+    start: olderNode.code,
+    files: outputFiles,
+    metafile: { ...metafile, outputs: { ...metafile.outputs, ...outputs } },
   };
+};
+
+/**
+ * Bundles an ES module for another's program. It keeps its lines, because Node prints the line that
+ * threw an uncaught error.
+ */
+export const bundleModule = async (entry: string): Promise<string> => {
+  const { start, files } = await compile({ entryPoints: [entry], minifyWhitespace: false, minifySyntax: false });
+  return withBytesInComments(REQUIRE + start + files[0]!.text);
+};
+
+/**
+ * Bundles a program that pays for an `import()` only when it runs. The code is valid as an ES
+ * module and as CommonJS, because the file's name and folder decide which one Node takes it for.
+ */
+export const bundleProgram = async (entry: string): Promise<Bundle> => {
+  const { start, files, metafile } = await compile({
+    entryPoints: { [FIRST_CHUNK]: entry },
+    outdir: 'chunks',
+    splitting: true,
+  });
+  const code = `{${REQUIRE_ANYWHERE}${withBytesInComments(start)}${await packChunks(files, metafile)}}\n`;
+  return { code, metafile };
 };

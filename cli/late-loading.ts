@@ -1,6 +1,6 @@
 /**
- * Keeps what few commands need from slowing the start of all (ADR 0066). Node parses the whole of
- * the plugin's one file for every command, and it passes over a comment fastest.
+ * Keeps what few commands need from slowing the start of all (ADR 0066). Node parses all code that
+ * is imported, and it passes over a comment fastest.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -85,8 +85,11 @@ export const namedApiMethods: Plugin = {
   },
 };
 
-const LONG_BASE64 = /Buffer\.from\(\s*"([A-Za-z0-9+/=]{1000}[^"]*)",\s*"base64"\s*\)/g;
+export const LONG_BASE64 = /Buffer\.from\(\s*"([A-Za-z0-9+/=]{1000}[^"]*)",\s*"base64"\s*\)/g;
 
-/** Moves each long `Buffer.from('...', 'base64')` into a comment, which its function reads back. */
+/** An expression for these bytes. They lie in a comment, which its function reads back. */
+export const inComment = (base64: string): string => `Buffer.from(String(()=>{//${base64}\n}).slice(7,-2),"base64")`;
+
+/** Moves each long `Buffer.from('...', 'base64')` into a comment. */
 export const withBytesInComments = (code: string): string =>
-  code.replaceAll(LONG_BASE64, (_, text: string) => `Buffer.from(String(()=>{//${text}\n}).slice(7,-2),"base64")`);
+  code.replaceAll(LONG_BASE64, (_, text: string) => inComment(text));

@@ -3,8 +3,8 @@
  * command and a slice's programs start for every task.
  *
  * Two conventions in the sources help. `import * as z` lets the bundler drop the unused parts of
- * zod. Our own modules avoid `import()`, which makes the bundler keep every export of their
- * dependencies.
+ * zod. Outside the plugin our own modules avoid `import()`, which makes a bundle without chunks
+ * keep every export of their dependencies.
  */
 import type { Plugin } from 'esbuild';
 

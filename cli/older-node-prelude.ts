@@ -1,4 +1,4 @@
-/** Lets the bundles run on Node 20, and costs a later Node only a comment to skip (ADR 0087). */
+/** Lets the bundles run on Node 20 and 22, and costs Node 24 only a comment to skip (ADR 0087). */
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build, type Metafile } from 'esbuild';
@@ -21,7 +21,7 @@ export const olderNodePrelude = async (): Promise<{ code: string; output: Metafi
   });
   const packed = gzipSync(outputFiles[0]!.contents, { level: 9 }).toString('base64');
   return {
-    code: `if (!require('node:zlib').zstdDecompressSync)
+    code: `if (!require('node:zlib').zstdDecompressSync || !globalThis.DisposableStack)
   new Function('require', require('node:zlib').gunzipSync(Buffer.from("${packed}", "base64")))(require);
 `,
     output: Object.values(metafile.outputs)[0]!,

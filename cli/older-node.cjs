@@ -1,6 +1,8 @@
-// Gives Node 20 what the plugin and its packages take from Node 22. It runs only where Node lacks
-// Zstandard, the newest of these (older-node-prelude.ts).
+// Gives Node 20 what the plugin and its packages take from later ones. It runs only where Node
+// lacks DisposableStack, the newest of these (older-node-prelude.ts).
 require('core-js/modules/es.array.from-async');
+require('core-js/stable/async-disposable-stack');
+require('core-js/stable/disposable-stack');
 require('core-js/stable/iterator');
 require('core-js/modules/es.map.group-by');
 require('core-js/modules/es.object.group-by');
@@ -13,7 +15,7 @@ require('core-js/modules/es.set.is-superset-of.v2');
 require('core-js/modules/es.set.symmetric-difference.v2');
 require('core-js/modules/es.set.union.v2');
 
-require('node:zlib').zstdDecompressSync = (bytes) => {
+require('node:zlib').zstdDecompressSync ??= (bytes) => {
   const { buffer, byteOffset, length } = require('fzstd').decompress(bytes);
   return Buffer.from(buffer, byteOffset, length);
 };

@@ -22,6 +22,13 @@ const repository = join(import.meta.dirname, '..');
 const read = (...path: readonly string[]): string => readFileSync(join(repository, ...path), 'utf8');
 const locked = (JSON.parse(read('package-lock.json')) as { packages: Readonly<Record<string, Pin>> }).packages;
 
+/** The lock file's entry of a package, which may be for another platform and so not installed. */
+export const lockedPin = (name: string): Pin => {
+  const pin = locked[`node_modules/${name}`];
+  if (pin === undefined) throw new Error(`package-lock.json does not name ${name}.`);
+  return pin;
+};
+
 export const pinnedComponent = (name: string, { version, integrity, license }: Pin): Component => {
   const [algorithm = '', sum = ''] = integrity.split('-');
   const digest = { [algorithm]: Buffer.from(sum, 'base64').toString('hex') };

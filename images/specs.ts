@@ -46,7 +46,7 @@ const makers: Readonly<Record<string, () => Promise<Omit<ImageSpec, 'name'>> | O
     ],
     folders: ['/var/lib/scs'],
   }),
-  'scs-plugin': () => ({ entry: 'cli/src/main.ts', bundle: () => pluginWithPackages('esm') }),
+  'scs-plugin': () => ({ entry: 'cli/src/main.ts', bundle: pluginWithPackages }),
   'scs-devnet': async () => ({
     entry: 'contracts/devnet/main.ts',
     external: ['@initia/builder.js'],

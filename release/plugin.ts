@@ -1,6 +1,7 @@
-/** The plugin with its console, and the library, as an npm package without dependencies. */
+/** The plugin with its console, and the library, as an npm package. DuckDB is optional. */
 import { libraryFiles, libraryManifest } from '../cli/build-library.ts';
 import { bundlePlugin, shebangFor } from '../cli/build.ts';
+import cli from '../cli/package.json' with { type: 'json' };
 import { pageInputs } from '../cli/page-files.ts';
 import { bundledPackages, legalFiles, npmComponent } from '../images/components.ts';
 import { json, textEntry, version, writeArtefact, type Artefact } from './artefact.ts';
@@ -8,15 +9,16 @@ import { json, textEntry, version, writeArtefact, type Artefact } from './artefa
 export const PLUGIN = 'kubectl-symphony';
 export const SUMMARY = 'Use private data of others without seeing it';
 
-export const pluginWithPackages = async (format: 'esm' | 'cjs'): Promise<{ code: string; packages: string[] }> => {
-  const { code, metafile } = await bundlePlugin(format);
+export const pluginWithPackages = async (): Promise<{ code: string; packages: string[] }> => {
+  const { code, metafile } = await bundlePlugin();
   return { code, packages: [...bundledPackages(metafile), ...bundledPackages(await pageInputs(), 'cli/page')] };
 };
 
 export const releasePackage = async (out: string): Promise<Artefact> => {
-  const [{ code, packages }, library] = await Promise.all([pluginWithPackages('esm'), libraryFiles()]);
+  const [{ code, packages }, library] = await Promise.all([pluginWithPackages(), libraryFiles()]);
   const file = `${PLUGIN}.mjs`;
-  const manifest = { ...libraryManifest, version, description: SUMMARY, bin: { [PLUGIN]: file } };
+  const optionalDependencies = { '@duckdb/node-bindings': cli.devDependencies['@duckdb/node-api'] };
+  const manifest = { ...libraryManifest, version, description: SUMMARY, bin: { [PLUGIN]: file }, optionalDependencies };
   const entries = [
     textEntry('package/package.json', json(manifest)),
     textEntry(`package/${file}`, `${shebangFor(undefined)}\n${code}`, 0o755),

@@ -9,7 +9,8 @@ import { join } from 'node:path';
  * packages that can't be in package-lock.json, such as Node for another platform.
  */
 export const fetchPackage = (name, { version, integrity }, parent) => {
-  const folder = join(parent, `${name}-${version}`);
+  const stem = `${name.replace('@', '').replace('/', '-')}-${version}`;
+  const folder = join(parent, stem);
   if (existsSync(folder)) return folder;
   mkdirSync(parent, { recursive: true });
   const cwd = mkdtempSync(`${folder}-`);
@@ -17,7 +18,7 @@ export const fetchPackage = (name, { version, integrity }, parent) => {
     execFileSync('npm', ['pack', '--global=false', '--ignore-scripts', '--loglevel=error', `${name}@${version}`], {
       cwd,
     });
-    const archive = join(cwd, `${name}-${version}.tgz`);
+    const archive = join(cwd, `${stem}.tgz`);
     if (`sha512-${hash('sha512', readFileSync(archive), 'base64')}` !== integrity)
       throw new Error(`The registry's ${name}@${version} lacks the checksum that this repository names.`);
     execFileSync('tar', ['-xzf', archive], { cwd });

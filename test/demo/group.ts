@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { decodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
-import { buildPlugin } from '../../cli/build.ts';
+import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
 import { symphony } from '../../cli/src/testing/cli.ts';
 import { tryRun, type RunResult } from '../../scripts/host/run.ts';
 import { groupFolder, repository } from './folders.ts';
@@ -73,6 +73,7 @@ export const makeGroup = async (
   const folder = groupFolder(name);
   const bin = join(folder, 'bin');
   const launcher = await buildPlugin(join(bin, 'kubectl-symphony'), pinnedNode());
+  linkDuckDb(bin);
   const genesisFile = join(folder, 'genesis.bin');
   if (fresh || !existsSync(genesisFile) || !allows(genesisFile, measurement))
     await make(folder, genesisFile, measurement, files);

@@ -1,6 +1,11 @@
 /** Runs the plugin in this process, and returns its exit code and both output streams. */
 import { Readable } from 'node:stream';
+import { commands } from '../commands/index.ts';
+import { loadAll } from '../shell/listed-command.ts';
 import { run } from '../shell/run.ts';
+
+// Loading a command takes seconds from source, which must not count against a test's time limit.
+await loadAll(commands);
 
 export interface CliRun {
   readonly code: number;

@@ -1,0 +1,65 @@
+/**
+ * Packs the chunks of a split bundle into one file, which compiles a chunk when it is first
+ * imported (ADR 0113). Each lies compressed in a comment, because Node passes over those fastest.
+ */
+import { basename } from 'node:path';
+import { constants, zstdCompressSync } from 'node:zlib';
+import { transform, type Metafile, type OutputFile } from 'esbuild';
+import { inComment, LONG_BASE64 } from './late-loading.ts';
+import { OLDEST_NODE } from './older-node-prelude.ts';
+
+/** The name of the chunk with which the program starts. */
+export const FIRST_CHUNK = 'main';
+
+/** Chunks import each other without cycles, so a chunk is complete before another one gets it. */
+const LOADER = `
+const scsLoaded = new Map();
+const scsLoad = (name) => {
+  if (!Object.hasOwn(scsChunks, name)) return require(name);
+  if (!scsLoaded.has(name)) {
+    const code = require('node:zlib').zstdDecompressSync(scsChunks[name]()) + '\\n//# sourceURL=' + name;
+    const chunk = { exports: {} };
+    new Function('module', 'require', 'scsBytes', code)(chunk, scsLoad, scsBytes);
+    scsLoaded.set(name, chunk.exports);
+  }
+  return scsLoaded.get(name);
+};
+scsLoad('./${FIRST_CHUNK}.js');
+`;
+
+/** Only CommonJS can be run from memory on Node 20 and in a single executable. */
+const commonJsOf = async ({ text }: OutputFile, wrapsCommonJs: boolean): Promise<string> => {
+  const { code } = await transform(text.replace(/^#!.*\n/, ''), {
+    format: 'cjs',
+    target: `node${OLDEST_NODE}`,
+    supported: { 'dynamic-import': false },
+    minifyWhitespace: true,
+    logOverride: { 'empty-import-meta': 'error' },
+  });
+  // The bundler gives the chunk of a CommonJS package a default export and no named ones.
+  return `'use strict';${code}${wrapsCommonJs ? 'module.exports=module.exports.default;' : ''}`;
+};
+
+const compressed = (code: string): string =>
+  zstdCompressSync(code, { params: { [constants.ZSTD_c_compressionLevel]: 9 } }).toString('base64');
+
+/** The result needs `require` for Node's own modules, and Zstandard. */
+export const packChunks = async (files: readonly OutputFile[], { inputs, outputs }: Metafile): Promise<string> => {
+  const wrappers = Object.entries(outputs)
+    .filter(([, { entryPoint = '' }]) => inputs[entryPoint]?.format === 'cjs')
+    .map(([path]) => basename(path));
+  const chunks = await Promise.all(
+    files.map(async (file) => ({
+      name: basename(file.path),
+      code: await commonJsOf(file, wrappers.includes(basename(file.path))),
+    })),
+  );
+  // Embedded files are compressed already, and their chunk often needs only one of them.
+  const bytes: string[] = [];
+  const packed = chunks.map(({ name, code }) => {
+    const lean = code.replaceAll(LONG_BASE64, (_, text: string) => `scsBytes[${bytes.push(text) - 1}]()`);
+    return `"./${name}":()=>${inComment(compressed(lean))}`;
+  });
+  return `const scsBytes = [${bytes.map((text) => `()=>${inComment(text)}`).join(',\n')}];
+const scsChunks = {${packed.join(',\n')}};${LOADER}`;
+};
