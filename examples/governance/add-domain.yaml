@@ -1,41 +1,16 @@
-# Adds a domain with five attributes to the demo's catalogue.
+# Adds a table to the demo's catalogue.
 #   kubectl symphony propose loyalty --reason "Ask about loyalty cards" -f add-domain.yaml --dry-run
 # lists every fault of this file. Without --dry-run, and with --keys, it opens the vote.
-kind: catalogue
-changes:
-  - kind: addDomain
-    domain: { name: retail.loyalty, parent: retail, overlapBound: 3, description: Visits with a loyalty card. }
-
-  # Canonical attributes are the columns that Vaults import.
-  - kind: addCanonical
-    attribute: { name: loyalty.day, domain: retail.loyalty, type: date, state: active, directlyQueryable: false, description: Day of the visit. }
-  - kind: addCanonical
-    attribute: { name: loyalty.tier, domain: retail.loyalty, type: string, state: active, directlyQueryable: true, description: Tier of the card. }
-  - kind: addCanonical
-    attribute: { name: loyalty.points, domain: retail.loyalty, type: integer, state: active, directlyQueryable: false, description: Points earned. }
-
-  # Query attributes are what a question may name.
-  - kind: addQuery
-    attribute:
-      name: visit_day
-      domain: retail.loyalty
-      state: active
-      derivation: { kind: aggregate, from: loyalty.day, unit: day }
-      granularity: { minimumDays: 7 }
-      groupable: false
-      description: Day of the visit, in ranges of at least a week.
-  - kind: addQuery
-    attribute:
-      name: card_tier
-      domain: retail.loyalty
-      state: active
-      derivation:
-        kind: bucket
-        from: loyalty.tier
-        buckets:
-          - { name: premium, values: [GOLD, PLATINUM] }
-          - { name: basic, values: [BRONZE, SILVER] }
-        otherwise: unknown
-      granularity: { minimumBuckets: 1 }
-      groupable: true
-      description: Tier of the card, in two groups.
+table: retail.loyalty
+description: Visits with a loyalty card.
+# One statement may read both tables of a Vault.
+joins: [retail.purchase]
+columns:
+  day: { type: date, finest: week, description: Day of the visit. }
+  card_tier:
+    groups: { premium: [GOLD, PLATINUM], basic: [BRONZE, SILVER] }
+    otherwise: unknown
+    from: tier
+    description: Tier of the card, in two groups.
+  points: { type: integer, range: [0, 500], description: Points earned. }
+  spend: { type: decimal, places: 2, range: [0, 200], unit: dollars, description: Price paid at the visit. }

@@ -14,6 +14,7 @@ submitters:
 chain: { chainId: 1, publisher: keys/publisher, treasuryReserve: 1000, escrowDelay: 2d, escrowWindow: 7d }
 # The vendor's root certificate.
 enclave: { kind: hardware, roots: [ark.pem] }
+# Your tables (docs/concepts/semantics.md). `kubectl symphony table new` describes one from a file of records.
 catalogue: catalogue.yaml
 policy:
   fees:

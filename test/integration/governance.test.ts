@@ -174,7 +174,7 @@ test('G1: under version 3 fees and thresholds change, and resolve, Vaults and ve
     });
 });
 
-const ADD_DOMAIN = join(import.meta.dirname, '../../examples/governance/add-domain.yaml');
+const ADD_DOMAIN = join(import.meta.dirname, 'masters/add-domain.yaml');
 
 test('S1: all faults of a change of the catalogue are reported at once, with their lines', async () => {
   const unsound = (await readFile(ADD_DOMAIN, 'utf8'))
@@ -191,7 +191,7 @@ test('S1: all faults of a change of the catalogue are reported at once, with the
   );
 });
 
-test('S6: the example adds a domain, and new, resolve and import --check use it once it is in force', async () => {
+test('S6: a change adds a domain, and new, resolve and import --check use it once it is in force', async () => {
   const starter = ['new', 'count', '--domain', 'retail.loyalty'];
   await writeFile(at('visits.csv'), 'subject,day,tier,points\nh1,2026-01-02,GOLD,12\n');
   const check = ['import', '--check', at('visits.csv'), '--domain', 'retail.loyalty'];

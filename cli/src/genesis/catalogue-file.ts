@@ -1,6 +1,6 @@
 /**
- * Reads hand-written catalogues and catalogue changes (rules S1, S2, S4). All faults of a file are
- * reported at once.
+ * Reads table files, whole catalogues and catalogue changes (rules S1, S2, S4). All faults of a
+ * file are reported at once.
  */
 import * as z from 'zod';
 import {
@@ -11,12 +11,14 @@ import {
   catalogueFaults,
   Domain,
   QueryAttribute,
+  ROOT_DOMAIN,
   tryChanges,
   type CatalogueFault,
 } from '@scs/protocol/catalogue';
 import type { Genesis } from '@scs/protocol/governance';
 import { parseYaml, readText, schemaFaults, ScsError, type ParsedYaml } from '@scs/client/core';
-import { rulesInForce, type RulesInForce } from '@scs/client/cluster';
+import { rulesInForce, tryFindGenesis, type RulesInForce } from '@scs/client/cluster';
+import { isTableFile, parseTableFile, withTableFile } from '@scs/client/tables';
 import type { Invocation } from '../shell/command.ts';
 import { catalogueWarnings } from './warnings.ts';
 
@@ -78,7 +80,7 @@ const parseFullCatalogue = (yaml: ParsedYaml, file: string, code: string): Catal
 };
 /** Throws a ScsError with `code` that lists all faults of the file. */
 export const readCatalogue = (text: string, file: string, code: string): Catalogue =>
-  parseFullCatalogue(parseYaml(text, file, code), file, code);
+  isTableFile(text) ? withTableFile(text, file, code) : parseFullCatalogue(parseYaml(text, file, code), file, code);
 
 /**
  * The rules require a new attribute to start as proposed. An attribute that is written with a later
@@ -113,16 +115,26 @@ export const readChanges = (yaml: ParsedYaml): ParsedCatalogueChanges => {
   };
 };
 
-export const CATALOGUE_HELP = `  --catalogue FILE      try another catalogue than the one in force: a whole one, or a change as "propose -f" takes it`;
+export const CATALOGUE_HELP = `  --catalogue FILE      try a table file, a change as "propose -f" takes it, or a whole catalogue`;
 
-/** Reads `--catalogue`, if given. `base` is called only for a file of changes. Throws ScsError. */
+/**
+ * Reads `--catalogue`, if given. A table file changes the group's catalogue, which `base` returns.
+ * It stands alone if it describes the root, or if no group is in reach. Throws ScsError.
+ */
 export const catalogueOption = async (
   invocation: Invocation,
   base: () => Promise<Catalogue>,
 ): Promise<Catalogue | undefined> => {
-  const [file, code] = [invocation.text('catalogue'), 'CatalogueInvalid'];
+  const file = invocation.text('catalogue');
   if (file === undefined) return undefined;
-  const yaml = parseYaml(await readText(file, 'a semantic catalogue'), file, code);
+  const code = 'CatalogueInvalid';
+  const text = await readText(file, 'a semantic catalogue');
+  if (isTableFile(text)) {
+    const isWhole = parseTableFile(text).changes.some(({ table }) => table.name === ROOT_DOMAIN);
+    const changesGroup = !isWhole && (await tryFindGenesis(invocation)) !== undefined;
+    return withTableFile(text, file, code, changesGroup ? await base() : undefined);
+  }
+  const yaml = parseYaml(text, file, code);
   if (!isCatalogueChange(yaml.value)) return parseFullCatalogue(yaml, file, code);
   const [{ changes, faultsOn }, before] = [readChanges(yaml), await base()];
   const faults = faultsOn(before);

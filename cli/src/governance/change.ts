@@ -2,10 +2,16 @@
 import * as z from 'zod';
 import { CatalogueChange, tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { MAX_CATALOGUE_CHANGES, Seat } from '@scs/protocol/governance';
-import { parseYaml, ScsError, UsageError, type ParsedYaml } from '@scs/client/core';
+import { parseYaml, ScsError, UsageError } from '@scs/client/core';
 import { rulesInForce, tryFindGenesis } from '@scs/client/cluster';
+import { isTableFile, parseTableFile } from '@scs/client/tables';
 import { readApproval } from './approval.ts';
-import { invalidFileError, isCatalogueChange, readChanges } from '../genesis/catalogue-file.ts';
+import {
+  invalidFileError,
+  isCatalogueChange,
+  readChanges,
+  type ParsedCatalogueChanges,
+} from '../genesis/catalogue-file.ts';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 import { readManifestFile } from '../shell/manifest-file.ts';
 import { ALLOW_HELP, parseAllowOption, parseRetireOption } from '../source/allowed.ts';
@@ -27,8 +33,9 @@ ${ALLOW_HELP}
   --protocol VERSION    the next version of the protocol. From 4 on it combines with the three above
   --replenish USAGE     spent privacy budgets of that usage come back
   --dismiss ADDRESS     that enterprise finishes its tasks and leaves
-  --close-epoch         the open epoch ends as soon as this is accepted. From version 5 on it combines with the first three
-  -f, --file FILE       any change, such as { kind: catalogue, changes: [...] }, or what replace propose wrote`;
+  --close-epoch         the open epoch ends as soon as this is accepted. From version 5 on it combines with the first three,
+                        and with a change of the catalogue
+  -f, --file FILE       a table file, any change such as { kind: catalogue, changes: [...] }, or what replace propose wrote`;
 
 const setOf = (pairs: readonly string[]): Readonly<Record<string, string>> => {
   const set = new Map<string, string>();
@@ -75,8 +82,11 @@ const nextCatalogue = async (
   const staged = accepted.flatMap(({ spec }) => z.array(CatalogueChange).safeParse(spec.change['changes']).data ?? []);
   return { catalogue: tryChanges(catalogue, staged).catalogue, isCurrent };
 };
-const catalogueChange = async (invocation: Invocation, file: string, yaml: ParsedYaml): Promise<ProposedChange> => {
-  const { changes, isWellFormed, faultsOn } = readChanges(yaml);
+const catalogueChange = async (
+  invocation: Invocation,
+  file: string,
+  { changes, isWellFormed, faultsOn }: ParsedCatalogueChanges,
+): Promise<ProposedChange> => {
   const checkFile = async (): Promise<void> => {
     const next = await nextCatalogue(invocation);
     const faults = faultsOn(next?.catalogue);
@@ -91,16 +101,18 @@ const catalogueChange = async (invocation: Invocation, file: string, yaml: Parse
   if (changes.length > MAX_CATALOGUE_CHANGES)
     throw new ScsError(
       'ProposalInvalid',
-      `${file} makes ${changes.length} changes, and a proposal takes ${MAX_CATALOGUE_CHANGES}. An active attribute counts as three. Split the file.`,
+      `${file} makes ${changes.length} changes, and a proposal takes ${MAX_CATALOGUE_CHANGES}. A table of a table file counts as one, and an active attribute as three. Split the file.`,
     );
-  return { change: { kind: 'catalogue', changes }, checkFile };
+  const closing = invocation.flag('close-epoch') && { closeEpoch: true };
+  return { change: { kind: 'catalogue', changes, ...closing }, checkFile };
 };
 
 const fromFile = async (invocation: Invocation): Promise<ProposedChange> => {
   const { file, yaml: text } = await readManifestFile(invocation);
+  if (isTableFile(text)) return catalogueChange(invocation, file, parseTableFile(text));
   const yaml = parseYaml(text, file, 'ProposalInvalid');
   const content = yaml.value;
-  if (isCatalogueChange(content)) return catalogueChange(invocation, file, yaml);
+  if (isCatalogueChange(content)) return catalogueChange(invocation, file, readChanges(yaml));
   if (!z.object({ type: z.literal('master.replace') }).safeParse(content).success) return { change: content };
   const { terms, signature } = Seat.parse(readApproval(content, file).statement);
   return { change: { kind: 'master', terms: { ...terms, generation: Number(terms.generation) }, signature } };
@@ -120,7 +132,7 @@ export const changeOf = async (invocation: Invocation): Promise<ProposedChange> 
     usage !== undefined && { kind: 'replenish', usage },
     version !== undefined && !policy && { kind: 'protocol', version: Number(version) },
     invocation.text('dismiss') !== undefined && { kind: 'dismiss', enterprise: invocation.text('dismiss') },
-    closeEpoch && !policy && { kind: 'closeEpoch' },
+    closeEpoch && !policy && !(filed && isCatalogueChange(filed.change)) && { kind: 'closeEpoch' },
     filed,
   ].filter((change) => change !== false);
   if (changes.length !== 1) throw new UsageError(`A proposal makes one kind of change:\n${CHANGE_HELP}`);

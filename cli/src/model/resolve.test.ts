@@ -3,10 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { parse } from 'yaml';
-import { Catalogue } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { readCatalogue } from '../genesis/catalogue-file.ts';
 import { symphony } from '../testing/cli.ts';
 
 const example = (file: string): string => readFileSync(join(import.meta.dirname, '../../../examples', file), 'utf8');
@@ -15,7 +14,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const genesis = join(folder, 'genesis.bin');
 writeFileSync(
   genesis,
-  encodeGenesis({ ...aGenesis(), catalogue: Catalogue.parse(parse(example('demo/catalogue.yaml'))) }),
+  encodeGenesis({ ...aGenesis(), catalogue: readCatalogue(example('demo/catalogue.yaml'), 'demo', 'Invalid') }),
 );
 
 const TRAIN = example('propensity/train.yaml');

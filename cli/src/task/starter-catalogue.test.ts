@@ -4,17 +4,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { Catalogue, catalogueProblem, lineageOf } from '@scs/protocol/catalogue';
+import { catalogueProblem, lineageOf, type Catalogue } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { TaskTerms } from '@scs/protocol/resources';
 import { resolveQuery } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
+import { readCatalogue } from '../genesis/catalogue-file.ts';
 import { symphony } from '../testing/cli.ts';
 
 const examples = join(import.meta.dirname, '../../../examples');
 const read = (file: string): string => readFileSync(join(examples, file), 'utf8');
-const catalogueIn = (file: string): Catalogue => Catalogue.parse(parse(read(file)));
+const catalogueIn = (file: string): Catalogue => readCatalogue(read(file), file, 'Invalid');
 const starter = catalogueIn('retail/catalogue.yaml');
 
 test.each(['retail/catalogue.yaml', 'demo/catalogue.yaml'])('%s is sound', (file) =>

@@ -122,6 +122,17 @@ describe('a table file', () => {
     expect([STUDY, 'kind: catalogue'].map(isTableFile)).toEqual([true, false]);
   });
 
+  test("the demo's file keeps the semantic version that release 4 gave it", () => {
+    const text = readFileSync(new URL('../../../examples/demo/catalogue.yaml', import.meta.url), 'utf8');
+    expect(semanticVersion(read(text))).toBe('6936646a83277ca58c457010a45e03553244e431bb23ff626773f08cd161ca5f');
+  });
+
+  test('all tables of one list of joins go together, and two lists do not merge', () => {
+    const catalogue = read('table: a\njoins: [b, c]\n---\ntable: b\n---\ntable: c\n---\ntable: d\njoins: [c]');
+    expect(unapprovedTables(catalogue, ['a', 'b', 'c'])).toBeUndefined();
+    expect(unapprovedTables(catalogue, ['b', 'c', 'd'])).toEqual(['b', 'd']);
+  });
+
   test.each(['demo', 'retail'])('holds all of the %s catalogue', (example) => {
     const text = readFileSync(new URL(`../../../examples/${example}/catalogue.yaml`, import.meta.url), 'utf8');
     const catalogue = isTableFile(text) ? read(text) : Catalogue.parse(parse(text));

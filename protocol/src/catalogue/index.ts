@@ -18,7 +18,7 @@ export {
   semanticVersion,
 } from './catalogue.ts';
 export { identifierName, identifiersOf, unapprovedJoin, type Identifier } from './identifiers.ts';
-export { unapprovedTables } from './joined-tables.ts';
+export { goTogether, unapprovedTables } from './joined-tables.ts';
 export { queryAttributeOf, recordAttributesOf } from './lookup.ts';
 export { scaledNumber } from './numbers.ts';
 export { OwnAttribute } from './own-attribute-spec.ts';
@@ -33,4 +33,10 @@ export {
 } from './own-attributes.ts';
 export { hashGroup, semanticHashKey } from './semantic-hash.ts';
 export { definitionOf } from './tables/definition-of.ts';
-export { ColumnDefinition, FieldDefinition, IdentifierDefinition, TableDefinition } from './tables/definition.ts';
+export {
+  ColumnDefinition,
+  FieldDefinition,
+  IdentifierDefinition,
+  ROOT_DOMAIN,
+  TableDefinition,
+} from './tables/definition.ts';

@@ -3,16 +3,16 @@ import { lineageOf, type Catalogue } from './catalogue.ts';
 
 type Domains = Pick<Catalogue, 'domains'>;
 
-/** An approval by or of a family covers the tables below it. */
-const names = (catalogue: Domains, table: string, other: string): boolean => {
-  const above = lineageOf(catalogue, table);
-  const aboveOther = lineageOf(catalogue, other);
+/** A table and all that its `joins` lists go together. A family stands for the tables below it. */
+export const goTogether = (catalogue: Domains, first: string, second: string): boolean => {
+  const lineages = [first, second].map((table) => lineageOf(catalogue, table));
   return catalogue.domains.some(
-    ({ name, joins = [] }) => above.includes(name) && joins.some((joined) => aboveOther.includes(joined)),
+    ({ name, joins }) =>
+      joins !== undefined && lineages.every((lineage) => [name, ...joins].some((listed) => lineage.includes(listed))),
   );
 };
 
-/** Returns the first two of the tables of which neither names the other in its `joins`. */
+/** Returns the first two of the tables that don't go together. */
 export const unapprovedTables = (
   catalogue: Domains,
   tables: readonly string[],
@@ -20,5 +20,5 @@ export const unapprovedTables = (
   const distinct = [...new Set(tables)].toSorted();
   return distinct
     .flatMap((first, i) => distinct.slice(i + 1).map((second) => [first, second] as const))
-    .find(([first, second]) => !names(catalogue, first, second) && !names(catalogue, second, first));
+    .find(([first, second]) => !goTogether(catalogue, first, second));
 };

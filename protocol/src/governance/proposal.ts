@@ -19,6 +19,9 @@ const commit = z
   .regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'must be the whole name of a commit, as git rev-parse prints it');
 
 export const MAX_CATALOGUE_CHANGES = 200;
+/** The epoch ends as soon as the proposal is accepted. */
+const closeEpoch = z.literal(true).exactOptional();
+
 export const Change = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('policy'),
@@ -39,10 +42,13 @@ export const Change = z.discriminatedUnion('kind', [
     retireHostData: z.array(hex(32)).max(32).exactOptional(),
     /** A protocol version that begins together with this policy, so that an upgrade is one vote. */
     protocol: z.int().min(4).exactOptional(),
-    /** The epoch ends as soon as this is accepted. */
-    closeEpoch: z.literal(true).exactOptional(),
+    closeEpoch,
   }),
-  z.strictObject({ kind: z.literal('catalogue'), changes: z.array(CatalogueChange).min(1).max(MAX_CATALOGUE_CHANGES) }),
+  z.strictObject({
+    kind: z.literal('catalogue'),
+    changes: z.array(CatalogueChange).min(1).max(MAX_CATALOGUE_CHANGES),
+    closeEpoch,
+  }),
   z.strictObject({ kind: z.literal('replenish'), usage: z.enum(usages) }),
   z.strictObject({ kind: z.literal('protocol'), version: z.int().min(2) }),
   Seat.extend({ kind: z.literal('master'), terms: Seat.shape.terms.extend({ generation: z.int().min(1) }) }),

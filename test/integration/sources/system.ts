@@ -4,8 +4,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
-import { parse } from 'yaml';
-import { Catalogue } from '@scs/protocol/catalogue';
+import { withTableFile } from '@scs/client/tables';
 import { Source } from '@scs/protocol/resources';
 import { S3Bucket } from '@scs/runtime/cloud';
 import { silent } from '@scs/runtime/testing/loggers.ts';
@@ -76,7 +75,7 @@ export const startSources = async (cleanup: AsyncDisposableStack) => {
   const credentials = { username: 'reader', password: `${PASSWORD}\n`, 'ca.crt': postgres.certificate };
   for (const [entry, value] of Object.entries(credentials)) await writeFile(join(secrets, `reader.${entry}`), value);
 
-  const catalogue = Catalogue.parse(parse(await readFile(CATALOGUE_FILE, 'utf8')));
+  const catalogue = withTableFile(await readFile(CATALOGUE_FILE, 'utf8'), CATALOGUE_FILE, 'CatalogueInvalid');
   const open = () => openStore(join(folder, 'vault'), { catalogue, importFolder: volume });
   let store = await open();
   cleanup.defer(() => store.close());

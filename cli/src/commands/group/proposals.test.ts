@@ -15,6 +15,11 @@ test.each([
   [['--replenish', 'marketing'], '', { kind: 'replenish', usage: 'marketing' }],
   [['-f', '-'], JSON.stringify(raise), raise],
   [
+    ['-f', '-', '--close-epoch'],
+    'table: visit\ncolumns: { paid: boolean }',
+    { kind: 'catalogue', changes: [{ kind: 'setTable', table: { name: 'visit' } }], closeEpoch: true },
+  ],
+  [
     ['--file', '-'],
     printApproval(seat),
     { kind: 'master', ...seat.statement, terms: { ...seat.statement.terms, generation: 1 } },

@@ -70,32 +70,33 @@ const closingKind = {
   enact: () => undefined,
   difference: (state: ReadableState) => [`epoch ${state.must('meta').epoch} closes at once`],
 };
-/** Release 4 can't read the field, so no block of version 4 may hold it (X4). */
-const closingProblem = (state: ReadableState, { closeEpoch }: ChangeOf<'policy'>): string | undefined =>
-  closeEpoch && !has(state, 'closingProposals')
-    ? `until version ${INTRODUCED_IN.closingProposals} of the protocol is in force, closing the epoch takes a proposal of its own: propose this without --close-epoch, and then --close-epoch alone`
-    : undefined;
+/** Release 4 can't read `closeEpoch` in a change, so no block of version 4 may hold it (X4). */
+const withClosing = <C extends { readonly closeEpoch?: true }>(kind: ProposalKindRules<C>): ProposalKindRules<C> => ({
+  about: (change) => [...kind.about(change), ...(change.closeEpoch ? closingKind.about() : [])],
+  enact: (draft, change, ctx, record) =>
+    change.closeEpoch && !has(draft, 'closingProposals')
+      ? `until version ${INTRODUCED_IN.closingProposals} of the protocol is in force, closing the epoch takes a proposal of its own: propose this without --close-epoch, and then --close-epoch alone`
+      : kind.enact(draft, change, ctx, record),
+  difference: (state, change, ctx) => [
+    ...kind.difference(state, change, ctx),
+    ...(change.closeEpoch ? closingKind.difference(state) : []),
+  ],
+});
 
 const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } = {
-  policy: {
-    about: (change) => [
-      ...policyKind.about(change),
-      ...versionsOf(change).flatMap((one) => protocolKind.about(one)),
-      ...(change.closeEpoch ? closingKind.about() : []),
-    ],
+  policy: withClosing({
+    about: (change) => [...policyKind.about(change), ...versionsOf(change).flatMap((one) => protocolKind.about(one))],
     enact: (draft, change, ctx, record) =>
-      closingProblem(draft, change) ??
       policyKind.enact(draft, change, ctx, record) ??
       versionsOf(change).map((one) => protocolKind.enact(draft, one, ctx, record))[0],
     difference: (state, change, ctx) => [
       ...policyKind.difference(state, change, ctx),
       ...versionsOf(change).flatMap((one) => protocolKind.difference(state, one, ctx)),
-      ...(change.closeEpoch ? closingKind.difference(state) : []),
     ],
-  },
+  }),
   admit: { about: membership, enact: admitEnterprise, difference: admissionLines },
   dismiss: { about: membership, enact: dismissEnterprise, difference: dismissalLines },
-  catalogue: {
+  catalogue: withClosing({
     about: ({ changes }) =>
       changes.flatMap((change) => {
         if (change.kind === 'setTable') return [`the table ${change.table.name}`];
@@ -110,7 +111,7 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
       )?.message;
     },
     difference: (state, { changes }, ctx) => catalogueLines(state, changes, policyInForce(ctx)),
-  },
+  }),
   replenish: {
     about: ({ usage }) => [`the budgets for ${usage}`],
     enact: (draft, { usage }, ctx) =>

@@ -1,0 +1,42 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { encodeGenesis } from '@scs/protocol/governance';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { symphony } from '../testing/cli.ts';
+import { readCatalogue } from './catalogue-file.ts';
+
+const example = (file: string): string => join(import.meta.dirname, '../../../examples', file);
+const DEMO = example('demo/catalogue.yaml');
+const LOYALTY = example('governance/add-domain.yaml');
+
+const folder = mkdtempSync(join(tmpdir(), 'scs-tables-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+const written = (name: string, content: string | Uint8Array): string => {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+};
+const demo = readCatalogue(readFileSync(DEMO, 'utf8'), DEMO, 'CatalogueInvalid');
+const inGroup = ['--genesis', written('genesis.bin', encodeGenesis(aGenesis({ catalogue: demo })))];
+const visits = written('visit.yaml', 'table: visit\ncolumns: { shop: [north, south] }');
+
+test.each([
+  ['stands alone without a group', [visits], ['visit']],
+  ["adds to a group's tables", [LOYALTY, ...inGroup], ['retail.loyalty', 'retail.purchase']],
+  [
+    "replaces a group's tables if it describes the root",
+    [written('whole.yaml', `table: global\n---\n${readFileSync(visits, 'utf8')}`), ...inGroup],
+    ['visit'],
+  ],
+])('a table file in --catalogue %s', async (_what, options, names) => {
+  const { out, err } = await symphony(['tables', '-o', 'json', '--catalogue', ...options]);
+  const { tables } = JSON.parse(out || '{}') as { tables?: { name: string }[] };
+  expect(tables?.map(({ name }) => name).toSorted(), err).toEqual(names);
+});
+
+test('propose names the line of a fault in a table file', async () => {
+  const input = 'table: visit\ncolumns:\n  paid: number';
+  const { err } = await symphony(['propose', 'p', '--reason', 'Why', '--dry-run', '-f', '-', ...inGroup], { input });
+  expect(err).toContain('at visit.paid, line 3');
+});
