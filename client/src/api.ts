@@ -67,6 +67,13 @@ export interface AskOptions extends WaitOptions {
   readonly questions?: number | undefined;
   /** The most that one person adds to a sum, by the name of the sum or of its column. */
   readonly bounds?: Readonly<Record<string, number>> | undefined;
+  /**
+   * Tables of your own by their names, such as a list of codes, to join or to use in IN. Their rows
+   * become part of the signed text. Texts such as '2017-01-31' are dates.
+   */
+  readonly lookups?:
+    | Readonly<Record<string, readonly Readonly<Record<string, string | number | bigint | boolean | null>>[]>>
+    | undefined;
   /** Asks anew, although an answer is stored. */
   readonly fresh?: boolean | undefined;
   /**

@@ -46,6 +46,10 @@ const AskSchema = z
     within: z.union([z.number().positive(), z.string().refine(isPercentage, "Expected a share such as '2%'")]),
     questions: z.int().positive().max(1_000_000),
     bounds: z.record(text, z.number().positive().max(1e18)),
+    lookups: z.record(
+      text,
+      z.array(z.record(text, z.union([z.string(), z.number(), z.bigint(), z.boolean()]).nullish())),
+    ),
     fresh: z.boolean(),
     today: text,
     usage: z.enum(usages),

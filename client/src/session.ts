@@ -32,6 +32,7 @@ import type { TaskRequest } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
 import { Turns } from './sql/asking/turns.ts';
 import { termsOf, budgetRequestOf } from './sql/asking/budget-request.ts';
+import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
 import { distinctAggregates } from './sql/planner/assemble/sums-statements.ts';
@@ -160,7 +161,8 @@ export class Session {
     if ('statements' in source) return { report: source, rules: await this.rules() };
     const today = todayOf(options.today, this.#settings.now());
     const [rules, postgres] = await Promise.all([this.rules(), loadPostgres()]);
-    return { report: planReport(source, rules.catalogue, postgres, today), rules };
+    const lookups = options.lookups ? lookupsOfObjects(options.lookups) : source.lookups;
+    return { report: planReport({ ...source, lookups }, rules.catalogue, postgres, today), rules };
   }
 
   #settingsIn({ namespace, signal }: Scope): Settings {

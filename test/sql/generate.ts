@@ -199,9 +199,98 @@ const measureOf = (random: Random, words: Vocabulary): string => {
   ]);
 };
 
-export const generatedStatement = (seed: number): string => {
+/** PostgreSQL breaks ties as it likes, so a window that picks rows is ordered by all columns. */
+const ordered = (random: Random): Vocabulary => {
+  const { pick, int } = random;
+  const keys = ['purchase_day', 'spend', 'quantity', 'category', 'brand', 'basket'];
+  const direction = (): string => `${pick(['', ' DESC'])}${pick(['', '', ' NULLS FIRST', ' NULLS LAST'])}`;
+  const partition = pick(['subject', 'subject', 'subject, brand', 'basket', 'subject, quantity > 2']);
+  const some = `${pick([...keys, 'spend / 500'])}${direction()}`;
+  const all = [some, ...keys.map((key) => key + direction())].join(', ');
+  const rows = `ROWS BETWEEN ${pick(['UNBOUNDED PRECEDING', '2 PRECEDING'])} AND ${pick(['1 PRECEDING', 'CURRENT ROW', '1 FOLLOWING', 'UNBOUNDED FOLLOWING'])}`;
+  const peers = pick(['', '', 'RANGE BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING']);
+  const where = (): string => conditionOf(random, rowConditions(random).slice(0, 9), 1);
+  const aggregate = (): string =>
+    `${pick(['sum', 'count', 'min', 'max', 'avg'])}(${pick(['spend', 'quantity', 'spend / 8.0'])})${pick(['', ' FILTER (WHERE quantity > 1)'])}`;
+  const neighbour = (): string => pick(['lag', 'lead']);
+  const distinct = random.chance(0.25);
+  const from = `(SELECT ${distinct ? `DISTINCT ON (${partition})` : ''} subject, basket, brand, spend,
+      ${pick(['row_number() OVER total', 'rank() OVER tied', 'dense_rank() OVER tied'])} AS n,
+      ${aggregate()} OVER ${pick([`(tied ${peers})`, `(total ${rows})`, 'whole'])} AS running,
+      ${pick([`${neighbour()}(spend, ${int(0, 2)}, -1) OVER total`, `${pick(['first', 'last'])}_value(spend) OVER (total ${pick([rows, peers])})`])} AS other,
+      purchase_day - ${neighbour()}(purchase_day) OVER total AS gap, ${neighbour()}(category) OVER total AS next
+    FROM purchase WHERE ${where()}
+    WINDOW whole AS (PARTITION BY ${partition}), tied AS (whole ORDER BY ${some}), total AS (whole ORDER BY ${all})
+    ${distinct ? `ORDER BY ${partition}, ${all}, row_number() OVER total` : ''}) w`;
+  return {
+    from,
+    numbers: ['n', 'running', 'other', 'gap', 'spend'],
+    conditions: [
+      () => `n ${pick(['=', '<=', '>'])} ${int(1, 3)}`,
+      () => 'gap > 30',
+      () => 'other IS NULL',
+      () => 'running > spend',
+      () => "next = 'TEAS'",
+    ],
+    groups: ['brand', 'next', 'least(n, 3)', 'gap IS NULL'],
+    counts: ['*', 'DISTINCT subject', 'DISTINCT basket', 'other'],
+  };
+};
+
+const lookedUp = (random: Random): Vocabulary => {
+  const { pick, int, chance } = random;
+  const [key, values] = pick<readonly [string, readonly string[]]>([
+    ['category', ["'COFFEE'", "'NO SUCH CODE'", "'TEAS'", "'SOFT DRINKS'", 'NULL']],
+    ['lower(brand)', ["'private'", "'own'", "'national'"]],
+    ['quantity', ['3', '0', '2.5', '-1', '5', 'NULL']],
+    ['quantity / 2.0', ['1', '0.5', '2.5', '7']],
+    ["date_trunc('month', purchase_day)", ["DATE '2017-01-01'", "'2017-07-01'", "'2016-02-01'", "'2017-12-02'"]],
+  ]);
+  const rows = values.map(
+    (value) =>
+      `(${value}, ${pick(["'Private'", "'National'"])}, ${pick(["'a'", "'b'", "'c'"])}, ${pick([`${int(-2, 9)}`, '1.25'])})`,
+  );
+  const table = `(VALUES ${rows.join(', ')}) l(key, kind, label, price)`;
+  const on = `l.key = ${key}${pick(['', '', " AND l.label <> 'a'", ' AND l.price < p.quantity', " AND coalesce(p.brand, '') = l.kind"])}`;
+  return {
+    from: pick([
+      `purchase p JOIN ${table} ON ${on}`,
+      `purchase p LEFT JOIN ${table} ON ${on}`,
+      `${table} JOIN purchase p ON ${on}`,
+    ]),
+    numbers: [
+      'price',
+      'spend',
+      `(SELECT price FROM ${table} WHERE ${on})`,
+      'round(sqrt(abs(spend))::numeric, 4)',
+      'exp(quantity / 3.0)::numeric',
+      'ln(abs(spend) + 1.5)',
+      'power(quantity + 0.5, 1.5)',
+    ],
+    conditions: [
+      () => "label = 'b'",
+      () => 'l.key IS NULL',
+      () => 'spend > 300',
+      () => `${chance(0.5) ? 'NOT ' : ''}EXISTS (SELECT 1 FROM ${table} WHERE ${on})`,
+      () => `${key} ${pick(['IN', 'NOT IN'])} (${pick([`SELECT key FROM ${table}`, values.join(', ')])})`,
+    ],
+    groups: [
+      'label',
+      'kind',
+      'price',
+      'age_band',
+      "extract(year FROM age(DATE '2018-02-28', purchase_day)) > 0",
+      "date_part('month', age(purchase_day, '2017-01-31'))::int",
+    ],
+    counts: ['*', 'DISTINCT subject', 'label'],
+  };
+};
+
+const VOCABULARIES = { plain: vocabularyOf, ordered, lookedUp };
+
+export const generatedStatement = (seed: number, kind: keyof typeof VOCABULARIES = 'plain'): string => {
   const random = seededRandom(seed);
-  const words = vocabularyOf(random);
+  const words = VOCABULARIES[kind](random);
   const group = (): string =>
     random.chance(0.15) ? `NOT ${conditionOf(random, words.conditions, 0)}` : random.pick(words.groups);
   const groups = [...new Set(Array.from({ length: random.pick([0, 1, 1, 1, 2, 2]) }, group))];

@@ -81,7 +81,7 @@ const forFewPeople = (sql: string): string =>
   sql.replace('> 500', '> 20').replace('ORDER BY 2 DESC LIMIT', 'ORDER BY 2 DESC, 1 LIMIT');
 
 // A sum over no values is 0 and not NULL, since noise can't tell it from a small sum.
-test.each(recipes())('recipe $title', async ({ sql }) => {
+test.each([...recipes(), ...recipes('sql-events.md')])('recipe $title', async ({ sql }) => {
   expect(await expectSame(forFewPeople(sql), weekly, true)).toBeGreaterThan(0);
 });
 
@@ -154,6 +154,24 @@ test.each([
   "SELECT CASE WHEN n >= 5 THEN '5+' ELSE n::text END, count(*) FROM (SELECT count(DISTINCT basket) AS n FROM purchase GROUP BY subject) h GROUP BY 1",
   "SELECT count(*) FROM purchase WHERE purchase_day > timestamp '2017-01-01 12:00' AND purchase_day < timestamp '2017-07-01 00:00:01'",
   "SELECT count(*) FROM purchase WHERE purchase_day BETWEEN '2017-01-01T08:00Z'::timestamptz AND date '2018-01-01' - interval '1 second'",
+  `SELECT f.brand, sum(p.spend) FROM purchase p JOIN (SELECT DISTINCT ON (subject) * FROM purchase ORDER BY subject, purchase_day, spend, brand) f
+     USING (subject) WHERE p.purchase_day > f.purchase_day GROUP BY 1`,
+  `SELECT count(*) FROM purchase p JOIN (SELECT DISTINCT ON (1) subject, basket FROM purchase ORDER BY 1, purchase_day DESC NULLS LAST, basket) l
+     ON l.subject = p.subject AND l.basket = p.basket`,
+  `SELECT first, count(*) FROM (SELECT DISTINCT subject, first_value(category) OVER (PARTITION BY subject ORDER BY spend DESC, category) AS first
+     FROM purchase) f GROUP BY 1`,
+  `SELECT avg(so_far), avg(last) FROM (SELECT sum(sum(spend)) OVER w AS so_far, last_value(count(*) > 1) OVER w::int AS last FROM purchase
+     GROUP BY subject, purchase_day WINDOW w AS (PARTITION BY subject ORDER BY count(*))) d`,
+  `SELECT count(*) FILTER (WHERE n = 1), count(*) FILTER (WHERE n = 1 AND before IS NULL) FROM (
+     SELECT lag(1) OVER (PARTITION BY subject ORDER BY brand) AS before, row_number() OVER (PARTITION BY subject ORDER BY brand) AS n FROM purchase) p`,
+  `SELECT avg(extract(year FROM age(last, first))), sum(date_part('month', age(first, last)))
+     FROM (SELECT min(purchase_day) AS first, max(purchase_day) AS last FROM purchase GROUP BY subject) h`,
+  "SELECT count(*) FROM purchase WHERE extract(year FROM age(DATE '2018-02-28', purchase_day)) >= 1",
+  'SELECT floor(log(spend)), avg(1 / (1 + exp(1.5 - 0.002 * spend))), sum(log(2, spend)), sum(spend ^ 0.3) FROM purchase WHERE spend > 0 GROUP BY 1',
+  'SELECT n, count(*) FROM purchase JOIN generate_series(1, 3) n ON n = quantity GROUP BY 1',
+  'SELECT quantity, sum(w) FROM purchase p, (VALUES (1, 2), (4, 7)) l(q, w) WHERE l.q = p.quantity AND spend > 100 GROUP BY 1',
+  "SELECT category, count(kind) FROM purchase LEFT JOIN (VALUES ('TEAS', 'hot')) l(category, kind) USING (category) GROUP BY 1",
+  'SELECT count(*) FROM purchase WHERE spend NOT IN (SELECT n * 3 FROM generate_series(-50, 500) n)',
 ])('%s', async (sql) => {
   expect(await expectSame(sql, weekly)).toBeGreaterThan(0);
 });
@@ -172,11 +190,15 @@ test('a noised divisor of zero gives NULL also where it orders or chooses rows',
   expect((await exactResult(sql, weekly)).rows).toEqual(Array.from({ length: 4 }, () => [{ text: null }]));
 });
 
-test('generated statements', { timeout: 60_000 + STATEMENTS * 1000 }, async () => {
+test.for([
+  ['plain', STATEMENTS],
+  ['ordered', Math.ceil(STATEMENTS / 10)],
+  ['lookedUp', Math.ceil(STATEMENTS / 10)],
+] as const)('generated statements: %s', { timeout: 60_000 + STATEMENTS * 1000 }, async ([kind, count]) => {
   const first = Number(process.env['SCS_SEED'] ?? 1) * 1_000_000;
   let answered = 0;
-  for (let seed = first; seed < first + STATEMENTS; seed++) {
-    const sql = generatedStatement(seed);
+  for (let seed = first; seed < first + count; seed++) {
+    const sql = generatedStatement(seed, kind);
     try {
       answered += Math.sign(await expectSame(sql));
     } catch (error) {
@@ -187,5 +209,5 @@ test('generated statements', { timeout: 60_000 + STATEMENTS * 1000 }, async () =
       expect((await reference.rows(sql)).rows.length, sql).toBeLessThanOrEqual(Number(sql.includes('ROLLUP')));
     }
   }
-  expect(answered).toBeGreaterThan(0.8 * STATEMENTS);
+  expect(answered).toBeGreaterThan((kind === 'plain' ? 0.8 : 0.5) * count);
 });

@@ -1,9 +1,9 @@
-/** The statements of the page of recipes. */
+/** The statements of a page of recipes. */
 import { readFileSync } from 'node:fs';
 
-export const recipes = (): { title: string; sql: string }[] =>
+export const recipes = (page = 'sql-recipes.md'): { title: string; sql: string }[] =>
   [
-    ...readFileSync(new URL('../../docs/guides/sql-recipes.md', import.meta.url), 'utf8').matchAll(
+    ...readFileSync(new URL(`../../docs/guides/${page}`, import.meta.url), 'utf8').matchAll(
       /^## (.+)\n[^]*?```sql\n([^]+?)```/gm,
     ),
   ].map(([, title, sql]) => ({

@@ -1,5 +1,6 @@
 /** Plans SQL against a catalogue. It needs no cluster. */
 export { findTable } from '../sql/find-table.ts';
+export { lookupOfTexts } from '../sql/lookup-rows.ts';
 export { overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
 export { assemble } from '../sql/planner/assemble/assemble.ts';
 export { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';
@@ -8,4 +9,4 @@ export { equivalentOf } from '../sql/planner/parse/other-dialects.ts';
 export { todayOf } from '../sql/planner/parse/today.ts';
 export { takeChoices, withChoices, type TableChoices } from '../sql/planner/parse/vault-choice.ts';
 export { planReport } from '../sql/planner/plan-report.ts';
-export { Refusal, SqlError, type RefusalCode, type SqlSource } from '../sql/planner/refusal.ts';
+export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } from '../sql/planner/refusal.ts';

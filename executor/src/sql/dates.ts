@@ -63,6 +63,23 @@ export const datePart = (terms: Terms, part: DatePart, value: Value): Value => {
   return { ...range, sql: `coalesce(${attribute}, 0)`, known: holds(terms, `${attribute} IS NOT NULL`), attribute };
 };
 
+/** The whole spans of so many months in PostgreSQL's age(later, earlier). */
+export const spansBetween = (terms: Terms, later: Value, earlier: Value, months: number): Value => {
+  // A month has 32 places here, so that the days of a month never add up to another.
+  const placeOf = ({ sql }: Value): string => {
+    const date = terms.define(`${EPOCH} + CAST(${sql} AS INTEGER)`);
+    return `((${monthNumber(date)}) * 32 + day(${date}))`;
+  };
+  const sql = terms.operand(`CAST((${placeOf(later)} - ${placeOf(earlier)}) // ${32 * months} AS INTEGER)`);
+  return {
+    type: 'integer',
+    sql,
+    low: -MONTHS.high,
+    high: MONTHS.high,
+    known: all(terms, [later.known, earlier.known]),
+  };
+};
+
 /** As in PostgreSQL, a day that the new month lacks becomes its last day. */
 export const addMonths = (terms: Terms, value: Value, months: Value): Value => {
   const date = terms.operand(`${EPOCH} + CAST(${value.sql} AS INTEGER)`);

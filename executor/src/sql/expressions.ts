@@ -3,6 +3,7 @@ import {
   caseParts,
   commonType,
   constantNumber,
+  MAX_COMPARED_NUMBERS,
   resultType,
   type Constant,
   type Expression,
@@ -10,7 +11,9 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import { absolute, divide, multiply, toDecimal, toInteger } from './arithmetic.ts';
-import { addMonths, datePart, dateTrunc } from './dates.ts';
+import { addMonths, datePart, dateTrunc, spansBetween } from './dates.ts';
+import { exp, ln, log, power, sqrt } from './real-functions.ts';
+import { placeAmong } from './search.ts';
 import type { Terms } from './terms.ts';
 import {
   all,
@@ -178,6 +181,13 @@ const FUNCTIONS: Readonly<Record<FunctionName, Compile>> = {
   ceil: (terms, [value]) => toInteger(terms, 'ceil', value!),
   trunc: (terms, [value]) => toInteger(terms, 'trunc', value!),
   addMonths: (terms, [date, months]) => addMonths(terms, date!, months!),
+  monthsBetween: (terms, [later, earlier]) => spansBetween(terms, later!, earlier!, 1),
+  yearsBetween: (terms, [later, earlier]) => spansBetween(terms, later!, earlier!, 12),
+  exp: (terms, [value]) => exp(terms, value!),
+  ln: (terms, [value]) => ln(terms, value!),
+  log: (terms, [base, value]) => log(terms, base!, value!),
+  sqrt: (terms, [value]) => sqrt(terms, value!),
+  power: (terms, [base, exponent]) => power(terms, base!, exponent!),
   least: (terms, args) => extreme(terms, 'least', args),
   greatest: (terms, args) => extreme(terms, 'greatest', args),
   coalesce: (terms, args) =>
@@ -220,41 +230,44 @@ const isIn = (terms: Terms, value: Value, list: readonly Constant[]): Value => {
       value.known,
     );
   }
+  if (list.length > MAX_COMPARED_NUMBERS) {
+    const numbers = list.map((item) => constant(commonType([value.type])!, item).low).toSorted((a, b) => Number(a - b));
+    return boolean(holds(terms, `${placeAmong(terms, value, numbers)} > 0`), value.known);
+  }
   // DuckDB would search a list only up to its first match, and turn a long one into a join.
   const matches = list.map((item) => holds(terms, `${value.sql} = ${constant(commonType([value.type])!, item).sql}`));
   return boolean(all(terms, [any(terms, matches), value.known]), value.known);
 };
 
-const lookUpText = (terms: Terms, value: Value, { from, to, type }: Extract<Expression, { op: 'lookup' }>): Value => {
+type Lookup = Extract<Expression, { op: 'lookup' }>;
+
+/** `results[index]` as a value. */
+const resultAt = (terms: Terms, index: string, results: readonly Constant[], type: ValueType): Value => {
+  const texts = type === 'text' ? sortedTexts(results.filter((result) => typeof result === 'string')) : undefined;
+  const codes = codesOf(texts ?? []);
+  const numberOf = (result: Constant): bigint =>
+    texts ? BigInt(result === null ? 0 : codes.get(String(result))!) : constant(type, result).low;
+  const isKnown = results.map((result) => BigInt(result !== null));
+  const known = lookUp(terms, index, isKnown).sql;
+  return { type, known, ...(texts && { texts }), ...lookUp(terms, index, results.map(numberOf)) };
+};
+
+const lookUpText = (terms: Terms, value: Value, { from, to, type }: Lookup): Value => {
   const mapping = new Map(from.map((text, i) => [text, to[i] ?? null]));
   const results = textsByCode(value).map((text) => mapping.get(text) ?? null);
-  const known = lookUp(
+  return resultAt(terms, value.sql, results, type);
+};
+
+const lookUpNumber = (terms: Terms, value: Value, { from, to, type }: Lookup, keys: ValueType): Value => {
+  const entries = from
+    .map((key, i) => ({ key: constant(keys, key).low, result: to[i] ?? null }))
+    .toSorted((a, b) => Number(a.key - b.key));
+  const place = placeAmong(
     terms,
-    value.sql,
-    results.map((result) => BigInt(result !== null)),
-  ).sql;
-  if (type !== 'text')
-    return {
-      type,
-      known,
-      ...lookUp(
-        terms,
-        value.sql,
-        results.map((result) => constant(type, result).low),
-      ),
-    };
-  const texts = sortedTexts(results.filter((result) => typeof result === 'string'));
-  const codes = codesOf(texts);
-  return {
-    type,
-    known,
-    texts,
-    ...lookUp(
-      terms,
-      value.sql,
-      results.map((result) => BigInt(result === null ? 0 : codes.get(String(result))!)),
-    ),
-  };
+    value,
+    entries.map(({ key }) => key),
+  );
+  return resultAt(terms, place, [null, ...entries.map(({ result }) => result)], type);
 };
 
 export const compileExpression = (terms: Terms, columns: ReadonlyMap<string, Value>, expression: Expression): Value => {
@@ -269,7 +282,10 @@ export const compileExpression = (terms: Terms, columns: ReadonlyMap<string, Val
   }
   const value = compileExpression(terms, columns, expression.value);
   if (expression.op === 'in') return isIn(terms, value, expression.list);
-  if (expression.op === 'lookup') return lookUpText(terms, value, expression);
+  if (expression.op === 'lookup')
+    return expression.keys
+      ? lookUpNumber(terms, value, expression, expression.keys)
+      : lookUpText(terms, value, expression);
   return expression.op === 'dateTrunc'
     ? dateTrunc(terms, expression.period, value)
     : datePart(terms, expression.part, value);

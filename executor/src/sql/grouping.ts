@@ -1,6 +1,6 @@
 /** GROUP BY subject and further columns, in which rows that don't count add nothing (rule B4). */
 import type { RowSource, Terms } from './terms.ts';
-import { all, flag, holds, times, type Value, type Whole } from './values.ts';
+import { all, compute, flag, holds, maxOf, minOf, times, type Value, type Whole } from './values.ts';
 
 /** A relation. A filter drops none of its rows and only clears `live`. */
 export interface Frame extends RowSource {
@@ -8,7 +8,22 @@ export interface Frame extends RowSource {
   readonly live: string;
   /** Set if there is one row for each subject and each combination of these attributes. */
   readonly uniqueBy?: readonly Value[];
+  /** Set for records. Those of a subject that agree in these columns can't be told apart. */
+  readonly ties?: readonly string[];
 }
+
+/** No snapshot has more rows. */
+const MAX_ROWS = 2n ** 36n;
+
+/** The result of a sum over values of this range, in the type that its range calls for. */
+export const totalOf = (terms: Terms, name: string, { low, high }: Whole): Whole =>
+  compute(
+    terms,
+    minOf(0n, low * MAX_ROWS),
+    maxOf(0n, high * MAX_ROWS),
+    [{ sql: name, low: 0n, high: 2n ** 64n }],
+    String,
+  );
 
 export type Combiner = 'sum' | 'min' | 'max' | 'bit_or';
 

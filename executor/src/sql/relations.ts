@@ -5,23 +5,12 @@
 import type { Aggregate, ColumnSource, Expression, Relation } from '@scs/protocol/sql';
 import type { Columns, SqlStatement } from '../statement.ts';
 import { boolean, compare, compileExpression, unify } from './expressions.ts';
-import { Grouping, onceForEach, type Frame } from './grouping.ts';
+import { Grouping, onceForEach, totalOf, type Frame } from './grouping.ts';
 import { peopleQuery, recordsQuery, sourceValue, type Input } from './records.ts';
 import { definitionsFor, type Table } from './tables.ts';
 import { Terms, type RowSource } from './terms.ts';
-import {
-  all,
-  choose,
-  compute,
-  flag,
-  literal,
-  maxOf,
-  minOf,
-  sameKind,
-  saturated,
-  type Value,
-  type Whole,
-} from './values.ts';
+import { all, choose, flag, literal, sameKind, saturated, type Value, type Whole } from './values.ts';
+import { compileWindow } from './windows.ts';
 
 type RelationOf<Op extends Relation['op']> = Extract<Relation, { op: Op }>;
 export interface PersonPart {
@@ -29,23 +18,10 @@ export interface PersonPart {
   readonly relations: readonly Relation[];
 }
 
-/** No snapshot has more rows. */
-const MAX_ROWS = 2n ** 36n;
-
-/** The result of a sum over values of this range, in the type that its range calls for. */
-export const totalOf = (terms: Terms, name: string, { low, high }: Whole): Whole =>
-  compute(
-    terms,
-    minOf(0n, low * MAX_ROWS),
-    maxOf(0n, high * MAX_ROWS),
-    [{ sql: name, low: 0n, high: 2n ** 64n }],
-    String,
-  );
-
 /** Builds one DuckDB statement over the tables `records` and `people`. */
 export class Compiler {
   readonly terms = new Terms();
-  readonly groupings: Grouping[] = [];
+  readonly groupings: Pick<Grouping, 'memory'>[] = [];
   readonly #part: PersonPart;
   readonly #tables: Table[] = [];
   readonly #frames = new Map<number, Frame>();
@@ -104,6 +80,7 @@ export class Compiler {
     if (relation.op === 'join') return this.#join(relation);
     const input = this.relation(relation.input);
     if (relation.op === 'aggregate') return this.#aggregate(relation, input);
+    if (relation.op === 'window') return this.#window(relation, input);
     if (relation.op === 'filter') return { ...input, live: this.counted(input, relation.where, undefined) };
     return { ...input, columns: new Map(relation.columns.map(({ name, value }) => [name, this.value(input, value)])) };
   }
@@ -112,7 +89,16 @@ export class Compiler {
     const values = this.#part.sources.flatMap((source, i) =>
       columns.includes(source.name) ? [[source.name, sourceValue(this.terms, source, i)] as const] : [],
     );
-    return { from: 'records', defined: new Set(), columns: new Map(values), live: '1' };
+    const ties = values.toSorted(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { attribute }]) => attribute ?? []);
+    return { from: 'records', defined: new Set(), columns: new Map(values), live: '1', ties };
+  }
+
+  #window(relation: RelationOf<'window'>, input: Frame): Frame {
+    if (relation.functions.length === 0) return input;
+    const { frame, table, memory } = compileWindow(this.terms, relation, input, `g${this.#tables.length}`);
+    this.#tables.push(table);
+    this.groupings.push({ memory });
+    return frame;
   }
 
   /** DISTINCT would take memory only for the values that count, so all values are grouped first. */

@@ -7,6 +7,8 @@ import type { RowSource, Terms } from './terms.ts';
 
 export type Table = { readonly name: string; readonly input: RowSource } & (
   | { readonly grouping: Grouping }
+  /** The input's rows with further columns, as pairs of a window function and its name. */
+  | { readonly windows: ReadonlyMap<string, string>; readonly rowNumber: string | undefined }
   /** The right side of a join, as pairs of an expression and its name. */
   | { readonly columns: ReadonlyMap<string, string>; readonly isKeyed: boolean }
 );
@@ -68,6 +70,12 @@ export const definitionsFor = (terms: Terms, tables: readonly Table[], query: st
   for (const table of tables.toReversed()) {
     const { name, input } = table;
     if (!read.has(name)) continue;
+    if ('windows' in table) {
+      const calls = Array.from(table.windows, ([sql, alias]) => `${sql} AS ${alias}`);
+      const rows = `SELECT *, ${calls.join(', ')} FROM ${input.from}`;
+      define(name, table.rowNumber ? `SELECT *, row_number() OVER () AS ${table.rowNumber} FROM (${rows})` : rows);
+      continue;
+    }
     if ('columns' in table) {
       const columns = [...table.columns].flatMap(([sql, alias]) => (read.has(alias) ? [`${sql} AS ${alias}`] : []));
       // Without the offset, DuckDB would turn a join with a constant into a filter of the records.

@@ -148,11 +148,23 @@ const checkIn = (value: Checked, list: readonly Constant[], path: PlanPath): Che
   return derived('boolean', [value], cutsOf(value, equalityTest(constants, true), path));
 };
 
-const checkLookup = (
-  value: Checked,
-  { from, to, type }: Extract<Expression, { op: 'lookup' }>,
-  path: PlanPath,
-): Checked => {
+type Lookup = Extract<Expression, { op: 'lookup' }>;
+
+/** Days in a row that have the same result are not told apart, as in a calendar of campaigns. */
+const checkNumberLookup = (value: Checked, { from, to, type, keys }: Lookup, path: PlanPath): Checked => {
+  if (value.type !== keys) throw malformed(`a lookup of ${keys} does not take ${value.type}`, path);
+  const numbers = from.flatMap((key) => checkConstant(value.type, key, path).number ?? []);
+  const exact = new Set(from.flatMap((key) => (key === null ? [] : [constantNumber(keys, key)])));
+  if (from.length !== to.length || exact.size !== from.length)
+    throw malformed('lookup needs one result for each key', path);
+  for (const result of to) checkConstant(type, result, path);
+  const results = new Map(numbers.map((number, i) => [number, to[i]]));
+  const endsOfRuns = (step: number): readonly number[] =>
+    numbers.filter((number) => keys === 'decimal' || (results.get(number + step) ?? null) !== results.get(number));
+  return derived(type, [value], cutsOf(value, { below: endsOfRuns(-1), above: endsOfRuns(1), classOf: String }, path));
+};
+
+const checkLookup = (value: Checked, { from, to, type }: Lookup, path: PlanPath): Checked => {
   if (value.type !== 'text') throw malformed(`lookup does not take ${value.type}`, path);
   if (from.length !== to.length || new Set(from).size !== from.length)
     throw malformed('lookup needs one result for each text', path);
@@ -177,7 +189,7 @@ const checkNode = (expression: Expression, scope: Scope, path: PlanPath): Checke
   const value = checkExpression(expression.value, scope, [...path, 'value']);
   refuseKeys([value], path);
   if (expression.op === 'in') return checkIn(value, expression.list, path);
-  if (expression.op === 'lookup') return checkLookup(value, expression, path);
+  if (expression.op === 'lookup') return (expression.keys ? checkNumberLookup : checkLookup)(value, expression, path);
   if (value.type !== 'date') throw malformed(`${expression.op} does not take ${value.type}`, path);
   const [type, part] =
     expression.op === 'dateTrunc' ? (['date', expression.period] as const) : (['integer', expression.part] as const);

@@ -27,6 +27,8 @@ export interface CheckedRelation extends Scope {
   readonly conditions: readonly Checked[];
   /** Set if the relation has one row for each subject and each combination of these values. */
   readonly uniqueBy?: readonly Checked[];
+  /** The columns of the scan that its rows come from. */
+  readonly scanned?: readonly Checked[];
   /** Set in the joiner, whose work is the same whatever it groups by. */
   readonly hasFixedWork?: boolean;
 }
@@ -82,7 +84,7 @@ export const checkScan = (
       },
     ];
   });
-  return { columns: named(found, path), size, conditions: [] };
+  return { columns: named(found, path), size, conditions: [], scanned: found.map(([, value]) => value) };
 };
 
 export const checkFilter = (
@@ -120,10 +122,16 @@ export const checkGroupKey = (
 /** Gives each origin a copy, so that later cuts of the copy don't meet those of the original. */
 export const originCopier = (changes: Partial<Origin>) => {
   const copies = new Map<Origin, Origin>();
-  return <T extends Cut | Trace>(item: T): T => {
-    if (!copies.has(item.origin)) copies.set(item.origin, { ...item.origin, ...changes });
-    return { ...item, origin: copies.get(item.origin)! };
+  const copyOf = (origin: Origin): Origin => {
+    const copy = copies.get(origin) ?? {
+      ...origin,
+      ...changes,
+      ...(origin.rowsOf && { rowsOf: copyOf(origin.rowsOf) }),
+    };
+    copies.set(origin, copy);
+    return copy;
   };
+  return <T extends Cut | Trace>(item: T): T => ({ ...item, origin: copyOf(item.origin) });
 };
 
 /** The cuts of rows that satisfy all these conditions. */

@@ -23,6 +23,7 @@ import {
   cutsWhere,
   type CheckedRelation,
 } from './check-relation.ts';
+import { checkWindow } from './check-window.ts';
 import { constantNumber, DECIMAL_ONE, parseDecimal } from './constants.ts';
 import { checkCuts, checkSources, type Cut } from './granularity.ts';
 import { binCount, cellCount, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
@@ -62,7 +63,7 @@ export const checkGraph = <Operator extends { readonly op: string }>(
     if (inputs.some((input) => input >= index))
       throw malformed('a relation reads only earlier ones', [...path, 'relations', index]);
     depths.push(Math.max(0, ...inputs.map((input) => depths[input]! + 1)));
-    const own = Number(relation.op === 'aggregate' || relation.op === 'join');
+    const own = Number(relation.op === 'aggregate' || relation.op === 'join' || relation.op === 'window');
     work.push(inputs.reduce((sum, input) => sum + work[input]!, own));
     if (depths[index]! > MAX_RELATION_DEPTH)
       throw new PlanError('TooLarge', `the statement has more than ${MAX_RELATION_DEPTH} steps in a row`, [
@@ -96,6 +97,7 @@ export const checkRelations = (
     if (relation.op === 'scan') return checkScan(relation, table, size, path);
     if (relation.op === 'join') return checkJoin(relation, checked[relation.left]!, checked[relation.right]!, path);
     const input = checked[relation.input]!;
+    if (relation.op === 'window') return checkWindow(relation, input, path);
     if (relation.op === 'filter') return checkFilter(relation, input, path);
     return relation.op === 'project' ? checkProject(relation, input, path) : checkAggregate(relation, input, path);
   };

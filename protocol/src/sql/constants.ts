@@ -35,6 +35,16 @@ export const parseDay = (text: string): number | undefined => {
   return day !== undefined && day >= MIN_DAY ? day : undefined;
 };
 
+/** A month has 32 places here, so that the days of a month never add up to another. */
+const placeInCalendar = (day: number): number => {
+  const date = new Date(day * DAY_MS);
+  return (date.getUTCFullYear() * 12 + date.getUTCMonth()) * 32 + date.getUTCDate();
+};
+
+/** The whole months of PostgreSQL's age(later, earlier). They are negative if `later` is not. */
+export const monthsBetween = (later: number, earlier: number): number =>
+  Math.trunc((placeInCalendar(later) - placeInCalendar(earlier)) / 32) + 0;
+
 /**
  * A constant as the whole number that stands for it: 0 or 1, days since 1970, or parts of one.
  * Undefined if it is no constant of the type. Texts have no number.

@@ -8,6 +8,7 @@ import { attributesOf, computing, costed, scanned, step, type Attributes, type C
 import { isJoin, type PartialAggregate, type ResolvedJoin } from './join/plan.ts';
 import type { Contribution, Expression, Relation, SqlPlan, Statement } from './plan.ts';
 import type { ColumnSource, ResolvedSql } from './sources.ts';
+import { windowCost } from './window-cost.ts';
 
 /** The span of records whose period nobody has declared. */
 export const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
@@ -90,6 +91,8 @@ interface Frame {
   readonly columns: ReadonlyMap<string, Costed>;
   readonly conditions: readonly Costed[];
   readonly tables: readonly Table[];
+  /** The columns of the scan that its rows come from. */
+  readonly scanned?: readonly Costed[];
 }
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
@@ -181,18 +184,34 @@ const join = ({ on, matched }: Extract<Relation, { op: 'join' }>, left: Frame, r
   };
 };
 
+/** All rows are sorted, also those that a condition leaves out. */
+const window = (relation: Extract<Relation, { op: 'window' }>, input: Frame, { days }: PublicSizes): Frame => {
+  if (relation.functions.length === 0) return input;
+  const uniqueBy = input.uniqueBy ?? new Map([['each record', Infinity]]);
+  const ties = input.scanned ?? Array.from(uniqueBy, () => step(0, []));
+  const { cost, results } = windowCost(relation, { ...input, ties }, days);
+  const added = results.map(({ name, type }) => [name, stored({ type }, uniqueBy, TOTAL)] as const);
+  return {
+    ...input,
+    uniqueBy,
+    columns: new Map([...input.columns, ...added]),
+    tables: [{ cost: COSTS.table + COSTS.column * (ties.length + added.length) + cost, inputs: input.tables }],
+  };
+};
+
 const framesOf = ({ relations, sources = [] }: PersonPart, sizes: PublicSizes): readonly Frame[] => {
   const sourceOf = new Map(sources.map((source) => [source.name, source]));
   const frames: Frame[] = [];
   const frameOf = (relation: Relation): Frame => {
     if (relation.op === 'scan') {
       const columns = new Map(relation.columns.map((name) => [name, scanned(name, sourceOf.get(name), sizes.days)]));
-      return { rows: sizes.records, columns, conditions: [], tables: [] };
+      return { rows: sizes.records, columns, conditions: [], tables: [], scanned: [...columns.values()] };
     }
     if (relation.op === 'join') return join(relation, frames[relation.left]!, frames[relation.right]!);
     const input = frames[relation.input]!;
     const of = (expression: Expression): Costed => costed(expression, input.columns, sizes.days);
     if (relation.op === 'aggregate') return aggregate(relation, input, sizes);
+    if (relation.op === 'window') return window(relation, input, sizes);
     if (relation.op === 'filter') return { ...input, conditions: [...input.conditions, of(relation.where)] };
     return { ...input, columns: new Map(relation.columns.map(({ name, value }) => [name, of(value)])) };
   };

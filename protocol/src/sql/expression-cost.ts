@@ -3,7 +3,7 @@
  * values (rule B4, ADR 0100). A cost counts nanoseconds of the reference machine.
  */
 import { groupNames } from '../catalogue/catalogue.ts';
-import type { DatePart, Expression, FunctionName, Period } from './plan.ts';
+import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from './plan.ts';
 import type { ColumnSource } from './sources.ts';
 
 /** The most values that each of some attributes can have, NULL included. */
@@ -87,6 +87,13 @@ const OF_FUNCTION: Readonly<Record<FunctionName, Costs>> = {
   ceil: ROUNDING,
   trunc: ROUNDING,
   addMonths: [220, 220],
+  monthsBetween: [220, 220],
+  yearsBetween: [220, 220],
+  exp: [400, 400],
+  ln: [450, 450],
+  log: [400, 400],
+  sqrt: [200, 200],
+  power: [450, 450],
   least: [30, 50],
   greatest: [30, 50],
   coalesce: [22, 40],
@@ -97,6 +104,11 @@ const TO_DECIMAL = 50;
 const SCALING = 120;
 /** A look into a table, as by which two texts get the same codes. */
 const LOOKUP = 15;
+/** One halving in the search for a number. */
+const HALVING = 130;
+const searching = (keys: number): number => HALVING * (2 + keys.toString(2).length);
+/** A longer list of IN is searched. */
+export const MAX_COMPARED_NUMBERS = 128;
 /** The calendar is slower for a computed date, which may lie in any century. */
 const [PERIOD, COMPUTED_PERIOD] = [25, 180];
 
@@ -107,6 +119,7 @@ const isConstant = ({ cost, args, attribute }: Costed): boolean => cost === 0 &&
 
 const called = (op: FunctionName, args: readonly Costed[]): Costed => {
   if ((op === 'and' || op === 'or') && args.length === 1) return args[0]!;
+  if (isRealFunction(op)) return step(OF_FUNCTION[op][1] * args.length, args, 'decimal');
   const isDecimal = op === 'toDecimal' || args.some(({ type }) => type === 'decimal');
   const varying = args.filter((arg) => !isConstant(arg));
   const converted = isDecimal ? varying.filter(({ type }) => type === undefined).length : 0;
@@ -145,9 +158,16 @@ export const costed = (expression: Expression, columns: ReadonlyMap<string, Cost
     return called(expression.op, args);
   }
   const value = costed(expression.value, columns, days);
-  if (expression.op === 'lookup') return step(2 * LOOKUP, [value], typeOf(expression.type));
+  if (expression.op === 'lookup')
+    return step(
+      2 * LOOKUP + (expression.keys ? searching(expression.from.length) : 0),
+      [value],
+      typeOf(expression.type),
+    );
   if (expression.op === 'in') {
-    const compared = 2 * COMPARISON[Number(value.type === 'decimal')]! * expression.list.length;
+    const { length } = expression.list;
+    const compared =
+      length > MAX_COMPARED_NUMBERS ? searching(length) : 2 * COMPARISON[Number(value.type === 'decimal')]! * length;
     const isText = value.type === 'text' || expression.list.some((item) => !/^-?\d/.test(String(item)));
     return step(isText ? Math.min(LOOKUP, compared) : compared, [value], 'boolean');
   }

@@ -4,7 +4,7 @@
  * is finer than the catalogue allows.
  */
 import { fullName } from '../catalogue/catalogue.ts';
-import { formatDay } from './constants.ts';
+import { formatDay, monthsBetween } from './constants.ts';
 import type { Period } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import type { TableColumn } from './tables.ts';
@@ -17,13 +17,23 @@ export interface Origin {
   readonly column: TableColumn;
   /** It is the least or greatest value of a group that spans many days. */
   readonly aggregated: boolean;
+  /**
+   * A window takes its values from rows of this origin. One may be the current row, so their cuts
+   * meet. Another may lie outside of the current row's range, so each keeps its own range.
+   */
+  readonly rowsOf?: Origin;
 }
 
 /**
  * A calendar period, or the steps into which an integer division by this number cuts the days. The
- * division rounds toward zero, so the step around day 0 is nearly twice as long.
+ * division rounds toward zero, so the step around day 0 is nearly twice as long. The whole months
+ * or years since a fixed day cut the days likewise.
  */
-export type Stride = Period | number;
+export type Stride = Period | number | Anniversaries;
+interface Anniversaries {
+  readonly every: 'month' | 'year';
+  readonly since: number;
+}
 
 export type Cut = { readonly origin: Origin; readonly path: PlanPath } & (
   | /** Between this day and the one before. */ { readonly kind: 'day'; readonly day: number }
@@ -39,8 +49,21 @@ const SHORTEST_DAYS: Readonly<Record<Period, number>> = { week: 7, month: 28, qu
 const MONTHS: Readonly<Record<Exclude<Period, 'week'>, number>> = { month: 1, quarter: 3, year: 12 };
 const DAY_MS = 86_400_000;
 
+/** The same for anniversaries. The piece around the fixed day is two periods long. */
+const anniversariesAround = (day: number, { every, since }: Anniversaries): readonly number[] => {
+  const ageOn = (other: number): number => Math.trunc(monthsBetween(other, since) / MONTHS[every]);
+  const reach = (direction: number): number => {
+    let last = day;
+    for (let step = 512; step >= 1; step /= 2)
+      if (ageOn(last + direction * step) === ageOn(day)) last += direction * step;
+    return last;
+  };
+  return [reach(-1), reach(1) + 1];
+};
+
 /** The first day of the period that holds `day`, and that of the next period. */
 const periodAround = (day: number, period: Stride): readonly number[] => {
+  if (typeof period === 'object') return anniversariesAround(day, period);
   if (typeof period === 'number') {
     const nearest = Math.trunc(day / period) * period;
     return [nearest > 0 ? nearest : nearest - period + 1, nearest < 0 ? nearest + 1 : nearest + period];
@@ -54,17 +77,33 @@ const periodAround = (day: number, period: Stride): readonly number[] => {
   return [month, month + MONTHS[period]].map((first) => new Date(date).setUTCMonth(first, 1) / DAY_MS);
 };
 
-const nameOf = (period: Stride): string => (typeof period === 'number' ? `${period}-day step` : period);
+const nameOf = (period: Stride): string => {
+  if (typeof period === 'object') return `whole ${period.every}`;
+  return typeof period === 'number' ? `${period}-day step` : period;
+};
+const shortestDays = (period: Stride): number =>
+  typeof period === 'number' ? period : SHORTEST_DAYS[typeof period === 'object' ? period.every : period];
 /** Periods of one family begin together. */
-const familyOf = (period: Stride): Stride => (period === 'quarter' || period === 'year' ? 'month' : period);
+const familyOf = (period: Stride): string | number => {
+  if (typeof period === 'object') return `since ${period.since}`;
+  return period === 'quarter' || period === 'year' ? 'month' : period;
+};
 
 export const tooFine = ({ name, minimumDays }: TableColumn, problem: string, path: PlanPath): PlanError =>
   new PlanError('TooFine', `${name} is asked in ranges of at least ${minimumDays} days, and ${problem}`, path);
 
+/** The days that any of the cuts' origins can have. */
+const remainingDays = (cuts: readonly Cut[]): { readonly from: number; readonly until: number } => {
+  const ofOrigins = Array.from(Map.groupBy(cuts, ({ origin }) => origin).values(), (own) =>
+    own.filter((cut) => cut.kind === 'range'),
+  );
+  const firsts = ofOrigins.map((ranges) => ranges.reduce((latest, { from }) => Math.max(latest, from), -Infinity));
+  const ends = ofOrigins.map((ranges) => ranges.reduce((earliest, { until }) => Math.min(earliest, until), Infinity));
+  return { from: Math.min(...firsts), until: Math.max(...ends) };
+};
+
 const checkDays = (column: TableColumn, cuts: readonly Cut[]): void => {
-  const ranges = cuts.filter((cut) => cut.kind === 'range');
-  const from = ranges.reduce((latest, range) => Math.max(latest, range.from), -Infinity);
-  const until = ranges.reduce((earliest, range) => Math.min(earliest, range.until), Infinity);
+  const { from, until } = remainingDays(cuts);
   const checkPiece = (first: number, end: number, path: PlanPath, advice: string): void => {
     if (first < from || end > until || first === end || end - first >= column.minimumDays) return;
     throw tooFine(
@@ -76,9 +115,9 @@ const checkDays = (column: TableColumn, cuts: readonly Cut[]): void => {
   const days = cuts.filter((cut) => cut.kind === 'day').toSorted((a, b) => a.day - b.day);
   for (const [i, { day, path }] of days.entries()) checkPiece(days[i - 1]?.day ?? day, day, path, 'widen the range');
   const periodic = cuts.filter((cut) => cut.kind === 'period');
-  const distinct = new Map(periodic.map((cut) => [`${cut.period} ${cut.shift}`, cut]));
+  const distinct = new Map(periodic.map((cut) => [JSON.stringify([cut.period, cut.shift]), cut]));
   for (const { period, shift, path } of distinct.values()) {
-    if ((typeof period === 'number' ? period : SHORTEST_DAYS[period]) < column.minimumDays)
+    if (shortestDays(period) < column.minimumDays)
       throw tooFine(column, `a ${nameOf(period)} is shorter; use a longer period`, path);
     const first = periodic[0]!;
     if (shift !== first.shift || familyOf(period) !== familyOf(first.period))
@@ -109,7 +148,7 @@ const checkTexts = ({ name, values = [], minimumValues }: TableColumn, cuts: rea
 };
 
 export const checkCuts = (cuts: readonly Cut[]): void => {
-  for (const [{ column }, ofOrigin] of Map.groupBy(cuts, ({ origin }) => origin))
+  for (const [{ column }, ofOrigin] of Map.groupBy(cuts, ({ origin }) => origin.rowsOf ?? origin))
     (column.type === 'date' ? checkDays : checkTexts)(column, ofOrigin);
 };
 

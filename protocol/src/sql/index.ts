@@ -11,12 +11,14 @@ export {
   MAX_DAY,
   MAX_MAGNITUDE,
   MIN_DAY,
+  monthsBetween,
   parseDay,
   parseDecimal,
 } from './constants.ts';
 export { ALL_DAYS, daysOfPeriod, fetchCost, vaultCost, type PublicSizes } from './cost.ts';
 export { costProblem, priceFactorOf } from './dear-plans.ts';
 export { decodeReportPlan, decodeSqlPlan, encodeSqlPlan, type ReportPlan } from './encoding.ts';
+export { MAX_COMPARED_NUMBERS } from './expression-cost.ts';
 export { resolveJoin } from './join/check.ts';
 export { circuitOf, joinWork, type Circuit, type CircuitStatement } from './join/circuit.ts';
 export type { Gate } from './join/gates.ts';
@@ -43,6 +45,7 @@ export {
   Dimension,
   Expression,
   inputsOf,
+  isRealFunction,
   NormsStatement,
   MAX_DIMENSIONS,
   MAX_EXPRESSION_DEPTH,
@@ -53,16 +56,19 @@ export {
   MAX_STATEMENTS,
   MAX_SUMS,
   MAX_WEIGHT,
+  MAX_WINDOW_OFFSET,
   periods,
   Relation,
   SqlPlan,
   Statement,
   Sum,
   SumsStatement,
+  WindowFunction,
   type ColumnType,
   type DatePart,
   type FunctionName,
   type Period,
+  type RealFunction,
   type ValueType,
 } from './plan.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';

@@ -64,8 +64,23 @@ const moved = (trace: Linear, sign: number, by: number): readonly Trace[] => {
 const areOwnDays = (a: Linear | undefined, b: Linear | undefined): boolean =>
   a !== undefined && b !== undefined && a.sign === b.sign && !a.orFixed && !b.orFixed;
 
+/**
+ * An age on a fixed day cuts the days at its anniversaries. An age between two of a subject's own
+ * days fixes no day. Between a day and the same day moved, it would tell the day of the month.
+ */
+const ageTraces = (every: 'month' | 'year', args: readonly Traced[]): readonly Trace[] => {
+  const [first, second] = args.map(linearOf);
+  const isUnmoved = first?.offset === 0 && second?.offset === 0;
+  if (isUnmoved && areOwnDays(first, second)) return [];
+  const day = first ?? second;
+  const since = args.find(({ constant }) => constant)?.constant?.number;
+  if (day?.sign !== 1 || since === undefined) return obscured(args);
+  return [{ origin: day.origin, form: 'period', period: { every, since }, shift: day.offset }];
+};
+
 /** The traces of an arithmetic function's result. */
 export const arithmeticTraces = (op: FunctionName, type: ValueType, args: readonly Traced[]): readonly Trace[] => {
+  if (op === 'monthsBetween' || op === 'yearsBetween') return ageTraces(op === 'yearsBetween' ? 'year' : 'month', args);
   const [first, second] = args.map(linearOf);
   const [left, right] = args.map(({ constant }) => constant?.number);
   if (first && op === 'toDecimal') return [first];

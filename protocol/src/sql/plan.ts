@@ -26,6 +26,7 @@ export const MAX_EXPRESSION_NODES = 4096;
 /** A relation is at most this many operators away from a scan. */
 export const MAX_RELATION_DEPTH = 32;
 export const MAX_WEIGHT = 1_000_000;
+export const MAX_WINDOW_OFFSET = 1_000_000;
 
 /**
  * Types follow PostgreSQL, with its NULLs and its three-valued logic, except that nothing fails.
@@ -51,6 +52,11 @@ export type Period = (typeof periods)[number];
 export const dateParts = ['year', 'isoyear', 'quarter', 'month', 'week', 'day', 'dow', 'isodow', 'doy'] as const;
 export type DatePart = (typeof dateParts)[number];
 
+/** Their results are decimals with at least 13 right digits, and the same on every machine. */
+export const realFunctions = ['exp', 'ln', 'log', 'sqrt', 'power'] as const;
+export type RealFunction = (typeof realFunctions)[number];
+export const isRealFunction = (op: string): op is RealFunction => realFunctions.some((name) => name === op);
+
 /**
  * Where an integer meets a decimal, the integer is converted.
  *
@@ -62,6 +68,9 @@ export type DatePart = (typeof dateParts)[number];
  *   negate, abs, toDecimal         one number
  *   round, floor, ceil, trunc      one number; the result is an integer
  *   addMonths                      a date and an integer
+ *   monthsBetween, yearsBetween    two dates; the whole months or years of age(first, second)
+ *   exp, ln, sqrt                  one number; NULL where the function has no real value
+ *   log, power                     two numbers, of which the first is the base; NULL likewise
  *   least, greatest, coalesce      one or more of one type; NULLs are skipped
  *   case                           condition, result, ..., condition, result, and the ELSE result
  */
@@ -90,6 +99,9 @@ export const functions = [
   'ceil',
   'trunc',
   'addMonths',
+  'monthsBetween',
+  'yearsBetween',
+  ...realFunctions,
   'least',
   'greatest',
   'coalesce',
@@ -108,6 +120,7 @@ export type Expression =
   /**
    * Maps the text `from[i]` (which may be NULL) to `to[i]`, and every other value to NULL. The
    * client evaluates functions of text over the public list, and sends the outcome in this form.
+   * With `keys`, the value and `from` have that type in place of text, and `from` holds no NULL.
    */
   | {
       readonly op: 'lookup';
@@ -115,6 +128,7 @@ export type Expression =
       readonly from: readonly Constant[];
       readonly to: readonly Constant[];
       readonly type: ValueType;
+      readonly keys?: 'integer' | 'decimal' | 'date';
     }
   | { readonly op: 'dateTrunc'; readonly period: Period; readonly value: Expression }
   | { readonly op: 'datePart'; readonly part: DatePart; readonly value: Expression };
@@ -132,7 +146,14 @@ export const Expression: z.ZodType<Expression> = z.lazy(() =>
     z.strictObject({ op: z.literal('constant'), type: valueType, value: Constant }),
     z.strictObject({ op: z.enum(functions), args: z.array(Expression).min(1).max(257) }),
     z.strictObject({ op: z.literal('in'), value: Expression, list: constants }),
-    z.strictObject({ op: z.literal('lookup'), value: Expression, from: constants, to: constants, type: valueType }),
+    z.strictObject({
+      op: z.literal('lookup'),
+      value: Expression,
+      from: constants,
+      to: constants,
+      type: valueType,
+      keys: z.enum(['integer', 'decimal', 'date']).exactOptional(),
+    }),
     z.strictObject({ op: z.literal('dateTrunc'), period: z.enum(periods), value: Expression }),
     z.strictObject({ op: z.literal('datePart'), part: z.enum(dateParts), value: Expression }),
   ]),
@@ -153,6 +174,27 @@ export const Aggregate = z.strictObject({
   filter,
 });
 export type Aggregate = z.infer<typeof Aggregate>;
+
+/** Rows before the current one have negative offsets. NULL stands for the partition's end. */
+const offset = z.int().min(-MAX_WINDOW_OFFSET).max(MAX_WINDOW_OFFSET).nullable();
+
+/**
+ * A function of the rows around each row, with PostgreSQL's meaning. `first` and `last` are
+ * first_value and last_value, and so also lag and lead. The first three functions take no value,
+ * and only `count`, `sum`, `min` and `max` take a filter.
+ */
+export const WindowFunction = z.strictObject({
+  name,
+  fn: z.enum(['rowNumber', 'rank', 'denseRank', 'first', 'last', 'count', 'sum', 'min', 'max']),
+  value: Expression.exactOptional(),
+  filter,
+  /**
+   * With `peers`, an offset is 0 or NULL, and 0 takes in all rows that tie with the current one.
+   * `first` and `last` take no peers.
+   */
+  frame: z.strictObject({ start: offset, end: offset, peers: z.boolean() }),
+});
+export type WindowFunction = z.infer<typeof WindowFunction>;
 
 /** The index of an earlier relation of the plan. */
 const input = z.int().min(0).max(MAX_RELATIONS);
@@ -190,6 +232,18 @@ export const Relation = z.discriminatedUnion('op', [
     right: input,
     on: z.array(z.strictObject({ left: name, right: name })).max(8),
     matched: name,
+  }),
+  /**
+   * Adds a column for each function, OVER (PARTITION BY subject and `partition` ORDER BY `order`).
+   * Rows that tie are in the ascending order of the keys of the last aggregate, or without one, of
+   * the scan's columns by name. NULL is least there. So the order follows from the rows' values.
+   */
+  z.strictObject({
+    op: z.literal('window'),
+    input,
+    partition: z.array(Expression).max(8),
+    order: z.array(z.strictObject({ value: Expression, descending: z.boolean(), nullsFirst: z.boolean() })).max(8),
+    functions: z.array(WindowFunction).max(MAX_COLUMNS),
   }),
 ]);
 export type Relation = z.infer<typeof Relation>;

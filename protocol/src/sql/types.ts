@@ -29,6 +29,8 @@ const logical = (types: Types) => when(types.length >= 2 && commonType(types) ==
 const comparison = (types: Types) => when(types.length === 2 && commonType(types) !== undefined, 'boolean');
 const unary = (types: Types) => numbers(types, 1);
 const binary = (types: Types) => numbers(types, 2);
+const real = (count: number) => (types: Types) => numbers(types, count) && 'decimal';
+const age = (types: Types) => when(are(types, 'date', 'date'), 'integer');
 const rounding = (types: Types) => unary(types) && 'integer';
 
 const RESULT_TYPES: Readonly<Record<FunctionName, (types: Types) => ValueType | undefined>> = {
@@ -57,6 +59,13 @@ const RESULT_TYPES: Readonly<Record<FunctionName, (types: Types) => ValueType | 
   ceil: rounding,
   trunc: rounding,
   addMonths: (types) => when(are(types, 'date', 'integer'), 'date'),
+  monthsBetween: age,
+  yearsBetween: age,
+  exp: real(1),
+  ln: real(1),
+  log: real(2),
+  sqrt: real(1),
+  power: real(2),
   least: commonType,
   greatest: commonType,
   coalesce: commonType,

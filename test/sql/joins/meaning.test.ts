@@ -87,6 +87,13 @@ test.each([
   `SELECT stddev(cents), count(*) FROM (SELECT email, sum(spend) AS cents FROM purchase GROUP BY 1) p, (SELECT DISTINCT email FROM contact) c WHERE p.email = c.email`,
   'SELECT count(*) FROM (SELECT day, min(day) OVER (PARTITION BY email) AS first FROM purchase) p WHERE day < first + 7',
   `SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY n) FROM (SELECT email, least(count(*), 9) AS n FROM purchase WHERE ${MEMBER} GROUP BY 1) p`,
+  `SELECT count(DISTINCT email), sum(gap) FROM (SELECT email, day - lag(day) OVER (PARTITION BY email, vault /* subject */ ORDER BY day) AS gap FROM purchase) p
+     WHERE gap > 1 AND ${MEMBER}`,
+  `SELECT campaign, sum(spend) FROM (SELECT DISTINCT ON (email /* subject */) email, day, spend FROM purchase(vaults => 'alder/main') p ORDER BY email, day, spend) f
+     JOIN contact USING (email) WHERE contact_day >= day GROUP BY 1`,
+  `SELECT kind, sum(round(ln(abs(spend) + 1) * 10)) FROM purchase JOIN (VALUES ('COFFEE', 'hot'), ('NONE', 'cold')) l(category, kind) USING (category)
+     WHERE ${MEMBER} GROUP BY 1`,
+  `SELECT sum(extract(month FROM age(day, first))) FROM purchase JOIN (SELECT email, min(contact_day) AS first FROM contact GROUP BY 1) c USING (email)`,
 ])('%s', async (sql) => {
   expect(await expectSame(sql, weekly)).toBeGreaterThan(0);
 });
@@ -95,6 +102,18 @@ test('a full join on an identifier that may be NULL is refused, since SQL counts
   expect(
     exactResults(`${THREE} SELECT count(*) FROM a FULL JOIN b ON a.email = b.email FULL JOIN c ON c.email = a.email`),
   ).rejects.toThrow(/this email can be NULL.*USING \(email\)/));
+
+test.each([
+  [
+    'SELECT sum(n) FROM (SELECT rank() OVER (PARTITION BY email ORDER BY day) n FROM purchase) p',
+    'PARTITION BY email, vault',
+  ],
+  [
+    'SELECT sum(n) FROM (SELECT rank() OVER (PARTITION BY email, p.vault ORDER BY day) n FROM purchase p JOIN contact USING (email)) p',
+    'before they are joined',
+  ],
+  ['SELECT sum(round(ln(n))) FROM (SELECT count(*) AS n FROM purchase GROUP BY email) p', 'whole numbers only'],
+])('only the joiner could compute %s', (sql, advice) => expect(exactResults(sql)).rejects.toThrow(advice));
 
 test('a row keeps the latest events, and the answer counts the members who had more', async () => {
   const sql = (purchase: string): string =>

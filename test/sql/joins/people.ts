@@ -85,10 +85,14 @@ const TABLES = {
   [BRAND]: { campaign: 'TEXT', arm: 'TEXT', contact_day: 'DATE' },
 };
 
-/** DuckDB knows no choice of Vaults or events, and no sample. */
+/**
+ * DuckDB knows no choice of Vaults or events, and no sample. Two subjects who share an address are
+ * ordered apart, and a statement marks the place where that matters.
+ */
 const plainSql = (sql: string): string =>
   sql
     .replaceAll('sample_avg', 'avg')
+    .replaceAll('/* subject */', ', subject')
     .replaceAll(/\(events => \d+\)/g, '')
     .replaceAll(
       /([\w.]+)\(vaults => '([^']*)'\)/g,
@@ -100,7 +104,7 @@ export const pooled = async (ending: AsyncDisposableStack, rows: readonly Row[])
   const instance = ending.adopt(await DuckDBInstance.create(':memory:', { threads: '1' }), (one) => one.closeSync());
   const connection = ending.adopt(await instance.connect(), (one) => one.closeSync());
   for (const [domain, own] of Object.entries(TABLES)) {
-    const columns = Object.entries({ email: 'TEXT', vault: 'TEXT', ...own });
+    const columns = Object.entries({ email: 'TEXT', vault: 'TEXT', subject: 'TEXT', ...own });
     const literal = (value: Row[string] = null): string =>
       value === null ? 'NULL' : `'${Reflect.get(AGES, value) ?? value}'`;
     const values = rows

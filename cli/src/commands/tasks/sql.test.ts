@@ -52,6 +52,21 @@ test('--check answers by its exit code, with neither cluster nor keys', async ()
   });
 });
 
+test.each([
+  ['\uFEFFCategory;Shelf\r\nTEAS;"hot; dry"\r\n\r\nCIDER;cold\r\n', 0, /^Warning: category has no value 'CIDER'/],
+  ['category,shelf\nTEAS,hot\nTEAS,dry\n', 1, /column 50:[^]*key 'TEAS' more than once/],
+  ['category,shelf\nTEAS,hot\nCOFFEE,hot,dry\n', 2, /shelves.csv: .*row 2/],
+  ['category\nTEAS\n', 1, /There is no column shelf/],
+  ['category,shelf\n', 2, /has no rows/],
+  [undefined, 2, /--lookup shelves=.*shelves.csv: /],
+])('--lookup reads %j', async (content, code, message) => {
+  if (content === undefined) rmSync(at('shelves.csv'), { force: true });
+  else writeFileSync(at('shelves.csv'), content);
+  const sql = 'SELECT shelf, count(*) FROM retail.purchase JOIN shelves USING (category) GROUP BY 1';
+  const args = ['--check', '--catalogue', at('catalogue.json'), '--lookup', `shelves=${at('shelves.csv')}`];
+  expect(await symphony(['sql', ...args, sql])).toMatchObject({ code, err: expect.stringMatching(message) });
+});
+
 test('--explain shows price, budget, privacy loss and errors from a genesis alone', async () => {
   const { out } = await symphony([
     'sql',

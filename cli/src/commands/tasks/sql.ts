@@ -24,6 +24,7 @@ import {
 } from '../../shell/options.ts';
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
+import { lookupsOption } from '../../sql/lookups.ts';
 import {
   accuracyOptions,
   askOptions,
@@ -48,6 +49,7 @@ const sourceOf = async (invocation: Invocation): Promise<SqlSource> => {
 const check = async (invocation: Invocation, source: SqlSource, format: string): Promise<void> => {
   const [{ catalogue }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
   const { statements } = planReport(source, catalogue, postgres, todayOption(invocation));
+  for (const warning of new Set(statements.flatMap(({ warnings }) => warnings))) invocation.err(`Warning: ${warning}`);
   const shapes = statements.map(({ text, columns }) => ({ sql: text, columns: columns.map(({ name }) => name) }));
   if (format === 'json') invocation.out(JSON.stringify({ statements: shapes }, null, 2));
   else
@@ -80,7 +82,7 @@ const run = async (invocation: Invocation): Promise<void> => {
   if (format === 'csv' && (explains || checks)) throw new UsageError('--explain and --check take -o text or json.');
   if (invocation.text('out') !== undefined && (explains || checks))
     throw new UsageError('--out takes an answer, and does not go with --explain or --check.');
-  const source = await sourceOf(invocation);
+  const source = { ...(await sourceOf(invocation)), lookups: await lookupsOption(invocation) };
   if (checks) return check(invocation, source, format);
   if (explains) return explain(invocation, source, format);
   if (invocation.text('catalogue') !== undefined) throw new UsageError('--catalogue goes with --check or --explain.');
@@ -110,6 +112,7 @@ Where bounds must be found, one small Task comes first. A question that was answ
 A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.
 
   -f, --file FILE       statements, separated by semicolons; - reads standard input
+  --lookup NAME=FILE    a CSV file of yours as the table NAME, such as a list of codes; repeatable. Its rows are signed with the text
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
 ${QUESTIONS_HELP}
@@ -136,6 +139,7 @@ ${KUBE_HELP}`,
     ...keysOptions,
     ...boundOptions,
     file: { type: 'string', short: 'f' },
+    lookup: { type: 'string', multiple: true },
     budget: { type: 'string' },
     ...accuracyOptions,
     epsilon: { type: 'string' },

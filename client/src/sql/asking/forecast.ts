@@ -144,6 +144,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       .filter(({ measures }) => measures.length > 0)
       .map((column) => columnOf(statement, column)),
     warnings: [
+      ...statement.warnings,
       ...(period && report.table ? periodWarnings(statement, report.table, period) : []),
       ...statement.aggregates.flatMap(({ key }) =>
         budgets.has(key) ? warningsOf(budgets.get(key)!, preparation, population) : [],

@@ -65,6 +65,20 @@ const pairText = ({ kind, on, order, matched }: Extract<Operator, { op: 'pair' }
   ].join(', ');
 };
 
+const windowText = ({ partition, order, functions }: Extract<Operator, { op: 'window' }>): string => {
+  const keys = order.map(
+    ({ value, descending, nullsFirst }) =>
+      `${expressionText(value)}${descending ? ' descending' : ''}${nullsFirst ? ' nulls first' : ''}`,
+  );
+  const calls = functions.map(({ name, fn, value, filter, frame: { start, end, peers } }) => {
+    const rows = `${peers ? 'peers' : 'rows'} ${start ?? 'first'} to ${end ?? 'last'}`;
+    const call = `${fn}(${value ? expressionText(value) : ''})${value || fn === 'count' ? ` of ${rows}` : ''}`;
+    return `${nameText(name)} = ${call}${filter ? ` where ${expressionText(filter)}` : ''}`;
+  });
+  const by = ['person', ...partition.map(expressionText)].join(', ');
+  return `window by (${by}) order (${keys.join(', ')}) ${calls.join(', ')}`.trimEnd();
+};
+
 export const operatorText = (operator: Operator): string => {
   switch (operator.op) {
     case 'scan':
@@ -83,6 +97,8 @@ export const operatorText = (operator: Operator): string => {
       const on = operator.on.map(({ left, right }) => `${nameText(left)} = ${nameText(right)}`);
       return `left join on (${['person', ...on].join(', ')}), ${nameText(operator.matched)} = matched`;
     }
+    case 'window':
+      return windowText(operator);
     case 'pair':
       return pairText(operator);
     case 'anybody':

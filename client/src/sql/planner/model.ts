@@ -129,6 +129,8 @@ export interface PlannedStatement {
   readonly unlimitedPostProcessing: PostProcessing;
   /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses anew. */
   readonly aggregatesChosenRows: boolean;
+  /** For example that some codes of a list match nothing. */
+  readonly warnings: readonly string[];
 }
 
 export interface ReportJoin {
@@ -140,7 +142,7 @@ export interface ReportJoin {
 }
 
 export interface Report {
-  /** The text to sign. It has a date wherever the given text reads the clock. */
+  /** The text to sign. It has its lookups, and a date wherever the given text reads the clock. */
   readonly source: SqlSource;
   /** The date for current_date, if the given text uses it. */
   readonly today?: string | undefined;

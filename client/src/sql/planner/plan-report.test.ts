@@ -60,13 +60,8 @@ test.each([
   ['SqlMixesPeople', 'SELECT »max(spend) FROM purchase', 'percentile_cont(0.99)'],
   ['SqlMixesPeople', 'SELECT »count(DISTINCT category) FROM purchase', 'count the groups'],
   ['SqlUnsupported', 'SELECT count(*) FROM purchase a JOIN »purchase b USING (subject)', 'IN or EXISTS'],
-  [
-    'SqlUnsupported',
-    'SELECT avg(n) FROM (SELECT »lag(spend) OVER (PARTITION BY subject ORDER BY purchase_day) n FROM purchase) p',
-    'mean gap between days',
-  ],
   ['SqlUnsupported', 'SELECT count(*) FROM (SELECT subject FROM purchase GROUP BY subject, spend »> 100) p', 'FILTER'],
-  ['SqlUnsupported', 'SELECT sum(»sqrt(spend)) FROM purchase', 'aggregated result'],
+  ['SqlUnsupported', 'SELECT sum(»sin(spend)) FROM purchase', 'aggregated result'],
   [
     'SqlUnsupported',
     'SELECT count(*) FROM purchase WHERE purchase_day > »current_date - 30',
@@ -109,11 +104,7 @@ test.each([
   ['SqlUnknownName', 'SELECT sum(»revenue) FROM purchase', 'The columns are subject, purchase_day'],
   ['SqlUnknownName', 'SELECT count(*) FROM »retail.purchases', 'Did you mean retail.purchase?'],
   ['SqlUnknownName', "SELECT 'é', count(*) FROM purchase WHERE category = »'Cofee'", "Did you mean 'COFFEE'?"],
-  [
-    'SqlUnknownName',
-    "SELECT count(*) FROM purchase WHERE brand IN ('Private', »'Own')",
-    "It has 'National', 'Private'",
-  ],
+  ['SqlUnknownName', "SELECT count(*) FROM purchase WHERE brand IN (»'Own', 'Other')", "It has 'National', 'Private'"],
   ['SqlUnknownName', 'SELECT count(*) FROM purchase WHERE category = »"COFFEE"', 'in single quotes'],
   ['SqlUnknownName', "SELECT count(*) FROM purchase WHERE category LIKE »'%tea%'", 'ILIKE'],
   ['SqlUnknownName', 'SELECT sum(»ifnull(spend, 0)) FROM purchase', 'coalesce'],
@@ -126,11 +117,6 @@ test.each([
   ['SqlInvalid', 'SELECT count(*) FROM purchase WHERE household_size = »1', 'single quotes'],
   ['SqlInvalid', "SELECT count(*) FROM purchase WHERE purchase_day »> '2017-02-30'", 'out of range'],
   ['SqlInvalid', 'SELECT »round(percentile_cont(0.5) WITHIN GROUP (ORDER BY spend), 1) FROM purchase', '::numeric'],
-  [
-    'SqlUnsupported',
-    'SELECT count(*) FROM (SELECT »row_number() OVER (PARTITION BY subject ORDER BY purchase_day) FROM purchase) p',
-    'day = first_day',
-  ],
   [
     'SqlMixesPeople',
     'SELECT avg(d) FROM (SELECT »ntile(10) OVER (ORDER BY spend) d FROM purchase) p',

@@ -25,7 +25,9 @@ import { requirePublic, withPositiveDivisors } from './split/post-processing.ts'
 import { planOutermost, planQuery } from './split/query.ts';
 import { located, Refusal, type SqlSource } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
-import { withToday, type DatedText } from './parse/today.ts';
+import type { EditedText } from './parse/edits.ts';
+import { withLookups } from './parse/lookup-text.ts';
+import { withToday } from './parse/today.ts';
 import { commonChoice } from './parse/vault-choice.ts';
 
 /** Runs the post-processing over no cells, so that its mistakes show before anything is paid. */
@@ -65,6 +67,7 @@ export const contextOf = ({ choices }: ParsedStatement, base: Base, report: Cont
   choices,
   blocks: [],
   selection: { measures: [], isAggregated: false },
+  warnings: new Set(),
   named: new Map(),
   outer: [],
   planQuery,
@@ -86,6 +89,7 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
     postProcessing: postProcessingOf(select, postgres),
     unlimitedPostProcessing: postProcessingOf(unlimited, postgres),
     aggregatesChosenRows: context.selection.isAggregated,
+    warnings: [...context.warnings],
   };
   if (blocks.length > 0) checkAggregates(statement.aggregates, over!, base.tables, parsed.text);
   checkPostProcessing(statement, parsed, postgres);
@@ -143,11 +147,13 @@ const planStatement = (
 export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, today?: string): Report => {
   const base = { postgres, tables: tablesOf(catalogue) };
   let start = 0;
-  let dated: DatedText | undefined;
+  let dated: EditedText | undefined;
+  let complete: EditedText | undefined;
   let single: Table | undefined;
   try {
     dated = today === undefined ? undefined : withToday(given.text, today, postgres);
-    const source = dated ? { ...given, text: dated.text } : given;
+    complete = withLookups((dated ?? given).text, given.lookups, postgres);
+    const source = { name: given.name, text: (complete ?? dated ?? given).text };
     const planned = parseStatements(source.text, postgres).map((parsed) => {
       start = parsed.tokens[0]!.start;
       const { statement, table, matching } = planStatement(parsed, base, single);
@@ -163,7 +169,7 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
     return { source, today: dated && today, table, join, vaults: join ? undefined : commonChoice(asking), statements };
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    const offset = error.location ?? start;
+    const offset = complete?.originOf(error.location ?? start) ?? error.location ?? start;
     throw located(error, given, dated?.originOf(offset) ?? offset);
   }
 };

@@ -27,10 +27,18 @@ export class Refusal extends Error {
   }
 }
 
+/** Each cell is the text of a value, or NULL. */
+export interface LookupRows {
+  readonly columns: readonly { readonly name: string; readonly type: 'text' | 'number' | 'date' | 'boolean' }[];
+  readonly rows: readonly (readonly (string | null)[])[];
+}
+
 export interface SqlSource {
   readonly text: string;
   /** The file or field that holds the text, for messages. */
   readonly name: string;
+  /** Tables of the submitter by their names, which are written into the text. */
+  readonly lookups?: ReadonlyMap<string, LookupRows> | undefined;
 }
 
 export class SqlError extends ScsError {

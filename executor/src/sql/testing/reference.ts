@@ -11,6 +11,7 @@ import {
   MAX_DAY,
   MAX_MAGNITUDE,
   MIN_DAY,
+  monthsBetween,
   parseDecimal,
   resultType,
   type Aggregate,
@@ -127,6 +128,8 @@ const strictCall = (op: FunctionName, type: ColumnType, args: readonly Cell[]): 
     ceil: () => -floored(-a),
     trunc: () => a / DECIMAL_ONE,
     addMonths: () => monthsLater(a, b),
+    monthsBetween: () => BigInt(monthsBetween(Number(a), Number(b))),
+    yearsBetween: () => BigInt(monthsBetween(Number(a), Number(b))) / 12n,
   };
   return saturated(type, results[op]!());
 };
@@ -165,7 +168,10 @@ const evaluate = (expression: Expression, row: Row): Cell => {
   if (expression.op === 'in')
     return truth(value === null ? null : expression.list.some((item) => constant(type, item).value === value));
   if (expression.op === 'lookup')
-    return constant(expression.type, expression.to[expression.from.findIndex((text) => text === value)] ?? null);
+    return constant(
+      expression.type,
+      expression.to[expression.from.findIndex((key) => constant(type, key).value === value)] ?? null,
+    );
   const known = value === null ? undefined : calendar(BigInt(value));
   if (expression.op === 'dateTrunc') return { type: 'date', value: known?.starts[expression.period] ?? null };
   return { type: 'integer', value: known ? BigInt(known.parts[expression.part]) : null };
@@ -269,6 +275,7 @@ const relationOf = (
     return { rows: left.rows.flatMap(joined), blank: blankOf(joined(left.blank)[0]!) };
   }
   const { rows, blank } = earlier[relation.input]!;
+  if (relation.op === 'window') throw new Error('test/sql holds windows against PostgreSQL');
   if (relation.op === 'filter')
     return { rows: rows.filter((row) => evaluate(relation.where, row).value === 1n), blank };
   if (relation.op === 'project') {

@@ -62,6 +62,13 @@ export const partOf = (g: Gates, part: DatePart, day: number): number => {
   return parts[part]();
 };
 
+/** The whole spans of so many months in PostgreSQL's age(later, earlier). */
+export const spansBetween = (g: Gates, later: number, earlier: number, months: number): number => {
+  // A month has 32 places here, so that the days of a month never add up to another.
+  const placeOf = (day: number): number => g.apply('add', g.by('multiply', monthOf(g, day), 32), partOf(g, 'day', day));
+  return g.by('divide', g.apply('subtract', placeOf(later), placeOf(earlier)), 32 * months);
+};
+
 /** As in PostgreSQL, a day that the new month lacks becomes its last day. */
 export const monthsLater = (g: Gates, day: number, months: number): number => {
   const month = g.clamp(g.apply('add', monthOf(g, day), months), MONTHS.low, MONTHS.high);

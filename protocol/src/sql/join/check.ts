@@ -25,7 +25,7 @@ import {
 } from '../check-relation.ts';
 import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.ts';
 import { checkCuts, type Cut } from '../granularity.ts';
-import { inputsOf, type ValueType } from '../plan.ts';
+import { inputsOf, isRealFunction, type ValueType } from '../plan.ts';
 import { PlanError, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
 import type { Table } from '../tables.ts';
@@ -154,7 +154,8 @@ const checkShape = (plan: JoinPlan): void => {
   checkGraph(relations, joinerInputsOf, [...statements, ...counted], []);
   for (const [index, side] of sides.entries()) checkGraph(side.relations, inputsOf, side.carries, ['sides', index]);
   for (const [node, path] of nodesIn({ relations, statements }))
-    if (node.op === 'toDecimal' || ('type' in node && node.type === 'decimal')) throw hasFractions(path);
+    if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
+      throw hasFractions(path);
   checkSize(plan);
 };
 

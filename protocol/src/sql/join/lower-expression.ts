@@ -2,7 +2,7 @@
 import { constantNumber, MAX_DAY, MIN_DAY } from '../constants.ts';
 import type { Constant, Expression, FunctionName, ValueType } from '../plan.ts';
 import { caseParts, resultType } from '../types.ts';
-import { monthsLater, partOf, startOf } from './calendar.ts';
+import { monthsLater, partOf, spansBetween, startOf } from './calendar.ts';
 import type { Gates } from './gates.ts';
 
 /** Doubles hold every whole number up to nine times this, so sums of two are exact. */
@@ -81,6 +81,8 @@ const strictNumber = (g: Gates, op: FunctionName, a: number, b: number): number 
     negate: () => g.apply('subtract', g.zero, a),
     abs: () => g.apply('max', a, g.apply('subtract', g.zero, a)),
     addMonths: () => monthsLater(g, a, b),
+    monthsBetween: () => spansBetween(g, saturated(g, 'date', a), saturated(g, 'date', b), 1),
+    yearsBetween: () => spansBetween(g, saturated(g, 'date', a), saturated(g, 'date', b), 12),
   };
   // The functions that round leave an integer as it is.
   return numbers[op]?.() ?? a;

@@ -1,5 +1,6 @@
 /** Derives the set of values of an expression from what is known about a relation's rows. */
-import type { ColumnType, Expression, FunctionName } from '@scs/protocol/sql';
+import { isRealFunction, monthsBetween, type ColumnType, type Expression, type FunctionName } from '@scs/protocol/sql';
+import { realValues } from './real-values.ts';
 import {
   addMonths,
   anyOf,
@@ -12,6 +13,7 @@ import {
   ofConstants,
   pointsOf,
   startOfPeriod,
+  toConstant,
   toPoint,
   union,
   within,
@@ -62,6 +64,7 @@ const extreme = (sets: readonly ValueSet[], pick: (x: number, y: number) => numb
 const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
   const [a, b] = [sets[0]!, sets[1] ?? ZERO];
   const type = numberType(a, b);
+  if (isRealFunction(op)) return realValues(op, a, b);
   switch (op) {
     case 'add':
       return image(b.type === 'date' ? 'date' : type, a, b, (x, y) => x + y);
@@ -91,6 +94,11 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
       return mapped('integer', a, Math[op]);
     case 'addMonths':
       return image('date', a, b, (day, months) => (Number.isFinite(day) ? addMonths(day, months) : day));
+    case 'monthsBetween':
+    case 'yearsBetween':
+      return image('integer', a, b, (x, y) =>
+        Number.isFinite(x - y) ? Math.trunc(monthsBetween(x, y) / (op === 'yearsBetween' ? 12 : 1)) : x - y,
+      );
     case 'least':
       return extreme(sets, Math.min);
     case 'greatest':
@@ -127,7 +135,9 @@ const derived = (expression: Expression, facts: Facts): ValueSet => {
       return anyOf('boolean', set.nullable);
     case 'lookup': {
       const results = new Map(expression.from.map((from, i) => [from, expression.to[i]!]));
-      const inputs = [...(set.points ?? []).map(String), ...(set.nullable ? [null] : [])];
+      const points = pointsOf(set, set.points?.length);
+      if (!points) return ofConstants(expression.type, [...expression.to, null]);
+      const inputs = [...points.map((point) => toConstant(set.type, point)), ...(set.nullable ? [null] : [])];
       const outputs = inputs.map((input) => results.get(input) ?? null);
       return ofConstants(expression.type, outputs);
     }
@@ -156,12 +166,12 @@ const restricted = (facts: Facts, expression: Expression, set: ValueSet): Facts 
   if (expression.op !== 'lookup' && expression.op !== 'dateTrunc' && expression.op !== 'datePart') return next;
   const argument = valuesOf(expression.value, next);
   if (expression.op === 'lookup') {
-    const { from, to, type } = expression;
+    const { from, to, type, keys = 'text' } = expression;
     const allowed = new Set(set.points);
     const inputs = from.filter((_, i) => to[i] !== null && allowed.has(toPoint(type, to[i]!)));
     return set.nullable || !set.points
       ? next
-      : restricted(next, expression.value, intersection(argument, ofConstants('text', inputs)));
+      : restricted(next, expression.value, intersection(argument, ofConstants(keys, inputs)));
   }
   let days = { ...argument, nullable: argument.nullable && set.nullable };
   if (expression.op === 'dateTrunc') {

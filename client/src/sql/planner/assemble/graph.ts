@@ -65,6 +65,11 @@ const narrowed = (relation: Listed, wanted: ReadonlySet<string>): { relation: Li
         reads: [...relation.keys, ...aggregates.flatMap(expressionsOf).flatMap(columnsIn)],
       };
     }
+    case 'window': {
+      const functions = relation.functions.filter(({ name }) => wanted.has(name));
+      const expressions = [...relation.partition, ...[...relation.order, ...functions].flatMap(expressionsOf)];
+      return { relation: { ...relation, functions }, reads: [...wanted, ...expressions.flatMap(columnsIn)] };
+    }
     case 'join':
       return { relation, reads: [...wanted, ...relation.on.flatMap(({ left, right }) => [left, right])] };
     case 'pair':

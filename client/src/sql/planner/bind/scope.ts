@@ -78,6 +78,8 @@ export interface Context {
   readonly blocks: Block[];
   /** Collects the measures that choose rows, and whether chosen rows are aggregated again. */
   readonly selection: { readonly measures: MeasureReference[]; isAggregated: boolean };
+  /** Collects what the submitter should know before paying. */
+  readonly warnings: Set<string>;
   readonly named: ReadonlyMap<string, NamedQuery>;
   /** The public tables of the queries around this one. */
   readonly outer: readonly PublicSource[];

@@ -22,7 +22,7 @@ import { as, findAll, functionName, locationOf } from '../../syntax-tree.ts';
 import { evaluate, isConstantNode } from './evaluate.ts';
 import { translateCast, translateFunction } from './functions.ts';
 import { compare, condition, translateOperator, unify } from './operators.ts';
-import { translateWindow } from './per-person-aggregates.ts';
+import { translateWindow } from './windows.ts';
 import { Refusal } from '../refusal.ts';
 import { resolveColumn, type Scope } from '../bind/scope.ts';
 import { translateSubquery } from './subquery.ts';

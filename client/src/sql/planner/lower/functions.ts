@@ -1,10 +1,11 @@
 /** The functions and casts that a plan computes itself. `evaluate` takes all others. */
 import type { FuncCall, Node, TypeCast } from 'libpg-query';
-import { dateParts, periods, type Expression } from '@scs/protocol/sql';
+import { dateParts, periods, type Expression, type RealFunction } from '@scs/protocol/sql';
 import { inWholeNumbers } from './integer-division.ts';
 import { as, functionName, lastName } from '../../syntax-tree.ts';
 import { evaluate } from './evaluate.ts';
-import { arithmetic } from './operators.ts';
+import { arithmetic, unify } from './operators.ts';
+import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import {
   call,
@@ -92,7 +93,7 @@ const ofNumber =
   ([value, other]) =>
     value && isNumber(value.type) ? translation(value, other) : undefined;
 
-const power = ofNumber(({ expression, type }, exponent) =>
+const square = ofNumber(({ expression, type }, exponent) =>
   exponent && constantIn(exponent.expression) === '2'
     ? { expression: call('multiply', expression, expression), type: isWhole(type) ? 'float8' : type }
     : undefined,
@@ -123,12 +124,85 @@ const FUNCTIONS = new Map<string, Translation>([
   ['abs', ofNumber(({ expression, type, unit }) => ({ expression: call('abs', expression), type, unit }))],
   ['mod', ([a, b], scope, at) => a && b && arithmetic('modulo', a, b, scope, at)],
   ['sign', sign],
-  ['power', power],
-  ['pow', power],
+  ['power', square],
+  ['pow', square],
   ['width_bucket', widthBucket],
 ]);
 
+const real =
+  (op: RealFunction, count: number): Translation =>
+  (args, scope, at) => {
+    if (args.length !== count || !args.every(({ type }) => isNumber(type) || type === 'unknown')) return undefined;
+    const numbers = unify(args, scope, at);
+    const type = numbers[0]!.type;
+    if (!isNumber(type)) return undefined;
+    const expression = call(op, ...numbers.map((number) => number.expression));
+    return { expression, type: op === 'log' || type === 'numeric' ? 'numeric' : 'float8' };
+  };
+
+const logarithm: Translation = (args, scope, at) => {
+  const [value, second] = args;
+  if (!value || second) return real('log', 2)(args, scope, at);
+  const result = real('log', 2)([{ expression: integer(10), type: 'integer' }, value], scope, at);
+  return result && { ...result, type: value.type === 'numeric' ? 'numeric' : 'float8' };
+};
+
+/** For few known values `evaluate` comes first, because its table of results also gives cells. */
+const REAL_FUNCTIONS = new Map<string, Translation>([
+  ['exp', real('exp', 1)],
+  ['ln', real('ln', 1)],
+  ['log', logarithm],
+  ['log10', (args, scope, at) => (args.length === 1 ? logarithm(args, scope, at) : undefined)],
+  ['sqrt', real('sqrt', 1)],
+  ['power', real('power', 2)],
+  ['pow', real('power', 2)],
+]);
+
+const translateReal = (node: Node, functionCall: FuncCall, translation: Translation, scope: Scope): Value => {
+  const nodes = functionCall.args ?? [];
+  const args = nodes.map((argument) => translate(argument, scope));
+  const squared = FUNCTIONS.get(functionName(functionCall))?.(args, scope, node);
+  try {
+    return squared ?? evaluate(node, { ...scope, computed: (part) => args[nodes.indexOf(part)] });
+  } catch (error) {
+    const computed = error instanceof Refusal ? translation(args, scope, node) : undefined;
+    if (!computed) throw error;
+    return computed;
+  }
+};
+
+const ageRefusal = (at: object): Refusal =>
+  new Refusal(
+    'SqlUnsupported',
+    'Of an age, a person has the years and the months. Write extract(year FROM age(a, b)) or extract(month FROM age(a, b)), and a - b for days.',
+    at,
+  );
+
+/** `extract(year FROM age(a, b))` and its kin. Undefined for any other call. */
+const partOfAge = (functionCall: FuncCall, scope: Scope): Value | undefined => {
+  const name = functionName(functionCall);
+  const [field, argument] = functionCall.args ?? [];
+  const age = as('FuncCall', argument);
+  if (name === 'age') throw ageRefusal(functionCall);
+  if (!field || !age || functionName(age) !== 'age' || (name !== 'extract' && name !== 'date_part')) return undefined;
+  const part = fieldName(translate(field, scope));
+  const given = (age.args ?? []).map((day) => translate(day, scope));
+  const days = unify(given, scope, age);
+  if ((part !== 'year' && part !== 'month') || days.length !== 2 || !days.every(({ type }) => isDay(type)))
+    throw ageRefusal(age);
+  const whole = call(part === 'year' ? 'yearsBetween' : 'monthsBetween', ...days.map(({ expression }) => expression));
+  return {
+    expression: part === 'year' ? whole : call('modulo', whole, integer(12)),
+    type: name === 'extract' ? 'numeric' : 'float8',
+    unit: `${part}s`,
+  };
+};
+
 export const translateFunction = (node: Node, functionCall: FuncCall, scope: Scope): Value => {
+  const ofAge = partOfAge(functionCall, scope);
+  if (ofAge) return ofAge;
+  const ofReals = REAL_FUNCTIONS.get(functionName(functionCall));
+  if (ofReals) return translateReal(node, functionCall, ofReals, scope);
   const translation = FUNCTIONS.get(functionName(functionCall));
   const args = translation ? (functionCall.args ?? []).map((argument) => translate(argument, scope)) : [];
   const value = translation?.(args, scope, node) ?? evaluate(node, scope);

@@ -1,9 +1,9 @@
 /** Comparisons and arithmetic of the person's part, with PostgreSQL's rules for types. */
 import type { A_Expr, Node } from 'libpg-query';
-import { nearestName } from '@scs/protocol/core';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
 import { as, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
+import { listedItems } from './listed-values.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
@@ -90,24 +90,6 @@ export const condition = (node: Node, scope: Scope): Expression => {
   );
 };
 
-const SHOWN_VALUES = 12;
-
-const checkListed = ({ source }: Value, candidate: Value, at: object): void => {
-  const text = constantIn(candidate.expression);
-  if (!source?.values || typeof text !== 'string' || source.values.includes(text)) return;
-  const { name, values } = source;
-  const folded = values.map((value) => value.toLowerCase());
-  const nearest =
-    nearestName(text.toLowerCase(), folded) ??
-    folded.find((value) => text !== '' && value.includes(text.toLowerCase()));
-  const all =
-    values.length <= SHOWN_VALUES
-      ? `It has ${values.map(quoteLiteral).join(', ')}.`
-      : 'kubectl symphony describe lists its values.';
-  const hint = nearest === undefined ? all : `Did you mean ${quoteLiteral(values[folded.indexOf(nearest)]!)}?`;
-  throw new Refusal('SqlUnknownName', `${name} has no value ${quoteLiteral(text)}. ${hint}`, at);
-};
-
 /** `value IN (items)`. `places` has the node of each item. */
 export const membership = (
   value: Value,
@@ -115,21 +97,19 @@ export const membership = (
   scope: Scope,
   places: readonly object[],
 ): Expression => {
-  const [tested, ...candidates] = unify([value, ...items], scope, places[0]!).map(({ expression }) => expression);
-  for (const [i, item] of items.entries()) checkListed(value, item, places[i] ?? places[0]!);
+  const unified = unify([value, ...items], scope, places[0]!);
+  const tested = unified[0]!.expression;
+  const candidates = listedItems(value, unified.slice(1), scope, places).map(({ expression }) => expression);
   if (value.isVault)
     for (const name of candidates.map(constantIn))
       if (typeof name === 'string') scope.context.report.matching?.namedVaults.add(name);
-  const { type } = valuesOf(tested!, scope.relation.facts);
+  const { type } = valuesOf(tested, scope.relation.facts);
   const isListed = (item: Expression): boolean => item.op === 'constant' && item.value !== null && item.type === type;
   const list = [...new Set(candidates.filter(isListed).map((item) => constantIn(item)!))].toSorted((a, b) =>
     a < b ? -1 : 1,
   );
-  const others = candidates.filter((item) => !isListed(item)).map((item) => call('eq', tested!, item));
-  return or(
-    ...(list.length > 0 || others.length === 0 ? [{ op: 'in', value: tested!, list } as const] : []),
-    ...others,
-  );
+  const others = candidates.filter((item) => !isListed(item)).map((item) => call('eq', tested, item));
+  return or(...(list.length > 0 || others.length === 0 ? [{ op: 'in', value: tested, list } as const] : []), ...others);
 };
 
 export const compare = (operator: string, left: Value, right: Value, scope: Scope, at: object): Expression => {
@@ -288,7 +268,7 @@ const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | u
     case 'AEXPR_DISTINCT':
     case 'AEXPR_NOT_DISTINCT': {
       const [left, right] = operands() as [Value, Value];
-      checkListed(left, right, expression.rexpr!);
+      listedItems(left, [right], scope, [expression.rexpr!]);
       const same = call('same', ...unify([left, right], scope, node).map((value) => value.expression));
       return booleanValue(expression.kind === 'AEXPR_DISTINCT' ? not(same) : same);
     }

@@ -135,7 +135,7 @@ const EXTREMES: Readonly<Record<string, 'min' | 'max'>> = {
   any_value: 'min',
 };
 
-const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
+export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
   const name = functionName(functionCall);
   if (!['count', 'sum', 'avg'].includes(name) && !EXTREMES[name]) {
     const message = `${name}() can't be computed for each person. Use count, sum, avg, min, max, bool_or or bool_and.`;
@@ -244,35 +244,4 @@ export const joinAggregates = (
     const value = carried[names.indexOf(name)]!;
     return fn.startsWith('count') ? call('coalesce', value, integer(0)) : value;
   });
-};
-
-/** The bit of a window's options that says that it has a frame clause. */
-const EXPLICIT_FRAME = 1;
-
-export const translateWindow = (functionCall: FuncCall, scope: Scope): Value => {
-  const { partitionClause = [], orderClause, frameOptions = 0 } = functionCall.over!;
-  const partition = partitionClause.map((node) => translate(node, scope));
-  if (!partition.some((value) => separatesPeople(value, scope))) {
-    const instead = /^(ntile|percent_rank|cume_dist)$/.test(functionName(functionCall))
-      ? 'Ask for the limits with percentile_cont first, and then make the bands with CASE.'
-      : 'Write PARTITION BY subject, or aggregate first and put the window over the result, as in sum(sum(spend)) OVER (ORDER BY month).';
-    const message = `A window over rows would compare people with each other. ${instead}`;
-    throw new Refusal('SqlMixesPeople', message, functionCall);
-  }
-  const isAggregate = scope.context.postgres.functions.get(functionName(functionCall)) === 'aggregate';
-  if (
-    !isAggregate ||
-    orderClause ||
-    frameOptions & EXPLICIT_FRAME ||
-    partition.some(({ type }) => type !== 'subject')
-  ) {
-    const instead = /^(lag|lead)$/.test(functionName(functionCall))
-      ? 'The mean gap between days is (max(day) - min(day)) / nullif(count(DISTINCT day) - 1, 0.0), with GROUP BY subject.'
-      : orderClause
-        ? "For the rows of a person's first or last day, use min or max: select min(day) OVER (PARTITION BY subject) AS first_day, and keep day = first_day."
-        : 'For finer parts, GROUP BY them in a subquery and JOIN it.';
-    const message = `Within a person, a window is an aggregate OVER (PARTITION BY subject), with no order. ${instead}`;
-    throw new Refusal('SqlUnsupported', message, functionCall);
-  }
-  return joinAggregates(scope, { ...scope }, [], [functionCall])[0]!;
 };

@@ -3,7 +3,7 @@ import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
 import { joinLateral, pairRows } from './federated-joins.ts';
 import { binaryOperation, conjuncts, findOwn, locationOf, nameNodes, namesOf } from '../../syntax-tree.ts';
-import { columnValues } from './evaluate.ts';
+import { lookUpRows, publicTable, type PublicTable } from './lookups.ts';
 import { compare, condition, unify } from './operators.ts';
 import { Refusal } from '../refusal.ts';
 import {
@@ -18,14 +18,26 @@ import {
   type PersonRelation,
 } from '../algebra/relation.ts';
 import { findBinding, resolveColumn, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
-import { constantRows, isLateral, planSource } from '../bind/sources.ts';
+import { isLateral, planSource } from '../bind/sources.ts';
 import { isAlwaysTrue } from '../algebra/facts.ts';
-import { and, identifies, misusedIdentity, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
+import { asUnique } from '../algebra/window.ts';
+import {
+  and,
+  columnsIn,
+  identifies,
+  misusedIdentity,
+  onlyIf,
+  or,
+  TRUE,
+  withOrigin,
+  type Value,
+} from '../algebra/value.ts';
 
-/** A side without a relation is one public row, whose values are constants. */
+/** A side without a relation is public. If it has one row, its values are constants. */
 interface JoinOperand {
   readonly relation: PersonRelation | undefined;
   readonly bindings: readonly Binding[];
+  readonly table?: PublicTable;
 }
 
 /** Two values that a join holds equal. */
@@ -47,12 +59,19 @@ export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object
   throw new Refusal('SqlMixesPeople', message, at);
 };
 
+/** The relation in the form in which it can be the right side of a join on these pairs. */
+const asRightSide = (relation: PersonRelation, pairs: readonly Pair[]): PersonRelation =>
+  asUnique(
+    relation,
+    pairs.flatMap(({ right }) => (right.type === 'key' ? columnsIn(right.expression) : [])),
+  );
+
 /**
  * For each column that makes `relation` unique, the pair that fixes it. Undefined if rows could
  * multiply.
  */
-const keyPairs = ({ uniqueBy }: PersonRelation, pairs: readonly Pair[]): Pair[] | undefined => {
-  const found = uniqueBy?.map((key) =>
+const keyPairs = (relation: PersonRelation, pairs: readonly Pair[]): Pair[] | undefined => {
+  const found = asRightSide(relation, pairs).uniqueBy?.map((key) =>
     pairs.find(({ right }) => right.expression.op === 'column' && right.expression.name === key),
   );
   return found?.every((pair) => pair !== undefined) ? found : undefined;
@@ -79,7 +98,13 @@ export const joinOnPairs = (
   const others = pairs.filter((pair) => !keys.includes(pair));
   const wanted = [...values, ...others.map((pair) => pair.right)];
   const expressions = (list: readonly Value[]): Expression[] => list.map(({ expression }) => expression);
-  const joined = join(kind, scope.relation, right, expressions(keys.map((pair) => pair.left)), expressions(wanted));
+  const joined = join(
+    kind,
+    scope.relation,
+    asRightSide(right, pairs),
+    expressions(keys.map((pair) => pair.left)),
+    expressions(wanted),
+  );
   withOrigin((kind === 'inner' ? joined.relation.inputs[0]! : joined.relation).operator, locationOf(at));
   scope.relation = joined.relation;
   const results = wanted.map((value, i) => carriedValue(value, joined.carried[i]!, joined.matched));
@@ -219,7 +244,29 @@ const joinPrivate = (left: Scope, right: Scope, { kind, using, conditions, at }:
 };
 
 const NO_PUBLIC_JOIN =
-  'Private rows can be joined with one public row of constants only. Write CASE to map values, or aggregate first and join the result.';
+  'A public table is joined to private rows by JOIN or LEFT JOIN, with the private rows first. To show its rows that nobody has, aggregate first and join the result.';
+
+const isOneRow = ({ table }: JoinOperand): boolean => (table?.rowCount ?? 1) === 1;
+
+const joinLookup = (left: JoinOperand, right: JoinOperand, request: JoinRequest, context: Context): JoinResult => {
+  const isFirst = request.kind === 'inner' && !left.relation;
+  const { relation, bindings } = isFirst ? right : left;
+  const { table } = isFirst ? left : right;
+  if (!relation || !table || request.kind === 'full') throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, request.at);
+  const scope = { context, relation, bindings };
+  const { matched, bindings: found, others } = lookUpRows(scope, table, request);
+  if (request.kind === 'inner')
+    return {
+      relation: filter(scope.relation, matched),
+      left: isFirst ? found : bindings,
+      right: isFirst ? bindings : found,
+      others,
+    };
+  const both: Scope = { ...scope, bindings: [...bindings, ...found] };
+  const matches = and(...others.map((node) => condition(node, both)));
+  const matching = found.map((one) => ({ ...one, value: onlyIf(matches, one.value) }));
+  return { relation: both.relation, left: bindings, right: matching, others: [] };
+};
 
 const joinSides = (
   left: JoinOperand,
@@ -233,8 +280,8 @@ const joinSides = (
       { ...right, context, relation: right.relation },
       request,
     );
-  if (request.kind !== 'inner' || request.using.length > 0)
-    throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, request.at);
+  if (request.kind !== 'inner' || request.using.length > 0 || !isOneRow(left) || !isOneRow(right))
+    return joinLookup(left, right, request, context);
   return {
     relation: left.relation ?? right.relation,
     left: left.bindings,
@@ -297,18 +344,12 @@ const fromItem = (node: Node, context: Context): JoinOperand => {
       node,
     );
   const source = planSource(node, context);
-  if (!source) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, node);
-  const { table, query } = source;
-  if (query.kind === 'private')
-    return { relation: query.relation, bindings: query.columns.map(({ name, value }) => ({ name, value, table })) };
-  const rows = constantRows(query, context, node);
-  if (rows.rows.length !== 1) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, node);
-  const bindings = rows.fields.map(({ name }, i) => ({
-    name: query.columns[i]?.name ?? name,
-    table,
-    value: columnValues(rows, i, context.postgres, node)[0]!,
-  }));
-  return { relation: undefined, bindings };
+  if (source?.query.kind === 'private') {
+    const { relation, columns } = source.query;
+    return { relation, bindings: columns.map(({ name, value }) => ({ name, value, table: source.table })) };
+  }
+  const table = publicTable(node, context);
+  return { relation: undefined, bindings: table.bindings, table };
 };
 
 export const applyConditions = (scope: Scope, conditions: readonly Node[]): Scope => {

@@ -5,6 +5,7 @@ import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { as, binaryOperation, conjuncts, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
 import { columnValues } from './evaluate.ts';
 import { applyConditions, checkSamePerson, fromScope, joinOnPairs, type Pair } from './subject-joins.ts';
+import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
 import { compare, condition, membership } from './operators.ts';
 import { aggregateCalls, joinAggregates } from './per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
@@ -101,10 +102,12 @@ const ofPublicQuery = (link: SubLink, query: PublicQuery, scope: Scope): Value =
   if (link.subLinkType === 'EXISTS_SUBLINK') return booleanValue(rows.rows.length > 0 ? TRUE : FALSE);
   checkWidth(link, rows.fields.length);
   const values = columnValues(rows, 0, scope.context.postgres, link);
-  if (link.testexpr)
-    return booleanValue(
-      values.length === 0 ? FALSE : membership(translate(link.testexpr, scope), values, scope, [link]),
-    );
+  if (link.testexpr) {
+    if (values.length === 0) return booleanValue(FALSE);
+    const tested = translate(link.testexpr, scope);
+    checkKeyTypes(tested, values, link);
+    return booleanValue(membership(tested, values, scope, [link]));
+  }
   if (values.length > 1)
     throw new Refusal('SqlInvalid', 'The subquery gives several rows where one value is needed. Use IN.', link);
   return values[0] ?? literal(null, 'unknown', link);
@@ -282,6 +285,9 @@ const byEqualities = (link: SubLink, scope: Scope): Value => {
   const whole = simplified(link);
   const context = enterWith(whole, scope.context);
   const parts = readsPrivateRows(whole, context) ? decorrelate(whole, scope, context) : undefined;
+  const isExists = link.subLinkType === 'EXISTS_SUBLINK';
+  const lookedUp = parts || link.testexpr ? undefined : lookUpInSubquery(whole, isExists, scope, context);
+  if (lookedUp) return lookedUp;
   if (!parts?.correlations.length) {
     const query = context.planQuery(whole, scope.context);
     return query.kind === 'public' ? ofPublicQuery(link, query, scope) : ofPrivateQuery(link, query, [], scope);

@@ -7,6 +7,7 @@ import { formatDay, parseDay } from '@scs/protocol/sql';
 import { UsageError } from '../../../errors.ts';
 import type { Postgres } from '../../postgres.ts';
 import { as, findAll, functionName, walk } from '../../syntax-tree.ts';
+import { edited, type Edit, type EditedText } from './edits.ts';
 import { CLOCK_FUNCTIONS, parseTrees } from './parse.ts';
 
 const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
@@ -20,14 +21,7 @@ export const todayOf = (given: string | undefined, now: Date): string => {
   throw new UsageError('--today takes a date such as 2017-12-25, or a weekday such as monday.');
 };
 
-/** The offsets count bytes. */
-interface Edit {
-  readonly start: number;
-  readonly end: number;
-  readonly text: string;
-}
-
-const MAY_READ_THE_CLOCK = /current_|timestamp|now|today|tomorrow|yesterday/i;
+const MAY_READ_THE_CLOCK = /current_|timestamp|now|today|tomorrow|yesterday|\bage\b/i;
 const CLOCK_TYPES: Readonly<Record<string, string>> = {
   current_date: 'DATE',
   current_timestamp: 'TIMESTAMPTZ',
@@ -69,6 +63,11 @@ const editsOf = (trees: unknown, tokens: readonly ScanToken[], today: string): E
       const isUnnamed = source ? !source.alias && !source.is_rowsfrom && !source.ordinality : target && !target.name;
       return [{ start, end, text }, ...(isUnnamed ? [naming(name, target?.location ?? start, start, end)] : [])];
     }
+    const call = as('FuncCall', node);
+    if (call && functionName(call) === 'age' && call.args?.length === 1) {
+      const at = tokens.find(({ start, text }) => start >= (call.location ?? 0) && text === '(')?.end ?? 0;
+      return [{ start: at, end: at, text: `DATE '${today}', ` }];
+    }
     const { arg, typeName } = as('TypeCast', node) ?? {};
     const { sval, location: start = 0 } = as('A_Const', arg) ?? {};
     const word = sval?.sval?.trim().toLowerCase() ?? '';
@@ -78,27 +77,9 @@ const editsOf = (trees: unknown, tokens: readonly ScanToken[], today: string): E
   });
 };
 
-export interface DatedText {
-  readonly text: string;
-  /** Maps a byte offset in this text to one in the text that was given. */
-  readonly originOf: (offset: number) => number;
-}
-
 /** Undefined if the text does not read the clock. Throws Refusal. */
-export const withToday = (given: string, today: string, postgres: Postgres): DatedText | undefined => {
+export const withToday = (given: string, today: string, postgres: Postgres): EditedText | undefined => {
   if (!MAY_READ_THE_CLOCK.test(given)) return undefined;
   const { trees, tokens } = parseTrees(given, postgres);
-  const edits = editsOf(trees, tokens, today).toSorted((a, b) => a.start - b.start);
-  if (edits.length === 0) return undefined;
-  const bytes = Buffer.from(given);
-  const pieces = edits.map(({ start, text }, i) => bytes.toString('utf8', edits[i - 1]?.end ?? 0, start) + text);
-  const originOf = (offset: number): number => {
-    let growth = 0;
-    for (const { start, end, text } of edits) {
-      if (offset - growth < start + text.length) return Math.min(offset - growth, start);
-      growth += text.length - (end - start);
-    }
-    return offset - growth;
-  };
-  return { text: pieces.join('') + bytes.toString('utf8', edits.at(-1)!.end), originOf };
+  return edited(given, editsOf(trees, tokens, today));
 };

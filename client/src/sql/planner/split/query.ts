@@ -23,6 +23,7 @@ import { as, conjuncts, findOwn } from '../../syntax-tree.ts';
 import { planBlock, type Aggregation, type GroupKey } from './block.ts';
 import { applyConditions, fromScope, joinEither } from '../lower/subject-joins.ts';
 import { aggregateCalls, groupPerPerson, separatesPeople } from '../lower/per-person-aggregates.ts';
+import { firstRows, withWindows } from '../lower/windows.ts';
 import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
 import { Refusal } from '../refusal.ts';
 import { aggregate, filter, join } from '../algebra/relation.ts';
@@ -111,22 +112,20 @@ const checkNoLimit = ({ limitCount, limitOffset }: SelectStmt): void => {
   throw new Refusal('SqlMixesPeople', message, limitCount ?? limitOffset);
 };
 
-/** The select list over private rows. An order of such rows has no effect on an aggregate. */
-const selectRows = (select: SelectStmt, scope: Scope, targets: readonly Target[]): Query => {
+/** The select list over private rows. Only DISTINCT ON heeds an order of such rows. */
+const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Query => {
   const { distinctClause, ...plain } = select;
-  if (distinctClause?.some((node) => Object.keys(node).length > 0))
-    throw new Refusal(
-      'SqlUnsupported',
-      'Private rows have no order for DISTINCT ON. Write GROUP BY subject with min or max.',
-      distinctClause,
-    );
+  const scope = withWindows(select, rows, targets);
   const keys = targets.map(({ node }) => ({ node, value: translate(node, scope) }));
   const columns = (within: Scope): PrivateQuery['columns'] =>
     targets.map(({ name, node }) => ({ name, value: translate(node, within) }));
-  if (!distinctClause)
+  const distinctOn = distinctClause?.filter((node) => Object.keys(node).length > 0) ?? [];
+  // A slice can't group by the result of a window, so DISTINCT keeps the first of equal rows.
+  const keepsFirst = distinctOn.length > 0 || (distinctClause !== undefined && scope !== rows);
+  if (!distinctClause || keepsFirst)
     return {
       kind: 'private',
-      relation: scope.relation,
+      relation: keepsFirst ? firstRows(select, distinctOn, scope, targets) : scope.relation,
       columns: keys.map(({ value }, i) => ({ name: targets[i]!.name, value })),
     };
   if (!keys.some(({ value }) => separatesPeople(value, scope))) {

@@ -9,6 +9,7 @@ import type { Measure, PrivateSum, Statistic } from '../model.ts';
 import { aggregateInput, meanType, numberInput, sumType, type AggregateInput } from '../lower/per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
 import { isPerPerson } from '../algebra/relation.ts';
+import { asUnique } from '../algebra/window.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import { pointsOf, type ValueSet } from '../algebra/value-set.ts';
 import {
@@ -110,7 +111,7 @@ export class Measures {
   }
 
   get #isPerPerson(): boolean {
-    return isPerPerson(this.#scope.relation);
+    return isPerPerson(asUnique(this.#scope.relation));
   }
 
   #text(node: Node | undefined): string {

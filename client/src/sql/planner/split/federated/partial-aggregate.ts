@@ -41,7 +41,7 @@ const CLIPPED = '_clipped';
 export const localUse = ({ operator, inputs, use }: PersonRelation): TableUse | undefined => {
   const [first, second] = inputs.map(localUse);
   const isKey = (name: string): boolean => valuesOf(column(name), inputs[0]!.facts).type === 'key';
-  if (operator.op === 'filter' || operator.op === 'project') return first;
+  if (operator.op === 'filter' || operator.op === 'project' || operator.op === 'window') return first;
   if (operator.op === 'aggregate') return operator.keys.some(isKey) ? first : undefined;
   if (operator.op !== 'join') return use;
   const isSameUse = JSON.stringify(first) === JSON.stringify(second);

@@ -142,6 +142,11 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
   const use = localUse(relation);
   if (use) return pushIntoSlice(splitter, relation, use, pushdown);
   if (operator.op === 'aggregate') return splitAggregate(splitter, relation, operator, pushdown);
+  if (operator.op === 'window') {
+    const message =
+      "Across Vaults, a window or DISTINCT ON takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table. For the first row of a join, write JOIN LATERAL (... ORDER BY ... LIMIT 1).";
+    throw new Refusal('SqlUnsupported', message, origins.get(operator));
+  }
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
   if (operator.op !== 'join')
     return { tree: filtered(ANYBODY, conditions), keys, terms: terms.map(ofOneRow), required: [] };

@@ -1,0 +1,54 @@
+/** Holds the texts of a statement against the values that the catalogue lists for a column. */
+import { nearestName } from '@scs/protocol/core';
+import { Refusal } from '../refusal.ts';
+import type { Scope } from '../bind/scope.ts';
+import { constantIn, type Value } from '../algebra/value.ts';
+import { quoteLiteral } from '../../names.ts';
+
+const SHOWN_VALUES = 12;
+const SHOWN_UNLISTED = 3;
+
+const nearestValue = (text: string, values: readonly string[]): string | undefined => {
+  const folded = values.map((value) => value.toLowerCase());
+  const nearest =
+    nearestName(text.toLowerCase(), folded) ??
+    folded.find((value) => text !== '' && value.includes(text.toLowerCase()));
+  return nearest === undefined ? undefined : quoteLiteral(values[folded.indexOf(nearest)]!);
+};
+
+/**
+ * The items that the value can equal. A published list of codes has some that no Vault has, and
+ * these get a warning. If no item remains, it is a mistake, and is refused before anything is paid.
+ */
+export const listedItems = (
+  { source }: Value,
+  items: readonly Value[],
+  { context }: Pick<Scope, 'context'>,
+  places: readonly object[],
+): readonly Value[] => {
+  if (!source?.values) return items;
+  const { name, values } = source;
+  const listed = new Set(values);
+  const unlistedText = ({ expression }: Value): string | undefined => {
+    const text = constantIn(expression);
+    return typeof text === 'string' && !listed.has(text) ? text : undefined;
+  };
+  const unlisted = [...new Set(items.flatMap((item) => unlistedText(item) ?? []))];
+  const [first] = unlisted;
+  if (first === undefined) return items;
+  const kept = items.filter((item) => unlistedText(item) === undefined);
+  const nearest = nearestValue(first, values);
+  const more = unlisted.length > SHOWN_UNLISTED ? ` and ${unlisted.length - SHOWN_UNLISTED} more` : '';
+  const lacks = `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(quoteLiteral).join(', ')}${more}`;
+  if (kept.some(({ expression }) => constantIn(expression) !== null)) {
+    const hint = nearest === undefined || unlisted.length > 1 ? '' : ` Did you mean ${nearest}?`;
+    context.warnings.add(`${lacks}, so ${unlisted.length > 1 ? 'these match' : 'it matches'} nothing.${hint}`);
+    return kept;
+  }
+  const all =
+    values.length <= SHOWN_VALUES
+      ? `It has ${values.map(quoteLiteral).join(', ')}.`
+      : 'kubectl symphony describe lists its values.';
+  const at = places[items.findIndex((item) => unlistedText(item) === first)] ?? places[0];
+  throw new Refusal('SqlUnknownName', `${lacks}. ${nearest === undefined ? all : `Did you mean ${nearest}?`}`, at);
+};
