@@ -6,8 +6,6 @@ import type { ConsentMapping, Mapping } from '@scs/protocol/resources';
 import {
   checkConsentFile,
   checkFile,
-  INSTANT_TYPE,
-  SAMPLE_ROWS,
   SHOWN_RECORDS,
   type ConsentTrial,
   type DryRunResult,
@@ -19,28 +17,10 @@ import { repeatedKeys } from './delivery/keys.ts';
 import { identifyStaged, stagedRowsSql } from './delivery/staged-people.ts';
 import { consentStaging, rulesOf, type ConsentOptions, type Progress, type RecordOptions } from './import.ts';
 import { stage, type StagedFile, type StagingRules } from './staging.ts';
-import {
-  parquetTable,
-  withFormatErrors,
-  withTable,
-  type ImportFile,
-  type FileTable,
-  type TableColumn,
-} from './table.ts';
+import { firstRows, parquetTable, withTable, type ImportFile, type FileTable } from './table.ts';
 
-const textOf = ({ sql, type, problem }: TableColumn): string => {
-  if (problem) return 'NULL';
-  return type === INSTANT_TYPE ? `timezone('UTC', ${sql}) || 'Z'` : `${sql}::VARCHAR`;
-};
-const sampleOf = async (store: VaultStore, path: string): Promise<Sample> => {
-  const table = await parquetTable(store, path);
-  const select = `SELECT [${table.columns.map(textOf).join(', ')}] AS cells FROM ${table.source} LIMIT ${SAMPLE_ROWS}`;
-  const rows = await store.database.read((sql) => withFormatErrors(table, () => sql.rows(select)));
-  return {
-    columns: table.columns,
-    rows: rows.map((row) => row['cells'] as Sample['rows'][number]),
-  };
-};
+const sampleOf = async (store: VaultStore, path: string): Promise<Sample> =>
+  firstRows(store, await parquetTable(store, path));
 
 interface Trial {
   readonly file: ImportFile;

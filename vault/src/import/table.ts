@@ -10,18 +10,20 @@ import {
   foldColumnName,
   ImportError,
   inspectParquet,
+  INSTANT_TYPE,
   MAX_ROW_LENGTH,
   partitionsOf,
+  SAMPLE_ROWS,
   textRows,
   unreadableFileError,
   type FileColumn,
   type FileFormat,
   type FileRows,
   type ImportField,
+  type Sample,
 } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral, StoreError, type Row } from '../store/database/database.ts';
+import { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql } from '../store/database/database.ts';
 import { storageFullError } from '../store/database/disk-space.ts';
-import type { VaultStore } from '../store/vault-store.ts';
 import { isStrictCsv, rewriteAsStrictCsv } from './plain-csv.ts';
 
 export type ImportFormat = FileFormat;
@@ -45,6 +47,14 @@ export interface FileTable {
   /** A description of the file's layout, appended to messages about columns. */
   readonly shape: string;
   readonly notes: readonly string[];
+}
+
+/** The parts of a Vault's store that reading a file needs. A trial has its own. */
+export interface TableHost {
+  readonly database: { read<T>(work: (sql: Sql) => Promise<T>): Promise<T> };
+  /** A file that DuckDB can't read as it is gets a copy in this folder. */
+  readonly folders: { readonly incoming: string };
+  hasFreeSpace(): Promise<boolean>;
 }
 
 export const damaged = (format: ImportFormat): ImportError => unreadableFileError(format, 'it is cut short or damaged');
@@ -109,7 +119,7 @@ const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Pro
 };
 
 /** Without `wanted` names, all columns will be read. Throws ImportError. */
-export const parquetTable = async (store: VaultStore, path: string, wanted?: readonly string[]): Promise<FileTable> => {
+export const parquetTable = async (store: TableHost, path: string, wanted?: readonly string[]): Promise<FileTable> => {
   const [format, facts] = ['parquet', await inspectParquet(path)] as const;
   const source = `read_parquet(${fileSql(path)}, hive_partitioning = false)`;
   const ask: Ask = (select) => store.database.read((sql) => withFormatErrors({ format }, () => sql.rows(select)));
@@ -161,24 +171,35 @@ interface TableRequest {
   readonly file: ImportFile;
   /** The file's display name, including its folders. */
   readonly name: string;
-  readonly rules: { readonly expected: readonly ImportField[] } & Pick<Mapping, 'csv' | 'sheet'>;
+  /** Without `expected`, any column may be read. */
+  readonly rules: { readonly expected?: readonly ImportField[] } & Pick<Mapping, 'csv' | 'sheet'>;
+}
+export interface OpenTable {
+  readonly table: FileTable;
+  /** Adds the line of the file to an error that names a row. */
+  readonly located: (error: unknown) => Promise<unknown>;
+  readonly close: () => Promise<void>;
 }
 const CHUNKS_PER_PROGRESS_LINE = 400;
-/**
- * The table exists while `use` runs. Throws ImportError, or StoreError if there is no space to
- * rewrite the file as CSV.
- */
-export const withTable = async <T>(
-  store: VaultStore,
+/** Throws ImportError, or StoreError if there is no space to rewrite the file as CSV. */
+export const openTable = async (
+  store: TableHost,
   { file, name, rules }: TableRequest,
   progress: (line: string) => void,
-  use: (table: FileTable) => Promise<T>,
-): Promise<T> => {
+): Promise<OpenTable> => {
   const { path, format, encoding = rules.csv?.encoding } = file;
-  const wanted = rules.expected.map(({ from }) => from);
-  if (format === 'parquet') return use(partitioned(await parquetTable(store, path, wanted), name));
-  const rows = await textRows({ path, format }, wanted, { csv: { ...rules.csv, encoding }, sheet: rules.sheet });
+  const wanted = rules.expected?.map(({ from }) => from);
+  if (format === 'parquet') {
+    const table = partitioned(await parquetTable(store, path, wanted), name);
+    return { table, located: (error) => Promise.resolve(error), close: () => Promise.resolve() };
+  }
+  const rows = await textRows({ path, format }, wanted ?? [], { csv: { ...rules.csv, encoding }, sheet: rules.sheet });
   const copy = join(store.folders.incoming, randomUUID());
+  const opened = (csv: string, delimiter: string): OpenTable => ({
+    table: partitioned(csvTable(csv, delimiter, format, rows), name),
+    located: (error) => withLine(error, rows),
+    close: () => rm(copy, { force: true }),
+  });
   let pieces = 0;
   const between = async (): Promise<void> => {
     if (!(await store.hasFreeSpace())) throw storageFullError();
@@ -186,13 +207,39 @@ export const withTable = async <T>(
   };
   try {
     const { layout } = rows;
-    if (layout && (await isStrictCsv(path, layout)))
-      return await use(partitioned(csvTable(path, layout.delimiter, format, rows), name));
+    if (layout && (await isStrictCsv(path, layout))) return opened(path, layout.delimiter);
     await writeFile(copy, rewriteAsStrictCsv(rows, between), { mode: 0o600 });
-    return await use(partitioned(csvTable(copy, ',', format, rows), name));
+    return opened(copy, ',');
   } catch (error) {
-    throw await withLine(error, rows);
-  } finally {
     await rm(copy, { force: true });
+    throw await withLine(error, rows);
   }
+};
+
+/** The table exists while `use` runs. Throws as `openTable` does. */
+export const withTable = async <T>(
+  store: TableHost,
+  request: TableRequest,
+  progress: (line: string) => void,
+  use: (table: FileTable) => Promise<T>,
+): Promise<T> => {
+  const { table, located, close } = await openTable(store, request, progress);
+  try {
+    return await use(table);
+  } catch (error) {
+    throw await located(error);
+  } finally {
+    await close();
+  }
+};
+
+const textOf = ({ sql, type, problem }: TableColumn): string => {
+  if (problem) return 'NULL';
+  return type === INSTANT_TYPE ? `timezone('UTC', ${sql}) || 'Z'` : `${sql}::VARCHAR`;
+};
+/** Returns the first rows as texts, from which a mapping is proposed. Throws ImportError. */
+export const firstRows = async (store: TableHost, table: FileTable): Promise<Sample> => {
+  const select = `SELECT [${table.columns.map(textOf).join(', ')}] AS cells FROM ${table.source} LIMIT ${SAMPLE_ROWS}`;
+  const rows = await store.database.read((sql) => withFormatErrors(table, () => sql.rows(select)));
+  return { columns: table.columns, rows: rows.map((row) => row['cells'] as Sample['rows'][number]) };
 };

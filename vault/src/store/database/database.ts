@@ -81,7 +81,7 @@ const bindParameters = (
  * Statements are never prepared and reused. DuckDB 1.5 plans with the statistics of that moment,
  * and returns wrong rows after they change.
  */
-const sqlOn = (connection: DuckDBConnection, catalog: string): Sql => ({
+export const sqlOn = (connection: DuckDBConnection, catalog: string): Sql => ({
   run: async (sql, values = {}) => {
     await connection.run(sql, bindParameters(sql, values));
   },

@@ -1,0 +1,39 @@
+/** A temporary folder for copies of people's records. It goes however the process ends. */
+import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { ScsError } from '@scs/client/errors';
+
+export interface PrivateFolder extends Disposable {
+  readonly path: string;
+}
+
+const make = (): string => {
+  try {
+    return mkdtempSync(join(resolve(tmpdir()), 'scs-try-'));
+  } catch {
+    throw new ScsError('ScratchUnusable', `No folder can be made in ${tmpdir()}. Set TMPDIR to another.`);
+  }
+};
+
+/** Only this user can read it. Throws ScsError. */
+export const privateFolder = (): PrivateFolder => {
+  const path = make();
+  const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
+  // A process that is killed runs no handler. Its pipe closes, and this shell removes the folder.
+  const watcher = spawn('/bin/sh', ['-c', 'read -r _; rm -rf -- "$0"', path], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  });
+  watcher.on('error', () => undefined).unref();
+  process.once('exit', remove);
+  return {
+    path,
+    [Symbol.dispose]: () => {
+      process.off('exit', remove);
+      remove();
+      watcher.stdin.destroy();
+    },
+  };
+};

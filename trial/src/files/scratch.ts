@@ -1,0 +1,102 @@
+/** A database and a folder, in which files are read as a Vault reads them. Nothing of it lasts. */
+import { stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
+import type { Mapping } from '@scs/protocol/resources';
+import { fileReadError } from '@scs/client/core';
+import { ScsError } from '@scs/client/errors';
+import { formatOfFile, ImportError, isEmptyFile } from '@scs/ingest';
+import { openTable, sqlOn, type FileTable, type OpenTable, type Sql, type TableHost } from '@scs/vault/staging';
+import { privateFolder, type PrivateFolder } from './private-folder.ts';
+
+export interface ReadOptions {
+  /** The encoding of a text file that is neither UTF-8 nor UTF-16. */
+  readonly encoding?: string | undefined;
+  readonly sheet?: Mapping['sheet'];
+}
+
+/** Beyond this, DuckDB writes to the folder. */
+const MEMORY_LIMIT = '320MiB';
+
+/** Turns an error of reading into a ScsError that names the file. */
+export const fileError = (cause: unknown, path: string): unknown =>
+  cause instanceof ImportError
+    ? new ScsError(cause.code, `${path}: ${cause.message}.`)
+    : fileReadError(cause, path, 'a file of records');
+
+export class Scratch implements TableHost, Disposable {
+  readonly sql: Sql;
+  readonly database: TableHost['database'] = { read: (work) => work(this.sql) };
+  readonly folders: TableHost['folders'];
+  readonly #folder: PrivateFolder;
+  readonly #instance: DuckDBInstance;
+  readonly #connection: DuckDBConnection;
+  #files = 0;
+
+  private constructor(folder: PrivateFolder, instance: DuckDBInstance, connection: DuckDBConnection) {
+    this.#folder = folder;
+    this.#instance = instance;
+    this.#connection = connection;
+    this.sql = sqlOn(connection, 'memory');
+    this.folders = { incoming: folder.path };
+  }
+
+  /** Throws ScsError. */
+  static async open(): Promise<Scratch> {
+    using closing = new DisposableStack();
+    const folder = closing.use(privateFolder());
+    const instance = await DuckDBInstance.create(':memory:', {
+      temp_directory: join(folder.path, 'spill'),
+      memory_limit: MEMORY_LIMIT,
+      autoinstall_known_extensions: 'false',
+      autoload_known_extensions: 'false',
+      // In DuckDB 1.5.5 this optimizer gives wrong rows when the arms of a UNION ALL share a join.
+      disabled_optimizers: 'common_subplan',
+    });
+    const scratch = new Scratch(folder, instance, await instance.connect());
+    closing.move();
+    return scratch;
+  }
+
+  /** A trial keeps no reserve, so a full disk shows when a write fails. */
+  hasFreeSpace(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
+  /** Returns a path in the folder that no file has yet. */
+  newPath(ending: string): string {
+    return join(this.#folder.path, `${++this.#files}.${ending}`);
+  }
+
+  /** Opens a file of any format that a Vault reads. Throws ScsError. */
+  async read(path: string, { encoding, sheet }: ReadOptions = {}): Promise<OpenTable> {
+    try {
+      // A pipe could be read only once.
+      if (!(await stat(path)).isFile())
+        throw new ScsError('FileUnreadable', `${path} is no plain file. Save it as one.`);
+      if (await isEmptyFile(path))
+        throw new ScsError('FormatInvalid', `${path} is empty. It needs a line of column names, and rows below it.`);
+      const file = { path: resolve(path), format: await formatOfFile(path), encoding };
+      return await openTable(this, { file, name: '', rules: { sheet } }, () => undefined);
+    } catch (cause) {
+      throw fileError(cause, path);
+    }
+  }
+
+  /** The file as a table of `sql`, until the scratch is closed. Throws ScsError. */
+  async table(path: string, options?: ReadOptions): Promise<FileTable> {
+    return (await this.read(path, options)).table;
+  }
+
+  /** Makes the running statement fail. */
+  interrupt(): void {
+    this.#connection.interrupt();
+  }
+
+  [Symbol.dispose](): void {
+    using _ = this.#folder;
+    this.interrupt();
+    this.#connection.closeSync();
+    this.#instance.closeSync();
+  }
+}

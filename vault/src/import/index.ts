@@ -1,0 +1,13 @@
+/** The part of an import that needs no Vault: it reads a file and checks its cells. */
+export { quoteIdentifier, quoteLiteral, sqlOn, type Sql } from '../store/database/database.ts';
+export { columnsOf, sqlType } from '../store/database/schema.ts';
+export { stage } from './staging.ts';
+export {
+  firstRows,
+  openTable,
+  withFormatErrors,
+  type FileTable,
+  type OpenTable,
+  type TableColumn,
+  type TableHost,
+} from './table.ts';
