@@ -1,6 +1,13 @@
 /** Checks that a snapshot has the columns that a plan reads, with fitting types (rules S2, X3). */
-import type { Plan, PlanFeature, PlanInput, PlanMeasure, PlanPredicate } from '@scs/protocol/plan';
-import { isJoin, type ColumnSource } from '@scs/protocol/sql';
+import {
+  tablesRead,
+  type Plan,
+  type PlanFeature,
+  type PlanInput,
+  type PlanMeasure,
+  type PlanPredicate,
+} from '@scs/protocol/plan';
+import { isJoin, TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
 import { failed, type ExecutorOutcome } from './fault.ts';
 import type { Columns } from './statement.ts';
 
@@ -98,6 +105,11 @@ const identifierFault = ({ join }: Plan, columns: Columns): ExecutorOutcome<neve
     ? undefined
     : failed('ColumnMissing', `The snapshot has no column ${join.identifier} with digests of identifiers.`);
 
+const tablesFault = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undefined =>
+  tablesRead(plan).length === 1 || columns.get(TABLE_COLUMN) === 'VARCHAR'
+    ? undefined
+    : failed('ColumnMissing', `The plan reads several tables, and the snapshot has no column ${TABLE_COLUMN}.`);
+
 /** A slice of a join gets the plan with its own side's domain. */
 const sourcesOf = ({ sql, domain }: Plan): readonly ColumnSource[] =>
   (sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql)?.sources ?? [];
@@ -109,6 +121,7 @@ const sourcesOf = ({ sql, domain }: Plan): readonly ColumnSource[] =>
 export const unfitness = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undefined =>
   planFault(plan, columns) ??
   identifierFault(plan, columns) ??
+  tablesFault(plan, columns) ??
   sourcesOf(plan)
     .map((source) => sourceFault(source, columns))
     .find((fault) => fault !== undefined) ??

@@ -1,13 +1,14 @@
 /**
  * A snapshot outside a slice, which stays open for any number of plans (ADR 0095). It is a Parquet
  * file whose columns are `subject` and canonical attributes, and all its subjects are eligible.
+ * A Vault of several tables has one such file for each.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import type { Plan } from '@scs/protocol/plan';
-import { isJoin } from '@scs/protocol/sql';
+import { isJoin, TABLE_COLUMN } from '@scs/protocol/sql';
 import type { ExecutionContext, PlanResult } from './execution-context.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
 import { StartedDatabase, type LockedDatabase, type QueryLimits } from './locked-database.ts';
@@ -20,17 +21,25 @@ type Given = Omit<ExecutionContext, 'columns'>;
 
 const DEFAULT_LIMITS: Limits = { memoryBytes: 2 ** 30, threads: 1 };
 
-const writeSubjects = async (snapshot: string, to: string, { memoryBytes }: Limits): Promise<void> => {
+const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
+
+const writeRows = async (query: string, to: string, { memoryBytes }: Limits): Promise<string> => {
   const instance = await DuckDBInstance.create(':memory:', { memory_limit: `${memoryBytes}B`, temp_directory: '' });
   try {
     const connection = await instance.connect();
-    const subjects = 'SELECT DISTINCT subject FROM read_parquet($1) WHERE subject IS NOT NULL';
-    await connection.run(`COPY (${subjects}) TO '${to.replaceAll("'", "''")}' (FORMAT parquet)`, [snapshot]);
+    await connection.run(`COPY (${query}) TO ${quoted(to)} (FORMAT parquet)`);
     connection.closeSync();
+    return to;
   } finally {
     instance.closeSync();
   }
 };
+
+/** The rows of all tables, as a Vault puts them into one snapshot. */
+const allRowsSql = (files: Readonly<Record<string, string>>): string =>
+  Object.entries(files)
+    .map(([table, path]) => `SELECT *, ${quoted(table)} AS "${TABLE_COLUMN}" FROM read_parquet(${quoted(path)})`)
+    .join(' UNION ALL BY NAME ');
 
 export class LocalSnapshot implements Disposable {
   readonly database: LockedDatabase;
@@ -46,14 +55,19 @@ export class LocalSnapshot implements Disposable {
     this.#closing = closing;
   }
 
-  /** Throws DuckDB's error if the file is no snapshot, and RangeError unless `isSafePath`. */
-  static async open(snapshot: string, limits = DEFAULT_LIMITS): Promise<LocalSnapshot> {
+  /**
+   * Takes a file, or the file of each table by its name. Throws DuckDB's error if one is no
+   * snapshot, and RangeError unless `isSafePath`.
+   */
+  static async open(files: string | Readonly<Record<string, string>>, limits = DEFAULT_LIMITS): Promise<LocalSnapshot> {
     using closing = new DisposableStack();
     const folder = closing.adopt(mkdtempSync(join(tmpdir(), 'scs-subjects-')), (path) =>
       rmSync(path, { recursive: true, force: true }),
     );
-    const eligible = join(folder, 'eligible.parquet');
-    await writeSubjects(snapshot, eligible, limits);
+    const snapshot =
+      typeof files === 'string' ? files : await writeRows(allRowsSql(files), join(folder, 'tables.parquet'), limits);
+    const subjects = `SELECT DISTINCT subject FROM read_parquet(${quoted(snapshot)}) WHERE subject IS NOT NULL`;
+    const eligible = await writeRows(subjects, join(folder, 'eligible.parquet'), limits);
     const started = await StartedDatabase.start();
     const database = closing.use(await started.lock([snapshot, eligible], limits));
     return new LocalSnapshot(database, { snapshot, eligible }, limits.memoryBytes, closing.move());
@@ -67,7 +81,7 @@ export class LocalSnapshot implements Disposable {
   /** The values of each sum of each statement of a report, with nobody scaled down. */
   unboundedSums(plan: Plan): Promise<ExecutorOutcome<number[][][]>> {
     return this.#inTurn(plan, async (given) => {
-      if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report over one table has such sums.');
+      if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report that matches nobody has such sums.');
       const execution = await executionOf(given);
       return execution.ok ? done(await unboundedReport(execution.value, plan.sql)) : execution;
     });

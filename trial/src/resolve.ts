@@ -5,7 +5,7 @@ import type { Policy, Usage } from '@scs/protocol/governance';
 import { sharedNoiseOf, sharesNoise, withSharedNoise, type Plan } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { resolveTerms } from '@scs/protocol/rules';
-import { encodeSqlPlan, isJoin } from '@scs/protocol/sql';
+import { encodeSqlPlan, isJoin, tablesIn } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/core';
 import type { TaskRequest } from '@scs/client/sql';
 import type { LocalSnapshot } from '@scs/executor';
@@ -15,6 +15,8 @@ export interface LocalVault {
   readonly vault: string;
   /** The table that it has records of. */
   readonly domain: string;
+  /** Its further tables. The snapshot is then opened with the file of each table. */
+  readonly tables?: readonly string[] | undefined;
   /** A Vault without records still adds its noise. */
   readonly snapshot?: Pick<LocalSnapshot, 'run' | 'unboundedSums'> | undefined;
   /** As in a Vault's manifest. */
@@ -24,7 +26,7 @@ export interface LocalVault {
 export interface LocalTerms {
   readonly catalogue: Catalogue;
   readonly policy: Policy;
-  /** Each of them answers every Task that reads its table. */
+  /** Each of them answers every Task whose tables it has. */
   readonly vaults: readonly LocalVault[];
   /** The default is analytics. */
   readonly usage?: Usage;
@@ -48,20 +50,20 @@ const UNSIGNED = {
 };
 const FIRST_EPOCH = 0;
 
-const vaultsOf = (domains: readonly string[], vaults: readonly LocalVault[]): LocalVault[] => {
-  const lacking = domains.find((domain) => !vaults.some((one) => one.domain === domain));
-  if (lacking !== undefined) throw new ScsError('QuorumUnreachable', `No Vault has records of ${lacking}.`);
-  return vaults.filter(({ domain }) => domains.includes(domain)).toSorted((a, b) => (a.vault < b.vault ? -1 : 1));
+/** The Vaults that have all these tables, each with the first of them as its domain. */
+const vaultsOf = (wanted: readonly string[], vaults: readonly LocalVault[]): LocalVault[] => {
+  const having = vaults.filter(({ domain, tables = [] }) => wanted.every((name) => [domain, ...tables].includes(name)));
+  if (having.length === 0) throw new ScsError('QuorumUnreachable', `No Vault has records of ${wanted.join(' and ')}.`);
+  return having.map((vault) => ({ ...vault, domain: wanted[0] ?? vault.domain }));
 };
 
 /** Throws ScsError with the code that the masters would reject the Task with. */
 export const resolveTask = (request: Pick<TaskRequest, 'text' | 'plan' | 'epsilon'>, terms: LocalTerms): LocalTask => {
   const { catalogue, policy, usage = 'analytics', minimum = 1 } = terms;
   const sides = isJoin(request.plan) ? request.plan.sides : [request.plan];
-  const vaults = vaultsOf(
-    sides.map(({ domain }) => domain),
-    terms.vaults,
-  );
+  const vaults = sides
+    .flatMap((side) => vaultsOf(tablesIn(side), terms.vaults))
+    .toSorted((a, b) => (a.vault < b.vault ? -1 : 1));
   const quorum = vaults.length;
   const spec: TaskSpec = {
     ...UNSIGNED,

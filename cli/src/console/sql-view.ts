@@ -103,7 +103,7 @@ export const withFieldNames = (message: string): string =>
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
   const { preparation, quoteContext, cost, obstacle, isStored, paceWarning } = quote;
   const general = [...leftOutWarnings(quoteContext), ...(paceWarning ? [withFieldNames(paceWarning)] : [])];
-  const tables = quoteContext.joinedTables ?? [preparation.report.table!];
+  const { tables } = preparation.report;
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
     price: priceText(cost.price),

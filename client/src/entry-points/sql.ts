@@ -26,9 +26,11 @@ export {
   aimedWithin,
   DEFAULT_BUDGET_PERCENT,
   DEFAULT_ERROR_PERCENT,
+  termsOf,
   vaultsOption,
 } from '../sql/asking/budget-request.ts';
 export type { Setting } from '../sql/asking/budget.ts';
+export { checkCost, checkVaults } from '../sql/asking/check-report.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
 export { forecastIn } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';

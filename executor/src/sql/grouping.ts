@@ -10,6 +10,8 @@ export interface Frame extends RowSource {
   readonly uniqueBy?: readonly Value[];
   /** Set for records. Those of a subject that agree in these columns can't be told apart. */
   readonly ties?: readonly string[];
+  /** Set after a product: there are at most so many rows for each record. */
+  readonly factor?: number;
 }
 
 /** No snapshot has more rows. */
@@ -106,8 +108,9 @@ export class Grouping {
   }
 
   /** About how many bytes DuckDB takes for the groups of one subject, and for one group. */
-  get memory(): { readonly groups: number; readonly bytes: number } {
+  get memory(): { readonly groups: number; readonly perRecord: number; readonly bytes: number } {
     return {
+      perRecord: this.#terms.groupsPerRecord(this.keys),
       groups: this.#terms.groupsPerSubject(this.keys),
       bytes: 48 + 8 * this.keys.length + 24 * this.#aggregates.size,
     };

@@ -3,7 +3,7 @@
  * (rules S1, X3). Column names are quoted, and every text of a plan is a parameter.
  */
 import { groupNames } from '@scs/protocol/catalogue';
-import type { ColumnSource } from '@scs/protocol/sql';
+import { TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
 import { rangeRowsSql, type OpenedSegment } from '@scs/proto';
 import { GROUP_OF } from '../hash-groups.ts';
 import { quote, type Columns, type SqlParameters } from '../statement.ts';
@@ -150,7 +150,8 @@ const decoded = (
     case 'text':
       throw new Error(`checkScan lets no plan read a column of kind ${derivation.kind}`);
     case 'key':
-      return { sql: column };
+      // The keys of two tables may differ in their type, and a conversion to a number could fail.
+      return { sql: columns.has(TABLE_COLUMN) && type !== 'UUID' ? text : column };
     case 'aggregate':
       if (derivation.unit === 'day')
         return { sql: `CASE WHEN ${column} BETWEEN DATE '0001-01-01' AND DATE '9999-12-31' THEN ${column} END` };
@@ -195,14 +196,29 @@ const eligibleRows = ({ snapshot, laterSegments = [], eligible, mask }: Input, p
   return rangeRowsSql(segments, text, `get_bit(CAST(${text(mask.bits)} AS BIT), CAST(${place} AS INTEGER)) = 1`);
 };
 
-/** A query of the records in the input's range. The snapshot's columns must fit the sources. */
-export const recordsQuery = (sources: readonly ColumnSource[], scan: Scan): string => {
+/** One of a plan's tables. `table` is undefined for the plan's domain, as in scans and sources. */
+export interface ScannedTable {
+  readonly table: string | undefined;
+  readonly name: string;
+}
+
+/**
+ * A query of the records in the input's range. The snapshot's columns must fit the sources. Without
+ * `of`, it has the records of all tables.
+ */
+export const recordsQuery = (sources: readonly ColumnSource[], scan: Scan, of?: ScannedTable): string => {
   const { columns, input, parameters } = scan;
   const rows = eligibleRows(input, parameters);
-  const parts = sources.map((source, i) => decoded(source, i, scan));
-  const selected = ['r.subject AS subject', ...parts.map(({ sql }, i) => `${sql} AS c${i}`)];
+  const parts = sources.flatMap((source, i) =>
+    source.table === of?.table ? [{ ...decoded(source, i, scan), i }] : [],
+  );
+  const selected = ['r.subject AS subject', ...parts.map(({ sql, i }) => `${sql} AS c${i}`)];
+  const isOwn =
+    of && columns.has(TABLE_COLUMN)
+      ? ` AND r.${quote(TABLE_COLUMN)} = ${parameters.add({ type: 'text', value: of.name })}`
+      : '';
   const range = isWithin(input.subjects ?? {}, columns.get('subject')!, parameters);
-  return `SELECT ${selected.join(', ')} FROM (${rows}) r ${parts.flatMap(({ join }) => join ?? []).join(' ')} WHERE ${range}`;
+  return `SELECT ${selected.join(', ')} FROM (${rows}) r ${parts.flatMap(({ join }) => join ?? []).join(' ')} WHERE ${range}${isOwn}`;
 };
 
 /**

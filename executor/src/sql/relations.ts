@@ -6,22 +6,34 @@ import type { Aggregate, ColumnSource, Expression, Relation } from '@scs/protoco
 import type { Columns, SqlStatement } from '../statement.ts';
 import { boolean, compare, compileExpression, unify } from './expressions.ts';
 import { Grouping, onceForEach, totalOf, type Frame } from './grouping.ts';
-import { peopleQuery, recordsQuery, sourceValue, type Input } from './records.ts';
+import { compileProduct } from './product.ts';
+import { peopleQuery, recordsQuery, sourceValue, type Input, type ScannedTable } from './records.ts';
 import { definitionsFor, type Table } from './tables.ts';
 import { Terms, type RowSource } from './terms.ts';
-import { all, choose, flag, literal, sameKind, saturated, type Value, type Whole } from './values.ts';
+import { all, any, choose, flag, holds, literal, not, sameKind, saturated, type Value, type Whole } from './values.ts';
 import { compileWindow } from './windows.ts';
 
 type RelationOf<Op extends Relation['op']> = Extract<Relation, { op: Op }>;
 export interface PersonPart {
+  readonly domain?: string;
+  readonly tables?: readonly string[];
   readonly sources: readonly ColumnSource[];
   readonly relations: readonly Relation[];
 }
 
-/** Builds one DuckDB statement over the tables `records` and `people`. */
+/** Each table of the plan, by the name that its records have in a statement. */
+export const recordTables = ({ domain = '', tables = [] }: PersonPart): ReadonlyMap<string, ScannedTable> =>
+  new Map<string, ScannedTable>([
+    ['records', { table: undefined, name: domain }],
+    ...tables.map((table, i) => [`records${i + 1}`, { table, name: table }] as const),
+  ]);
+
+/** Builds one DuckDB statement over the tables of `recordTables` and `people`. */
 export class Compiler {
   readonly terms = new Terms();
   readonly groupings: Pick<Grouping, 'memory'>[] = [];
+  /** The columns of each product's right side, which DuckDB holds in memory. */
+  readonly productColumns: number[] = [];
   readonly #part: PersonPart;
   readonly #tables: Table[] = [];
   readonly #frames = new Map<number, Frame>();
@@ -68,7 +80,10 @@ export class Compiler {
     const own = definitionsFor(this.terms, this.#tables, query);
     const scan = { columns, input, parameters: this.terms.parameters, readers: [...own, query].join('\n') };
     const tables = [
-      `records AS NOT MATERIALIZED (${recordsQuery(this.#part.sources, scan)})`,
+      ...Array.from(
+        recordTables(this.#part),
+        ([name, table]) => `${name} AS NOT MATERIALIZED (${recordsQuery(this.#part.sources, scan, table)})`,
+      ),
       `people AS (${peopleQuery(scan)})`,
       ...own,
     ];
@@ -78,6 +93,9 @@ export class Compiler {
   #compile(relation: Relation): Frame {
     if (relation.op === 'scan') return this.#scan(relation);
     if (relation.op === 'join') return this.#join(relation);
+    if (relation.op === 'product') return this.#product(relation);
+    if (relation.op === 'anybody')
+      return { from: '(SELECT subject FROM people)', defined: new Set(), columns: new Map(), live: '1', uniqueBy: [] };
     const input = this.relation(relation.input);
     if (relation.op === 'aggregate') return this.#aggregate(relation, input);
     if (relation.op === 'window') return this.#window(relation, input);
@@ -85,12 +103,15 @@ export class Compiler {
     return { ...input, columns: new Map(relation.columns.map(({ name, value }) => [name, this.value(input, value)])) };
   }
 
-  #scan({ columns }: RelationOf<'scan'>): Frame {
+  #scan({ table, columns }: RelationOf<'scan'>): Frame {
     const values = this.#part.sources.flatMap((source, i) =>
-      columns.includes(source.name) ? [[source.name, sourceValue(this.terms, source, i)] as const] : [],
+      source.table === table && columns.includes(source.name)
+        ? [[source.name, sourceValue(this.terms, source, i)] as const]
+        : [],
     );
+    const [from] = [...recordTables(this.#part)].find(([, scanned]) => scanned.table === table)!;
     const ties = values.toSorted(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { attribute }]) => attribute ?? []);
-    return { from: 'records', defined: new Set(), columns: new Map(values), live: '1', ties };
+    return { from, defined: new Set(), columns: new Map(values), live: '1', ties };
   }
 
   #window(relation: RelationOf<'window'>, input: Frame): Frame {
@@ -98,6 +119,14 @@ export class Compiler {
     const { frame, table, memory } = compileWindow(this.terms, relation, input, `g${this.#tables.length}`);
     this.#tables.push(table);
     this.groupings.push({ memory });
+    return frame;
+  }
+
+  #product(relation: RelationOf<'product'>): Frame {
+    const sides = { left: this.relation(relation.left), right: this.relation(relation.right) };
+    const { frame, table } = compileProduct(this.terms, relation, sides, `g${this.#tables.length}`);
+    this.#tables.push(table);
+    this.productColumns.push((sides.right.factor ?? 1) * (2 + sides.right.columns.size));
     return frame;
   }
 
@@ -133,6 +162,7 @@ export class Compiler {
       ...this.groups(outer, inner ? this.groups(inner, input) : input),
       columns: new Map([...names.map((name, i) => [name, keys[i]!] as const), ...results]),
       live,
+      ...(input.factor && { factor: input.factor }),
       uniqueBy: keys.filter(({ attribute }) => attribute !== undefined),
     };
   }
@@ -143,6 +173,7 @@ export class Compiler {
     const [left, right] = [this.relation(sides.left), this.relation(sides.right)];
     const pairs = on.map((pair) => ({
       name: pair.right,
+      orNull: pair.orNull,
       a: left.columns.get(pair.left)!,
       b: right.columns.get(pair.right)!,
     }));
@@ -166,13 +197,19 @@ export class Compiler {
     const brought = new Map(
       [...right.columns].map(([name, value]): readonly [string, Value] => {
         const { type, low, high, texts } = value;
-        const sql = type === 'key' ? '0' : fetchOr(value.sql, low);
+        const sql = type === 'key' ? fetch(value.sql) : fetchOr(value.sql, low);
         return [name, { type, low, high, sql, known: fetchOr(value.known, 0n), ...(texts && { texts }) }];
       }),
     );
-    const conditions = pairs.map((pair) =>
-      joinKeys.includes(pair) ? pair.a.known : compare(terms, 'eq', [pair.a, brought.get(pair.name)!]).sql,
-    );
+    const conditions = pairs.map((pair) => {
+      const { a, name, orNull } = pair;
+      const b = brought.get(name)!;
+      if (joinKeys.includes(pair)) return orNull ? '1' : a.known;
+      if (a.type === 'key')
+        return all(terms, [a.known, b.known, holds(terms, `${a.sql} IS NOT DISTINCT FROM ${b.sql}`)]);
+      const isEqual = compare(terms, 'eq', [a, b]).sql;
+      return orNull ? any(terms, [isEqual, not(terms, any(terms, [a.known, b.known]))]) : isEqual;
+    });
     const matched = all(terms, [fetchOr(right.live, 0n), ...conditions]);
     const joined = [...brought].map(
       ([name, value]) => [name, sameKind(terms, value, value, all(terms, [matched, value.known]))] as const,

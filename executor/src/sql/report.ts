@@ -1,6 +1,6 @@
 /** Runs the statements of a report over a snapshot. */
 import type { DuckDBMaterializedResult } from '@duckdb/node-api';
-import { outputSize, type ResolvedSql, type Statement as PlanStatement } from '@scs/protocol/sql';
+import { clippedCounts, outputSize, type ResolvedSql, type Statement as PlanStatement } from '@scs/protocol/sql';
 import type { LockedDatabase } from '../locked-database.ts';
 import type { PlanResult, ExecutionContext } from '../execution-context.ts';
 import { SqlParameters, type Columns, type SqlStatement } from '../statement.ts';
@@ -8,7 +8,7 @@ import { forEachRange, type Weight } from '../subject-ranges.ts';
 import { compileStatement, type CompiledStatement } from './contributions.ts';
 import { personRows } from './person-rows.ts';
 import { peopleQuery, recordsQuery, type Input, type SubjectRange } from './records.ts';
-import { Compiler } from './relations.ts';
+import { Compiler, recordTables } from './relations.ts';
 import { boundedOutput, unboundedSums } from './scaling.ts';
 import { peopleOf, type People } from './vectors.ts';
 
@@ -40,11 +40,18 @@ export const compileReport = (plan: ResolvedSql, columns: Columns, input: Input)
   });
   if (isAlone) return { before: [], statements, after: [] };
   const readers = statements.map(({ statement }) => statement.sql).join('\n');
+  const tables = recordTables(plan);
   const before = [
-    stored('records', (parameters) => recordsQuery(plan.sources, { columns, input, parameters, readers })),
+    ...Array.from(tables, ([name, table]) =>
+      stored(name, (parameters) => recordsQuery(plan.sources, { columns, input, parameters, readers }, table)),
+    ),
     stored('people', (parameters) => peopleQuery({ columns, input, parameters })),
   ];
-  return { before, statements, after: ['records', 'people'].map((name) => plain(`DROP TABLE IF EXISTS ${name}`)) };
+  return {
+    before,
+    statements,
+    after: [...tables.keys(), 'people'].map((name) => plain(`DROP TABLE IF EXISTS ${name}`)),
+  };
 };
 
 /** DuckDB's limit does not cover a result. The number of rows follows from no condition. */
@@ -84,6 +91,9 @@ export const runStatements = async <T>(
   return taken;
 };
 
+/** A value of a product's right side is sorted, and then stands in a hash table. */
+const PRODUCT_COLUMN_BYTES = 48;
+
 /**
  * Allows for a group for each record. With less, the records would decide whether a range runs out
  * of memory and is halved, and that would show in the time (rule B4).
@@ -94,11 +104,12 @@ export const groupBytes = (
   records: number,
 ): number => {
   const groupings = compiler.groupings.map(({ memory }) => ({
-    count: Math.min(Math.max(people, records), people * memory.groups),
+    count: Math.min(Math.max(people, records) * memory.perRecord, people * memory.groups),
     bytes: memory.bytes,
   }));
   const ofGroups = groupings.reduce((sum, { count, bytes }) => sum + count * bytes, 0);
-  return Math.max(ofGroups, rowBytes * (groupings.at(-1)?.count ?? 0));
+  const ofProducts = records * PRODUCT_COLUMN_BYTES * compiler.productColumns.reduce((sum, count) => sum + count, 0);
+  return Math.max(ofGroups + ofProducts, rowBytes * (groupings.at(-1)?.count ?? 0));
 };
 
 /** Statements run one after the other, so the one with the most groups decides. */
@@ -123,7 +134,9 @@ const overRanges = <T>(
 
 export const runReport = async (execution: ExecutionContext, plan: ResolvedSql): Promise<PlanResult> => {
   const cells = Array.from({ length: outputSize(plan) }, () => 0n);
-  await overRanges(execution, plan, boundedOutput, (outputs) => {
+  // The output has a statement's count of people clipped right after its other numbers.
+  const statements = plan.statements.flatMap((statement) => [statement, ...clippedCounts({ statements: [statement] })]);
+  await overRanges(execution, { ...plan, statements }, boundedOutput, (outputs) => {
     for (const [place, number] of outputs.flat().entries()) cells[place]! += number;
   });
   return { cells, audience: new Uint8Array() };

@@ -10,16 +10,34 @@ export type Table = { readonly name: string; readonly input: RowSource } & (
   /** The input's rows with further columns, as pairs of a window function and its name. */
   | { readonly windows: ReadonlyMap<string, string>; readonly rowNumber: string | undefined }
   /** The right side of a join, as pairs of an expression and its name. */
-  | { readonly columns: ReadonlyMap<string, string>; readonly isKeyed: boolean }
+  | { readonly columns: ReadonlyMap<string, string>; readonly isKeyed: boolean; readonly cap?: Cap | undefined }
 );
+
+/** Keeps so many rows for each subject and each value of the columns `within`. */
+interface Cap {
+  readonly limit: number;
+  readonly within: readonly string[];
+  readonly live: string;
+  /** The columns that are compared, in this order. The others only tell groups apart. */
+  readonly order: readonly string[];
+}
+
+/** Rows that tie agree in every value, so each run keeps the same (rule X3). */
+const cappedQuery = (terms: Terms, input: RowSource, columns: readonly (readonly [string, string])[], cap: Cap) => {
+  const [subject, ...others] = columns.map(([, alias]) => alias);
+  const order = ['is_live', ...cap.order.filter((name) => others.includes(name))];
+  const rows = terms.select(input, [...columns.map(([sql, alias]) => `${sql} AS ${alias}`), `${cap.live} AS is_live`]);
+  const window = `PARTITION BY ${[subject, ...cap.within].join(', ')} ORDER BY ${order.map((name) => `${name} DESC`).join(', ')}`;
+  return `SELECT ${[subject, ...others].join(', ')} FROM (${rows}) QUALIFY row_number() OVER (${window}) <= ${cap.limit}`;
+};
 
 interface RecordGroups {
   readonly name: string;
+  readonly input: RowSource;
   readonly keys: readonly string[];
   readonly aggregates: readonly NamedAggregate[];
 }
 
-const RECORDS: RowSource = { from: 'records', defined: new Set() };
 /** Tables are named g0, g1 and so on. */
 const READS_A_TABLE = /\bg\d+\b/;
 /** Carrying more aggregates through finer groups would cost more than a pass of their own. */
@@ -29,7 +47,8 @@ const MAX_CARRIED_AGGREGATES = 4;
 const passesOf = (groupings: readonly RecordGroups[]): readonly (readonly RecordGroups[])[] => {
   const passes: RecordGroups[][] = [];
   for (const groups of groupings.toSorted((a, b) => b.keys.length - a.keys.length)) {
-    const fits = ({ keys }: RecordGroups): boolean =>
+    const fits = ({ input, keys }: RecordGroups): boolean =>
+      input.from === groups.input.from &&
       groups.keys.every((key) => keys.includes(key)) &&
       (groups.keys.length === keys.length || groups.aggregates.length <= MAX_CARRIED_AGGREGATES);
     const pass = passes.findLast(([finest]) => fits(finest!));
@@ -43,7 +62,7 @@ const passTables = (terms: Terms, pass: readonly RecordGroups[]): readonly strin
   const finest = pass[0]!;
   const query = groupsQuery(
     terms,
-    RECORDS,
+    finest.input,
     finest.keys,
     pass.flatMap(({ aggregates }) => aggregates),
   );
@@ -77,16 +96,18 @@ export const definitionsFor = (terms: Terms, tables: readonly Table[], query: st
       continue;
     }
     if ('columns' in table) {
-      const columns = [...table.columns].flatMap(([sql, alias]) => (read.has(alias) ? [`${sql} AS ${alias}`] : []));
+      const needed = [...table.columns].filter(([, alias]) => read.has(alias));
+      const columns = needed.map(([sql, alias]) => `${sql} AS ${alias}`);
+      const rows = table.cap ? cappedQuery(terms, input, needed, table.cap) : terms.select(input, columns);
       // Without the offset, DuckDB would turn a join with a constant into a filter of the records.
-      define(name, `${terms.select(input, columns)}${table.isKeyed ? ' OFFSET 0' : ''}`);
+      define(name, `${rows}${table.isKeyed ? ' OFFSET 0' : ''}`);
       continue;
     }
     const { keys } = table.grouping;
     const aggregates = table.grouping.aggregates.filter((aggregate) => read.has(aggregate.name));
     const sql = groupsQuery(terms, input, keys, aggregates);
     if (READS_A_TABLE.test(sql)) define(name, sql);
-    else ofRecords.push({ name, keys, aggregates });
+    else ofRecords.push({ name, input, keys, aggregates });
   }
   return [...passesOf(ofRecords).flatMap((pass) => passTables(terms, pass)), ...definitions];
 };

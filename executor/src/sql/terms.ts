@@ -51,6 +51,7 @@ export class Terms {
   /** Its keys are the grouping columns. */
   readonly #determinants = new Map<string, readonly string[]>();
   readonly #cardinalities = new Map<string, number>();
+  readonly #products = new Map<string, { readonly factor: number }>();
   readonly #lookups = new Map<string, SubjectTable>();
   #count = 0;
 
@@ -76,10 +77,29 @@ export class Terms {
    * Makes the name a grouping column that determines itself. `cardinality` estimates how many
    * values one subject has, for the plan of memory.
    */
-  markAttribute(name: string, cardinality: number): string {
+  markAttribute(name: string, cardinality: number, product?: { readonly factor: number }): string {
+    if (product) this.#products.set(name, product);
     this.#determinants.set(name, [name]);
     this.#cardinalities.set(name, cardinality);
     return name;
+  }
+
+  /** Names the copy of an attribute on the right side of a product, or without one a flag. */
+  newCopy(attribute: string | undefined, product: { readonly factor: number }): string {
+    return this.markAttribute(
+      this.newName(),
+      attribute === undefined ? 2 : this.#cardinalities.get(attribute)!,
+      product,
+    );
+  }
+
+  /** The most groups under these keys that one record can give. */
+  groupsPerRecord(keys: readonly string[]): number {
+    const attributes = new Set(this.determinants(keys));
+    // A period is defined by its day, which may be such a copy.
+    for (const name of attributes) for (const used of namesIn(this.#definitions.get(name) ?? '')) attributes.add(used);
+    const products = new Set([...attributes].flatMap((name) => this.#products.get(name) ?? []));
+    return [...products].reduce((groups, { factor }) => groups * factor, 1);
   }
 
   /** Names an aggregate, or a column of a table that is joined by further keys. */

@@ -80,8 +80,9 @@ export const compileWindow = (
   name: string,
 ): { readonly frame: Frame; readonly table: Table; readonly memory: Grouping['memory'] } => {
   const valueOf = (expression: Expression): Value => compileExpression(terms, input.columns, expression);
+  const { factor = 1 } = input;
   // Each record is its own group in what follows, so no condition decides the number of groups.
-  const rowNumber = input.uniqueBy ? undefined : terms.markAttribute(terms.newName(), Infinity);
+  const rowNumber = input.uniqueBy ? undefined : terms.markAttribute(terms.newName(), Infinity, { factor });
   const uniqueBy = input.uniqueBy ?? [
     { type: 'key', sql: rowNumber!, low: 0n, high: 0n, known: '1', attribute: rowNumber! },
   ];
@@ -121,6 +122,7 @@ export const compileWindow = (
     table: { name, input: source, windows, rowNumber },
     memory: {
       groups: terms.groupsPerSubject(attributes),
+      perRecord: factor,
       bytes: BYTES.row + BYTES.key * (parts.length + allKeys.length) + BYTES.call * (windows.size + input.columns.size),
     },
   };

@@ -40,3 +40,4 @@ export {
   ROOT_DOMAIN,
   TableDefinition,
 } from './tables/definition.ts';
+export { unapprovedSides } from './joined-sides.ts';

@@ -86,6 +86,8 @@ export const INTRODUCED_IN = {
   // Version 5
   /** A dear SQL plan has a higher price, and one beyond a stated cost is refused (ADR 0100). */
   dearPlans: 5,
+  /** A plan can read several tables, and has operators that release 4 lacks (ADR 0110). */
+  widerPlans: 5,
   /** A batch has no more transfers than Aptos executes in one transaction (ADR 0108). */
   batchesFitAptos: 5,
   /** A submitter's enterprise is on its side, and a training's operators observe (ADR 0104). */

@@ -41,6 +41,7 @@ export {
   encodePlan,
   keepsInVault,
   MAX_CELLS,
+  tablesRead,
   Plan,
   planDigest,
   PlanMeasure,

@@ -2,7 +2,7 @@
  * The resolved plan of a query (rule S6). It holds everything that an executor needs, in canonical
  * terms and without the names of query attributes. It has one digest.
  */
-import { ResolvedJoin } from '../sql/join/plan.ts';
+import { isJoin, ResolvedJoin } from '../sql/join/plan.ts';
 import { ResolvedSql } from '../sql/sources.ts';
 import * as z from 'zod';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
@@ -113,17 +113,21 @@ export const Plan = z.strictObject({
 export type Plan = z.infer<typeof Plan>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;
 
+/** Returns the tables whose records the plan reads, its domain first (ADR 0110). */
+export const tablesRead = ({ domain, sql }: Pick<Plan, 'domain' | 'sql'>): readonly [string, ...string[]] => {
+  const part = sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql;
+  return [domain, ...(part?.tables ?? [])];
+};
+
 /**
  * Returns every domain that the plan reads, its own first. A Vault must offer each (C1), and each
  * one's odometer is charged (B4).
  */
-export const domainsRead = ({
-  domain,
-  crossed = [],
-}: Pick<Plan, 'domain' | 'crossed'>): readonly [string, ...string[]] => [
-  domain,
-  ...new Set(crossed.map((of) => of.domain)),
-];
+export const domainsRead = (plan: Pick<Plan, 'domain' | 'crossed' | 'sql'>): readonly [string, ...string[]] => {
+  const [domain, ...tables] = tablesRead(plan);
+  const crossed = (plan.crossed ?? []).map((of) => of.domain);
+  return [domain, ...new Set([...tables, ...crossed].filter((other) => other !== domain))];
+};
 
 export const encodePlan = (plan: Plan): Uint8Array => encodeCanonical(plan);
 export const planDigest = (plan: Plan): Digest<'plan'> => digest('plan', encodePlan(plan));

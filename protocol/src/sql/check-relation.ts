@@ -47,6 +47,8 @@ export const named = (
 /** All scans share a column's origin, because a join can bring the same records together. */
 const scannedOrigins = new WeakMap<TableColumn, Origin>();
 
+const scannedTables = new WeakMap<TableColumn, string>();
+
 const tracesOf = (column: TableColumn): readonly Trace[] => {
   const origin = scannedOrigins.get(column) ?? { column, aggregated: false };
   scannedOrigins.set(column, origin);
@@ -71,6 +73,7 @@ export const checkScan = (
         'columns',
         i,
       ]);
+    scannedTables.set(column, table.name);
     const itself = new Set([column]);
     return [
       name,
@@ -196,12 +199,16 @@ export const checkAggregate = (
 const isSameAttribute = (a: Checked, b: Checked): boolean =>
   a.isAttribute && b.isAttribute && [...a.shows].some((column) => b.shows.has(column));
 
-const checkJoinKey = (left: Checked, right: Checked, path: PlanPath): Checked => {
+/** Two tables may name one thing differently, as in visit.id = result.visit. */
+const areKeysOfOneThing = ({ reads: [a] }: Checked, { reads: [b] }: Checked): boolean =>
+  a === b || (a !== undefined && b !== undefined && scannedTables.get(a) !== scannedTables.get(b));
+
+export const checkJoinKey = (left: Checked, right: Checked, path: PlanPath): Checked => {
   if (left.type !== 'key' && right.type !== 'key') {
     if (!commonType([left.type, right.type])) throw malformed(`${left.type} can't be joined with ${right.type}`, path);
     return isSameAttribute(left, right) ? derived('boolean', [left, right]) : checkComparison('eq', left, right, path);
   }
-  if (left.type !== right.type || [...left.reads][0] !== [...right.reads][0])
+  if (left.type !== right.type || !areKeysOfOneThing(left, right))
     throw new PlanError('KeyMisused', 'a key can only be joined with the same key', path);
   return derived('boolean', [left, right]);
 };

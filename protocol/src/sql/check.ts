@@ -13,6 +13,7 @@ import {
   type Checked,
   type Scope,
 } from './check-expression.ts';
+import { checkProduct } from './check-product.ts';
 import {
   checkAggregate,
   checkFilter,
@@ -26,8 +27,9 @@ import {
 import { checkWindow } from './check-window.ts';
 import { constantNumber, DECIMAL_ONE, parseDecimal } from './constants.ts';
 import { checkCuts, checkSources, type Cut } from './granularity.ts';
-import { binCount, cellCount, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
+import { binCount, cellCount, clippedCounts, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
 import { cutsOf, equalityTest } from './lineage.ts';
+import { checkTables, tableNamed, type KnownTables, type Scanning } from './plan-tables.ts';
 import {
   inputsOf,
   MAX_RELATION_DEPTH,
@@ -39,7 +41,6 @@ import {
   type SumsStatement,
 } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
-import type { Table } from './tables.ts';
 import { commonType, isNumber } from './types.ts';
 
 /**
@@ -63,7 +64,7 @@ export const checkGraph = <Operator extends { readonly op: string }>(
     if (inputs.some((input) => input >= index))
       throw malformed('a relation reads only earlier ones', [...path, 'relations', index]);
     depths.push(Math.max(0, ...inputs.map((input) => depths[input]! + 1)));
-    const own = Number(relation.op === 'aggregate' || relation.op === 'join' || relation.op === 'window');
+    const own = Number(['aggregate', 'join', 'window', 'product'].includes(relation.op));
     work.push(inputs.reduce((sum, input) => sum + work[input]!, own));
     if (depths[index]! > MAX_RELATION_DEPTH)
       throw new PlanError('TooLarge', `the statement has more than ${MAX_RELATION_DEPTH} steps in a row`, [
@@ -87,14 +88,19 @@ export const checkGraph = <Operator extends { readonly op: string }>(
 };
 
 export const checkRelations = (
-  relations: readonly Relation[],
-  table: Pick<Table, 'name' | 'columns'>,
+  part: Scanning,
+  tables: KnownTables,
   size: Scope['size'],
   owner: PlanPath,
 ): readonly CheckedRelation[] => {
+  checkTables(part, tables, owner);
+  const { domain, relations } = part;
   const checked: CheckedRelation[] = [];
   const check = (relation: Relation, path: PlanPath): CheckedRelation => {
-    if (relation.op === 'scan') return checkScan(relation, table, size, path);
+    if (relation.op === 'scan') return checkScan(relation, tableNamed(tables, relation.table ?? domain), size, path);
+    if (relation.op === 'anybody') return { columns: new Map(), size, conditions: [], uniqueBy: [] };
+    if (relation.op === 'product')
+      return checkProduct(relation, checked[relation.left]!, checked[relation.right]!, path);
     if (relation.op === 'join') return checkJoin(relation, checked[relation.left]!, checked[relation.right]!, path);
     const input = checked[relation.input]!;
     if (relation.op === 'window') return checkWindow(relation, input, path);
@@ -208,13 +214,16 @@ export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
  * Throws a PlanError for the first rule that the plan breaks. The plan must fit the schema
  * `SqlPlan`.
  */
-export const checkPlan = (plan: SqlPlan, table: Pick<Table, 'name' | 'columns'>): void => {
-  checkGraph(plan.relations, inputsOf, plan.statements, []);
+export const checkPlan = (plan: SqlPlan, tables: KnownTables): void => {
+  const mayClip = plan.relations.some(({ op }) => op === 'product');
+  checkGraph(plan.relations, inputsOf, [...plan.statements, ...(mayClip ? clippedCounts(plan) : [])], []);
   checkSize(plan);
-  const relations = checkRelations(plan.relations, table, { nodes: 0, steps: 0 }, []);
+  const relations = checkRelations(plan, tables, { nodes: 0, steps: 0 }, []);
   for (const [index, statement] of plan.statements.entries()) {
-    if ('clipped' in statement) throw malformed('only a join clips events', ['statements', index]);
+    if ('clipped' in statement && !mayClip) throw malformed('only a join clips events', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);
+    for (const count of clippedCounts({ statements: [statement] }))
+      checkStatement(count, relations[count.input]!, ['statements', index, 'clipped']);
   }
 };
 

@@ -6,6 +6,7 @@
 import { MAX_DAY, MIN_DAY, parseDay } from './constants.ts';
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
 import { isJoin, type PartialAggregate, type ResolvedJoin } from './join/plan.ts';
+import { clippedCounts } from './layout.ts';
 import type { Contribution, Expression, Relation, SqlPlan, Statement } from './plan.ts';
 import type { ColumnSource, ResolvedSql } from './sources.ts';
 import { windowCost } from './window-cost.ts';
@@ -64,6 +65,12 @@ const COSTS = {
   group: 55,
   groupColumn: 20,
   join: 40,
+  // For each row of a product's right side that is ranked, and for each of its columns.
+  rank: 500,
+  rankColumn: 80,
+  // For each pair of a product, and for each of its columns.
+  pair: 12,
+  pairColumn: 3,
   // For each row that leaves the database, and for each of its columns.
   fetch: 110,
   fetchCell: 80,
@@ -93,6 +100,8 @@ interface Frame {
   readonly tables: readonly Table[];
   /** The columns of the scan that its rows come from. */
   readonly scanned?: readonly Costed[];
+  /** Each product's attributes of its right side, and the factor by which it multiplies rows. */
+  readonly products?: readonly { readonly attributes: readonly string[]; readonly factor: number }[];
 }
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
@@ -111,8 +120,10 @@ const grouped = (
   { subjects }: PublicSizes,
 ): Frame => {
   const uniqueBy = attributesOf(keys);
+  // Pairs that differ only in their right side fall into one group, unless a key tells them apart.
+  const merged = (input.products ?? []).filter(({ attributes }) => !attributes.some((name) => uniqueBy.has(name)));
   const rows = Math.min(
-    input.rows,
+    merged.reduce((pairs, { factor }) => pairs / factor, input.rows),
     [...uniqueBy.values()].reduce((groups, values) => groups * values, subjects),
   );
   const columns = uniqueBy.size + aggregated.length;
@@ -194,16 +205,67 @@ const window = (relation: Extract<Relation, { op: 'window' }>, input: Frame, { d
   return {
     ...input,
     uniqueBy,
+    products: [],
     columns: new Map([...input.columns, ...added]),
     tables: [{ cost: COSTS.table + COSTS.column * (ties.length + added.length) + cost, inputs: input.tables }],
   };
 };
 
+/** `prefix` tells the attributes of the right side from those of the left. */
+const product = (
+  { on, limit, paired }: Extract<Relation, { op: 'product' }>,
+  left: Frame,
+  right: Frame,
+  prefix: string,
+): Frame => {
+  const ties = [left, right].flatMap(
+    ({ scanned: own, uniqueBy }) => own ?? Array.from(uniqueBy ?? [], () => step(0, [])),
+  );
+  const values = [...right.columns.values()];
+  const columns = 1 + values.length + attributesOf(values).size;
+  const ranking = limit === undefined ? 0 : COSTS.rank + COSTS.rankColumn * columns;
+  const cost =
+    COSTS.table +
+    COSTS.column * columns +
+    computing(right.rows, [...values, ...right.conditions]) +
+    right.rows * (ranking + COSTS.group + COSTS.groupColumn * columns);
+  const alone = paired === undefined ? 0 : 2;
+  const most = limit === undefined || on.length > 0 ? Infinity : limit + alone;
+  const own = (attributes: Attributes): Attributes =>
+    new Map(Array.from(attributes, ([name, count]) => [prefix + name, Math.min(most, count + alone)]));
+  const side = new Map(alone > 0 ? [[prefix, 2]] : []);
+  const brought = Array.from(right.columns, ([name, value]): readonly [string, Costed] => [
+    name,
+    {
+      ...stored(value, new Map([...own(value.attributes), ...side]), 3),
+      ...(value.attribute !== undefined && { attribute: prefix + value.attribute }),
+    },
+  ]);
+  // Each table that reads the pairs makes them anew.
+  const keys = on.map((pair) => left.columns.get(pair.left)!);
+  const pairing = step(COSTS.pair + COSTS.pairColumn * (columns + left.columns.size) + COSTS.group * on.length, keys);
+  const attributes = [...attributesOf(brought.map(([, value]) => value)).keys(), prefix];
+  const flag = paired === undefined ? [] : [[paired, stored({ type: 'boolean' }, side, 1)] as const];
+  return {
+    rows: limit === undefined ? right.rows + alone * left.rows : left.rows * (limit + alone),
+    columns: new Map([...left.columns, ...brought, ...flag]),
+    conditions: [...left.conditions, pairing],
+    scanned: [...ties, pairing],
+    tables: [{ cost, inputs: [...left.tables, ...right.tables] }],
+    products: limit === undefined ? [] : [...(left.products ?? []), { attributes, factor: limit + alone }],
+  };
+};
+
+/** The size of each table is not public, so each is taken to have all records. */
 const framesOf = ({ relations, sources = [] }: PersonPart, sizes: PublicSizes): readonly Frame[] => {
-  const sourceOf = new Map(sources.map((source) => [source.name, source]));
   const frames: Frame[] = [];
   const frameOf = (relation: Relation): Frame => {
+    if (relation.op === 'anybody')
+      return { rows: sizes.subjects, uniqueBy: new Map(), columns: new Map(), conditions: [], tables: [] };
+    if (relation.op === 'product')
+      return product(relation, frames[relation.left]!, frames[relation.right]!, `${frames.length} `);
     if (relation.op === 'scan') {
+      const sourceOf = new Map(sources.filter(({ table }) => table === relation.table).map((one) => [one.name, one]));
       const columns = new Map(relation.columns.map((name) => [name, scanned(name, sourceOf.get(name), sizes.days)]));
       return { rows: sizes.records, columns, conditions: [], tables: [], scanned: [...columns.values()] };
     }
@@ -273,7 +335,9 @@ const fetchingAll = (part: PersonPart, fetched: readonly Fetched[], sizes: Publi
 /** The cost of reading the records in each pass, and of computing and fetching these rows. */
 export const fetchCost = (part: PersonPart, fetched: readonly Fetched[], sizes: PublicSizes): number => {
   const { records, passes = 1 } = sizes;
-  const reading = records * COSTS.record + sumOf((part.sources ?? []).map((source) => decoding(source, records)));
+  const tables = new Set(part.relations.flatMap((relation) => (relation.op === 'scan' ? [relation.table] : [])));
+  const reading =
+    records * COSTS.record * tables.size + sumOf((part.sources ?? []).map((source) => decoding(source, records)));
   const onePass = reading + fetchingAll(part, fetched, sizes);
   if (passes === 1) return onePass;
   return onePass + (passes - 1) * (reading + fetchingAll(part, fetched, { ...sizes, records: 1, subjects: 1 }));
@@ -299,7 +363,7 @@ const fetchedBy = (statement: Statement): Fetched => {
 };
 
 export const reportCost = (plan: PersonPart & Pick<SqlPlan, 'statements'>, sizes: PublicSizes): number =>
-  fetchCost(plan, plan.statements.map(fetchedBy), sizes);
+  fetchCost(plan, [...plan.statements, ...clippedCounts(plan)].map(fetchedBy), sizes);
 
 /** A side reads its records once for the identifiers, and once for each partial aggregate. */
 export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }, sizes: PublicSizes) => {

@@ -31,6 +31,8 @@ export type ReportPlan = SqlPlan | JoinPlan;
 
 export const encodeSqlPlan = (plan: ReportPlan): string => fromUtf8(encodeCanonical(plan));
 
+export const NO_PLAN = 'it is not a plan in canonical JSON; let kubectl symphony submit or sign write it';
+
 /** A message enters the masters' state, so it never quotes a library, whose words could change. */
 const decodeAs = <Plan>(parse: (value: unknown) => Plan, text: string): Plan => {
   const bytes = utf8(text);
@@ -42,10 +44,7 @@ const decodeAs = <Plan>(parse: (value: unknown) => Plan, text: string): Plan => 
     return decodeCanonicalAs(parse, bytes);
   } catch (error) {
     if (error instanceof z.ZodError || error instanceof SyntaxError || error instanceof RangeError)
-      throw new PlanError(
-        'Malformed',
-        'it is not a plan in canonical JSON; let kubectl symphony submit or sign write it',
-      );
+      throw new PlanError('Malformed', NO_PLAN);
     throw error;
   }
 };

@@ -35,7 +35,15 @@ export {
   type SidePlan,
 } from './join/plan.ts';
 export { rowLayout, sidePlan, type RowField } from './join/row.ts';
-export { binCount, cellCount, isSigned, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
+export {
+  binCount,
+  cellCount,
+  clippedCounts,
+  isSigned,
+  MAX_SQL_OUTPUT_VALUES,
+  outputSize,
+  outputVectors,
+} from './layout.ts';
 export { addSqlNoise, noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
 export {
   Aggregate,
@@ -55,6 +63,7 @@ export {
   MAX_SQL_TEXT_LENGTH,
   MAX_STATEMENTS,
   MAX_SUMS,
+  MAX_TABLES,
   MAX_WEIGHT,
   MAX_WINDOW_OFFSET,
   periods,
@@ -71,6 +80,7 @@ export {
   type RealFunction,
   type ValueType,
 } from './plan.ts';
+export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { tableOf, tablesOf, type Table, type TableColumn } from './tables.ts';

@@ -1,11 +1,11 @@
 /**
  * Where each number of a report stands in a slice's output. Statements follow each other. A
- * statement of sums has its sums in order and then its counts of people scaled down, and in a join
- * its count of those clipped. One of norms has its histograms. A sum goes cell by cell, with a
+ * statement of sums has its sums in order and then its counts of people scaled down, and last any
+ * count of those clipped. One of norms has its histograms. A sum goes cell by cell, with a
  * histogram's bins inside each cell. Cells are in row-major order: the last dimension changes
  * fastest.
  */
-import type { Contribution, SqlPlan, Statement } from './plan.ts';
+import type { Contribution, SqlPlan, Statement, SumsStatement } from './plan.ts';
 
 /** A sealed result with its proof must fit into a ConfigMap. */
 export const MAX_SQL_OUTPUT_VALUES = 8192;
@@ -35,6 +35,15 @@ export const binCount = (of: Contribution): number => (of.fn === 'histogram' ? o
 export const isSigned = (of: Contribution): boolean =>
   of.fn === 'sum' &&
   !(of.value.op === 'greatest' && of.value.args.some((arg) => arg.op === 'constant' && arg.value === '0'));
+
+/** Each statement's `clipped` as a statement of its own, whose output is that one number. */
+export const clippedCounts = ({ statements }: Pick<SqlPlan, 'statements'>): SumsStatement[] =>
+  statements.flatMap((statement) => {
+    if (statement.kind !== 'sums' || !statement.clipped) return [];
+    const { input, weight } = statement.clipped;
+    const sums = [{ of: { fn: 'people' as const }, length: '1', weight }];
+    return [{ kind: 'sums' as const, input, dimensions: [], sums, scaledDown: [] }];
+  });
 
 const vectorsOf = (statement: Statement): Omit<OutputVector, 'statement' | 'offset'>[] => {
   if (statement.kind === 'lengths')

@@ -27,6 +27,9 @@ export const MAX_EXPRESSION_NODES = 4096;
 export const MAX_RELATION_DEPTH = 32;
 export const MAX_WEIGHT = 1_000_000;
 export const MAX_WINDOW_OFFSET = 1_000_000;
+/** A plan, or a side of a join, reads at most this many tables. */
+export const MAX_TABLES = 8;
+export const MAX_PRODUCT_LIMIT = 128;
 
 /**
  * Types follow PostgreSQL, with its NULLs and its three-valued logic, except that nothing fails.
@@ -199,9 +202,17 @@ export type WindowFunction = z.infer<typeof WindowFunction>;
 /** The index of an earlier relation of the plan. */
 const input = z.int().min(0).max(MAX_RELATIONS);
 
+const tableName = z.string().min(1).max(100);
+/** The tables that a Vault reads beside the `domain`, sorted by name (ADR 0110). */
+export const furtherTables = z
+  .array(tableName)
+  .min(1)
+  .max(MAX_TABLES - 1)
+  .exactOptional();
+
 export const Relation = z.discriminatedUnion('op', [
-  /** The records of the plan's domain, with these columns of its table. */
-  z.strictObject({ op: z.literal('scan'), columns: z.array(name).max(MAX_COLUMNS) }),
+  /** The records of one of the plan's `tables`, or else of its domain, with these columns. */
+  z.strictObject({ op: z.literal('scan'), table: tableName.exactOptional(), columns: z.array(name).max(MAX_COLUMNS) }),
   z.strictObject({ op: z.literal('filter'), input, where: Expression }),
   /** The result has exactly these columns. */
   z.strictObject({
@@ -224,13 +235,14 @@ export const Relation = z.discriminatedUnion('op', [
    * LEFT JOIN on the subject and on equal values of `on`. The result has the columns of both sides,
    * whose names must differ, and the boolean `matched`, which is never NULL. An inner join, IN and
    * EXISTS are conditions on `matched`. Rows never multiply: `right` must come from an aggregate,
-   * and `on` must name all keys of that aggregate. `on` may name further columns.
+   * and `on` must name all keys of that aggregate. `on` may name further columns. With `orNull`,
+   * two NULLs are equal too, unless they are keys.
    */
   z.strictObject({
     op: z.literal('join'),
     left: input,
     right: input,
-    on: z.array(z.strictObject({ left: name, right: name })).max(8),
+    on: z.array(z.strictObject({ left: name, right: name, orNull: z.literal(true).exactOptional() })).max(8),
     matched: name,
   }),
   /**
@@ -245,12 +257,33 @@ export const Relation = z.discriminatedUnion('op', [
     order: z.array(z.strictObject({ value: Expression, descending: z.boolean(), nullsFirst: z.boolean() })).max(8),
     functions: z.array(WindowFunction).max(MAX_COLUMNS),
   }),
+  /** One row without columns for each subject of the task. A full join begins with it. */
+  z.strictObject({ op: z.literal('anybody') }),
+  /**
+   * Each row of `left` beside each row of `right` that has the same subject and equal values of
+   * `on`, which names keys of tables. A filter states any other condition.
+   *
+   * The pairs must have a public bound. So either `left` comes from an aggregate whose keys `on`
+   * names, or only `limit` rows of `right` count for each subject and value of `on`. These are the
+   * greatest rows, with dates compared first.
+   *
+   * With `paired`, each row of `left` stands once more, beside NULLs. The boolean of that name is
+   * false in this row alone. A left join keeps the row where no pair meets its condition.
+   */
+  z.strictObject({
+    op: z.literal('product'),
+    left: input,
+    right: input,
+    on: z.array(z.strictObject({ left: name, right: name })).max(8),
+    limit: z.int().min(1).max(MAX_PRODUCT_LIMIT).exactOptional(),
+    paired: name.exactOptional(),
+  }),
 ]);
 export type Relation = z.infer<typeof Relation>;
 
 export const inputsOf = (relation: Relation): readonly number[] => {
-  if (relation.op === 'scan') return [];
-  return relation.op === 'join' ? [relation.left, relation.right] : [relation.input];
+  if ('left' in relation) return [relation.left, relation.right];
+  return 'input' in relation ? [relation.input] : [];
 };
 
 /**
@@ -307,8 +340,8 @@ export const SumsStatement = z.strictObject({
     .array(z.strictObject({ sums: z.array(z.int().min(0).max(MAX_SUMS)).min(1).max(MAX_SUMS), weight }))
     .max(MAX_SUMS),
   /**
-   * For joins alone: counts the people who have a row in this relation, and is never suppressed.
-   * A client asks with it how many had more events than their row carries.
+   * Counts the people who have a row in this relation, and is never suppressed. A client asks with
+   * it how many had more events than a join's row carries, or than a product's limit.
    */
   clipped: z.strictObject({ input, weight }).exactOptional(),
 });
@@ -333,8 +366,9 @@ export const Statement = z.discriminatedUnion('kind', [SumsStatement, NormsState
 export type Statement = z.infer<typeof Statement>;
 
 export const SqlPlan = z.strictObject({
-  /** The one table that the report reads. */
-  domain: z.string().min(1).max(100),
+  /** The report's first table. The task is charged to its odometer. */
+  domain: tableName,
+  tables: furtherTables,
   /** Statements may share relations. Every relation must be used. */
   relations: z.array(Relation).min(1).max(MAX_RELATIONS),
   statements: z.array(Statement).min(1).max(MAX_STATEMENTS),

@@ -3,8 +3,8 @@
  */
 import * as z from 'zod';
 import { DerivationRule } from '../catalogue/catalogue.ts';
+import { scannedColumns, tableNamed, tablesIn, type KnownTables, type Scanning } from './plan-tables.ts';
 import { SqlPlan } from './plan.ts';
-import type { Table } from './tables.ts';
 
 /** A Vault's own attribute derives from a column whose name no catalogue can have. */
 const source = { from: z.string().max(100) };
@@ -12,6 +12,8 @@ const [bucket, boolean, threshold, hash, aggregate, ...others] = DerivationRule.
 
 export const ColumnSource = z.strictObject({
   name: z.string().max(256),
+  /** As in the scans that read it. */
+  table: z.string().max(100).exactOptional(),
   derivation: z.discriminatedUnion('kind', [
     bucket.extend(source),
     boolean.extend(source),
@@ -31,23 +33,27 @@ export type ColumnSource = z.infer<typeof ColumnSource>;
 export const ResolvedSql = SqlPlan.extend({ sources: z.array(ColumnSource).max(2000) });
 export type ResolvedSql = z.infer<typeof ResolvedSql>;
 
-/** The names of the columns that any scan reads, in order. */
-export const scannedColumns = ({ relations }: Pick<SqlPlan, 'relations'>): readonly string[] =>
-  [...new Set(relations.flatMap((relation) => (relation.op === 'scan' ? relation.columns : [])))].toSorted();
-
 export const sourcesOf = (
-  plan: Pick<SqlPlan, 'relations'>,
-  table: Pick<Table, 'columns'>,
+  plan: Scanning,
+  known: KnownTables,
   hashKeyOf: (attribute: string) => string,
 ): ColumnSource[] =>
-  scannedColumns(plan).map((name) => {
-    const { derivation } = table.columns.find((column) => column.name === name)!.attribute;
-    return { name, derivation, ...(derivation.kind === 'hash' && { hashKey: hashKeyOf(name) }) };
-  });
+  tablesIn(plan).flatMap((table) =>
+    scannedColumns(plan, table).map((name) => {
+      const { attribute } = tableNamed(known, table).columns.find((column) => column.name === name)!;
+      const { derivation } = attribute;
+      return {
+        name,
+        ...(table !== plan.domain && { table }),
+        derivation,
+        ...(derivation.kind === 'hash' && { hashKey: hashKeyOf(attribute.name) }),
+      };
+    }),
+  );
 
-/** The plan must have passed `checkPlan` with this table. */
+/** The plan must have passed `checkPlan` with these tables. */
 export const withSources = (
   plan: SqlPlan,
-  table: Pick<Table, 'columns'>,
+  known: KnownTables,
   hashKeyOf: (attribute: string) => string,
-): ResolvedSql => ({ ...plan, sources: sourcesOf(plan, table, hashKeyOf) });
+): ResolvedSql => ({ ...plan, sources: sourcesOf(plan, known, hashKeyOf) });

@@ -15,25 +15,29 @@ const BATCH_PRODUCERS = 4096;
  * each subject's smallest key hash. Two subjects share it with a probability equal to their
  * overlap, and one person's records affect at most one other subject (ADR 0034).
  */
-const duplicateSubjectsSql = (domain: string): string =>
-  `SELECT subject FROM (SELECT subject, min(key) AS name, arg_min(rowid, key) AS place FROM ${keysTable(domain)} GROUP BY subject)
-     QUALIFY row_number() OVER (PARTITION BY name ORDER BY place) > 1`;
+const duplicateSubjectsSql = (tables: readonly string[]): string => {
+  const keys = tables
+    .map((table) => `SELECT subject, key, rowid AS place FROM ${keysTable(table)}`)
+    .join(' UNION ALL ');
+  return `SELECT subject FROM (SELECT subject, min(key) AS name, arg_min(place, key) AS place FROM (${keys}) GROUP BY subject)
+     QUALIFY row_number() OVER (PARTITION BY name ORDER BY place, subject) > 1`;
+};
 
 const sharesSql = (readSets: readonly string[]): string =>
   `SELECT t.id AS reservation, d.share AS amount FROM dividend_tasks d JOIN reservations t USING (task)
      WHERE d.epoch = $epoch::BIGINT AND t.state <> 'released' AND t.domain IN (${readSets.map(quoteLiteral).join(', ')})`;
 
 /**
- * Selects each producer of a domain with the fields of `ProducerContribution`. A charged subject
+ * Selects each producer of tables with the fields of `ProducerContribution`. A charged subject
  * counts whether it matched or not (B4). It counts for every producer of its records, so one
  * producer's earnings do not reveal whether another knows the person. An erased subject counts for
  * none.
  */
-const inDomainSql = (domain: string, readSets: readonly string[]): string =>
+const inTablesSql = (tables: readonly string[], readSets: readonly string[]): string =>
   `SELECT r.producer, count(*) AS brought, sum(c.total) AS charged, sum(c.total) FILTER (l.subject IS NOT NULL) AS again
-     FROM (SELECT DISTINCT subject, producer FROM ${recordsTable(domain)}) r
+     FROM (${tables.map((table) => `SELECT DISTINCT subject, producer FROM ${recordsTable(table)}`).join(' UNION ')}) r
      LEFT JOIN (${totalsBySubjectSql(sharesSql(readSets))}) c ON c.id = r.subject
-     LEFT JOIN (${duplicateSubjectsSql(domain)}) l ON l.subject = r.subject
+     LEFT JOIN (${duplicateSubjectsSql(tables)}) l ON l.subject = r.subject
      GROUP BY r.producer`;
 
 /** Fills the temporary table `contributions`. Returns false if the epoch's tasks read nothing. */
@@ -42,12 +46,14 @@ const addUp = async (sql: Sql, epoch: number): Promise<boolean> => {
     'SELECT DISTINCT domain FROM reservations JOIN dividend_tasks USING (task) WHERE epoch = $epoch::BIGINT',
     { epoch },
   );
-  const byHome = Map.groupBy(
+  const byTables = Map.groupBy(
     asked.map((row) => String(row['domain'])),
-    (readSet) => decodeReadSet(readSet).home,
+    (readSet) => decodeReadSet(readSet).tables.join(),
   );
-  if (byHome.size === 0) return false;
-  const domains = [...byHome].map(([home, readSets]) => inDomainSql(home, readSets)).join(' UNION ALL ');
+  if (byTables.size === 0) return false;
+  const domains = [...byTables]
+    .map(([tables, readSets]) => inTablesSql(tables.split(','), readSets))
+    .join(' UNION ALL ');
   await sql.run(
     `CREATE TEMPORARY TABLE contributions AS
        SELECT p.address AS account, c.brought, c.charged, c.again

@@ -5,7 +5,7 @@
  * enclave receives the released output's inputs again (J4).
  */
 import { decodeCanonical, hex, versionHas } from '@scs/protocol/core';
-import { encodePlan, planOfVault, type Plan } from '@scs/protocol/plan';
+import { encodePlan, planOfVault, tablesRead, type Plan } from '@scs/protocol/plan';
 import {
   decodeSliceOutput,
   listOfReceipt,
@@ -53,7 +53,7 @@ const LIST_READS = 8;
 /** The manifest says where a join's identifiers are, and may have changed before a review. */
 const readsAsReserved = (plan: Plan, { domain, join }: Reservation, vault: string): boolean =>
   plan.join
-    ? join !== undefined && planOfVault(plan, vault).domain === decodeReadSet(domain).home
+    ? join !== undefined && tablesRead(planOfVault(plan, vault)).join() === decodeReadSet(domain).tables.join()
     : join === undefined && encodeReadSet(plan) === withoutKept(domain);
 
 /**

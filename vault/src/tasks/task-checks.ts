@@ -6,7 +6,7 @@
 import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
 import { addressOf, equalBytes, instantMs, NEWEST_PROTOCOL, verifySignature } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
-import { domainsRead, encodePlan, planOfVault, sharesNoise, type Plan } from '@scs/protocol/plan';
+import { domainsRead, encodePlan, planOfVault, sharesNoise, tablesRead, type Plan } from '@scs/protocol/plan';
 import { matchingRefusal, TrainingRound, type VaultSpec } from '@scs/protocol/resources';
 import {
   asCertified,
@@ -96,12 +96,17 @@ const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | u
       );
 };
 
-/** Returns the domain that this Vault reads for a plan, and what it fetches from other domains. */
-export const readingOf = (plan: Plan, { manifest, store }: TaskCheckContext): Pick<Plan, 'domain' | 'crossed'> => {
+/** Returns the tables that this Vault reads for a plan, and what it fetches from other domains. */
+export const readingOf = (
+  plan: Plan,
+  { manifest, store }: TaskCheckContext,
+): Pick<Plan, 'domain' | 'crossed' | 'sql'> => {
   if (!plan.join) return plan;
-  const { domain } = planOfVault(plan, store.vault);
-  const source = manifest.matching?.identifiersIn ?? domain;
-  return source === domain ? { domain } : { domain, crossed: [{ domain: source, column: plan.join.identifier }] };
+  const own = planOfVault(plan, store.vault);
+  const source = manifest.matching?.identifiersIn;
+  // Without a source, the identifiers come from all tables that are read.
+  const isOwn = source === undefined || tablesRead(own).every((table) => table === source);
+  return isOwn ? own : { ...own, crossed: [{ domain: source, column: plan.join.identifier }] };
 };
 
 /** The manifest must list a join's identifier, all its Vaults and all its hosts (C5, J2). */
@@ -162,9 +167,9 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
     );
   const lacking =
     plan.join &&
-    domainsRead(readingOf(plan, context)).find(
-      (domain) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.join?.identifier),
-    );
+    [planOfVault(plan, store.vault).domain, manifest.matching?.identifiersIn ?? []]
+      .flat()
+      .find((domain) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.join?.identifier));
   if (lacking !== undefined)
     return refusal(
       'MatchingNotOffered',

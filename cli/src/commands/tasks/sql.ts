@@ -1,12 +1,15 @@
 /** `sql`: asks statements and prints their answers. */
 import { readText, UsageError, withTexts } from '@scs/client/core';
-import { isOffline } from '@scs/client/cluster';
+import { isOffline, tryCluster } from '@scs/client/cluster';
 import {
+  checkCost,
+  checkVaults,
   DEFAULT_BUDGET_PERCENT,
   DEFAULT_ERROR_PERCENT,
   explainLines,
   explanationOf,
   Session,
+  termsOf,
   type Quote,
 } from '@scs/client/sql';
 import { planReport, type SqlSource } from '@scs/client/planner';
@@ -47,8 +50,17 @@ const sourceOf = async (invocation: Invocation): Promise<SqlSource> => {
 };
 
 const check = async (invocation: Invocation, source: SqlSource, format: string): Promise<void> => {
-  const [{ catalogue }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
-  const { statements } = planReport(source, catalogue, postgres, todayOption(invocation));
+  const [{ catalogue, policy }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
+  const report = planReport(source, catalogue, postgres, todayOption(invocation));
+  const { statements, table, join } = report;
+  checkCost(report);
+  const terms = termsOf(askOptions(invocation), undefined, report);
+  if (table && policy && !isOffline(invocation))
+    await tryCluster(invocation, (kube) => checkVaults(report, policy, terms, kube));
+  if (!policy && join && join.sides.length > 1)
+    invocation.err(
+      `No Vault was looked at. A join on ${join.identifier.name} needs other Vaults for each table. Tables of the same Vault are joined on subject.`,
+    );
   for (const warning of new Set(statements.flatMap(({ warnings }) => warnings))) invocation.err(`Warning: ${warning}`);
   const shapes = statements.map(({ text, columns }) => ({ sql: text, columns: columns.map(({ name }) => name) }));
   if (format === 'json') invocation.out(JSON.stringify({ statements: shapes }, null, 2));
@@ -107,7 +119,7 @@ export const sql: CliCommand = {
 kubectl symphony sql -f report.sql --keys FOLDER
 kubectl symphony sql --check --catalogue FILE "SELECT ..."
 
-Asks PostgreSQL's SQL about a table of "kubectl symphony tables". All statements of a file are one Task and share one budget.
+Asks PostgreSQL's SQL about the tables of "kubectl symphony tables". All statements of a file are one Task and share one budget.
 Where bounds must be found, one small Task comes first. A question that was answered before is free.
 A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.
 

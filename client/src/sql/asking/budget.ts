@@ -5,7 +5,7 @@ import { chooseBound, expectedHalfWidth, type BoundChoice } from '../answer/scal
 import { boundText, histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
 import { weighted, type CellWeights } from '../cell-weights.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, sumsStatement } from '../planner/assemble/sums-statements.ts';
-import { assemble, type JoinedDomains } from '../planner/assemble/assemble.ts';
+import { assemble, type Over } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../planner/model.ts';
 import { peopleBound } from './people-bound.ts';
 
@@ -259,7 +259,7 @@ const weigher = (parts: readonly number[]): ((part: number) => number) => {
   return (part) => Math.min(MAX_WEIGHT, Math.ceil((part / largest) * MAX_WEIGHT));
 };
 
-export const sumsPlan = (over: string | JoinedDomains, budgets: readonly AggregateBudget[]): ReportPlan => {
+export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): ReportPlan => {
   const weight = weigher(budgets.flatMap(({ sums }) => sums.map(({ rho }) => rho)));
   const drafts = budgets.map((budget) => {
     const { aggregate, sums, clipped } = budget;
@@ -283,7 +283,7 @@ export const wantsPeopleNorms = ({ aggregate, sums }: AggregateBudget): boolean 
  * `alsoOf`. Undefined if there is none. `weights` go by the key of a sum.
  */
 export const normsPlan = (
-  over: string | JoinedDomains,
+  over: Over,
   budgets: readonly AggregateBudget[],
   alsoOf: ReadonlySet<string> = new Set(),
   weights: ReadonlyMap<string, CellWeights> = new Map(),

@@ -20,7 +20,7 @@ import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../cel
 import type { RelationTree } from '../planner/algebra/relation.ts';
 import { operandsOf } from '../planner/algebra/value.ts';
 import { checkAggregates } from '../planner/assemble/check-plan.ts';
-import { distinctAggregates } from '../planner/assemble/sums-statements.ts';
+import { distinctAggregates, overOf } from '../planner/assemble/sums-statements.ts';
 import type { PrivateAggregate, PrivateSum, Report } from '../planner/model.ts';
 import { Refusal } from '../planner/refusal.ts';
 import { visiblePart } from './accuracy.ts';
@@ -31,6 +31,8 @@ import type { StoredTask } from './runner.ts';
 
 /** The records of a table that a statement reads. */
 interface Rows {
+  /** Undefined for the domain of a stored plan. */
+  readonly table: string | undefined;
   /** All conditions but those on days. */
   readonly conditions: readonly Expression[];
   /** The length of the period. Undefined unless it has both ends. */
@@ -53,10 +55,12 @@ type Operator = Relation | RelationTree['operator'];
 
 /** Undefined if the statement reads a subquery or a join. */
 const rowsOf = (top: Operator, below: Operator | undefined): Rows | undefined => {
-  if ((top.op === 'filter' ? below : top)?.op !== 'scan') return undefined;
+  const scan = top.op === 'filter' ? below : top;
+  if (scan?.op !== 'scan') return undefined;
   const conditions = conditionsOf(top);
   const ends = conditions.flatMap(daysIn);
   return {
+    table: scan.table,
     conditions: conditions.filter((condition) => daysIn(condition).length === 0),
     days: ends.length === 2 ? Math.abs(ends[1]! - ends[0]!) + 1 : undefined,
   };
@@ -75,17 +79,18 @@ const areSame = (a: readonly Expression[], b: readonly Expression[]): boolean =>
 
 const newestBreakdown = async (
   tasks: readonly StoredTask[],
-  wanted: { domain: string; conditions: readonly Expression[]; of: Contribution; by: Expression },
+  wanted: { table: string | undefined; conditions: readonly Expression[]; of: Contribution; by: Expression },
 ): Promise<Breakdown | undefined> => {
   for (const task of tasks) {
     const { plan } = task;
-    if (isJoin(plan) || plan.domain !== wanted.domain) continue;
+    if (isJoin(plan)) continue;
     for (const [place, statement] of plan.statements.entries()) {
       if (statement.kind !== 'sums') continue;
       const { dimensions, sums } = statement;
       const dimension = dimensions.findIndex(({ value }) => isDeepStrictEqual(value, wanted.by));
       const rows = dimension >= 0 ? storedRows(plan, statement) : undefined;
-      if (!rows || !areSame(rows.conditions, wanted.conditions)) continue;
+      if (!rows || (rows.table ?? plan.domain) !== wanted.table || !areSame(rows.conditions, wanted.conditions))
+        continue;
       const index = sums.findIndex(({ of }) => isDeepStrictEqual(withoutWeights(of, dimensions).of, wanted.of));
       const release = index >= 0 ? await openIfAtHand(task) : undefined;
       if (!release) continue;
@@ -117,7 +122,7 @@ const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): bo
     };
   });
   try {
-    checkAggregates(aggregates, report.table!.name, [report.table!], report.source.text);
+    checkAggregates(aggregates, overOf(report), report.tables, report.source.text);
     return true;
   } catch (error) {
     if (error instanceof Refusal) return false;
@@ -125,12 +130,12 @@ const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): bo
   }
 };
 
-const weightsOf = async (tasks: readonly StoredTask[], domain: string, aggregate: PrivateAggregate, index: number) => {
+const weightsOf = async (tasks: readonly StoredTask[], aggregate: PrivateAggregate, index: number) => {
   const { dimensions, sums } = aggregate;
-  const { conditions } = wantedRows(aggregate) ?? {};
+  const { table, conditions } = wantedRows(aggregate) ?? {};
   for (const [i, { value: by, cells }] of dimensions.entries()) {
     if (!conditions || !isListed(dimensions[i]!)) continue;
-    const { parts = [] } = (await newestBreakdown(tasks, { domain, conditions, of: sums[index]!.of, by })) ?? {};
+    const { parts = [] } = (await newestBreakdown(tasks, { table, conditions, of: sums[index]!.of, by })) ?? {};
     const byValue = new Map(factorsFor(parts)?.map((factor, part) => [parts[part]!.value, factor]));
     const factors = cells.map((cell) => byValue.get(cell) ?? 1);
     if (byValue.size > 0) return weightsAlong(dimensions, i, factors);
@@ -146,7 +151,7 @@ export const weightsFrom = async (
 ): Promise<Map<string, CellWeights>> => {
   const found = new Map<string, CellWeights>();
   for (const { aggregate, index, key } of sumsWith(report, keys)) {
-    const weights = await weightsOf(tasks, report.table!.name, aggregate, index);
+    const weights = await weightsOf(tasks, aggregate, index);
     if (weights) found.set(key, weights);
   }
   return found.size === 0 || fitsWith(report, found) ? found : new Map();
@@ -174,15 +179,14 @@ const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown,
 
 const guessedHistogram = async (
   tasks: readonly StoredTask[],
-  domain: string,
   aggregate: PrivateAggregate,
   { of }: PrivateSum,
 ): Promise<NormHistogram | undefined> => {
-  const { conditions = [], days } = wantedRows(aggregate) ?? {};
+  const { table, conditions = [], days } = wantedRows(aggregate) ?? {};
   for (const condition of conditions) {
     const { by, values = [] } = choiceIn(condition) ?? {};
     const others = conditions.filter((other) => other !== condition);
-    const stored = by && (await newestBreakdown(tasks, { domain, conditions: others, of, by }));
+    const stored = by && (await newestBreakdown(tasks, { table, conditions: others, of, by }));
     if (!stored?.histogram || (days === undefined) !== (stored.days === undefined)) continue;
     const picked = stored.parts.filter(({ value }) => values.includes(value));
     // A value that is suppressed or absent there may still have people in other days.
@@ -204,7 +208,7 @@ export const guessedHistograms = async (
 ): Promise<Map<string, NormHistogram>> => {
   const found = new Map<string, NormHistogram>();
   for (const { aggregate, index, key } of sumsWith(report, keys)) {
-    const histogram = await guessedHistogram(tasks, report.table!.name, aggregate, aggregate.sums[index]!);
+    const histogram = await guessedHistogram(tasks, aggregate, aggregate.sums[index]!);
     if (histogram) found.set(key, histogram);
   }
   return found;

@@ -145,7 +145,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       .map((column) => columnOf(statement, column)),
     warnings: [
       ...statement.warnings,
-      ...(period && report.table ? periodWarnings(statement, report.table, period) : []),
+      ...(period ? new Set(report.tables.flatMap((table) => periodWarnings(statement, table, period))) : []),
       ...statement.aggregates.flatMap(({ key }) =>
         budgets.has(key) ? warningsOf(budgets.get(key)!, preparation, population) : [],
       ),

@@ -9,15 +9,18 @@ import type { PublishedSlot } from '../../kube/objects.ts';
 import { availabilityOf } from '../../task/vault-availability.ts';
 import type { Report, ReportJoin } from '../planner/model.ts';
 import { onlyNames } from '../planner/parse/vault-choice.ts';
-import { domainObject, quoteContextOf, type QuoteContext, type Terms } from './quote-context.ts';
+import { quoteContextOf, slotsOf, type QuoteContext, type Terms } from './quote-context.ts';
 
 interface ChosenTable {
   readonly table: Table;
+  readonly further: readonly Table[];
   readonly choice: VaultChoice | undefined;
 }
 
 interface Offering extends ChosenTable {
   readonly slots: readonly PublishedSlot[];
+  /** The slots of each table, if the side has several. */
+  readonly ofTables: readonly (readonly PublishedSlot[])[];
 }
 
 const chooseAdvice = ({ name }: Table): string =>
@@ -28,11 +31,11 @@ const sidesOf = ({ sides }: ReportJoin, { vaults, joined }: Terms): ChosenTable[
     throw new UsageError(
       `Each table of a join has its own Vaults, so leave out --vaults. ${chooseAdvice(sides[0]!.table)}`,
     );
-  return sides.map(({ table, vaults: inText }) => {
+  return sides.map(({ table, further, vaults: inText }) => {
     const names = joined?.filter(({ domain }) => domain === table.name).map(({ vault }) => vault);
     if (names?.length === 0)
       throw new UsageError(`spec.join names no Vault for ${table.name}. Add one, or leave it out.`);
-    return { table, choice: names ? { names } : (inText ?? vaults) };
+    return { table, further, choice: names ? { names } : (inText ?? vaults) };
   });
 };
 
@@ -40,10 +43,10 @@ const refusalOf = ({ vault, matching }: PublishedSlot, identifier: string, other
   matchingRefusal(matching, { vault, identifier, vaults: others.map((other) => other.vault) });
 
 /** The Vaults that fit the choice and take such a task. One that is named must. */
-const takingSlots = ({ table, choice, slots }: Offering, { usage, submitter }: Terms): PublishedSlot[] => {
+const takingSlots = ({ table, choice, slots, ofTables }: Offering, { usage, submitter }: Terms): PublishedSlot[] => {
   const { largest: _, ...fitting } = choice ?? {};
   const asking = { class: 'query' as const, usage, submitter, choice: fitting, vault: undefined, program: undefined };
-  const { able, unable } = availabilityOf(asking, [slots])!;
+  const { able, unable } = availabilityOf(asking, [slots, ...ofTables])!;
   if (able.length === 0 || (onlyNames(choice) && unable.length > 0))
     throw new ScsError(
       'QuorumUnreachable',
@@ -88,7 +91,10 @@ const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: Re
     throw new ScsError('ChoiceFitsNoVault', `${problem} ${chooseAdvice(sides.at(-1)!.table)}`);
   };
   const twice = names.find((name, i) => names.indexOf(name) < i);
-  if (twice) refuse(`${twice} serves two tables of this join, and a Vault stands on one side only.`);
+  if (twice)
+    refuse(
+      `${twice} serves two tables of this join, and a Vault stands on one side only. To join the tables within each Vault, write USING (subject).`,
+    );
   if (names.length < 2 || names.length > MAX_JOINED_VAULTS)
     refuse(
       `A join takes 2 to ${MAX_JOINED_VAULTS} Vaults, and this one has ${names.length}: ${names.slice(0, 12).join(', ')}. Within one Vault, count by subject.`,
@@ -111,10 +117,10 @@ const joinQuoteContext = async (
   kube: KubeAccess | undefined,
 ): Promise<QuoteContext> => {
   const sides = await Promise.all(
-    sidesOf(join, terms).map(async (side) => ({
-      ...side,
-      slots: (await kube?.vaultSlots(domainObject(side.table))) ?? [],
-    })),
+    sidesOf(join, terms).map(async (side) => {
+      const [slots = [], ...ofTables] = await slotsOf([side.table, ...side.further], kube);
+      return { ...side, slots, ofTables };
+    }),
   );
   const unserved = sides.filter(({ slots }) => slots.every(({ sizeBand }) => sizeBand === undefined));
   if (unserved.length > 0 && unserved.length < sides.length)
@@ -127,11 +133,12 @@ const joinQuoteContext = async (
     ? sides.flatMap(({ table }, i) => names[i]!.map((vault) => ({ vault, domain: table.name }))).toSorted(byVault)
     : undefined;
   if (joined) checkMembers(joined, join, terms);
-  const overlapBound = Math.max(...sides.map(({ table }) => table.overlapBound));
+  const joinedTables = sides.flatMap(({ table, further }) => [table, ...further]);
+  const overlapBound = Math.max(...joinedTables.map((table) => table.overlapBound));
   const quoteContexts = await Promise.all(
-    sides.map(({ table, choice }, i) => {
+    sides.map(({ table, further, choice }, i) => {
       const vaults = names[i] ? { names: [...names[i]] } : choice;
-      return quoteContextOf({ ...table, overlapBound }, policy, { ...terms, vaults, quorum: undefined }, kube);
+      return quoteContextOf({ ...table, overlapBound }, policy, { ...terms, vaults, quorum: undefined }, kube, further);
     }),
   );
   const first = quoteContexts[0]!;
@@ -153,7 +160,7 @@ const joinQuoteContext = async (
     terms: { ...first.terms, vaults: undefined, joined },
     availability: first.availability && { ...first.availability, able: vaults, asked: vaults, unable, hindered },
     period: undefined,
-    joinedTables: sides.map(({ table }) => table),
+    joinedTables,
     vaults,
     quorum: vaults.length,
     // Each Vault of a join adds its whole noise (rule J5).
@@ -165,9 +172,9 @@ const joinQuoteContext = async (
 
 /** The report must read a table. Throws ScsError. */
 export const reportQuoteContext = (
-  { table, join }: Pick<Report, 'table' | 'join'>,
+  { tables: [table, ...further], join }: Pick<Report, 'tables' | 'join'>,
   policy: Policy,
   terms: Terms,
   kube: KubeAccess | undefined,
 ): Promise<QuoteContext> =>
-  join ? joinQuoteContext(join, policy, terms, kube) : quoteContextOf(table!, policy, terms, kube);
+  join ? joinQuoteContext(join, policy, terms, kube) : quoteContextOf(table!, policy, terms, kube, further);

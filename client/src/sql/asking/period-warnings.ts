@@ -13,7 +13,7 @@ export interface StatedPeriod {
 
 /** The facts about the rows of a scan under its filters. Undefined for any other relation. */
 const scannedFacts = ({ operator, inputs: [input] }: RelationTree, table: Table): Facts | undefined => {
-  if (operator.op === 'scan') return scan(table).facts;
+  if (operator.op === 'scan') return (operator.table ?? table.name) === table.name ? scan(table).facts : undefined;
   if (operator.op !== 'filter' || !input) return undefined;
   const facts = scannedFacts(input, table);
   return facts && assuming(facts, operator.where);

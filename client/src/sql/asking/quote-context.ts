@@ -16,6 +16,7 @@ import {
 } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import type { KubeAccess } from '../../kube/client.ts';
+import type { PublishedSlot } from '../../kube/objects.ts';
 import { ScsError } from '../../errors.ts';
 import { estimateBudget, tightestOdometers } from '../../task/budget-estimate.ts';
 import {
@@ -78,6 +79,17 @@ const MILLION = 1_000_000;
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
 export const domainObject = ({ name }: Table): string => name.replaceAll('_', '-');
 
+/** The slots of each table. Those of several begin with one list of all their Vaults. */
+export const slotsOf = async (
+  tables: readonly Table[],
+  kube: KubeAccess | undefined,
+): Promise<(readonly PublishedSlot[])[]> => {
+  const slots = await Promise.all(tables.map(async (table) => (await kube?.vaultSlots(domainObject(table))) ?? []));
+  if (slots.length === 1) return slots;
+  const serving = slots.flat().filter(({ sizeBand }) => sizeBand !== undefined);
+  return [[...new Map(serving.map((slot) => [slot.vault, slot])).values()], ...slots];
+};
+
 const periodOf = (vaults: readonly AskedVault[]): StatedPeriod | undefined => {
   const periods = vaults.map(({ period }) => period);
   if (periods.length === 0 || !periods.every((period) => period !== undefined)) return undefined;
@@ -85,24 +97,29 @@ const periodOf = (vaults: readonly AskedVault[]): StatedPeriod | undefined => {
   return { first: days[0]!, last: days.at(-1)! };
 };
 
+/** Each Vault must have the table and the `further` ones. */
 export const quoteContextOf = async (
   table: Table,
   policy: Policy,
   terms: Terms,
   kube: KubeAccess | undefined,
+  further: readonly Table[] = [],
 ): Promise<QuoteContext> => {
   const { usage, submitter, vaults: choice } = terms;
-  const [places, odometers] = kube
-    ? await Promise.all([kube.vaultSlots(domainObject(table)), kube.odometers(domainObject(table))])
-    : [[]];
+  const tables = [table, ...further];
+  const places = Math.max(...tables.map((one) => one.overlapBound));
+  // A Vault has one account for a usage, and each of its domains shows it.
+  const [slots, odometers] = await Promise.all([slotsOf(tables, kube), kube?.odometers(domainObject(table))]);
   const availability = availabilityOf(
     { class: 'query', usage, submitter, choice, vault: undefined, program: undefined },
-    [places],
+    slots,
   );
   const largest = { vault: '', sizeBand: policy.fees.query.perSizeBand.length - 1 };
-  const vaults = availability?.able ?? Array.from({ length: mostVaults(choice, table.overlapBound) }, () => largest);
+  const vaults =
+    availability?.able ??
+    Array.from({ length: mostVaults(choice, Math.min(...tables.map((one) => one.overlapBound))) }, () => largest);
   const quorum = terms.quorum ?? Math.max(1, vaults.length);
-  const limit = vaultLimit(policy, usage, table.overlapBound);
+  const limit = vaultLimit(policy, usage, places);
   const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
   const rooms = estimateBudget(
     tightestOdometers([odometers ?? []], usage, { limit, share }, submitter),
@@ -114,7 +131,7 @@ export const quoteContextOf = async (
     .map(({ vault }) => Number(rooms.find((room) => room.vault === vault)?.left ?? share))
     .toSorted((a, b) => b - a);
   const minimum = Math.max(terms.minimum, policy.privacy.minimumResultCardinality);
-  const overlapBound = overlapOf(policy, table.overlapBound);
+  const overlapBound = overlapOf(policy, places);
   const noiseShares = expectedShares(
     { overlapBound },
     vaults,
@@ -203,7 +220,8 @@ const joinerObstacle = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quo
 /** `hindered` are the Vaults that take the question, and can't answer now. */
 const quorumAdvice = (answering: number, hindered: readonly { readonly reason: string }[]): string => {
   if (answering > 0) return `Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`;
-  if (hindered.length === 0) return 'Check --usage, and see kubectl symphony tables.';
+  if (hindered.length === 0)
+    return 'A Vault must offer each table of the report for its usage. Check --usage, and see kubectl symphony tables.';
   return hindered.some(({ reason }) => reason === 'is away')
     ? 'A Vault is away after it has missed a task, until it reports back. Ask again in a few minutes, or tell its owner.'
     : 'Wait until their budget comes back.';

@@ -1,5 +1,5 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
-import { isJoin } from '@scs/protocol/sql';
+import { isJoin, tablesIn } from '@scs/protocol/sql';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
@@ -21,7 +21,7 @@ const printableTask = (release: ReleasedTask, paid: readonly ReleasedTask[]): Pr
     ...release,
     purpose: plan.statements[0]?.kind === 'lengths' ? 'bounds' : 'answer',
     stored: !isAmong(release, paid),
-    domains: (isJoin(plan) ? plan.sides : [plan]).map(({ domain }) => domain),
+    domains: (isJoin(plan) ? plan.sides : [plan]).flatMap(tablesIn),
     join: identifier === undefined ? undefined : { identifier, vaults: joined },
   };
 };

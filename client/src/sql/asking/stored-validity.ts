@@ -9,12 +9,12 @@ import type { AskedVault } from '../../task/vault-availability.ts';
  * tables and columns don't matter.
  */
 export const readsSameColumns = (resolved: ResolvedSql | ResolvedJoin, tables: readonly Table[]): boolean =>
-  (isJoin(resolved) ? resolved.sides : [resolved]).every(({ domain, sources }) => {
-    const columns = tables.find(({ name }) => name === domain)?.columns ?? [];
-    return sources.every(({ name, derivation }) =>
-      isDeepStrictEqual(columns.find((column) => column.name === name)?.attribute.derivation, derivation),
-    );
-  });
+  (isJoin(resolved) ? resolved.sides : [resolved]).every(({ domain, sources }) =>
+    sources.every(({ name, table = domain, derivation }) => {
+      const columns = tables.find((one) => one.name === table)?.columns ?? [];
+      return isDeepStrictEqual(columns.find((column) => column.name === name)?.attribute.derivation, derivation);
+    }),
+  );
 
 /** A Task notes the last day that each Vault said it covered, as in `alder/main=2017-06-30,...`. */
 const LAST_DAYS = `${GROUP}/last-days`;

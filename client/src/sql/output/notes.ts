@@ -47,14 +47,15 @@ export const carriedText = ({ aggregates }: PrintableStatement): string | undefi
   return parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
 };
 
-const clippingNote = ({ statement, result: { clipped, scaling } }: AnsweredStatement): string[] => {
+const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): string[] => {
   if (!clipped || !scaling?.isClipped) return [];
   const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
   const more =
     limit < MAX_CARRIED_GROUPS ? `, or write ${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})` : '';
   const advice = clipped.interval.low > 0 ? ` Narrow WHERE${more}.` : '';
+  const room = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
   return [
-    `Noise only: ${peopleText(clipped).toLowerCase()} had more than a row carries, which is ${carriedText(statement)} in each Vault. The intervals leave out that bias.${advice}`,
+    `Noise only: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault. The intervals leave out that bias.${advice}`,
   ];
 };
 

@@ -7,6 +7,7 @@ import {
   decodeReportPlan,
   isJoin,
   PlanError,
+  tablesIn,
   type Aggregate,
   type Constant,
   type Contribution,
@@ -79,10 +80,17 @@ const windowText = ({ partition, order, functions }: Extract<Operator, { op: 'wi
   return `window by (${by}) order (${keys.join(', ')}) ${calls.join(', ')}`.trimEnd();
 };
 
+const productText = ({ on, limit, paired }: Extract<Operator, { op: 'product' }>): string =>
+  [
+    `product on (${['person', ...on.map(({ left, right }) => `${nameText(left)} = ${nameText(right)}`)].join(', ')})`,
+    ...(limit === undefined ? [] : [`limit ${limit}`]),
+    ...(paired === undefined ? [] : [`and each row alone, ${nameText(paired)} = paired`]),
+  ].join(', ');
+
 export const operatorText = (operator: Operator): string => {
   switch (operator.op) {
     case 'scan':
-      return `scan ${namesText(operator.columns)}`.trimEnd();
+      return `scan${operator.table === undefined ? '' : ` of ${nameText(operator.table)}:`} ${namesText(operator.columns)}`.trimEnd();
     case 'filter':
       return `filter ${expressionText(operator.where)}`;
     case 'project': {
@@ -94,11 +102,15 @@ export const operatorText = (operator: Operator): string => {
       return `aggregate by (${namesText(['person', ...operator.keys])}) ${aggregates.join(', ')}`.trimEnd();
     }
     case 'join': {
-      const on = operator.on.map(({ left, right }) => `${nameText(left)} = ${nameText(right)}`);
+      const on = operator.on.map(
+        ({ left, right, orNull }) => `${nameText(left)} ${orNull ? 'same as' : '='} ${nameText(right)}`,
+      );
       return `left join on (${['person', ...on].join(', ')}), ${nameText(operator.matched)} = matched`;
     }
     case 'window':
       return windowText(operator);
+    case 'product':
+      return productText(operator);
     case 'pair':
       return pairText(operator);
     case 'anybody':
@@ -155,10 +167,15 @@ export const planLines = (plan: ReportPlan): string[] => {
 };
 
 const summaryOf = (plan: ReportPlan): string => {
-  const tables = (isJoin(plan) ? plan.sides : [plan]).map(({ domain, relations }) => {
-    const read = new Set(relations.flatMap((relation) => (relation.op === 'scan' ? relation.columns : [])));
-    return `${nameText(domain)}${read.size > 0 ? ` (${namesText([...read])})` : ''}`;
-  });
+  const tables = (isJoin(plan) ? plan.sides : [plan]).flatMap((part) =>
+    tablesIn(part).map((table) => {
+      const scans = part.relations
+        .filter((one) => one.op === 'scan')
+        .filter((one) => (one.table ?? part.domain) === table);
+      const read = new Set(scans.flatMap(({ columns }) => columns));
+      return `${nameText(table)}${read.size > 0 ? ` (${namesText([...read])})` : ''}`;
+    }),
+  );
   const cells = plan.statements.reduce((all, statement) => all + cellCount(statement), 0);
   const what = isJoin(plan) ? `join by ${nameText(plan.identifier)} of` : 'report on';
   return `${what} ${tables.join(' and ')}, in ${cells === 1 ? 'one cell' : `${cells.toLocaleString('en-US')} cells`}`;

@@ -61,7 +61,7 @@ export interface Grouping {
   readonly sums: readonly PrivateSum[];
   /** A byte offset in the text. */
   readonly location: number | undefined;
-  /** Set in a join whose rows may lack room for some people's events. */
+  /** Set if a join's rows may lack room for some people's events, or a product has a limit. */
   readonly clipped?:
     | {
         /** It has a row for each such person. */
@@ -135,8 +135,13 @@ export interface PlannedStatement {
 
 export interface ReportJoin {
   readonly identifier: Identifier;
-  /** The tables in the order of the text, each with the Vaults that the text chooses for it. */
-  readonly sides: readonly { readonly table: Table; readonly vaults: VaultChoice | undefined }[];
+  /** In the order of the text, each with the Vaults that the text chooses for it. */
+  readonly sides: readonly {
+    readonly table: Table;
+    /** The tables that its slices join to it. */
+    readonly further: readonly Table[];
+    readonly vaults: VaultChoice | undefined;
+  }[];
   /** The Vaults that the text names. Each must take part. */
   readonly namedVaults: readonly string[];
 }
@@ -146,8 +151,10 @@ export interface Report {
   readonly source: SqlSource;
   /** The date for current_date, if the given text uses it. */
   readonly today?: string | undefined;
-  /** The first table, or undefined if no statement reads one. Only a join has further ones. */
+  /** The first table, or undefined if no statement reads one. */
   readonly table: Table | undefined;
+  /** All tables. Unless the report is a join, each of its Vaults must have them all. */
+  readonly tables: readonly Table[];
   /** Set if the report matches people across Vaults. */
   readonly join?: ReportJoin | undefined;
   /** Undefined if the text chooses no Vaults. */

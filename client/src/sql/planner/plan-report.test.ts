@@ -59,7 +59,6 @@ test.each([
   ],
   ['SqlMixesPeople', 'SELECT »max(spend) FROM purchase', 'percentile_cont(0.99)'],
   ['SqlMixesPeople', 'SELECT »count(DISTINCT category) FROM purchase', 'count the groups'],
-  ['SqlUnsupported', 'SELECT count(*) FROM purchase a JOIN »purchase b USING (subject)', 'IN or EXISTS'],
   ['SqlUnsupported', 'SELECT count(*) FROM (SELECT subject FROM purchase GROUP BY subject, spend »> 100) p', 'FILTER'],
   ['SqlUnsupported', 'SELECT sum(»sin(spend)) FROM purchase', 'aggregated result'],
   [

@@ -14,14 +14,18 @@
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
+import { relationsIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from '../postgres.ts';
-import { identifierIn, reportJoin } from './bind/join-identifier.ts';
-import { aggregatesOf, distinctAggregates, overOf } from './assemble/sums-statements.ts';
+import { identifierIn, joinsOnSubject, reportJoin, tablesOfSides } from './bind/join-identifier.ts';
+import { tablesTogether } from './bind/several-tables.ts';
+import type { Over } from './assemble/assemble.ts';
+import { aggregatesOf, distinctAggregates, furtherOf, overOf } from './assemble/sums-statements.ts';
 import { checkAggregates } from './assemble/check-plan.ts';
 import { translateExpression } from './lower/expression.ts';
 import type { PlannedStatement, Report, PostProcessing } from './model.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
+import { SUBJECT_LEAVES_VAULT } from './split/federated/partial-aggregate.ts';
 import { planOutermost, planQuery } from './split/query.ts';
 import { located, Refusal, type SqlSource } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
@@ -74,30 +78,51 @@ export const contextOf = ({ choices }: ParsedStatement, base: Base, report: Cont
   translate: translateExpression,
 });
 
+const overOfStatement = ({ report: { matching, reads = [] }, blocks }: Context): Over => {
+  if (!matching) return [...new Set(reads.map(({ table }) => table.name))];
+  return {
+    identifier: matching.identifier.column,
+    domains: [],
+    further: furtherOf(tablesOfSides([{ matching, blocks }])),
+  };
+};
+
+const checkEventsApply = ({ choices, blocks, report }: Context): void => {
+  const [location] = [...choices].find(([, { events }]) => events !== undefined) ?? [];
+  const trees = blocks.flatMap(({ groupings }) => groupings.map(({ relation }) => relation));
+  if (location === undefined || report.matching || relationsIn(trees).some(({ operator }) => operator.op === 'product'))
+    return;
+  const message =
+    'Only a join limits the events of a person, and only if several rows match several. Leave out events.';
+  throw new Refusal('SqlInvalid', message, location);
+};
+
 const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']): PlannedStatement => {
   const context = contextOf(parsed, base, report);
   const { select, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
   const { limitCount: _count, limitOffset: _offset, limitOption: _option, ...unlimited } = select;
   const { postgres, blocks } = context;
-  const over = report.matching ? { identifier: report.matching.identifier.column, domains: [] } : report.table?.name;
+  checkEventsApply(context);
+  const over = overOfStatement(context);
   const statement = {
     text: parsed.text,
     title: parsed.title,
     blocks,
-    aggregates: blocks.flatMap((block) => aggregatesOf(over!, block)),
+    aggregates: blocks.flatMap((block) => aggregatesOf(over, block)),
     columns,
     postProcessing: postProcessingOf(select, postgres),
     unlimitedPostProcessing: postProcessingOf(unlimited, postgres),
     aggregatesChosenRows: context.selection.isAggregated,
     warnings: [...context.warnings],
   };
-  if (blocks.length > 0) checkAggregates(statement.aggregates, over!, base.tables, parsed.text);
+  if (blocks.length > 0) checkAggregates(statement.aggregates, over, base.tables, parsed.text);
   checkPostProcessing(statement, parsed, postgres);
   return statement;
 };
 
 const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) => {
-  const report: Context['report'] = { matching: { identifier, reads: [], namedVaults: new Set() } };
+  const hasSubject = joinsOnSubject(parsed.select);
+  const report: Context['report'] = { matching: { identifier, reads: [], namedVaults: new Set(), hasSubject } };
   try {
     // Sources are planned once for each node, so a second attempt needs a tree of its own.
     return { ...report, statement: planIn({ ...parsed, select: structuredClone(parsed.select) }, base, report) };
@@ -105,10 +130,16 @@ const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) =
     if (!(error instanceof Refusal)) throw error;
     const name = identifier.name;
     const instead = `This statement matches people by ${name}, so write ${name} in place of subject.`;
+    if (error.message === SUBJECT_LEAVES_VAULT)
+      throw new Refusal(
+        error.code,
+        `${error.message} Outside of that subquery, write ${name} in place of subject.`,
+        error.location,
+      );
     // The identifier takes the subject's place in a join, and so it does in all advice.
     const message = error.message.startsWith('There is no column subject.')
       ? instead
-      : error.message.replaceAll(/\bsubject\b/g, name);
+      : error.message.replaceAll(/(?<!on its )\bsubject\b/g, name);
     throw new Refusal(error.code, message, error.location);
   }
 };
@@ -122,14 +153,13 @@ const withAdviceOnVaults = (error: unknown, table: Table | undefined): unknown =
 
 /**
  * A statement is a join only if it can't be planned without an identifier, whose name could also be
- * an alias. `table` is the one that earlier statements read.
+ * an alias.
  */
 const planStatement = (
   parsed: ParsedStatement,
   base: Base,
-  table: Table | undefined,
 ): Context['report'] & { readonly statement: PlannedStatement } => {
-  const report: Context['report'] = table ? { table } : {};
+  const report: Context['report'] = {};
   try {
     const statement = planIn(parsed, base, report);
     return { ...report, statement };
@@ -149,24 +179,30 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
   let start = 0;
   let dated: EditedText | undefined;
   let complete: EditedText | undefined;
-  let single: Table | undefined;
   try {
     dated = today === undefined ? undefined : withToday(given.text, today, postgres);
     complete = withLookups((dated ?? given).text, given.lookups, postgres);
     const source = { name: given.name, text: (complete ?? dated ?? given).text };
     const planned = parseStatements(source.text, postgres).map((parsed) => {
       start = parsed.tokens[0]!.start;
-      const { statement, table, matching } = planStatement(parsed, base, single);
-      if (!matching) single = table;
-      return { statement, matching, choices: parsed.choices, start };
+      const { statement, reads = [], matching } = planStatement(parsed, base);
+      return { statement, blocks: statement.blocks, reads, matching, choices: parsed.choices, start };
     });
-    const statements = planned.map(({ statement }) => statement);
     const asking = planned.filter(({ statement }) => statement.blocks.length > 0);
     const join = reportJoin(asking, catalogue);
-    const table = join ? join.sides[0]!.table : single;
+    const reads = planned.flatMap((one) => one.reads);
+    const tables = join?.sides.flatMap(({ table, further }) => [table, ...further]) ?? tablesTogether(reads, catalogue);
+    const over = overOf({ tables, join });
+    // One statement can put two tables of another on the same side, which changes that one's keys.
+    const statements = planned.map(({ statement }) =>
+      join && tables.length > join.sides.length
+        ? { ...statement, aggregates: statement.blocks.flatMap((block) => aggregatesOf(over, block)) }
+        : statement,
+    );
     const aggregates = distinctAggregates(statements);
-    if (aggregates.length > 0) checkAggregates(aggregates, overOf({ table, join }), base.tables, source.text);
-    return { source, today: dated && today, table, join, vaults: join ? undefined : commonChoice(asking), statements };
+    if (aggregates.length > 0) checkAggregates(aggregates, over, base.tables, source.text);
+    const vaults = join ? undefined : commonChoice(asking);
+    return { source, today: dated && today, table: tables[0], tables, join, vaults, statements };
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     const offset = complete?.originOf(error.location ?? start) ?? error.location ?? start;

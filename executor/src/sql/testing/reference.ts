@@ -14,6 +14,7 @@ import {
   monthsBetween,
   parseDecimal,
   resultType,
+  TABLE_COLUMN,
   type Aggregate,
   type ColumnSource,
   type ColumnType,
@@ -244,28 +245,53 @@ const aggregated = (aggregate: Aggregate, { rows, blank }: Rows): Cell => {
     : cells.toSorted(order).at(aggregate.fn === 'min' ? 0 : -1)!;
 };
 
+type Sides = Extract<Relation, { op: 'join' | 'product' }>;
+
+const partnersOf = (row: Row, { on }: Sides, right: Rows): Row[] =>
+  right.rows.filter((other) =>
+    on.every((pair) =>
+      row[pair.left]!.type === 'key'
+        ? row[pair.left]!.value !== null && row[pair.left]!.value === other[pair.right]!.value
+        : call('orNull' in pair ? 'same' : 'eq', [row[pair.left]!, other[pair.right]!]).value === 1n,
+    ),
+  );
+
+/** Throws if the limit would leave out rows. */
+const productOf = (product: Extract<Relation, { op: 'product' }>, left: Rows, right: Rows): Rows => {
+  const { limit = Infinity, paired } = product;
+  const beside = (row: Row, other: Row): Row => ({
+    ...row,
+    ...other,
+    ...(paired !== undefined && { [paired]: truth(other !== right.blank) }),
+  });
+  const rows = left.rows.flatMap((row) => {
+    const partners = partnersOf(row, product, right);
+    if (partners.length > limit) throw new RangeError('the reference does not choose among rows');
+    return [...partners, ...(paired === undefined ? [] : [right.blank])].map((other) => beside(row, other));
+  });
+  return { rows, blank: blankOf(beside(left.blank, right.blank)) };
+};
+
 const relationOf = (
   relation: Relation,
   earlier: readonly Rows[],
   plan: ResolvedSql,
   records: readonly TestRecord[],
 ): Rows => {
+  if (relation.op === 'anybody') return { rows: [{}], blank: {} };
+  if (relation.op === 'product') return productOf(relation, earlier[relation.left]!, earlier[relation.right]!);
   if (relation.op === 'scan') {
+    const sources = plan.sources.filter(({ table }) => table === relation.table);
+    const own = records.filter((record) => (record[TABLE_COLUMN] ?? plan.domain) === (relation.table ?? plan.domain));
     const rowOf = (record: TestRecord): Row =>
-      Object.fromEntries(plan.sources.map((source) => [source.name, sourceCell(source, record)]));
+      Object.fromEntries(sources.map((source) => [source.name, sourceCell(source, record)]));
     const only = (row: Row): Row => Object.fromEntries(relation.columns.map((name) => [name, row[name]!]));
-    return { rows: records.map(rowOf).map(only), blank: blankOf(only(rowOf({}))) };
+    return { rows: own.map(rowOf).map(only), blank: blankOf(only(rowOf({}))) };
   }
   if (relation.op === 'join') {
     const [left, right] = [earlier[relation.left]!, earlier[relation.right]!];
     const joined = (row: Row): Row[] => {
-      const partners = right.rows.filter((other) =>
-        relation.on.every((on) =>
-          row[on.left]!.type === 'key'
-            ? row[on.left]!.value !== null && row[on.left]!.value === other[on.right]!.value
-            : call('eq', [row[on.left]!, other[on.right]!]).value === 1n,
-        ),
-      );
+      const partners = partnersOf(row, relation, right);
       return (partners.length > 0 ? partners : [right.blank]).map((other) => ({
         ...row,
         ...other,

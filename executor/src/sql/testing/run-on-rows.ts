@@ -8,7 +8,9 @@ import {
   decodeSqlPlan,
   encodeSqlPlan,
   readAnswers,
+  TABLE_COLUMN,
   tableOf,
+  tablesIn,
   withSources,
   type ResolvedSql,
   type SqlPlan,
@@ -24,15 +26,16 @@ import type { People } from '../vectors.ts';
 
 /**
  * A record by the names of canonical attributes, with `subject`. Dates are written as 2017-01-31.
+ * Among records of several tables, each names its own in `TABLE_COLUMN`.
  */
 export type TestRecord = Readonly<Record<string, string | number | bigint | null | undefined>>;
 
 /** Throws the PlanError that the masters would refuse the plan with. */
 export const resolvedPlan = (catalogue: Catalogue, plan: SqlPlan): ResolvedSql => {
-  const table = tableOf(catalogue, plan.domain)!;
+  const tables = tablesIn(plan).map((name) => tableOf(catalogue, name)!);
   const decoded = decodeSqlPlan(encodeSqlPlan(plan));
-  checkPlan(decoded, table);
-  return withSources(decoded, table, (attribute) => semanticHashKey('test', 0, attribute));
+  checkPlan(decoded, tables);
+  return withSources(decoded, tables, (attribute) => semanticHashKey('test', 0, attribute));
 };
 
 const unboundedAnswer = (statement: Statement, people: People): StatementAnswer => {
@@ -80,7 +83,8 @@ export const openSnapshot = async (
 export const snapshotOfRows = (catalogue: Catalogue, records: readonly TestRecord[]): Promise<TestSnapshot> => {
   const named = (wanted: string): string[] =>
     catalogue.canonicalAttributes.filter(({ type }) => type === wanted).map(({ name }) => name);
-  const columns = ['subject', ...catalogue.canonicalAttributes.map(({ name }) => name)];
+  const ofTables = records.some((record) => TABLE_COLUMN in record) ? [TABLE_COLUMN] : [];
+  const columns = ['subject', ...ofTables, ...catalogue.canonicalAttributes.map(({ name }) => name)];
   const rows = records.map((record) => Object.fromEntries(columns.map((name) => [name, record[name]?.toString()])));
   return openSnapshot(catalogue, (folder) =>
     writeParquet(join(folder, 'snapshot.parquet'), {

@@ -1,6 +1,6 @@
 /** Checks the Vaults that a task names against the sides of its join (rules J1, S4). */
-import { unapprovedJoin } from '../../catalogue/identifiers.ts';
 import type { Catalogue } from '../../catalogue/catalogue.ts';
+import { unapprovedSides } from '../../catalogue/joined-sides.ts';
 import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { JoinedVault } from '../../plan/join.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -12,7 +12,8 @@ import type { Resolution } from '../resolution/query-plan.ts';
 export interface JoinedSides {
   /** The canonical attribute by which people are matched. */
   readonly identifier: string;
-  readonly domains: readonly string[];
+  /** The tables of each side, its domain first. */
+  readonly tables: readonly (readonly string[])[];
 }
 
 /** Returns the first problem of `spec.join` that needs neither plan nor catalogue. */
@@ -29,7 +30,8 @@ export const joinSpecProblem = ({ join, sql, coordination }: TaskSpec): string |
     : `all Vaults of a join must deliver, so spec.coordination.quorum must be ${names.length}`;
 };
 
-const sidesProblem = (plan: Plan, vaults: readonly JoinedVault[], { domains }: JoinedSides): string | undefined => {
+const sidesProblem = (plan: Plan, vaults: readonly JoinedVault[], { tables }: JoinedSides): string | undefined => {
+  const domains = tables.flatMap((ofSide) => ofSide.slice(0, 1));
   const stray = vaults.find(({ domain }) => !domains.includes(domain));
   if (stray) return `spec.join names ${stray.vault} for ${stray.domain}, which spec.sql does not read`;
   const empty = domains.find((domain) => !vaults.some((joined) => joined.domain === domain));
@@ -55,10 +57,10 @@ export const withJoin = (
   const { plan } = resolution.value;
   const problem = sidesProblem(plan, join.vaults, sides);
   if (problem !== undefined) return invalid(problem);
-  const { identifier, domains } = sides;
-  const unapproved = unapprovedJoin(catalogue, identifier, domains);
+  const { identifier, tables } = sides;
+  const unapproved = unapprovedSides(catalogue, identifier, tables);
   if (unapproved) return refused({ code: 'JoinNotApproved', identifier, domains: unapproved });
-  const bounds = catalogue.domains.filter(({ name }) => domains.includes(name)).map((of) => of.overlapBound);
+  const bounds = catalogue.domains.filter(({ name }) => tables.flat().includes(name)).map((of) => of.overlapBound);
   const vaults = join.vaults.toSorted((a, b) => (a.vault < b.vault ? -1 : 1));
   return resolved({
     ...resolution.value,

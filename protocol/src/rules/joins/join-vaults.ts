@@ -7,7 +7,7 @@ import type { Policy } from '../../governance/policy.ts';
 import { sideOf } from '../../governance/side.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import { planOfVault, type PlanJoin } from '../../plan/join.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { tablesRead, type Plan } from '../../plan/plan.ts';
 import { matchingRefusal } from '../../resources/matching.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { useRefusal } from '../budget/consent.ts';
@@ -28,10 +28,13 @@ export const offerRefusal = (
   plan: JoinPlan,
 ): { readonly code: string; readonly message: string } | undefined => {
   const { vault } = offer;
-  const { domain, usage, join } = planOfVault(plan, vault);
+  const { usage, join } = plan;
   const vaults = join.vaults.map((joined) => joined.vault);
+  const refusals = tablesRead(planOfVault(plan, vault)).map((domain) =>
+    useRefusal(offer, { submitter: spec.submitter, class: spec.class, domain, usage }),
+  );
   return (
-    useRefusal(offer, { submitter: spec.submitter, class: spec.class, domain, usage }) ??
+    refusals.find((refusal) => refusal !== undefined) ??
     matchingRefusal(offer.matching, {
       vault,
       identifier: join.identifier,
@@ -82,7 +85,8 @@ export const selectJoinedVaults = (
     });
 
   // An overlap bound that was raised after the task's admission applies too (rule B1).
-  const bounds = plan.join.vaults.map(({ domain }) => state.must('domain', domain).overlapBound);
+  const tables = names.flatMap((vault) => tablesRead(planOfVault(plan, vault)));
+  const bounds = tables.map((domain) => state.must('domain', domain).overlapBound);
   const part = budgetShareOfVault(state, plan.usage, Math.max(plan.overlapBound, ...bounds), policy);
   for (const { vault } of vaults) {
     const { limit, left } = minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);

@@ -293,7 +293,7 @@ export const resolutionOf = (
     microRho: asked.microRho > least ? asked.microRho : least,
     // The larger of the task's and the policy's minimum applies (rule S5).
     minimumResultCardinality: Math.max(terms.privacy.minimumResultCardinality, privacy.minimumResultCardinality),
-    overlapBound: overlapOf(policy, largestBound(catalogue, domainsRead({ domain: asked.domain, crossed }))),
+    overlapBound: overlapOf(policy, largestBound(catalogue, domainsRead({ ...asked, crossed }))),
   };
   return resolved({ plan, warnings: warningsOf(used) });
 };

@@ -23,6 +23,7 @@ import { roundPlans } from './round-plans.ts';
 import { catalogueOf } from '../governance/catalogue-versions.ts';
 import { beginTraining } from '../execution/training.ts';
 import { selectJoinedVaults } from '../joins/join-vaults.ts';
+import { laterWordsRejection } from '../legacy/plan-words.ts';
 import { selectVaults, type VaultSelectionResult } from './vault-selection.ts';
 import { has } from '../common/versions.ts';
 
@@ -81,6 +82,8 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   if (found.state !== 'accepted') return fault('AlreadyDecided', `task ${uid} is ${found.state}`);
   const task = withAffiliation(draft, found);
   const policy = policyOf(ctx, task.policyVersion);
+  const tooNew = has(draft, 'widerPlans') ? undefined : laterWordsRejection(task.spec.sqlPlan);
+  if (tooNew) return end(draft, task, tooNew, ctx);
   // A task keeps the catalogue under which it was admitted (rules S6, S7).
   const resolution = resolveTerms(task.spec, catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
     draft.get('own', vault),

@@ -3,6 +3,7 @@
  * S6).
  */
 import { identifiersOf } from '../../catalogue/identifiers.ts';
+import { unapprovedTables } from '../../catalogue/joined-tables.ts';
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -13,9 +14,10 @@ import { resolveJoin } from '../../sql/join/check.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
 import { isJoin, type JoinPlan, type ResolvedJoin } from '../../sql/join/plan.ts';
 import { outputSize } from '../../sql/layout.ts';
+import { scannedColumns, tablesIn } from '../../sql/plan-tables.ts';
 import type { SqlPlan } from '../../sql/plan.ts';
 import { PlanError } from '../../sql/problem.ts';
-import { scannedColumns, withSources, type ResolvedSql } from '../../sql/sources.ts';
+import { withSources, type ResolvedSql } from '../../sql/sources.ts';
 import { columnOf, type Table } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
 import { all, refused, type Derived, type Resolved } from './outcome.ts';
@@ -35,16 +37,16 @@ export const checkResultSize = (terms: Pick<TaskTerms, 'sql' | 'sqlPlan'>, sql: 
 
 type Columns = Pick<Table, 'name' | 'columns'>;
 
-const checkedReport = (plan: SqlPlan, table: Columns, { keyOf }: Semantics): ResolvedSql => {
-  checkPlan(plan, table);
-  return withSources(plan, table, keyOf);
+const checkedReport = (plan: SqlPlan, tables: readonly Columns[], { keyOf }: Semantics): ResolvedSql => {
+  checkPlan(plan, tables);
+  return withSources(plan, tables, keyOf);
 };
 
 const checkedJoin = (plan: JoinPlan, tables: readonly Columns[], { catalogue, keyOf }: Semantics): ResolvedJoin => {
-  const lacking = tables.find(
-    ({ name }) => !identifiersOf(catalogue, name).some(({ column }) => column === plan.identifier),
+  const lacking = plan.sides.find(
+    ({ domain }) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.identifier),
   );
-  if (lacking) throw new PlanError('UnknownColumn', `${lacking.name} has no identifier ${plan.identifier}`);
+  if (lacking) throw new PlanError('UnknownColumn', `${lacking.domain} has no identifier ${plan.identifier}`);
   return resolveJoin(plan, tables, keyOf);
 };
 
@@ -52,18 +54,21 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Semantics, po
   const plan = decodeReportPlan(text);
   const used: Derived[] = [];
   const tables: Columns[] = [];
-  for (const side of isJoin(plan) ? plan.sides : [plan]) {
-    const known = resolveWhere(semantics, { domain: side.domain, where: [] });
+  const parts = isJoin(plan) ? plan.sides : [plan];
+  for (const { part, domain } of parts.flatMap((part) => tablesIn(part).map((domain) => ({ part, domain })))) {
+    const known = resolveWhere(semantics, { domain, where: [] });
     if (!known.ok) return known;
-    const derived = all(scannedColumns(side).map((name) => derive(semantics, side.domain, name)));
+    const derived = all(scannedColumns(part, domain).map((name) => derive(semantics, domain, name)));
     if (!derived.ok) return derived;
     used.push(...derived.value);
     const columns = derived.value.flatMap(
       ({ attribute, crosses }) => (attribute && columnOf(attribute, crosses)) ?? [],
     );
-    tables.push({ name: side.domain, columns });
+    tables.push({ name: domain, columns });
   }
-  const sql = isJoin(plan) ? checkedJoin(plan, tables, semantics) : checkedReport(plan, tables[0]!, semantics);
+  const apart = parts.map((part) => unapprovedTables(semantics.catalogue, tablesIn(part))).find(Boolean);
+  if (apart) throw new PlanError('Malformed', `governance has not let ${apart.join(' and ')} go together`);
+  const sql = isJoin(plan) ? checkedJoin(plan, tables, semantics) : checkedReport(plan, tables, semantics);
   const epsilon = parseEpsilon(terms.privacy.epsilon);
   const microRho = rhoOfEpsilon(epsilon);
   checkBudget(plan, microRho);
@@ -77,7 +82,7 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Semantics, po
     epsilon,
     microRho,
   });
-  const sides = isJoin(sql) ? { identifier: sql.identifier, domains: tables.map(({ name }) => name) } : undefined;
+  const sides = isJoin(sql) ? { identifier: sql.identifier, tables: parts.map(tablesIn) } : undefined;
   const joined = withJoin(resolution, terms, sides, semantics.catalogue, policy);
   // The circuit has a size only once each side has its Vaults.
   if (joined.ok && isJoin(sql)) joinWork(sql, joined.value.plan.join!.vaults);

@@ -5,7 +5,7 @@
  * the reason for the rejection.
  */
 import type { MissingReason, MissingVault } from '../../task/coverage.ts';
-import { domainsRead, type Plan } from '../../plan/plan.ts';
+import { domainsRead, tablesRead, type Plan } from '../../plan/plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { largestVaults, matchingVaults, vaultChoiceText } from '../../resources/vault-choice.ts';
@@ -42,8 +42,11 @@ interface SelectionCriteria {
 /** A choice can name a thousand Vaults, and a message is short. */
 const MAX_QUOTED = 300;
 
-const vaultsOf = (state: ReadableState, domain: string): readonly VaultRecord[] =>
-  (state.get('index', offeringIndex(domain)) ?? []).map((name) => state.must('vault', name));
+/** A Vault that has only some of the tables is not asked, and the result says that it lacks it. */
+const vaultsOf = (state: ReadableState, tables: readonly string[]): readonly VaultRecord[] => {
+  const names = tables.flatMap((table) => state.get('index', offeringIndex(table)) ?? []);
+  return (tables.length > 1 ? [...new Set(names)].toSorted() : names).map((name) => state.must('vault', name));
+};
 const offersOn = (domain: string, { domains }: VaultRecord, { task, plan }: SelectionCriteria): boolean =>
   domains.some((d) => d.name === domain && d.usages.includes(plan.usage) && d.classes.includes(task.spec.class));
 /** The offer must cover every domain that the task reads (rule C1). */
@@ -145,7 +148,9 @@ export const selectVaults = (
   // A query on a Vault's own attributes goes to that Vault alone (rule S3).
   if (plan.vault !== undefined && quorum > 1)
     return no({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });
-  const serving = vaultsOf(state, plan.domain).filter(({ vault }) => plan.vault === undefined || vault === plan.vault);
+  const serving = vaultsOf(state, tablesRead(plan)).filter(
+    ({ vault }) => plan.vault === undefined || vault === plan.vault,
+  );
   // Only Vaults that delivered in the previous round can decrypt its model (rule I2).
   const before = parentOf(state, task)?.training.vaults;
   const inDomain = chosenAmong(state, serving, wanted, before);

@@ -25,6 +25,7 @@ import {
 } from '../check-relation.ts';
 import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.ts';
 import { checkCuts, type Cut } from '../granularity.ts';
+import { tablesIn } from '../plan-tables.ts';
 import { inputsOf, isRealFunction, type ValueType } from '../plan.ts';
 import { PlanError, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
@@ -148,8 +149,8 @@ const checkJoinerRelations = (
 
 const checkShape = (plan: JoinPlan): void => {
   const { sides, relations, statements } = plan;
-  if (new Set(sides.map(({ domain }) => domain)).size < sides.length)
-    throw malformed('two sides have one domain', ['sides']);
+  const tables = sides.flatMap(tablesIn);
+  if (new Set(tables).size < tables.length) throw malformed('two sides have one domain', ['sides']);
   const counted = statements.flatMap((statement) => (statement.kind === 'sums' && statement.clipped) || []);
   checkGraph(relations, joinerInputsOf, [...statements, ...counted], []);
   for (const [index, side] of sides.entries()) checkGraph(side.relations, inputsOf, side.carries, ['sides', index]);
@@ -160,7 +161,7 @@ const checkShape = (plan: JoinPlan): void => {
 };
 
 /**
- * Throws a PlanError for the first rule that the plan breaks. `tables` has one for each side. The
+ * Throws a PlanError for the first rule that the plan breaks. `tables` has those of all sides. The
  * size of the circuit depends on the Vaults, so `circuitOf` checks that.
  */
 export const resolveJoin = (
@@ -171,7 +172,7 @@ export const resolveJoin = (
   checkShape(plan);
   const size = { nodes: 0, steps: 0 };
   const ofSides = plan.sides.map((side, index) => {
-    const checked = checkRelations(side.relations, tables[index]!, size, ['sides', index]);
+    const checked = checkRelations(side, tables, size, ['sides', index]);
     checkPartialAggregates(side, checked, ['sides', index]);
     return checked;
   });
@@ -187,7 +188,7 @@ export const resolveJoin = (
       for (const { input } of carries) checkCuts(cutsWhere(ofSides[side]![input]!.conditions));
   const sides = plan.sides.map((side, index) => ({
     ...side,
-    sources: sourcesOf(side, tables[index]!, hashKeyOf),
+    sources: sourcesOf(side, tables, hashKeyOf),
     carries: side.carries.map((carry) => ({
       ...carry,
       columns: [...ofSides[index]![carry.input]!.columns].map(([name, { type }]) => ({

@@ -12,7 +12,16 @@
  * 10^15. Its work is the same for each identifier, so it may group and pair by any expression.
  */
 import * as z from 'zod';
-import { Expression, MAX_COLUMNS, MAX_RELATIONS, MAX_STATEMENTS, Relation, Statement, valueTypes } from '../plan.ts';
+import {
+  Expression,
+  furtherTables,
+  MAX_COLUMNS,
+  MAX_RELATIONS,
+  MAX_STATEMENTS,
+  Relation,
+  Statement,
+  valueTypes,
+} from '../plan.ts';
 import { ColumnSource } from '../sources.ts';
 
 export const MAX_JOINED_VAULTS = 8;
@@ -38,9 +47,13 @@ const [, filter, project, aggregate] = Relation.options;
 export const PartialAggregate = z.strictObject({ input: index, limit: z.int().min(1).max(MAX_CARRIED_GROUPS) });
 export type PartialAggregate = z.infer<typeof PartialAggregate>;
 
-/** One table. Each Vault of the task belongs to one side, and a side may have several Vaults. */
+/**
+ * One table, or several that lie in the same Vaults. Each Vault of the task belongs to one side,
+ * and a side may have several Vaults.
+ */
 export const SidePlan = z.strictObject({
   domain: z.string().min(1).max(100),
+  tables: furtherTables,
   relations: z.array(Relation).min(1).max(MAX_RELATIONS),
   carries: z.array(PartialAggregate).min(1).max(MAX_PARTIAL_AGGREGATES),
 });
@@ -89,7 +102,7 @@ export type JoinerRelation = z.infer<typeof JoinerRelation>;
 export const JoinPlan = z.strictObject({
   /** The canonical attribute by which people are matched, such as person.email. */
   identifier: z.string().min(1).max(100),
-  /** Their domains differ. */
+  /** No table belongs to two of them. */
   sides: z.array(SidePlan).min(1).max(MAX_JOINED_VAULTS),
   relations: z.array(JoinerRelation).min(1).max(MAX_RELATIONS),
   statements: z.array(Statement).min(1).max(MAX_STATEMENTS),

@@ -61,8 +61,8 @@ export const textsOf = (plan: ResolvedJoin): readonly string[] => {
 
 /** A side as the compiler of reports takes it. */
 export const sidePlan = ({ sides }: ResolvedJoin, side: number): Omit<ResolvedSql, 'statements'> => {
-  const { domain, relations, sources } = sides[side]!;
-  return { domain, relations, sources };
+  const { domain, tables, relations, sources } = sides[side]!;
+  return { domain, ...(tables && { tables }), relations, sources };
 };
 
 const functionOf = (relation: Relation, column: string): ValueField['fn'] => {

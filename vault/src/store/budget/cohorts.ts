@@ -28,7 +28,7 @@ const NO_CHANGE: MemberChange = { joined: new Uint32Array(), gone: new Uint32Arr
 
 /** Joins charge fewer people than other tasks, so the changes of a shared cohort would be large. */
 export const cohortDomainOf = ({ domain, join }: Pick<Reservation, 'domain' | 'join'>): string =>
-  decodeReadSet(domain).home + (join ? ' matched' : '');
+  decodeReadSet(domain).tables.join('+') + (join ? ' matched' : '');
 
 export const addStep = (out: AppendBuffer, at: CohortStep, change: MemberChange = NO_CHANGE): void => {
   out.add('cohort_steps', [at.cohort, at.step, at.usage, at.domain]);

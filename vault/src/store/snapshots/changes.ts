@@ -30,7 +30,7 @@
 import { SUBJECT_ID_LIMIT } from '@scs/protocol/task';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
 import { recordsTable, VERSION_COLUMN } from '../database/schema.ts';
-import { domainsOfReadSet, readSetRowsSql } from './read-set.ts';
+import { decodeReadSet, domainsOfReadSet, readSetRowsSql } from './read-set.ts';
 import type { Basis, StoredRange } from './segment-rows.ts';
 import {
   withinSql,
@@ -55,37 +55,43 @@ export const cutReadSet = (context: CutContext, readSet: string, basis: Basis): 
 
 /** The queries for what has changed in a read set since a snapshot. */
 interface Changes {
-  readonly newRecords: string;
+  readonly newRecords: (table: string) => string;
+  /** Selects the subject of each new record of any table. */
+  readonly newSubjects: string;
   /** Selects the subjects who need a tombstone. */
   readonly tombstones: (bounds: Bounds) => string;
   /** Selects those among them who may have records left. */
   readonly partialDeletes: (bounds: Bounds) => string;
   /** Selects the records that those subjects had in the snapshot and still have. */
-  readonly remainingRecords: (bounds: Bounds) => string;
+  readonly remainingRecords: (table: string, bounds: Bounds) => string;
 }
 const changesSince = (readSet: string, { versions }: Basis): Changes => {
-  const [home = '', ...otherDomains] = domainsOfReadSet(readSet);
-  const [homeVersion, ...otherVersions] = versions;
+  const { tables, crossed } = decodeReadSet(readSet);
+  const otherDomains = [...new Set(crossed.map(({ domain }) => domain))];
+  const versionOf = (domain: string): bigint | undefined => versions[domainsOfReadSet(readSet).indexOf(domain)];
 
   const tombstones = (bounds: Bounds): string => {
     const within = withinSql(bounds);
-    const deletes = (domain: string, version: bigint | undefined): string =>
-      `FROM record_removals WHERE domain = ${quoteLiteral(domain)} AND version > ${version} AND ${within}`;
-    const inHomeDomain = `SELECT subject, whole AS is_full_delete ${deletes(home, homeVersion)}`;
-    const inOtherDomains = otherDomains.flatMap((domain, i) => [
-      `SELECT subject, false ${deletes(domain, otherVersions[i])}`,
-      `SELECT subject, false FROM ${recordsTable(domain)} WHERE ${VERSION} > ${otherVersions[i]} AND ${within}`,
+    const deletes = (domain: string): string =>
+      `FROM record_removals WHERE domain = ${quoteLiteral(domain)} AND version > ${versionOf(domain)} AND ${within}`;
+    // A tombstone hides the subject's rows of all tables, and the others may still have some.
+    const isFull = tables.length === 1 ? 'whole' : 'false';
+    const inTables = tables.map((table) => `SELECT subject, ${isFull} AS is_full_delete ${deletes(table)}`);
+    const inOtherDomains = otherDomains.flatMap((domain) => [
+      `SELECT subject, false ${deletes(domain)}`,
+      `SELECT subject, false FROM ${recordsTable(domain)} WHERE ${VERSION} > ${versionOf(domain)} AND ${within}`,
     ]);
-    return [inHomeDomain, ...inOtherDomains].join(' UNION ALL ');
+    return [...inTables, ...inOtherDomains].join(' UNION ALL ');
   };
   const partialDeletes = (bounds: Bounds): string =>
     `SELECT subject FROM (${tombstones(bounds)}) WHERE NOT is_full_delete`;
   // Records of earlier releases have no version.
-  const remainingRecords = (bounds: Bounds): string =>
-    `FROM ${recordsTable(home)} SEMI JOIN (${partialDeletes(bounds)}) USING (subject)
-       WHERE coalesce(${VERSION}, 0) <= ${homeVersion}`;
-  const newRecords = `FROM ${recordsTable(home)} WHERE ${VERSION} > ${homeVersion}`;
-  return { newRecords, tombstones, partialDeletes, remainingRecords };
+  const remainingRecords = (table: string, bounds: Bounds): string =>
+    `FROM ${recordsTable(table)} SEMI JOIN (${partialDeletes(bounds)}) USING (subject)
+       WHERE coalesce(${VERSION}, 0) <= ${versionOf(table)}`;
+  const newRecords = (table: string): string => `FROM ${recordsTable(table)} WHERE ${VERSION} > ${versionOf(table)}`;
+  const newSubjects = tables.map((table) => `SELECT subject ${newRecords(table)}`).join(' UNION ALL ');
+  return { newRecords, newSubjects, tombstones, partialDeletes, remainingRecords };
 };
 
 /** Counts the rows of a query in each range. */
@@ -118,7 +124,7 @@ const countChanges = async (
   changes: Changes,
   ranges: readonly Bounds[],
 ): Promise<readonly ChangeCounts[]> => {
-  const newRecords = await countByRange(sql, changes.newRecords, ranges);
+  const newRecords = await countByRange(sql, changes.newSubjects, ranges);
   const tombstones = await countByRange(sql, changes.tombstones(EVERYBODY), ranges);
   const hasTombstones = tombstones.some((count) => count > 0);
   const partialDeletes = hasTombstones ? await countByRange(sql, changes.partialDeletes(EVERYBODY), ranges) : [];
@@ -150,9 +156,10 @@ export const addChanges = async (
     if (count.tombstones > 0) segments.push(await writeTombstones(context, changes.tombstones(range)));
     if (count.newRecords === 0 && count.partialDeletes === 0) return { ...range, segments };
 
-    const records = [changes.newRecords];
-    if (count.partialDeletes > 0) records.push(changes.remainingRecords(range));
-    const rows = readSetRowsSql(readSet, before.columns, range, `(${records.join(' UNION ALL ')})`);
+    const rows = readSetRowsSql(readSet, before.columns, range, (table) => {
+      const remaining = count.partialDeletes > 0 ? [changes.remainingRecords(table, range)] : [];
+      return `(${[changes.newRecords(table), ...remaining].join(' UNION ALL ')})`;
+    });
     const segment = await writeSegment(context, rows, limits.bytes);
     if (!segment) return undefined;
     if (segment.rows > 0) segments.push(segment);

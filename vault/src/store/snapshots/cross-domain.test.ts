@@ -85,7 +85,7 @@ const rowsOf = async (snapshotId: bigint): Promise<unknown[]> => {
 
 test('a reading is one text, and back', () => {
   expect(READING).toBe('retail.purchase+bank.account:account.income');
-  expect(decodeReadSet(READING)).toEqual({ home: DOMAIN, crossed: [{ domain: OTHER, column: 'account.income' }] });
+  expect(decodeReadSet(READING)).toEqual({ tables: [DOMAIN], crossed: [{ domain: OTHER, column: 'account.income' }] });
   expect(domainsOfReadSet(READING)).toEqual([DOMAIN, OTHER]);
   expect([encodeReadSet({ domain: DOMAIN }), domainsOfReadSet(DOMAIN)]).toEqual([DOMAIN, [DOMAIN]]);
 });

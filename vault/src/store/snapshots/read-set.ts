@@ -3,11 +3,13 @@
  * `domain` column:
  * - `retail.purchase` for a single domain;
  * - `retail.purchase+bank.account:account.income` when an approved derivation fetches a column from
- *   another domain (rule S4), or a join its identifier, which then replaces the home domain's;
+ *   another domain (rule S4), or a join its identifier, which then replaces the tables' own;
+ * - `study.diagnosis+study.patient:*` for several tables, whose rows then lie in one snapshot;
  * - `+@task:place:name` appended for each kept feature.
  * Names never contain these separators.
  */
-import { keptColumn, type Plan } from '@scs/protocol/plan';
+import { keptColumn, tablesRead, type Plan } from '@scs/protocol/plan';
+import { TABLE_COLUMN } from '@scs/protocol/sql';
 import { quoteIdentifier, quoteLiteral } from '../database/database.ts';
 import { recordsTable } from '../database/schema.ts';
 
@@ -29,26 +31,41 @@ export const keptColumnsOfReadSet = (reading: string): readonly KeptColumn[] =>
     });
 
 export interface ReadSet {
-  /** The domain whose records are counted and whose subjects are charged. */
-  readonly home: string;
+  /** The domains whose records are counted and whose subjects are charged, the plan's own first. */
+  readonly tables: readonly [string, ...string[]];
   readonly crossed: NonNullable<Plan['crossed']>;
 }
 
+const ALL_COLUMNS = '*';
+
 export const encodeReadSet = (
-  { domain, crossed = [] }: Pick<Plan, 'domain' | 'crossed'>,
+  plan: Pick<Plan, 'domain' | 'crossed' | 'sql'>,
   kept: readonly KeptColumn[] = [],
-): string =>
-  [domain, ...crossed.map((of) => `${of.domain}:${of.column}`)].join('+') +
-  kept.map(({ task, place, name }) => `${KEPT_SEPARATOR}${task}:${place}:${name}`).join('');
+): string => {
+  const [home, ...tables] = tablesRead(plan);
+  const others = [...tables.map((domain) => ({ domain, column: ALL_COLUMNS })), ...(plan.crossed ?? [])];
+  return (
+    [home, ...others.map((of) => `${of.domain}:${of.column}`)].join('+') +
+    kept.map(({ task, place, name }) => `${KEPT_SEPARATOR}${task}:${place}:${name}`).join('')
+  );
+};
 export const decodeReadSet = (name: string): ReadSet => {
   const [home = '', ...rest] = withoutKept(name).split('+');
-  const crossed = rest.map((of) => ({ domain: of.slice(0, of.indexOf(':')), column: of.slice(of.indexOf(':') + 1) }));
-  return { home, crossed };
+  const others = rest.map((of) => ({ domain: of.slice(0, of.indexOf(':')), column: of.slice(of.indexOf(':') + 1) }));
+  const tables = others.filter(({ column }) => column === ALL_COLUMNS).map(({ domain }) => domain);
+  return { tables: [home, ...tables], crossed: others.filter(({ column }) => column !== ALL_COLUMNS) };
 };
-/** Returns the distinct domains of a read set, with the home domain first. */
+/** Returns the distinct domains of a read set, with its tables first. */
 export const domainsOfReadSet = (name: string): readonly string[] => {
-  const { home, crossed } = decodeReadSet(name);
-  return [home, ...new Set(crossed.map(({ domain }) => domain))];
+  const { tables, crossed } = decodeReadSet(name);
+  return [...new Set([...tables, ...crossed.map(({ domain }) => domain)])];
+};
+/** Returns the columns of a read set's tables. With several tables, each is `table:column`. */
+export const columnsOfReadSet = (name: string, columnsOf: (table: string) => readonly string[]): readonly string[] => {
+  const { tables } = decodeReadSet(name);
+  return tables.flatMap((table) =>
+    columnsOf(table).map((column) => (tables.length > 1 ? `${table}:${column}` : column)),
+  );
 };
 /**
  * Builds an SQL condition that holds if the read set in `column` includes the domain `parameter`.
@@ -68,19 +85,41 @@ export const keptValuesSql = (kept: readonly KeptColumn[], from: string): string
   return `SELECT id, ${values.join(', ')} FROM ${from}`;
 };
 
+/** Builds the rows of all tables. A row is NULL in the columns that only other tables have. */
+const allTablesSql = (tables: readonly string[], columns: readonly string[], recordsOf: (table: string) => string) => {
+  const ofTable = (table: string): string[] =>
+    columns.filter((column) => column.startsWith(`${table}:`)).map((column) => column.slice(table.length + 1));
+  const selects = tables.map((table) => {
+    const selected = [
+      'subject',
+      `${quoteLiteral(table)} AS ${quoteIdentifier(TABLE_COLUMN)}`,
+      ...ofTable(table).map(quoteIdentifier),
+    ];
+    return `SELECT ${selected.join(', ')} FROM ${recordsOf(table)}`;
+  });
+  return {
+    records: `(${selects.join(' UNION ALL BY NAME ')})`,
+    columns: [TABLE_COLUMN, ...new Set(tables.flatMap(ofTable))],
+  };
+};
+
 /**
- * Builds the query for a read set's rows in a range of subjects. They have the columns of the home
- * domain's `records` and, from each other domain, the value on which all of the subject's records
+ * Builds the query for a read set's rows in a range of subjects. They have the columns of its
+ * tables' records and, from each other domain, the value on which all of the subject's records
  * agree. The value is NULL if those records differ or one lacks it. The result therefore does not
  * depend on row order, and a subject contributes to no more cells than allowed (S8).
  */
 export const readSetRowsSql = (
   name: string,
-  columns: readonly string[],
+  tableColumns: readonly string[],
   { from, below }: { readonly from: number; readonly below: number },
-  records = recordsTable(decodeReadSet(name).home),
+  recordsOf = recordsTable,
 ): string => {
-  const { crossed } = decodeReadSet(name);
+  const { tables, crossed } = decodeReadSet(name);
+  const { records, columns } =
+    tables.length > 1
+      ? allTablesSql(tables, tableColumns, recordsOf)
+      : { records: recordsOf(tables[0]), columns: tableColumns };
   const within = (id: string): string => `${id} >= ${from} AND ${id} < ${below}`;
   const unfetched = columns.filter((own) => !crossed.some(({ column }) => column === own));
   const own = ['r.subject', ...unfetched.map((column) => `r.${quoteIdentifier(column)}`)];

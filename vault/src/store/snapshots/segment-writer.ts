@@ -5,8 +5,9 @@
 import { randomBytes } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { TABLE_COLUMN } from '@scs/protocol/sql';
 import { packSubjectIds } from '../../journal/subject-ids.ts';
-import { quoteLiteral, StoreError, type Sql } from '../database/database.ts';
+import { quoteIdentifier, quoteLiteral, StoreError, type Sql } from '../database/database.ts';
 import { lastAccount } from '../subjects/accounts.ts';
 import { held, withMadeUpValuesSql, type HoldClock } from './kept-hold.ts';
 import { padKeptFeatures } from './kept-padding.ts';
@@ -38,6 +39,8 @@ export interface CutContext {
   readonly folders: SnapshotFolders;
   readonly limits: RangeLimits;
   readonly kept: readonly KeptColumn[];
+  /** Set if the rows are of several tables. Each table's rows then lie together. */
+  readonly hasTables?: boolean;
   /** Unix time in milliseconds. */
   readonly time: number;
   readonly clock: HoldClock;
@@ -59,10 +62,11 @@ const isFullAt = (path: string, error: unknown): boolean =>
   /No space left on device/i.test(error.message);
 
 /** Returns the number of rows and the subjects. Throws ScratchFull. */
-const writeParquet = async ({ sql, kept }: CutContext, rows: string, path: string) => {
+const writeParquet = async ({ sql, kept, hasTables }: CutContext, rows: string, path: string) => {
+  const bySubject = hasTables ? `${quoteIdentifier(TABLE_COLUMN)}, subject` : 'subject';
   // With kept features, sorting puts a subject's equal values side by side and fixes how the
   // records compress. Delta encoding would let those values take more than their padding.
-  const [order, version] = kept.length === 0 ? ['subject', 'V2'] : ['ALL', 'V1'];
+  const [order, version] = kept.length === 0 ? [bySubject, 'V2'] : ['ALL', 'V1'];
   try {
     const [copied] = await sql.rows(
       `COPY (FROM (${rows}) ORDER BY ${order}) TO ${quoteLiteral(path)}
@@ -114,7 +118,10 @@ export const writeSegment = async (
 
 /** Writes a segment of tombstones, which hide all earlier rows of the selected subjects. */
 export const writeTombstones = async (context: CutContext, subjects: string): Promise<NewSegment> => {
-  const segment = await writeSegment({ ...context, kept: [] }, `SELECT DISTINCT subject FROM (${subjects})`);
+  const segment = await writeSegment(
+    { ...context, kept: [], hasTables: false },
+    `SELECT DISTINCT subject FROM (${subjects})`,
+  );
   return { ...segment!, removes: true };
 };
 

@@ -15,7 +15,7 @@ import type { Writer } from '../writer.ts';
 import { addChanges, cutReadSet } from './changes.ts';
 import { isCheapToPurge, isPurgeDue, MAX_SEGMENTS, mergeSegments, mergeStart } from './compaction.ts';
 import type { HoldClock } from './kept-hold.ts';
-import { decodeReadSet, domainsOfReadSet, keptColumnsOfReadSet } from './read-set.ts';
+import { columnsOfReadSet, decodeReadSet, domainsOfReadSet, keptColumnsOfReadSet } from './read-set.ts';
 import { SegmentFiles } from './segment-files.ts';
 import * as rows from './segment-rows.ts';
 import type { Basis, DataSnapshot, StoredRange } from './segment-rows.ts';
@@ -158,7 +158,7 @@ export class Snapshots {
   async #follow(readSet: string): Promise<void> {
     const { columnsOf } = this.#options;
     // The columns come first, because a table gains a column before the catalogue does.
-    const columns = columnsOf(decodeReadSet(readSet).home);
+    const columns = columnsOfReadSet(readSet, columnsOf);
     await this.#change(readSet, async (context, before) => {
       const versions = await recordVersions(context.sql, domainsOfReadSet(readSet));
       const isUsable = before !== undefined && before.basis.columns.join() === columns.join();
@@ -217,6 +217,7 @@ export class Snapshots {
         folders,
         limits,
         kept: keptColumnsOfReadSet(readSet),
+        hasTables: decodeReadSet(readSet).tables.length > 1,
         time: now(),
         clock,
         beforeSealing,
@@ -300,7 +301,7 @@ export class Snapshots {
     return this.#current.get(readSet)?.snapshot.ranges ?? [];
   }
   #hasColumns(readSet: string, { columns }: Basis): boolean {
-    return columns.join() === this.#options.columnsOf(decodeReadSet(readSet).home).join();
+    return columns.join() === columnsOfReadSet(readSet, this.#options.columnsOf).join();
   }
 }
 

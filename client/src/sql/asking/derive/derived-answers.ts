@@ -3,7 +3,16 @@
  * costs nothing. It covers counts, sums and means outside of joins.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { cellCount, isJoin, type Expression, type Relation, type SqlPlan, type SumsStatement } from '@scs/protocol/sql';
+import {
+  cellCount,
+  isJoin,
+  tablesIn,
+  type Table,
+  type Expression,
+  type Relation,
+  type SqlPlan,
+  type SumsStatement,
+} from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
 import { estimatedSums } from '../../answer/roll-up.ts';
 import { withoutWeights } from '../../cell-weights.ts';
@@ -127,18 +136,18 @@ const meets = ({ values, halfWidths }: DerivedSum, accuracy: Accuracy): boolean 
     ? Math.max(...halfWidths) <= accuracy.within
     : Math.hypot(...halfWidths) <= accuracy.error * Math.hypot(...values);
 
-const canBeDerived = ({ isJoined, block }: PrivateAggregate): boolean =>
-  !isJoined && block.measures.every(({ statistic }) => ['count', 'sum', 'mean'].includes(statistic.kind));
+const canBeDerived = ({ isJoined, clipped, block }: PrivateAggregate): boolean =>
+  !isJoined && !clipped && block.measures.every(({ statistic }) => ['count', 'sum', 'mean'].includes(statistic.kind));
 
 const newestDerived = async (
   tasks: readonly StoredTask[],
-  domain: string,
+  tables: readonly Table[],
   wanted: PrivateAggregate,
   accuracy: Accuracy,
 ): Promise<ReleasedAnswer | undefined> => {
   for (const task of tasks) {
     const { plan } = task;
-    if (isJoin(plan) || plan.domain !== domain) continue;
+    if (isJoin(plan) || !tables.some(({ name }) => tablesIn(plan).includes(name))) continue;
     for (const [index, statement] of plan.statements.entries()) {
       const derivation = statement.kind === 'sums' ? derivationOf(wanted, plan, statement) : undefined;
       const release = derivation && (await openIfAtHand(task));
@@ -158,14 +167,14 @@ const newestDerived = async (
 /** By their keys, the report's aggregates that follow from a stored table accurately enough. */
 export const derivedAnswers = async (
   tasks: readonly StoredTask[],
-  { table, statements }: Report,
+  { tables, statements }: Report,
   stored: ReadonlyMap<string, ReleasedAnswer>,
   accuracy: Accuracy,
 ): Promise<Map<string, ReleasedAnswer>> => {
   const found = new Map<string, ReleasedAnswer>();
   const missing = distinctAggregates(statements).filter(({ key }) => !stored.has(key));
   for (const wanted of missing.filter(canBeDerived)) {
-    const answer = await newestDerived(tasks, table!.name, wanted, accuracy);
+    const answer = await newestDerived(tasks, tables, wanted, accuracy);
     if (answer) found.set(wanted.key, answer);
   }
   return found;

@@ -9,6 +9,9 @@ type Operator<R> = R extends unknown ? Omit<R, 'input' | 'left' | 'right' | 'sid
 /** In a join, the column with the name of each row's Vault. */
 export const VAULT = '_vault';
 
+/** In a join, the key that all rows of one subject share. Tables of one Vault are joined on it. */
+export const SUBJECT = '_subject';
+
 export interface Ordering {
   readonly value: Expression;
   readonly descending: boolean;
@@ -46,6 +49,8 @@ export interface TableUse {
   readonly vaults: readonly string[] | undefined;
   /** The most groups that a person's row carries, if it says so. */
   readonly events: number | undefined;
+  /** Whether its rows have the column `SUBJECT`. */
+  readonly hasSubject?: boolean;
 }
 
 export interface PersonRelation extends RelationTree {
@@ -58,6 +63,8 @@ export interface PersonRelation extends RelationTree {
   readonly fixed?: ReadonlySet<string> | undefined;
   /** Set for the scan of a join. */
   readonly use?: TableUse | undefined;
+  /** Set for a scan that says how many of its rows a product pairs. */
+  readonly events?: number | undefined;
   /** The number of operators on the longest way to a scan. New columns are named after it. */
   readonly depth: number;
 }
@@ -67,7 +74,7 @@ export interface NamedExpression {
   readonly value: Expression;
 }
 
-const factsOf = (columns: readonly (readonly [name: string, set: ValueSet])[]): Facts =>
+export const factsOf = (columns: readonly (readonly [name: string, set: ValueSet])[]): Facts =>
   new Map(columns.map(([name, set]) => [keyOf(column(name)), set]));
 
 export const hasOneRowPerSubject = ({ uniqueBy }: PersonRelation): boolean => uniqueBy?.length === 0;
@@ -76,7 +83,7 @@ export const hasOneRowPerSubject = ({ uniqueBy }: PersonRelation): boolean => un
 export const isPerPerson = ({ uniqueBy, fixed }: PersonRelation, keys: readonly Expression[] = []): boolean =>
   uniqueBy?.every((name) => fixed?.has(name) || keys.some((key) => key.op === 'column' && key.name === name)) ?? false;
 
-/** In a join, one row for each identifier that any Vault has. */
+/** One row for each subject. In a join, one for each identifier that any Vault has. */
 export const ANYBODY: PersonRelation = {
   operator: { op: 'anybody' },
   inputs: [],
@@ -87,21 +94,25 @@ export const ANYBODY: PersonRelation = {
   depth: 0,
 };
 
-export const scan = ({ columns }: Table, use?: TableUse): PersonRelation => {
-  const names = [...columns.map(({ name }) => name), ...(use ? [VAULT] : [])];
+export const scan = ({ name: table, columns, onePerSubject }: Table, use?: TableUse): PersonRelation => {
+  const subject = use?.hasSubject ? [SUBJECT] : [];
+  const names = [...columns.map(({ name }) => name), ...(use ? [VAULT] : []), ...subject];
   const sets = columns.map(
     ({ name, type, values, nullable }) =>
       [name, values ? listOf(type, values, nullable) : anyOf(type, nullable)] as const,
   );
   const vaults = use ? [[VAULT, use.vaults ? listOf('text', use.vaults, false) : anyOf('text', false)] as const] : [];
-  const facts = factsOf([...sets, ...vaults]);
+  const facts = factsOf([...sets, ...vaults, ...subject.map((name) => [name, anyOf('key', false)] as const)]);
   return {
-    operator: { op: 'scan', columns: names },
+    operator: { op: 'scan', table, columns: names },
     inputs: [],
     columns: names,
     facts,
+    // Several subjects may share an identifier.
+    uniqueBy: onePerSubject && (!use || use.hasSubject) ? subject : undefined,
     depth: 0,
     use,
+    events: use?.events,
     fixed: use && new Set(),
   };
 };
@@ -191,6 +202,23 @@ export const aggregate = (
   return { relation, keys: names };
 };
 
+/** Whether the masters can see from the operators that `uniqueBy` holds. */
+export const isGrouped = ({ operator, inputs: [input] }: PersonRelation): boolean =>
+  operator.op === 'aggregate' || operator.op === 'anybody' || (input !== undefined && isGrouped(input));
+
+/**
+ * The same rows from an aggregate. The catalogue only claims that a table has one row for each
+ * subject, and a slice's work must not rest on a claim.
+ */
+export const regrouped = (input: PersonRelation): PersonRelation => {
+  if (isGrouped(input)) return input;
+  const keys = input.uniqueBy ?? [];
+  const aggregates = input.columns
+    .filter((name) => !keys.includes(name))
+    .map((name): Aggregate => ({ name, fn: 'max', value: column(name) }));
+  return { ...aggregate(input, keys.map(column), aggregates, undefined).relation, facts: input.facts };
+};
+
 export interface Joined {
   readonly relation: PersonRelation;
   readonly matched: Expression;
@@ -200,15 +228,18 @@ export interface Joined {
 
 /**
  * Joins on the subject and on `keys`, which has an expression of the left side for each column of
- * `right.uniqueBy`. The expressions `carried` of the right side become columns of the result.
+ * `right.uniqueBy`. The expressions `carried` of the right side become columns of the result. With
+ * `orNull`, a NULL in a key matches a NULL.
  */
 export const join = (
   kind: 'inner' | 'left',
   left: PersonRelation,
-  right: PersonRelation,
+  unique: PersonRelation,
   keys: readonly Expression[],
   carried: readonly Expression[],
+  orNull = false,
 ): Joined => {
+  const right = regrouped(unique);
   const { relation: keyed, names } = withColumns(left, keys);
   const depth = Math.max(keyed.depth, right.depth + 1) + 1;
   const columns = [...right.uniqueBy!.map(column), ...carried].map((value, i) => ({
@@ -221,7 +252,11 @@ export const join = (
     ([key, set]) => [key, { ...set, nullable: set.nullable || kind === 'left' }] as const,
   );
   const relation: PersonRelation = {
-    operator: { op: 'join', on: names.map((name, i) => ({ left: name, right: columns[i]!.name })), matched },
+    operator: {
+      op: 'join',
+      on: names.map((name, i) => ({ left: name, right: columns[i]!.name, ...(orNull && { orNull }) })),
+      matched,
+    },
     inputs: [keyed, renamed],
     columns: [...keyed.columns, ...renamed.columns, matched],
     facts: new Map([...keyed.facts, ...rightFacts, ...factsOf([[matched, anyOf('boolean', false)]])]),

@@ -153,7 +153,7 @@ export const misusedIdentity = ({ type, source }: Value, at: object): Refusal =>
       )
     : new Refusal(
         'SqlNamesPerson',
-        `${source?.name} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${source?.name}), or group by it in a subquery.`,
+        `${source?.name ?? 'subject'} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${source?.name ?? 'subject'}), or group by it in a subquery.`,
         at,
       );
 

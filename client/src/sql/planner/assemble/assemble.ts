@@ -33,6 +33,7 @@ import {
 import { withoutWeights } from '../../cell-weights.ts';
 import { narrowedTo, readerOf, RelationList } from './graph.ts';
 import type { RelationTree } from '../algebra/relation.ts';
+import { withConstantSubject } from '../algebra/tables-read.ts';
 import { origins, withOrigin } from '../algebra/value.ts';
 
 type WithoutInput<S> = S extends Statement ? Omit<S, 'input' | 'clipped'> : never;
@@ -47,7 +48,24 @@ export interface DraftStatement {
 export interface JoinedDomains {
   readonly identifier: string;
   readonly domains: readonly string[];
+  /** By the domain of a side, its further tables, sorted. */
+  readonly further?: ReadonlyMap<string, readonly string[]>;
 }
+
+/** The table or the tables of a report, or the sides of a join. */
+export type Over = string | readonly string[] | JoinedDomains;
+
+export const isOverJoin = (over: Over): over is JoinedDomains => typeof over !== 'string' && 'identifier' in over;
+
+const tablesField = (tables: readonly string[] = []) => (tables.length > 0 ? { tables: [...tables] } : {});
+
+/** A scan names its table unless that is the `domain`. `former` is the one that they left out. */
+const scanning = (relations: readonly Relation[], former: string, domain: string): Relation[] =>
+  relations.map((relation) => {
+    if (relation.op !== 'scan') return relation;
+    const { table = former, ...scan } = relation;
+    return table === domain ? scan : { ...scan, table };
+  });
 
 const clippedOf = (statement: Statement): SumsStatement['clipped'] =>
   statement.kind === 'sums' ? statement.clipped : undefined;
@@ -74,14 +92,28 @@ const renumbered = (statements: readonly Statement[], indexOf: (former: number) 
     return withOrigin({ ...statement, ...inputs }, origins.get(statement));
   });
 
-const reducedReport = ({ domain, relations, statements }: SqlPlan): SqlPlan => {
-  const narrowed = narrowedTo(relations, statements.map(readerOf));
-  return { domain, relations: narrowed.relations, statements: renumbered(statements, narrowed.indexOf) };
+const readersOf = (statements: readonly Statement[]) => [
+  ...statements.map(readerOf),
+  ...statements.flatMap((statement) => clippedOf(statement) ?? []).map(({ input }) => ({ input, reads: [] })),
+];
+
+/** Each Task of a report goes to the same Vaults, so it names the `required` tables in any case. */
+const reducedReport = (plan: SqlPlan, required: readonly string[]): SqlPlan => {
+  const narrowed = narrowedTo(plan.relations, readersOf(plan.statements));
+  const scanned = narrowed.relations.flatMap((one) => (one.op === 'scan' ? [one.table ?? plan.domain] : []));
+  const [domain = plan.domain, ...tables] = [...new Set([...required, ...scanned])].toSorted();
+  return {
+    domain,
+    ...tablesField(tables),
+    relations: scanning(narrowed.relations, plan.domain, domain),
+    statements: renumbered(plan.statements, narrowed.indexOf),
+  };
 };
 
 /** A Task asks all Vaults of its report, so a table that it does not read gets the least side. */
-const idleSide = (domain: string): SidePlan => ({
+const idleSide = (domain: string, tables: readonly string[] | undefined): SidePlan => ({
   domain,
+  ...tablesField(tables),
   relations: [
     { op: 'scan', columns: [] },
     { op: 'aggregate', input: 0, keys: [], aggregates: [] },
@@ -89,12 +121,8 @@ const idleSide = (domain: string): SidePlan => ({
   carries: [{ input: 1, limit: 1 }],
 });
 
-const reducedJoin = (plan: JoinPlan, required: readonly string[]): JoinPlan => {
-  const clipped = plan.statements.flatMap((statement) => clippedOf(statement) ?? []);
-  const joiner = narrowedTo(plan.relations, [
-    ...plan.statements.map(readerOf),
-    ...clipped.map(({ input }) => ({ input, reads: [] })),
-  ]);
+const reducedJoin = (plan: JoinPlan, { domains: required, further }: Omit<JoinedDomains, 'identifier'>): JoinPlan => {
+  const joiner = narrowedTo(plan.relations, readersOf(plan.statements));
   const carried = joiner.relations.flatMap((relation, i) =>
     relation.op === 'carried'
       ? [{ ...relation, domain: plan.sides[relation.side]!.domain, reads: joiner.wanted[i]! }]
@@ -106,8 +134,8 @@ const reducedJoin = (plan: JoinPlan, required: readonly string[]): JoinPlan => {
   ];
   const sides = domains.map((domain): SidePlan => {
     const own = carried.filter((one) => one.domain === domain);
-    if (own.length === 0) return idleSide(domain);
-    const { relations, carries } = plan.sides[own[0]!.side]!;
+    if (own.length === 0) return idleSide(domain, further?.get(domain));
+    const { tables, relations, carries } = plan.sides[own[0]!.side]!;
     const narrowed = narrowedTo(
       relations,
       own.map(({ carry, reads }) => ({ input: carries[carry]!.input, reads })),
@@ -116,7 +144,7 @@ const reducedJoin = (plan: JoinPlan, required: readonly string[]): JoinPlan => {
       ...carries[carry]!,
       input: narrowed.indexOf(carries[carry]!.input),
     }));
-    return { domain, relations: narrowed.relations, carries: kept };
+    return { domain, ...tablesField(tables), relations: scanning(narrowed.relations, domain, domain), carries: kept };
   });
   const relations = joiner.relations.map((relation) => {
     if (relation.op !== 'carried') return relation;
@@ -126,36 +154,45 @@ const reducedJoin = (plan: JoinPlan, required: readonly string[]): JoinPlan => {
   return { identifier: plan.identifier, sides, relations, statements: renumbered(plan.statements, joiner.indexOf) };
 };
 
-const assembleJoin = ({ identifier, domains }: JoinedDomains, drafts: readonly DraftStatement[]): JoinPlan => {
+const assembleJoin = (over: JoinedDomains, drafts: readonly DraftStatement[]): JoinPlan => {
+  const { identifier, further = new Map<string, string[]>() } = over;
   const sides: { domain: string; list: RelationList<Relation>; carries: SidePlan['carries'] }[] = [];
   const joiner = new RelationList<JoinerRelation>(({ operator, partial }) => {
     if (!partial) return operator;
-    const { domain, limit } = partial;
+    const { limit } = partial;
+    const domain = [...further].find(([, tables]) => tables.includes(partial.domain))?.[0] ?? partial.domain;
     if (!sides.some((side) => side.domain === domain)) sides.push({ domain, list: new RelationList(), carries: [] });
     const side = sides.findIndex((one) => one.domain === domain);
     const { list, carries } = sides[side]!;
-    const input = list.indexOf(partial.relation);
+    const input = list.indexOf(withConstantSubject(partial.relation));
     const known = carries.findIndex((one) => one.input === input && one.limit === limit);
     return { ...operator, side, carry: known >= 0 ? known : carries.push({ input, limit }) - 1 };
   });
   const statements = listed(drafts, joiner);
-  const whole = sides.map(({ domain, list, carries }) => ({ domain, relations: list.relations, carries }));
-  return reducedJoin({ identifier, sides: whole, relations: joiner.relations, statements }, domains);
+  const whole = sides.map(({ domain, list, carries }) => ({
+    domain,
+    ...tablesField(further.get(domain)),
+    relations: list.relations,
+    carries,
+  }));
+  return reducedJoin({ identifier, sides: whole, relations: joiner.relations, statements }, over);
 };
 
-/** `over` is the domain of a report that joins nothing. */
-export function assemble(over: string, drafts: readonly DraftStatement[]): SqlPlan;
-export function assemble(over: string | JoinedDomains, drafts: readonly DraftStatement[]): ReportPlan;
-export function assemble(over: string | JoinedDomains, drafts: readonly DraftStatement[]): ReportPlan {
-  if (typeof over !== 'string') return assembleJoin(over, drafts);
+export function assemble(over: string | readonly string[], drafts: readonly DraftStatement[]): SqlPlan;
+export function assemble(over: Over, drafts: readonly DraftStatement[]): ReportPlan;
+export function assemble(over: Over, drafts: readonly DraftStatement[]): ReportPlan {
+  if (isOverJoin(over)) return assembleJoin(over, drafts);
   const list = new RelationList<Relation>();
   const statements = listed(drafts, list);
-  return reducedReport({ domain: over, relations: list.relations, statements });
+  const tables = [over].flat();
+  return reducedReport({ domain: tables[0] ?? '', relations: list.relations, statements }, tables);
 }
 
 const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
   const statements = [statement];
-  return isJoin(plan) ? reducedJoin({ ...plan, statements }, []) : reducedReport({ ...plan, statements });
+  return isJoin(plan)
+    ? reducedJoin({ ...plan, statements }, { domains: [] })
+    : reducedReport({ ...plan, statements }, []);
 };
 
 const digestOf = (plan: ReportPlan, statement: Statement): string =>

@@ -22,7 +22,7 @@ import {
   type Table,
 } from '@scs/protocol/sql';
 import { sumsStatement } from './sums-statements.ts';
-import { assemble, type JoinedDomains } from './assemble.ts';
+import { assemble, type Over } from './assemble.ts';
 import type { PrivateAggregate } from '../model.ts';
 import { Refusal, type RefusalCode } from '../refusal.ts';
 import { VAULT } from '../algebra/relation.ts';
@@ -62,14 +62,9 @@ const noKey = (): string => '0'.repeat(64);
 
 /** The plan as the masters would resolve it, but for keys of hashes. Throws PlanError. */
 export const resolvedPlan = (plan: ReportPlan, tables: readonly Table[]): ResolvedSql | ResolvedJoin => {
-  const tableOf = ({ domain }: { readonly domain: string }): Table => {
-    const table = tables.find(({ name }) => name === domain);
-    if (!table) throw new PlanError('Malformed', `it reads the table ${domain}`);
-    return table;
-  };
-  if (isJoin(plan)) return resolveJoin(plan, plan.sides.map(tableOf), noKey);
-  checkPlan(plan, tableOf(plan));
-  return withSources(plan, tableOf(plan), noKey);
+  if (isJoin(plan)) return resolveJoin(plan, tables, noKey);
+  checkPlan(plan, tables);
+  return withSources(plan, tables, noKey);
 };
 
 /** A PlanError's clauses as sentences. */
@@ -97,7 +92,7 @@ const hintFor = ({ message }: PlanError, plan: ReportPlan, tables: readonly Tabl
 /** Throws Refusal. */
 export const checkAggregates = (
   aggregates: readonly PrivateAggregate[],
-  over: string | JoinedDomains,
+  over: Over,
   tables: readonly Table[],
   text: string,
 ): void => {

@@ -71,6 +71,7 @@ const narrowed = (relation: Listed, wanted: ReadonlySet<string>): { relation: Li
       return { relation: { ...relation, functions }, reads: [...wanted, ...expressions.flatMap(columnsIn)] };
     }
     case 'join':
+    case 'product':
       return { relation, reads: [...wanted, ...relation.on.flatMap(({ left, right }) => [left, right])] };
     case 'pair':
       return { relation, reads: [...wanted, ...columnsIn(relation.on), ...relation.order.map(({ column }) => column)] };

@@ -1,6 +1,14 @@
 /** The private aggregates of a report, as they go into a plan once bounds and budget are chosen. */
-import type { Sum } from '@scs/protocol/sql';
-import { assemble, statementKey, sumKey, type DraftStatement, type JoinedDomains } from './assemble.ts';
+import type { Sum, Table } from '@scs/protocol/sql';
+import {
+  assemble,
+  isOverJoin,
+  statementKey,
+  sumKey,
+  type DraftStatement,
+  type JoinedDomains,
+  type Over,
+} from './assemble.ts';
 import type { Block, Grouping, PrivateAggregate, PrivateSum, Report } from '../model.ts';
 import { withOrigin } from '../algebra/value.ts';
 
@@ -43,11 +51,17 @@ export const sumsStatement = (
   };
 };
 
-/** The domain of a report, or the identifier and the domains of its join. */
-export const overOf = ({ table, join }: Pick<Report, 'table' | 'join'>): string | JoinedDomains =>
-  join ? { identifier: join.identifier.column, domains: join.sides.map((side) => side.table.name) } : table!.name;
+export const furtherOf = (sides: readonly (readonly [Table, ...Table[]])[]): NonNullable<JoinedDomains['further']> =>
+  new Map(sides.map(([first, ...others]) => [first.name, others.map(({ name }) => name)]));
 
-export const aggregatesOf = (over: string | JoinedDomains, block: Block): PrivateAggregate[] =>
+/** The tables of a report, or the identifier and the sides of its join. */
+export const overOf = ({ tables, join }: Pick<Report, 'tables' | 'join'>): Over => {
+  if (!join) return tables.map(({ name }) => name);
+  const further = furtherOf(join.sides.map((side) => [side.table, ...side.further]));
+  return { identifier: join.identifier.column, domains: [...further.keys()], further };
+};
+
+export const aggregatesOf = (over: Over, block: Block): PrivateAggregate[] =>
   block.groupings.map((grouping) => {
     const factors = sharedFactors(grouping, block);
     const plan = assemble(over, [sumsStatement({ ...grouping, factors })]);
@@ -55,7 +69,7 @@ export const aggregatesOf = (over: string | JoinedDomains, block: Block): Privat
     return {
       ...grouping,
       block,
-      isJoined: typeof over !== 'string',
+      isJoined: isOverJoin(over),
       factors,
       key: statementKey(plan, statement),
       sumKeys: grouping.sums.map(({ of }) => sumKey(plan, statement, of)),

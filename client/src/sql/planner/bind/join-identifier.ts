@@ -1,14 +1,16 @@
 /** Finds out whether a statement matches people across Vaults, by what, and in which Vaults. */
-import type { SelectStmt } from 'libpg-query';
-import { unapprovedJoin, type Catalogue, type Identifier } from '@scs/protocol/catalogue';
+import type { Node, SelectStmt } from 'libpg-query';
+import { unapprovedSides, type Catalogue, type Identifier } from '@scs/protocol/catalogue';
 import { explain } from '@scs/protocol/core';
 import { vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import { findTable } from '../../find-table.ts';
-import { findAll, lastName, namesOf, tableName } from '../../syntax-tree.ts';
-import type { ReportJoin } from '../model.ts';
+import { as, findAll, lastName, namesOf, tableName } from '../../syntax-tree.ts';
+import { relationsIn, tablesUnder } from '../algebra/tables-read.ts';
+import type { Block, ReportJoin } from '../model.ts';
 import { Refusal } from '../refusal.ts';
 import type { Matching } from './scope.ts';
+import { identifiersText, tablesTogether } from './several-tables.ts';
 import { onlyNames } from '../parse/vault-choice.ts';
 
 const ONE_KIND =
@@ -33,6 +35,42 @@ export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Iden
   );
 };
 
+const isSubject = (node: Node | undefined): boolean => lastName(as('ColumnRef', node)?.fields) === 'subject';
+
+/** Whether the text matches any rows by their subject. */
+export const joinsOnSubject = (select: SelectStmt): boolean =>
+  findAll('JoinExpr', select).some(({ usingClause }) => namesOf(usingClause).includes('subject')) ||
+  findAll('A_Expr', select).some(({ lexpr, rexpr }) => isSubject(lexpr) && isSubject(rexpr)) ||
+  findAll('SubLink', select).some(({ testexpr }) => isSubject(testexpr));
+
+interface JoinedStatement {
+  readonly matching: Matching;
+  readonly blocks: readonly Block[];
+}
+
+/**
+ * The tables of each side, in the order of the text. Tables that a slice reads together are one
+ * side, and its first table has the identifier. Throws Refusal.
+ */
+export const tablesOfSides = (statements: readonly JoinedStatement[]): (readonly [Table, ...Table[]])[] => {
+  const reads = statements.flatMap(({ matching }) => matching.reads);
+  const groupings = statements.flatMap(({ blocks }) => blocks.flatMap((block) => block.groupings));
+  const partials = relationsIn(groupings.map(({ relation }) => relation)).flatMap(({ partial }) => partial ?? []);
+  let sides = [...new Set(reads.map(({ table }) => table))].map((table) => [table]);
+  for (const names of partials.map(({ relation }) => tablesUnder([relation]))) {
+    const met = sides.filter((side) => side.some(({ name }) => names.includes(name)));
+    sides = sides.flatMap((side) => (side === met[0] ? [met.flat()] : met.includes(side) ? [] : [side]));
+  }
+  const { column } = statements[0]!.matching.identifier;
+  return sides.map((side) => {
+    const sorted = side.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const first = sorted.find(({ identifiers }) => identifiers?.some((one) => one.column === column));
+    if (first) return [first, ...sorted.filter((table) => table !== first)];
+    const message = `People are matched by ${column} here, and ${identifiersText(side[0]!)}. Join it on its subject to a table of its Vault that has ${column}.`;
+    throw new Refusal('SqlUnsupported', message, reads.find(({ table }) => table === side[0])?.location);
+  });
+};
+
 /** A plan tells Vaults apart by their names, so a table may be read with several lists. */
 const choiceOf = (reads: Matching['reads']): VaultChoice | undefined => {
   const lists = reads.map(({ choice }) => onlyNames(choice));
@@ -48,7 +86,11 @@ const choiceOf = (reads: Matching['reads']): VaultChoice | undefined => {
  * The join of a report, if it is one. `statements` are those that read tables. Throws Refusal.
  */
 export const reportJoin = (
-  statements: readonly { readonly matching: Matching | undefined; readonly start: number }[],
+  statements: readonly {
+    readonly matching: Matching | undefined;
+    readonly blocks: readonly Block[];
+    readonly start: number;
+  }[],
   catalogue: Catalogue,
 ): ReportJoin | undefined => {
   const identifier = statements.find(({ matching }) => matching)?.matching!.identifier;
@@ -59,11 +101,13 @@ export const reportJoin = (
     throw new Refusal('SqlUnsupported', other.matching ? ONE_KIND : apart, other.start);
   }
   const reads = statements.flatMap(({ matching }) => matching!.reads);
-  const byTable = [...Map.groupBy(reads, ({ table }) => table)];
-  const domains = unapprovedJoin(
+  const sides = tablesOfSides(statements.map(({ matching, blocks }) => ({ matching: matching!, blocks })));
+  const readsOf = (side: readonly Table[]): Matching['reads'] => reads.filter(({ table }) => side.includes(table));
+  for (const side of sides) tablesTogether(readsOf(side), catalogue);
+  const domains = unapprovedSides(
     catalogue,
     identifier.column,
-    byTable.map(([{ name }]) => name),
+    sides.map((side) => side.map(({ name }) => name)),
   );
   if (domains) {
     const { location } = reads.findLast(({ table }) => domains.includes(table.name))!;
@@ -79,7 +123,7 @@ export const reportJoin = (
   ];
   return {
     identifier,
-    sides: byTable.map(([table, own]) => ({ table, vaults: choiceOf(own) })),
+    sides: sides.map((side) => ({ table: side[0], further: side.slice(1), vaults: choiceOf(readsOf(side)) })),
     namedVaults: [...new Set(named)],
   };
 };

@@ -52,16 +52,19 @@ export interface NamedQuery {
   planned?: Query;
 }
 
+export interface TableRead {
+  readonly table: Table;
+  readonly location: number | undefined;
+}
+
 /** Collects what a statement that matches people across Vaults reads. */
 export interface Matching {
   readonly identifier: Identifier;
-  readonly reads: {
-    readonly table: Table;
-    readonly choice: VaultChoice | undefined;
-    readonly location: number | undefined;
-  }[];
+  readonly reads: (TableRead & { readonly choice: VaultChoice | undefined })[];
   /** The names that the column `vault` is compared with. */
   readonly namedVaults: Set<string>;
+  /** Whether the statement also joins tables of one Vault on their subject. */
+  readonly hasSubject: boolean;
 }
 
 /** The functions are passed here because queries and expressions contain each other. */
@@ -69,10 +72,10 @@ export interface Context {
   readonly postgres: Postgres;
   readonly tables: readonly Table[];
   /**
-   * The table that the report reads, once a statement has named it. With `matching`, values of the
-   * type `subject` stand for the identifier, and other tables may be read too.
+   * The first table that the statement reads, once it has named one, and each mention of a table.
+   * With `matching`, values of the type `subject` stand for the identifier.
    */
-  readonly report: { table?: Table; readonly matching?: Matching };
+  readonly report: { table?: Table; reads?: readonly TableRead[]; readonly matching?: Matching };
   readonly choices: TableChoices;
   /** Collects the statement's aggregations across people. */
   readonly blocks: Block[];

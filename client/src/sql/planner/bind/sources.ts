@@ -27,7 +27,8 @@ import { PostgresError, type Postgres, type Rows } from '../../postgres.ts';
 import { as, findAll, namesOf, tableName } from '../../syntax-tree.ts';
 import { findTable } from '../../find-table.ts';
 import { Refusal } from '../refusal.ts';
-import { scan, VAULT } from '../algebra/relation.ts';
+import { identifiersText } from './several-tables.ts';
+import { scan, SUBJECT, VAULT } from '../algebra/relation.ts';
 import type { Binding, Context, Matching, NamedQuery, PrivateQuery, PublicQuery, Query } from './scope.ts';
 import { column, TRUE, type Value } from '../algebra/value.ts';
 import { choiceOf, onlyNames, type TableChoice } from '../parse/vault-choice.ts';
@@ -128,28 +129,18 @@ const columnsOf = ({ columns }: Table): Binding[] =>
     return { name: source.name, value: { expression: column(source.name), type, unit: source.unit, source } };
   });
 
-const identifiersText = ({ name, identifiers = [] }: Table): string =>
-  identifiers.length > 0
-    ? `${name} has ${identifiers.map((one) => one.name).join(' and ')}`
-    : `${name} has no identifier`;
-
-const secondTable = (first: Table, second: Table, at: RangeVar): Refusal => {
-  const shared = first.identifiers?.find(({ column: own }) => second.identifiers?.some((one) => one.column === own));
-  const instead = shared
-    ? `To match their people, join them on ${shared.name}, as in USING (${shared.name}), since subject means nothing outside of its Vault. Or ask`
-    : `They have no identifier in common, by which people could be matched: ${identifiersText(first)}, and ${identifiersText(second)}. Ask`;
-  const message = `A Task reads one table unless it is a join, and this one reads ${first.name} already. ${instead} about ${second.name} in a report of its own.`;
-  return new Refusal('SqlUnsupported', message, at);
-};
+/** It is no column of any table, so it can be joined with itself alone. */
+const SUBJECT_KEY: Value = { expression: column(SUBJECT), type: 'key' };
 
 const joinedTable = (
   table: Table,
   range: RangeVar,
-  { identifier, reads }: Matching,
+  { identifier, reads, hasSubject }: Matching,
   given: TableChoice = {},
 ): PrivateQuery => {
-  if (!table.identifiers?.some((one) => one.column === identifier.column)) {
-    const message = `People are matched by ${identifier.column} here, and ${identifiersText(table)}${table.identifiers ? ` (${table.identifiers.map((one) => one.column).join(', ')})` : ''}. Governance can give both tables one identifier.`;
+  const hasIdentifier = table.identifiers?.some((one) => one.column === identifier.column);
+  if (!hasIdentifier && !hasSubject) {
+    const message = `People are matched by ${identifier.column} here, and ${identifiersText(table)}${table.identifiers ? ` (${table.identifiers.map((one) => one.column).join(', ')})` : ''}. Governance can give both tables one identifier. Or join it on its subject to a table of its Vault that has one.`;
     throw new Refusal('SqlUnsupported', message, range);
   }
   const { events, ...vaults } = given;
@@ -159,9 +150,10 @@ const joinedTable = (
   const vault: Binding = { name: 'vault', value: { expression: column(VAULT), type: 'text', isVault: true } };
   return {
     kind: 'private',
-    relation: scan(table, { domain: table.name, vaults: onlyNames(choice), events }),
+    relation: scan(table, { domain: table.name, vaults: onlyNames(choice), events, ...(hasSubject && { hasSubject }) }),
     columns: [
-      { name: identifier.name, value: PERSON },
+      ...(hasSubject ? [{ name: 'subject', value: SUBJECT_KEY }] : []),
+      ...(hasIdentifier ? [{ name: identifier.name, value: PERSON }] : []),
       ...own,
       ...(own.some(({ name }) => name === 'vault') ? [] : [vault]),
     ],
@@ -174,10 +166,9 @@ const tableQuery = (range: RangeVar, { tables, report, choices }: Context): Priv
   report.table ??= table;
   const choice = choiceOf(range, choices);
   if (report.matching) return joinedTable(table, range, report.matching, choice);
-  if (report.table !== table) throw secondTable(report.table, table, range);
-  if (choice?.events !== undefined)
-    throw new Refusal('SqlInvalid', 'Only a join limits the events of a person. Leave out events.', range);
-  return { kind: 'private', relation: scan(table), columns: [{ name: 'subject', value: PERSON }, ...columnsOf(table)] };
+  report.reads = [...(report.reads ?? []), { table, location: range.location }];
+  const relation = { ...scan(table), events: choice?.events };
+  return { kind: 'private', relation, columns: [{ name: 'subject', value: PERSON }, ...columnsOf(table)] };
 };
 
 export interface Source {

@@ -9,7 +9,7 @@
  *
  *   aggregate by (person) _aggregate1_0 = countDistinct(basket), _aggregate1_1 = sum(spend)
  *     filter category in ('COFFEE', 'BEER')
- *       scan day, category, is_drink, age, spend, quantity, size, basket, store
+ *       scan of retail.purchase: day, category, is_drink, age, spend, quantity, size, basket, store
  *   subject   subject  true
  *   baskets   bigint   _aggregate1_0
  *   spent     numeric  _aggregate1_1

@@ -1,4 +1,4 @@
-/** Joins that only the joiner can run: those that multiply rows, and those that pick one row. */
+/** Joins that the joiner runs: those that multiply rows, and those that pick one row. */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
 import { as, binaryOperation, findOwn, locationOf } from '../../syntax-tree.ts';
@@ -33,7 +33,7 @@ const beside = (left: Scope, right: Scope, further: readonly Value[] = []) => {
 };
 
 /** A subquery would join to the pairs of rows, and the condition could not reach it. */
-const refuseSubqueries = (nodes: unknown): void => {
+export const refuseSubqueries = (nodes: unknown): void => {
   const [link] = [...findOwn('SubLink', nodes), ...findOwn('FuncCall', nodes).filter(({ over }) => over)];
   if (link) throw new Refusal('SqlUnsupported', 'Compute this in WITH, and use its column here.', link);
 };
@@ -93,6 +93,14 @@ const orderingOf = (item: Node, select: SelectStmt, own: Scope, isInner: (node: 
   };
 };
 
+/** A subquery's own names, and those of the query around it that they do not hide. */
+export const besideOuter = (own: readonly Binding[], outer: Scope): Binding[] => [
+  ...own,
+  ...outer.bindings
+    .filter(({ table }) => table === undefined || own.every((one) => one.table !== table))
+    .map((one) => (own.some(({ name }) => name === one.name) ? { ...one, qualifiedOnly: true } : one)),
+];
+
 export type FromScope = (select: SelectStmt, context: Context) => { scope: Scope; conditions: readonly Node[] };
 
 /**
@@ -112,11 +120,7 @@ export const joinFirstRow = (
   const kept = and(...conditions.filter(isInner).map((node) => condition(node, inner)));
   const { all, where, bindingsWhere, carried } = beside(outer, { ...inner, relation: filter(inner.relation, kept) });
   const own: Scope = { context: inner.context, relation: all, bindings: bindingsWhere(TRUE) };
-  // The subquery's names hide those of the query around it.
-  const around = outer.bindings
-    .filter(({ table }) => table === undefined || own.bindings.every((one) => one.table !== table))
-    .map((one) => (own.bindings.some(({ name }) => name === one.name) ? { ...one, qualifiedOnly: true } : one));
-  const both: Scope = { ...own, bindings: [...own.bindings, ...around] };
+  const both: Scope = { ...own, bindings: besideOuter(own.bindings, outer) };
   if (!correlated.some((node) => isSamePerson(node, both, isInner)))
     throw new Refusal(
       'SqlMixesPeople',

@@ -169,22 +169,27 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
   };
 };
 
+/** The aggregates of the plan that these calls need. */
+export const aggregatesOfCalls = (scope: Scope, calls: readonly FuncCall[]) => {
+  const decomposed = calls.map((one) => decompose(one, scope));
+  const parts = decomposed.flatMap((one) => one.parts);
+  const distinct = [...new Set(parts.map((part) => JSON.stringify(part)))];
+  const nameOf = (part: Part): string => `_aggregate${scope.relation.depth}_${distinct.indexOf(JSON.stringify(part))}`;
+  const aggregates = [...new Map(parts.map((part) => [nameOf(part), { name: nameOf(part), ...part }])).values()];
+  /** `read` gives the expression for each aggregate's column. */
+  const values = (read: (one: Aggregate) => Expression): Value[] =>
+    decomposed.map((one) => one.combine(one.parts.map((part) => read({ name: nameOf(part), ...part }))));
+  return { aggregates, values };
+};
+
 const aggregatePerPerson = (
   scope: Scope,
   keys: readonly Expression[],
   calls: readonly FuncCall[],
   location: number | undefined,
 ) => {
-  const decomposed = calls.map((one) => decompose(one, scope));
-  const parts = decomposed.flatMap((one) => one.parts);
-  const distinct = [...new Set(parts.map((part) => JSON.stringify(part)))];
-  const nameOf = (part: Part): string => `_aggregate${scope.relation.depth}_${distinct.indexOf(JSON.stringify(part))}`;
-  const aggregates = [...new Map(parts.map((part) => [nameOf(part), { name: nameOf(part), ...part }])).values()];
-  const grouped = aggregate(scope.relation, keys, aggregates, location);
-  /** `read` gives the expression for each aggregate's column. */
-  const values = (read: (one: Aggregate) => Expression): Value[] =>
-    decomposed.map((one) => one.combine(one.parts.map((part) => read({ name: nameOf(part), ...part }))));
-  return { ...grouped, aggregates, values };
+  const { aggregates, values } = aggregatesOfCalls(scope, calls);
+  return { ...aggregate(scope.relation, keys, aggregates, location), aggregates, values };
 };
 
 /** Whether grouping by this value keeps people apart. A subject that may be NULL would not. */

@@ -1,10 +1,23 @@
 /**
- * Joins that only ask whether a row exists. A plan has no join that multiplies rows, but analysts
- * write them, as in a self-join for "bought X and Y". Where a SELECT ignores duplicates, a table
- * of which it uses only the subject and keys can be reduced to its distinct rows first.
+ * Joins that only ask whether a row exists. A join that multiplies rows is dear and has a limit,
+ * but analysts write it, as in a self-join for "bought X and Y". Where a SELECT ignores duplicates,
+ * a table of which it uses only the subject and keys can be reduced to its distinct rows first.
+ * Where rows would still multiply, any table can, and a column that is only compared once is needed
+ * only for its least or greatest value.
  */
 import type { ColumnRef, JoinExpr, Node, SelectStmt } from 'libpg-query';
-import { as, columnNode, conjuncts, findAll, findOwn, functionName, namesOf } from '../../syntax-tree.ts';
+import {
+  as,
+  binaryOperation,
+  columnNode,
+  conjuncts,
+  findAll,
+  findOwn,
+  functionName,
+  lastName,
+  nameNodes,
+  namesOf,
+} from '../../syntax-tree.ts';
 import { aggregateCalls } from './per-person-aggregates.ts';
 import { hasOneRowPerSubject } from '../algebra/relation.ts';
 import type { Context } from '../bind/scope.ts';
@@ -38,8 +51,27 @@ const mayName = ({ fields }: ColumnRef, source: Source | undefined): boolean => 
 
 const allOf = (args: readonly Node[]): Node => ({ BoolExpr: { boolop: 'AND_EXPR', args: [...args] } });
 
-/** The SELECT with this item of FROM reduced, or as it is where that would change its meaning. */
-const reduced = (select: SelectStmt, item: Node, context: Context): SelectStmt => {
+/** A column that stands in one comparison and nowhere else, and the extreme that decides. */
+const comparedOnce = (conditions: readonly Node[], references: readonly ColumnRef[], source: Source) => {
+  const own = references.filter((reference) => mayName(reference, source));
+  return conditions.flatMap((node) => {
+    const { operator = '', left = node, right = node } = binaryOperation(node) ?? {};
+    const [reference, ...others] = findAll('ColumnRef', node).filter((one) => own.includes(one));
+    const side = [left, right].findIndex((operand) => reference && as('ColumnRef', operand) === reference);
+    const name = lastName(reference?.fields);
+    const isOnly = others.length === 0 && own.filter(({ fields }) => lastName(fields) === name).length === 1;
+    if (!/^[<>]=?$/.test(operator) || side < 0 || !isOnly) return [];
+    return [{ name, fn: operator.startsWith('>') === (side === 0) ? 'max' : 'min' }];
+  })[0];
+};
+
+const MAX_KEYS = 8;
+
+/**
+ * The SELECT with this item of FROM reduced, or as it is where that would change its meaning. With
+ * `multiplies`, the item is a table whose other columns may be kept too.
+ */
+const reduced = (select: SelectStmt, item: Node, context: Context, multiplies = false): SelectStmt => {
   const [source, joins] = [planSource(item, context), joinsIn(select.fromClause!)];
   if (source?.query.kind !== 'private' || source.table === undefined || hasOneRowPerSubject(source.query.relation))
     return select;
@@ -65,10 +97,21 @@ const reduced = (select: SelectStmt, item: Node, context: Context): SelectStmt =
       references.some((reference) => mayName(reference, source) && namesOf(reference.fields).at(-1) === name),
   );
   const hasStar = references.some(({ fields }) => as('A_Star', fields?.at(-1)));
-  if (hasStar || used.length === 0 || !used.every(({ value }) => identifies(value))) return select;
-  const columns = used.map(({ name }) => columnNode(name));
+  const fits = multiplies ? used.length <= MAX_KEYS : used.every(({ value }) => identifies(value));
+  if (hasStar || used.length === 0 || !fits) return select;
+  const required = joins.every(({ jointype }) => jointype === 'JOIN_INNER')
+    ? [select.whereClause, ...joins.map(({ quals }) => quals)].flatMap((node) => conjuncts(node))
+    : [];
+  const extreme = multiplies ? comparedOnce(required, references, source) : undefined;
+  const isExtreme = (name: string): boolean => name === extreme?.name && !using.includes(name);
+  const columns = used.flatMap(({ name }) => (isExtreme(name) ? [] : [columnNode(name)]));
   const distinct = {
-    targetList: columns.map((val) => ({ ResTarget: { val } })),
+    targetList: used.map(({ name }) => {
+      const val = isExtreme(name)
+        ? { FuncCall: { funcname: nameNodes(extreme!.fn), args: [columnNode(name)] } }
+        : columnNode(name);
+      return { ResTarget: { name, val } };
+    }),
     fromClause: [item],
     whereClause: allOf(moved),
     groupClause: columns,
@@ -97,5 +140,13 @@ export const withSemiJoins = (select: SelectStmt, context: Context): SelectStmt 
     !items.some(isLateral) &&
     joinsIn(select.fromClause!).every(isPlain) &&
     ignoresDuplicates(select, context);
-  return applies ? items.reduce((current, item) => reduced(current, item, context), select) : select;
+  if (!applies) return select;
+  const first = items.reduce((current, item) => reduced(current, item, context), select);
+  const tables = fromItems(first.fromClause).filter((item) => {
+    const name = as('RangeVar', item)?.relname;
+    const query = name === undefined || context.named.has(name) ? undefined : planSource(item, context)?.query;
+    return query?.kind === 'private' && !query.relation.uniqueBy;
+  });
+  if (tables.length < 2 || context.report.matching) return first;
+  return tables.reduce((current, item) => reduced(current, item, context, true), first);
 };

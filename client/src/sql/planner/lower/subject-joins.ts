@@ -1,10 +1,12 @@
-/** FROM over private rows. Every join stays within one person, and no slice multiplies rows. */
+/** FROM over private rows. Every join stays within one person. */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
 import { joinLateral, pairRows } from './federated-joins.ts';
 import { binaryOperation, conjuncts, findOwn, locationOf, nameNodes, namesOf } from '../../syntax-tree.ts';
 import { lookUpRows, publicTable, type PublicTable } from './lookups.ts';
-import { compare, condition, unify } from './operators.ts';
+import { compare, condition } from './operators.ts';
+import { multiplyRows } from './products.ts';
+import { checkSamePerson, type Pair } from './same-person.ts';
 import { Refusal } from '../refusal.ts';
 import {
   aggregate,
@@ -12,6 +14,7 @@ import {
   carriedValue,
   filter,
   hasOneRowPerSubject,
+  isGrouped,
   join,
   scan,
   type Joined,
@@ -21,17 +24,8 @@ import { findBinding, resolveColumn, translate, type Binding, type Context, type
 import { isLateral, planSource } from '../bind/sources.ts';
 import { isAlwaysTrue } from '../algebra/facts.ts';
 import { asUnique } from '../algebra/window.ts';
-import {
-  and,
-  columnsIn,
-  identifies,
-  misusedIdentity,
-  onlyIf,
-  or,
-  TRUE,
-  withOrigin,
-  type Value,
-} from '../algebra/value.ts';
+import { tablesUnder } from '../algebra/tables-read.ts';
+import { and, columnsIn, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
 
 /** A side without a relation is public. If it has one row, its values are constants. */
 interface JoinOperand {
@@ -39,25 +33,6 @@ interface JoinOperand {
   readonly bindings: readonly Binding[];
   readonly table?: PublicTable;
 }
-
-/** Two values that a join holds equal. */
-export interface Pair {
-  readonly left: Value;
-  readonly right: Value;
-}
-
-/** Throws unless the pairs are comparable, and one of them ties both sides to the same person. */
-export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object): void => {
-  for (const { left, right } of pairs) {
-    if (!identifies(left) && !identifies(right)) unify([left, right], scope, at);
-    else if (left.type !== right.type || left.source !== right.source)
-      throw misusedIdentity(identifies(left) ? left : right, at);
-  }
-  if (pairs.some(({ left }) => identifies(left))) return;
-  const message =
-    'This would combine the rows of different people. Match both sides on subject, as in USING (subject) or b.subject = a.subject.';
-  throw new Refusal('SqlMixesPeople', message, at);
-};
 
 /** The relation in the form in which it can be the right side of a join on these pairs. */
 const asRightSide = (relation: PersonRelation, pairs: readonly Pair[]): PersonRelation =>
@@ -122,8 +97,9 @@ export const joinEither = (
   context: Context,
   sides: readonly { relation: PersonRelation; values: readonly Value[] }[],
 ) => {
-  const { table, matching } = context.report;
-  let relation = matching ? ANYBODY : aggregate(scan(table!), [], [], undefined).relation;
+  const [name, ...others] = tablesUnder(sides.map((side) => side.relation));
+  const table = others.length === 0 && !context.report.matching && context.tables.find((one) => one.name === name);
+  let relation = table ? aggregate(scan(table), [], [], undefined).relation : ANYBODY;
   const joins = sides.map((side): Joined => {
     const carried = side.values.map(({ expression }) => expression);
     const joined = join('left', relation, side.relation, [], carried);
@@ -172,6 +148,8 @@ interface JoinRequest {
   readonly using: readonly string[];
   readonly conditions: readonly Node[];
   readonly at: Node;
+  /** Conditions that the joined rows must meet later on. */
+  readonly later: readonly Node[];
 }
 
 interface JoinResult {
@@ -191,20 +169,77 @@ const checkNeverNull = (pair: Pair, left: Scope, right: Scope, at: Node): void =
   throw new Refusal('SqlUnsupported', message, at);
 };
 
-const joinPrivate = (left: Scope, right: Scope, { kind, using, conditions, at }: JoinRequest): JoinResult => {
+/** FULL JOIN on the subject: everybody, with the rows that they have on each side. */
+const joinFully = (left: Scope, right: Scope, at: Node): JoinResult => {
+  let relation = ANYBODY;
+  const [first, second] = [left, right].map((side) => {
+    const joined = multiplyRows('left', { context: left.context, relation, bindings: [] }, side, [], [], at);
+    relation = joined.relation;
+    return joined;
+  });
+  const either = filter(relation, or(first!.matched, second!.matched));
+  return { relation: either, left: first!.bindings, right: second!.bindings, others: [] };
+};
+
+/** A table with one row for each subject has one for each value of its keys too. */
+const alsoUniqueBy = (scope: Scope, values: readonly Value[]): Scope => {
+  const { relation } = scope;
+  const keys = values.flatMap(({ type, expression }) => (type === 'key' ? columnsIn(expression) : []));
+  if (!relation.uniqueBy || isGrouped(relation)) return scope;
+  return { ...scope, relation: { ...relation, uniqueBy: [...new Set([...relation.uniqueBy, ...keys])] } };
+};
+
+/** The side with those of the conditions applied that read only its own columns. */
+const narrowed = (side: Scope, other: Scope, conditions: readonly Node[]): Scope => {
+  const isOwn = (node: Node): boolean =>
+    isOver(node, side.bindings) && !findOwn('ColumnRef', node).some((one) => findBinding(one, other.bindings));
+  return applyConditions(
+    { ...side },
+    conditions.filter((node) => isOwn(node) && findOwn('SubLink', node).length === 0),
+  );
+};
+
+/** A limit counts only the rows that are left, so each side's own conditions come first. */
+const joinMultiplying = (left: Scope, right: Scope, pairs: readonly Pair[], request: JoinRequest): JoinResult => {
+  const { kind, conditions, later, at } = request;
+  const isInner = kind === 'inner';
+  const rows = narrowed(left, right, isInner ? [...conditions, ...later] : later);
+  const others = narrowed(right, left, isInner ? [...conditions, ...later] : conditions);
+  const { relation, bindings } = multiplyRows(
+    isInner ? 'inner' : 'left',
+    rows,
+    others,
+    pairs,
+    isInner ? [] : conditions,
+    at,
+  );
+  return { relation, left: left.bindings, right: bindings, others: isInner ? conditions : [] };
+};
+
+const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): JoinResult => {
+  const { kind, using, conditions, at } = request;
   const named = (scope: Scope, name: string): Value =>
     resolveColumn({ fields: nameNodes(name), location: locationOf(at) ?? -1 }, scope.bindings).value;
-  const { pairs: equalities, others } = splitConditions(conditions, left, right);
-  const pairs = [...using.map((name) => ({ left: named(left, name), right: named(right, name) })), ...equalities];
-  checkSamePerson(pairs, left, at);
+  const { pairs: equalities, others } = splitConditions(conditions, first, second);
+  const pairs = [...using.map((name) => ({ left: named(first, name), right: named(second, name) })), ...equalities];
+  checkSamePerson(pairs, first, at);
+  const left = alsoUniqueBy(
+    first,
+    pairs.map((pair) => pair.left),
+  );
+  const right = alsoUniqueBy(
+    second,
+    pairs.map((pair) => pair.right),
+  );
+  const isAcrossVaults = left.context.report.matching !== undefined && pairs.every((pair) => pair.left.type !== 'key');
   if (kind === 'full') {
-    if (pairs.length + others.length > 1 || ![left, right].every(({ relation }) => hasOneRowPerSubject(relation)))
-      throw new Refusal(
-        'SqlUnsupported',
-        'FULL JOIN takes two queries with GROUP BY subject, joined on subject alone. Use FILTER in one query.',
-        at,
-      );
+    const areSingle = [left, right].every(({ relation }) => hasOneRowPerSubject(relation));
+    if (pairs.length + others.length > 1 || pairs[0]!.left.type === 'key' || (isAcrossVaults && !areSingle)) {
+      const takes = isAcrossVaults ? 'takes two queries with GROUP BY subject, joined' : 'joins';
+      throw new Refusal('SqlUnsupported', `FULL JOIN ${takes} on subject alone. Use FILTER in one query.`, at);
+    }
     checkNeverNull(pairs[0]!, left, right, at);
+    if (!areSingle) return joinFully(left, right, at);
     const sides = [left, right].map((side) => ({ relation: side.relation, values: valuesIn(side) }));
     const { relation, values } = joinEither(left.context, sides);
     return {
@@ -216,7 +251,8 @@ const joinPrivate = (left: Scope, right: Scope, { kind, using, conditions, at }:
   }
   const mirrored = pairs.map((pair) => ({ left: pair.right, right: pair.left }));
   const multiplies = !keyPairs(right.relation, pairs) && (kind === 'left' || !keyPairs(left.relation, mirrored));
-  if (multiplies && left.context.report.matching) {
+  if (multiplies && !isAcrossVaults) return joinMultiplying(left, right, pairs, { ...request, conditions: others });
+  if (multiplies) {
     // The conditions of an inner join come afterwards, where they may also hold subqueries.
     const { relation, bindings } = pairRows(kind, left, right, pairs, kind === 'left' ? others : [], at);
     return { relation, left: left.bindings, right: bindings, others: kind === 'left' ? [] : others };
@@ -297,9 +333,11 @@ const JOIN_KINDS: Readonly<Record<string, JoinRequest['kind']>> = {
   JOIN_FULL: 'full',
 };
 
-const joinExpression = (join: JoinExpr, context: Context): JoinOperand => {
+const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]): JoinOperand => {
   const { jointype, larg, rarg, usingClause, quals, isNatural, alias } = join;
-  const first = fromItem(larg!, context);
+  const later = alias ? [] : where;
+  // WHERE sees the NULLs that an outer join fills in, so it says nothing about that side's rows.
+  const first = fromItem(larg!, context, jointype === 'JOIN_INNER' || jointype === 'JOIN_LEFT' ? later : []);
   if (context.report.matching && isLateral(rarg!)) return joinLateral({ ...first, context }, join, fromScope);
   const second = fromItem(rarg!, context);
   const unqualified = ({ bindings }: JoinOperand): string[] =>
@@ -308,7 +346,7 @@ const joinExpression = (join: JoinExpr, context: Context): JoinOperand => {
     ? unqualified(first).filter((name) => unqualified(second).includes(name))
     : namesOf(usingClause);
   const isRight = jointype === 'JOIN_RIGHT';
-  const request = { kind: JOIN_KINDS[jointype!]!, using, conditions: conjuncts(quals), at: quals ?? rarg! };
+  const request = { kind: JOIN_KINDS[jointype!]!, using, conditions: conjuncts(quals), at: quals ?? rarg!, later };
   const { relation, left, right, others } = joinSides(
     isRight ? second : first,
     isRight ? first : second,
@@ -335,8 +373,8 @@ const joinExpression = (join: JoinExpr, context: Context): JoinOperand => {
   return { relation: relation && applyConditions({ context, relation, bindings: all }, others).relation, bindings };
 };
 
-const fromItem = (node: Node, context: Context): JoinOperand => {
-  if ('JoinExpr' in node) return joinExpression(node.JoinExpr, context);
+const fromItem = (node: Node, context: Context, where: readonly Node[] = []): JoinOperand => {
+  if ('JoinExpr' in node) return joinExpression(node.JoinExpr, context, where);
   if (isLateral(node))
     throw new Refusal(
       'SqlUnsupported',
@@ -368,13 +406,13 @@ export const fromScope = (select: SelectStmt, context: Context): { scope: Scope;
       const joined = joinSides(
         left,
         fromItem(node, context),
-        { kind: 'inner', using: [], conditions, at: node },
+        { kind: 'inner', using: [], conditions, at: node, later: [] },
         context,
       );
       conditions = joined.others;
       return { relation: joined.relation, bindings: [...joined.left, ...joined.right] };
     },
-    fromItem(first!, context),
+    fromItem(first!, context, conditions),
   );
   return { scope: { context, relation: relation!, bindings }, conditions };
 };

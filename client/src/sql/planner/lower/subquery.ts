@@ -4,8 +4,10 @@ import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { as, binaryOperation, conjuncts, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
 import { columnValues } from './evaluate.ts';
-import { applyConditions, checkSamePerson, fromScope, joinOnPairs, type Pair } from './subject-joins.ts';
 import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
+import { overPairs } from './products.ts';
+import { checkSamePerson, type Pair } from './same-person.ts';
+import { applyConditions, fromScope, joinOnPairs } from './subject-joins.ts';
 import { compare, condition, membership } from './operators.ts';
 import { aggregateCalls, joinAggregates } from './per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
@@ -18,6 +20,7 @@ import {
   type PublicQuery,
   type Scope,
 } from '../bind/scope.ts';
+import { joinsOnSubject } from '../bind/join-identifier.ts';
 import { constantRows, enterWith, readsPrivateRows } from '../bind/sources.ts';
 import {
   and,
@@ -56,7 +59,7 @@ interface Decorrelated {
 
 const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 const TOO_CORRELATED =
-  'A subquery can refer to the outer row by equalities, and EXISTS by one further comparison. Compute the value for each subject in WITH, JOIN it, and put this condition into the outer query.';
+  'This subquery can refer to the outer row by equalities only. Write EXISTS, or compute the value for each subject in WITH and JOIN it.';
 const tooCorrelated = (at: object): Refusal => new Refusal('SqlUnsupported', TOO_CORRELATED, at);
 
 const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorrelated => {
@@ -309,13 +312,17 @@ const byEqualities = (link: SubLink, scope: Scope): Value => {
   return link.subLinkType === 'EXPR_SUBLINK' ? onlyIf(applies, value) : booleanValue(and(applies, value.expression));
 };
 
-/** The joiner can also find a first row under any condition, though that needs single events. */
+/**
+ * A subquery that equalities and extremes don't answer needs pairs of rows. The joiner can also
+ * find a first row under any condition, though that needs single events.
+ */
 export const translateSubquery = (link: SubLink, scope: Scope): Value => {
   const { context, relation } = scope;
   const select = simplified(link);
-  if (!context.report.matching || link.testexpr || !readsPrivateRows(select, enterWith(select, context)))
-    return byEqualities(link, scope);
-  if (link.subLinkType === 'EXPR_SUBLINK' && takesOneRow(select) && isPlainSelect(select, context)) {
+  const within = enterWith(select, context);
+  if (link.testexpr || !readsPrivateRows(select, within)) return byEqualities(link, scope);
+  const isAcrossVaults = context.report.matching !== undefined && !joinsOnSubject(select);
+  if (isAcrossVaults && link.subLinkType === 'EXPR_SUBLINK' && takesOneRow(select) && isPlainSelect(select, context)) {
     const { columns } = joinFirstRow(select, scope, fromScope);
     checkWidth(link, columns.length);
     return columns[0]!.value;
@@ -324,12 +331,13 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
     return byEqualities(link, scope);
   } catch (error) {
     if (!(error instanceof Refusal) || error.message !== TOO_CORRELATED) throw error;
+    scope.relation = relation;
+    if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, within));
     if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, context)) {
       const message =
         'With this condition, a subquery is EXISTS or has ORDER BY ... LIMIT 1. For an aggregate, write LEFT JOIN ... ON with the condition, and GROUP BY subject.';
       throw new Refusal('SqlUnsupported', message, error.location);
     }
-    scope.relation = relation;
     return booleanValue(joinFirstRow({ ...select, targetList: [], sortClause: [] }, scope, fromScope).matched);
   }
 };

@@ -5,7 +5,7 @@ import { MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { as, integerNode, nameNodes, namesOf, rewrite } from '../../syntax-tree.ts';
 import { Refusal } from '../refusal.ts';
 
-/** In a join, `events` is the most groups that a person's row carries. */
+/** `events` is the most groups that a person's row carries, or the most rows that a row meets. */
 export type TableChoice = VaultChoice & { readonly events?: number };
 
 /** Trees are copied as they are rewritten, so a table is found by its `location`. */
@@ -86,9 +86,13 @@ export const withChoices = <T>(tree: T, choices: TableChoices): T =>
 export const commonChoice = (
   statements: readonly { readonly choices: TableChoices; readonly start: number }[],
 ): VaultChoice | undefined => {
-  const made = statements.flatMap(({ choices, start }): [number, VaultChoice | undefined][] =>
-    choices.size > 0 ? [...choices] : [[start, undefined]],
-  );
+  const made = statements.flatMap(({ choices, start }): [number, VaultChoice | undefined][] => {
+    const chosen = [...choices].flatMap(([at, given]): [number, VaultChoice][] => {
+      const { events: _, ...choice } = given;
+      return vaultChoiceText(choice) === '' ? [] : [[at, choice]];
+    });
+    return chosen.length > 0 ? chosen : [[start, undefined]];
+  });
   const first = made[0]?.[1];
   const other = made.find(([, choice]) => vaultChoiceText(choice) !== vaultChoiceText(first));
   if (!other) return first;

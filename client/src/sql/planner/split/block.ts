@@ -14,6 +14,7 @@ import { splitFederatedJoin } from './federated/split-join.ts';
 import { as, columnNode, locationOf, rewrite } from '../../syntax-tree.ts';
 import { missingRange } from '../lower/evaluate.ts';
 import { valuesOf } from '../algebra/facts.ts';
+import { anyOverflow, overflowsIn } from '../algebra/product.ts';
 import { Measures } from './statistics-to-sums.ts';
 import type { Block, Grouping, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
@@ -178,7 +179,11 @@ const groupingOf = (
     sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, Math.sqrt(cells)) } : sum,
   );
   const grouping = { relation: scope.relation, dimensions, keys, sums: bounded, location: locationOf(at) };
-  return scope.context.report.matching ? splitFederatedJoin(grouping, scope.relation) : grouping;
+  if (scope.context.report.matching) return splitFederatedJoin(grouping, scope.relation);
+  const overflows = overflowsIn(scope.relation);
+  if (overflows.length === 0) return grouping;
+  const partials = overflows.map(({ domain, limit }) => ({ domain, limit }));
+  return { ...grouping, clipped: { relation: anyOverflow(overflows), partials } };
 };
 
 export const planBlock = (

@@ -9,8 +9,10 @@ import {
   type TableUse,
 } from '../../algebra/relation.ts';
 import { valuesOf } from '../../algebra/facts.ts';
+import { isSubjectKey } from '../../algebra/tables-read.ts';
 import { pointsOf } from '../../algebra/value-set.ts';
-import { and, column, filterField, keyOf, origins } from '../../algebra/value.ts';
+import { and, column, columnsIn, filterField, keyOf, origins } from '../../algebra/value.ts';
+import { Refusal } from '../../refusal.ts';
 import {
   AskedTerms,
   distinctKeyRefusal,
@@ -43,10 +45,18 @@ export const localUse = ({ operator, inputs, use }: PersonRelation): TableUse | 
   const isKey = (name: string): boolean => valuesOf(column(name), inputs[0]!.facts).type === 'key';
   if (operator.op === 'filter' || operator.op === 'project' || operator.op === 'window') return first;
   if (operator.op === 'aggregate') return operator.keys.some(isKey) ? first : undefined;
-  if (operator.op !== 'join') return use;
-  const isSameUse = JSON.stringify(first) === JSON.stringify(second);
-  return isSameUse && operator.on.some(({ left }) => isKey(left)) ? first : undefined;
+  if (operator.op !== 'join' && operator.op !== 'product') return use;
+  // A product is always one of a subject's rows.
+  if (!first || !second || (operator.op === 'join' && !operator.on.some(({ left }) => isKey(left)))) return undefined;
+  if (first.domain === second.domain && !first.hasSubject)
+    return JSON.stringify(first) === JSON.stringify(second) ? first : undefined;
+  return first.vaults?.join() === second.vaults?.join()
+    ? { ...first, events: first.events ?? second.events }
+    : undefined;
 };
+
+export const SUBJECT_LEAVES_VAULT =
+  'A subject and a key mean nothing outside of their Vault. Join the tables of one Vault in a subquery of their own, with the same choice of Vaults for each.';
 
 const inSlices = (name: string): boolean => name !== VAULT;
 
@@ -101,6 +111,12 @@ export const pushIntoSlice = (
     leaves.filter((leaf) => readsOnly(leaf, (name) => inSlices(name) && relation.columns.includes(name))),
     isDay,
   ).flat();
+  const leaving = [
+    ...keys,
+    ...asked.terms.flatMap(({ fn, value }) => (fn === 'countDistinct' && value ? [value] : [])),
+  ];
+  const subject = leaving.find((value) => columnsIn(value).some((name) => isSubjectKey(relation, name)));
+  if (subject) throw new Refusal('SqlUnsupported', SUBJECT_LEAVES_VAULT, origins.get(subject));
   // A key's values could lie in several groups that are added up later, and count in each.
   const scattered = asked.terms.find(
     ({ fn, within }) => fn === 'countDistinct' && !keys.every((key) => within.some((one) => keyOf(one) === keyOf(key))),

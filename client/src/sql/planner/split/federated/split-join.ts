@@ -11,7 +11,7 @@ import {
 } from '@scs/protocol/sql';
 import type { Grouping } from '../../model.ts';
 import { Refusal } from '../../refusal.ts';
-import type { PartialAggregate, PersonRelation, RelationTree } from '../../algebra/relation.ts';
+import { aggregate, type PartialAggregate, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
 import { assuming, valuesOf } from '../../algebra/facts.ts';
 import {
   and,
@@ -25,7 +25,8 @@ import {
   TRUE,
   withOrigin,
 } from '../../algebra/value.ts';
-import { clippingOf, pushIntoSlice, localUse } from './partial-aggregate.ts';
+import { overflowsIn } from '../../algebra/product.ts';
+import { clippingOf, pushIntoSlice, localUse, SUBJECT_LEAVES_VAULT } from './partial-aggregate.ts';
 import { splitPair } from './split-pair.ts';
 import {
   conjunctsOf,
@@ -147,6 +148,7 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
       "Across Vaults, a window or DISTINCT ON takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table. For the first row of a join, write JOIN LATERAL (... ORDER BY ... LIMIT 1).";
     throw new Refusal('SqlUnsupported', message, origins.get(operator));
   }
+  if (operator.op === 'product') throw new Refusal('SqlUnsupported', SUBJECT_LEAVES_VAULT, origins.get(operator));
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
   if (operator.op !== 'join')
     return { tree: filtered(ANYBODY, conditions), keys, terms: terms.map(ofOneRow), required: [] };
@@ -184,15 +186,22 @@ const contributionOf = (
 };
 
 /** The people whose answer may lack groups. Those who can't be in it anyway are not counted. */
-const clippedPeople = (splitter: Splitter, required: readonly PartialAggregate[]): RelationTree => {
+const clippedPeople = (
+  splitter: Splitter,
+  required: readonly PartialAggregate[],
+  overflows: readonly PartialAggregate[],
+): RelationTree => {
   let tree = ANYBODY;
-  const flags = [...new Set([...splitter.clipping, ...required])].map((partial) => {
+  const flags = [...new Set([...splitter.clipping, ...required, ...overflows])].map((partial) => {
     const [own, matched] = [clippingOf(splitter, partial), splitter.name()];
     tree = { operator: { op: 'pair', kind: 'first', on: TRUE, order: [], matched }, inputs: [tree, own.tree] };
     return { partial, isClipped: own.isClipped, isThere: column(matched) };
   });
   return filtered(tree, [
-    or(...flags.filter(({ partial }) => splitter.clipping.includes(partial)).map(({ isClipped }) => isClipped)),
+    or(
+      ...flags.filter(({ partial }) => splitter.clipping.includes(partial)).map(({ isClipped }) => isClipped),
+      ...flags.filter(({ partial }) => overflows.includes(partial)).map(({ isThere }) => isThere),
+    ),
     ...flags.filter(({ partial }) => required.includes(partial)).map(({ isThere }) => isThere),
   ]);
 };
@@ -219,6 +228,13 @@ export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation)
   const contributions = grouping.sums.map(({ of }) => contributionOf(of, merging, relation));
   const parts = merging.split(splitter, []);
   const cells = cellCount({ dimensions: [...grouping.dimensions] });
+  const overflows = overflowsIn(relation);
+  const carriedOverflows = overflows.map((overflow) => ({
+    domain: overflow.domain,
+    relation: aggregate(overflow.relation, [], [], undefined).relation,
+    limit: 1,
+  }));
+  const partials = [...splitter.clipping, ...overflows].map(({ domain, limit }) => ({ domain, limit }));
   return {
     ...grouping,
     relation: parts.tree,
@@ -232,11 +248,8 @@ export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation)
       };
     }),
     clipped:
-      splitter.clipping.length === 0
+      partials.length === 0
         ? undefined
-        : {
-            relation: clippedPeople(splitter, parts.required),
-            partials: splitter.clipping.map(({ domain, limit }) => ({ domain, limit })),
-          },
+        : { relation: clippedPeople(splitter, parts.required, carriedOverflows), partials },
   };
 };

@@ -1,0 +1,143 @@
+/** Joins and subqueries that pair a subject's rows with several rows of the same subject. */
+import type { Node, SelectStmt, SubLink } from 'libpg-query';
+import type { Expression, ValueType } from '@scs/protocol/sql';
+import { as, binaryOperation, findOwn, locationOf, targetsOf } from '../../syntax-tree.ts';
+import { valuesOf } from '../algebra/facts.ts';
+import { factorOf, leftProduct, product, withMatches } from '../algebra/product.ts';
+import { carriedValue, filter, type PersonRelation } from '../algebra/relation.ts';
+import {
+  and,
+  booleanValue,
+  call,
+  constant,
+  identifies,
+  integer,
+  isNotNull,
+  TRUE,
+  type Value,
+} from '../algebra/value.ts';
+import { findBinding, translate, type Binding, type Scope } from '../bind/scope.ts';
+import { Refusal } from '../refusal.ts';
+import { besideOuter, refuseSubqueries } from './federated-joins.ts';
+import { compare, condition } from './operators.ts';
+import { aggregateCalls, aggregatesOfCalls } from './per-person-aggregates.ts';
+import { checkSamePerson, type Pair } from './same-person.ts';
+
+/** The condition that a subject or a key is not NULL. */
+const isPresent = ({ type, expression }: Value, { facts }: PersonRelation): Expression => {
+  if (type === 'subject') return expression;
+  return valuesOf(expression, facts).nullable ? isNotNull(expression) : TRUE;
+};
+
+/** The rows of `right` as a factor of products with `left`. */
+const beside = (left: Scope, right: Scope, pairs: readonly Pair[], at: object) => {
+  const tying = pairs.filter((pair) => identifies(pair.left));
+  const others = pairs.filter((pair) => !identifies(pair.left));
+  const keys = tying.filter((pair) => pair.left.type === 'key');
+  const values = [...right.bindings.map(({ value }) => value), ...others.map((pair) => pair.right)];
+  const {
+    left: rows,
+    factor,
+    carried,
+  } = factorOf(
+    left.relation,
+    filter(right.relation, and(...tying.map((pair) => isPresent(pair.right, right.relation)))),
+    keys.map((pair) => ({ left: pair.left.expression, right: pair.right.expression })),
+    values.map(({ expression }) => expression),
+    locationOf(at),
+  );
+  const bindingsWhere = (matched: Expression): Binding[] =>
+    right.bindings.map((one, i) => ({ ...one, value: carriedValue(one.value, carried[i]!, matched) }));
+  const both: Scope = {
+    ...left,
+    relation: product(rows, factor),
+    bindings: [...left.bindings, ...bindingsWhere(TRUE)],
+  };
+  const compared = values.map((value, i) => carriedValue(value, carried[i]!, TRUE)).slice(right.bindings.length);
+  const holds = and(
+    ...tying.map((pair) => isPresent(pair.left, left.relation)),
+    ...others.map((pair, i) => compare('=', pair.left, compared[i]!, both, at)),
+  );
+  return { rows, factor, both, holds, bindingsWhere };
+};
+
+/** A join on `pairs` and `conditions` whose rows may multiply. The bindings are of `right`. */
+export const multiplyRows = (
+  kind: 'inner' | 'left',
+  left: Scope,
+  right: Scope,
+  pairs: readonly Pair[],
+  conditions: readonly Node[],
+  at: object,
+): Pick<Scope, 'relation' | 'bindings'> & { readonly matched: Expression } => {
+  refuseSubqueries(conditions);
+  const { rows, factor, both, holds, bindingsWhere } = beside(left, right, pairs, at);
+  const on = and(holds, ...conditions.map((node) => condition(node, both)));
+  const { relation, matched } =
+    kind === 'left' ? leftProduct(rows, factor, on) : { relation: filter(both.relation, on), matched: TRUE };
+  return { relation, matched, bindings: bindingsWhere(matched) };
+};
+
+/** Takes the equalities of subjects and of keys out of a subquery's conditions. */
+const tyingPairs = (conditions: readonly Node[], outer: Scope, inner: Scope) => {
+  const isInner = (node: Node): boolean =>
+    'ColumnRef' in node && findBinding(node.ColumnRef, inner.bindings) !== undefined;
+  const pairs: Pair[] = [];
+  const others = conditions.filter((node) => {
+    const { operator, left = node, right = node } = binaryOperation(node) ?? {};
+    const [own, other] = isInner(left) ? [left, right] : [right, left];
+    const ties = operator === '=' && isInner(own) && 'ColumnRef' in other && identifies(translate(own, inner));
+    if (ties) pairs.push({ left: translate(other, outer), right: translate(own, inner) });
+    return !ties;
+  });
+  return { pairs, others };
+};
+
+const TOO_CORRELATED =
+  'With this condition, a subquery is a plain EXISTS, or one value of count, sum, avg, min or max without GROUP BY. Write it so, or JOIN the table.';
+
+/**
+ * EXISTS, or a scalar subquery with aggregates, under any condition on the outer row. `inner` has
+ * the rows of its FROM, and `conditions` are the rest of its WHERE.
+ */
+export const overPairs = (
+  link: SubLink,
+  select: SelectStmt,
+  outer: Scope,
+  { scope: inner, conditions }: { readonly scope: Scope; readonly conditions: readonly Node[] },
+): Value => {
+  const { groupClause, havingClause, distinctClause, limitCount, limitOffset, targetList } = select;
+  const calls = aggregateCalls(targetList, outer.context.postgres);
+  const isScalar = link.subLinkType === 'EXPR_SUBLINK' && calls.length > 0 && targetList?.length === 1;
+  const isExists = link.subLinkType === 'EXISTS_SUBLINK' && calls.length === 0;
+  if ((groupClause ?? havingClause ?? distinctClause ?? limitCount ?? limitOffset) || !(isScalar || isExists))
+    throw new Refusal('SqlUnsupported', TOO_CORRELATED, link);
+  const isOwn = (node: Node): boolean => findOwn('ColumnRef', node).every((one) => findBinding(one, inner.bindings));
+  const correlated = conditions.filter((node) => !isOwn(node));
+  refuseSubqueries([correlated, calls]);
+  const kept = and(...conditions.filter(isOwn).map((node) => condition(node, inner)));
+  const { pairs, others } = tyingPairs(correlated, outer, inner);
+  checkSamePerson(pairs, outer, link);
+  const side = beside(outer, { ...inner, relation: filter(inner.relation, kept) }, pairs, link);
+  const own = side.bindingsWhere(TRUE);
+  const both: Scope = { context: inner.context, relation: side.both.relation, bindings: besideOuter(own, outer) };
+  const on = and(side.holds, ...others.map((node) => condition(node, both)));
+  const { aggregates, values } = aggregatesOfCalls(both, calls);
+  const { relation, found, results } = withMatches(side.rows, side.factor, on, aggregates);
+  outer.relation = relation;
+  if (isExists) return booleanValue(found);
+  const computed = values(({ name, fn }) => {
+    const result = results[aggregates.findIndex((one) => one.name === name)]!;
+    const none = fn.startsWith('count')
+      ? integer(0)
+      : constant(valuesOf(result, relation.facts).type as ValueType, null);
+    return call('case', found, result, none);
+  });
+  const after: Scope = {
+    ...outer,
+    computed: (node) => computed[calls.indexOf(as('FuncCall', node)!)] ?? outer.computed?.(node),
+  };
+  const value = translate(targetsOf(select)[0]!.val!, after);
+  outer.relation = after.relation;
+  return value;
+};

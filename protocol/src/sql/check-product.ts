@@ -1,0 +1,64 @@
+/** Checks the one operator that multiplies a person's rows (rules S2, B4, ADR 0110). */
+import { columnIn, countSteps, derived, type Checked } from './check-expression.ts';
+import {
+  checkJoinKey,
+  cutsWhere,
+  MAX_JOINED_COLUMNS,
+  named,
+  originCopier,
+  withoutRanges,
+  type CheckedRelation,
+} from './check-relation.ts';
+import type { Cut } from './granularity.ts';
+import type { Relation } from './plan.ts';
+import { PlanError, type PlanPath } from './problem.ts';
+
+export const checkProduct = (
+  { on, limit, paired }: Extract<Relation, { op: 'product' }>,
+  left: CheckedRelation,
+  right: CheckedRelation,
+  path: PlanPath,
+): CheckedRelation => {
+  const pairs = on.map(
+    (pair, i) =>
+      [columnIn(left, pair.left, [...path, 'on', i]), columnIn(right, pair.right, [...path, 'on', i])] as const,
+  );
+  if (pairs.some(([a, b]) => ![a, b].every(({ type, isAttribute }) => type === 'key' && isAttribute))) {
+    const problem = 'this key comes out of another join; join on the key of the table that has the single rows';
+    throw new PlanError('WorkDependsOnData', problem, path);
+  }
+  if (limit === undefined && !left.uniqueBy?.every((key) => pairs.some(([a]) => a === key)))
+    throw new PlanError('WorkDependsOnData', 'this product has no bound; give it a limit', path);
+  if (left.columns.size + right.columns.size >= MAX_JOINED_COLUMNS)
+    throw new PlanError('TooLarge', `the join has more than ${MAX_JOINED_COLUMNS} columns`, path);
+  // Rows with one key may all be of one day, so their cuts meet as they do in a join.
+  const copy = originCopier({});
+  const isTied = pairs.length > 0;
+  const brought = (cuts: readonly Cut[]): readonly Cut[] => [...cuts.map(copy), ...(isTied ? withoutRanges(cuts) : [])];
+  const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, [...path, 'on', i]));
+  const found: Checked = {
+    ...derived('boolean', [...equalities, ...right.conditions]),
+    perSubject: false,
+    cuts: new Set(brought(cutsWhere(right.conditions))),
+  };
+  // No row is left where a condition of the right side fails, so its attributes stay attributes.
+  const joined = [...right.columns].map(([name, value]): readonly [string, Checked] => {
+    const { constant: _, ...varying } = value;
+    const column = {
+      ...varying,
+      perSubject: value.perSubject && paired === undefined,
+      traces: isTied ? value.traces : value.traces.map(copy),
+      cuts: new Set(brought([...value.cuts])),
+      ranges: [],
+    };
+    countSteps(left, column, path);
+    return [name, column];
+  });
+  countSteps(left, found, path);
+  return {
+    size: left.size,
+    scanned: [left, right].flatMap(({ uniqueBy, scanned }) => uniqueBy ?? scanned ?? []),
+    columns: named([...left.columns, ...joined, ...(paired === undefined ? [] : [[paired, found] as const])], path),
+    conditions: [...left.conditions, found],
+  };
+};
