@@ -56,7 +56,8 @@ const textColumns = (column: ResultColumn, index: number, rows: readonly ShownRo
 };
 
 export const headingOf = ({ title, text }: { readonly title: string | undefined; readonly text: string }): string => {
-  const line = title ?? text.replaceAll(/\s+/g, ' ');
+  // The rows of a lookup would fill the heading, and be the same for each statement.
+  const line = title ?? text.replaceAll(/\(VALUES .{40,}\)(?=,?\n)/g, '(VALUES ...)').replaceAll(/\s+/g, ' ');
   return `-- ${line.length > 100 ? `${line.slice(0, 97)}...` : line}`;
 };
 

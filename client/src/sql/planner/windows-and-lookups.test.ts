@@ -1,6 +1,7 @@
 /** The refusals of windows, ages and lookups, and a lookup's text. test/sql has their meaning. */
 import { beforeAll, expect, test } from 'vitest';
 import { lookupOfTexts, lookupsOfObjects } from '../lookup-rows.ts';
+import { headingOf } from '../output/text.ts';
 import { loadPostgres, type Postgres } from '../postgres.ts';
 import { aSqlCatalogue } from '../testing/catalogue.ts';
 import { planReport } from './plan-report.ts';
@@ -126,6 +127,19 @@ test('the signed text has the day of an age and the named columns of a lookup, a
   expect(first!.warnings).toEqual(["category has no value 'TEA', so it matches nothing. Did you mean 'TEAS'?"]);
   const keysOf = ({ statements }: typeof report) => statements.map(({ aggregates }) => aggregates[0]!.key);
   expect(keysOf(planReport(report.source, catalogue, postgres))).toEqual(keysOf(report));
+});
+
+test("a heading leaves a lookup's rows out", () => {
+  const [statement] = plan('SELECT count(shelf_name) FROM purchase JOIN shelves USING (category)').statements;
+  expect(headingOf(statement!)).toContain('AS (VALUES ...) SELECT count(shelf_name)');
+});
+
+test('an age between the fixed days of a public row has all its parts', () => {
+  const text = `SELECT count(*) FROM purchase, (SELECT DATE '2017-03-09' AS day) fixed
+    WHERE quantity > extract(day FROM age(day, DATE '2017-01-02'))`;
+  expect(plan(text).statements[0]!.aggregates[0]!.relation.operator).toMatchObject({
+    where: { args: [{}, { value: '7' }] },
+  });
 });
 
 test('a list may have codes that the catalogue lacks, which leave its plan as it is', () => {

@@ -178,16 +178,16 @@ const ageRefusal = (at: object): Refusal =>
     at,
   );
 
-/** `extract(year FROM age(a, b))` and its kin. Undefined for any other call. */
+/** `extract(year FROM age(a, b))` and its kin. Undefined for other calls, and for fixed days. */
 const partOfAge = (functionCall: FuncCall, scope: Scope): Value | undefined => {
   const name = functionName(functionCall);
-  const [field, argument] = functionCall.args ?? [];
-  const age = as('FuncCall', argument);
-  if (name === 'age') throw ageRefusal(functionCall);
-  if (!field || !age || functionName(age) !== 'age' || (name !== 'extract' && name !== 'date_part')) return undefined;
-  const part = fieldName(translate(field, scope));
+  const [field, argument] = name === 'extract' || name === 'date_part' ? (functionCall.args ?? []) : [];
+  const age = field ? as('FuncCall', argument) : functionCall;
+  if (!age || functionName(age) !== 'age') return undefined;
   const given = (age.args ?? []).map((day) => translate(day, scope));
+  if (given.every(({ expression }) => expression.op === 'constant')) return undefined;
   const days = unify(given, scope, age);
+  const part = field && fieldName(translate(field, scope));
   if ((part !== 'year' && part !== 'month') || days.length !== 2 || !days.every(({ type }) => isDay(type)))
     throw ageRefusal(age);
   const whole = call(part === 'year' ? 'yearsBetween' : 'monthsBetween', ...days.map(({ expression }) => expression));
