@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { explain } from '../../core/rejection.ts';
+import type { Expression, Relation } from '../../sql/plan.ts';
+import { aCatalogue, aGenesis } from '../../testing/genesis.ts';
+import { call, column, planOf, project, scan, sqlCatalogue, sum } from '../../testing/sql.ts';
+import { aTask } from '../../testing/task.ts';
+import { World } from '../../testing/world.ts';
+
+const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };
+const computing = (value: Expression): Relation => project(0, { value });
+const frame = { start: null, end: null, peers: false };
+
+test.each<[string, Relation]>([
+  ['a window', { op: 'window', input: 0, partition: [], order: [], functions: [{ name: 'value', fn: 'rank', frame }] }],
+  ['a logarithm', computing(call('ln', column('spend')))],
+  [
+    'a lookup by number',
+    computing({ op: 'lookup', value: column('spend'), keys: 'integer', from: ['1'], to: ['2'], type: 'integer' }),
+  ],
+])('X4: version 5 answers %s, and version 4 rejects it as its release does', (_, relation) => {
+  const plan = planOf([scan('spend'), relation], [], [sum({ fn: 'sum', value: column('value') })]);
+  const ended = (protocolVersion: number) => {
+    const world = World.ready(aGenesis({ catalogue, protocolVersion }));
+    return world.runTo(world.submit(aTask().sql(plan).with({ maxFee: '100' })), 'completed');
+  };
+  expect(ended(5).state).toBe('completed');
+  expect(explain(ended(4).rejection!)).toContain('it is not a plan in canonical JSON');
+});
