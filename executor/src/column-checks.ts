@@ -111,7 +111,7 @@ const tablesFault = (plan: Plan, columns: Columns): ExecutorOutcome<never> | und
     : failed('ColumnMissing', `The plan reads several tables, and the snapshot has no column ${TABLE_COLUMN}.`);
 
 /** A slice of a join gets the plan with its own side's domain. */
-const sourcesOf = ({ sql, domain }: Plan): readonly ColumnSource[] =>
+export const sourcesOf = ({ sql, domain }: Plan): readonly ColumnSource[] =>
   (sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql)?.sources ?? [];
 
 /**

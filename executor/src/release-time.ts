@@ -5,6 +5,7 @@
 import { paddedCount } from '@scs/protocol/core';
 import { programMs, type Plan } from '@scs/protocol/plan';
 import { ALL_DAYS, vaultCost, type PublicSizes } from '@scs/protocol/sql';
+import { sourcesOf } from './column-checks.ts';
 import { builtInCost } from './compute/built-in.ts';
 import type { ExecutionContext, PlanInputs } from './execution-context.ts';
 import type { Machine } from './machine.ts';
@@ -30,6 +31,27 @@ const costOf = (plan: Plan, sizes: PublicSizes): number => {
 const OPENING_MS = 30;
 /** The time of one value of a hashed attribute, and the step to which their number is padded. */
 const [HASH_MS, HASH_STEP] = [0.012, 2_048];
+
+/** The time to read a byte of open text, and the bytes that count for a record at least. */
+const [TEXT_BYTE_MS, TEXT_BYTES] = [4e-6, 128];
+
+/**
+ * A plan cuts each text, but reads all of it. Up to an average that few tables reach, no length
+ * changes this time. Beyond it, the time doubles when the bytes of all records together do.
+ */
+const readingTextsMs = async (
+  { database, plan, files }: Pick<ExecutionContext, 'database' | 'plan' | 'files'>,
+  records: number,
+) => {
+  const columns = sourcesOf(plan).flatMap(({ derivation }) => (derivation.kind === 'text' ? [derivation.from] : []));
+  if (columns.length === 0) return 0;
+  const sql = `SELECT CAST(coalesce(sum(total_uncompressed_size), 0) AS VARCHAR) FROM parquet_metadata($1)
+    WHERE list_contains($2, path_in_schema)`;
+  const parameters = [segmentPaths(files), columns].map((values) => ({ type: 'texts' as const, values }));
+  const [[bytes] = ['0']] = await database.rows({ sql, parameters });
+  const least = TEXT_BYTES * records * columns.length;
+  return TEXT_BYTE_MS * least * 2 ** Math.max(0, Math.ceil(Math.log2(Number(bytes) / least)));
+};
 
 /** The longest that the plan takes on one core of the reference machine, a module aside. */
 const referenceMs = (plan: Plan, sizes: PublicSizes): number =>
@@ -72,9 +94,11 @@ export const beginHold = async (
     await countParquetRows(database, files.eligible),
     files.days,
   );
+  const textsMs = await readingTextsMs({ database, plan, files }, sizes.records);
   let passes = 1;
   const onSplit: Hold['onSplit'] = (ranges) => void (passes = Math.max(passes, ranges(sizes)));
-  const publicMs = (): number => slowness * referenceMs(plan, { ...sizes, passes }) + moduleMs(plan, files);
+  const publicMs = (): number =>
+    slowness * (referenceMs(plan, { ...sizes, passes }) + passes * textsMs) + moduleMs(plan, files);
   const end: Hold['end'] = () => {
     // A file's dictionary decides how many values are hashed. No condition of a plan does.
     const hashingMs = database.hashedValues && slowness * HASH_MS * paddedCount(database.hashedValues, HASH_STEP);

@@ -15,6 +15,7 @@ import {
 } from '@scs/protocol/sql';
 import { folded, isWorthFolding, type RowColumn } from './folding.ts';
 import { Grouping, onceForEach, tellGroupsApart } from './grouping.ts';
+import { named } from './open-text.ts';
 import { WORDS } from './person-rows.ts';
 import type { Compiler } from './relations.ts';
 import { codesOf, flag, literal, packed, times, widthOf, type Value, type Whole, type Width } from './values.ts';
@@ -93,7 +94,8 @@ export const compileStatement = (compiler: Compiler, statement: PlanStatement): 
     const index = columns.findIndex((column) => column.sql === cast && !column.key === !key);
     return index >= 0 ? index : columns.push({ sql: cast, width, ...(key && { key }) }) - 1;
   };
-  const dimensions = cellValues.map((value, i): CellColumn => {
+  const dimensions = cellValues.map((given, i): CellColumn => {
+    const value = named(terms, given, statement.dimensions[i]!.cells);
     const number = packed(terms, value);
     return {
       column: select(number.sql, widthOf(number), number),

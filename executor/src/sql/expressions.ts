@@ -3,17 +3,20 @@ import {
   caseParts,
   commonType,
   constantNumber,
+  isTextFunction,
   MAX_COMPARED_NUMBERS,
   resultType,
   type Constant,
   type Expression,
   type FunctionName,
+  type TextFunction,
   type ValueType,
 } from '@scs/protocol/sql';
 import { absolute, divide, multiply, toDecimal, toInteger } from './arithmetic.ts';
 import { addMonths, datePart, dateTrunc, spansBetween } from './dates.ts';
 import { exp, ln, log, power, sqrt } from './real-functions.ts';
 import { placeAmong } from './search.ts';
+import { named, opened, TEXT_FUNCTIONS } from './open-text.ts';
 import type { Terms } from './terms.ts';
 import {
   all,
@@ -24,6 +27,7 @@ import {
   flag,
   foldBalanced,
   holds,
+  isOpen,
   literal,
   lookUp,
   maxOf,
@@ -56,6 +60,7 @@ export const unify = (terms: Terms, values: readonly Value[]): readonly Value[] 
   const type = commonType(values.map((value) => value.type));
   if (type === 'decimal') return values.map((value) => toDecimal(terms, value));
   if (type !== 'text') return values;
+  if (values.some(isOpen)) return values.map((value) => opened(terms, value));
   const longest = values.map(({ texts = [] }) => texts).reduce((a, b) => (b.length > a.length ? b : a));
   const present = new Set(values.flatMap(({ texts = [] }) => texts));
   const texts = present.size === longest.length ? longest : sortedTexts(present);
@@ -74,7 +79,7 @@ export const compare = (terms: Terms, op: keyof typeof OPERATORS, args: readonly
   const known = all(terms, [a!.known, b!.known]);
   const isTrue = holds(terms, `${a!.sql} ${OPERATORS[op]} ${b!.sql}`);
   // A text that equals a known one is known too.
-  const impliesKnown = op === 'eq' && a!.type === 'text' && (a!.known === '1' || b!.known === '1');
+  const impliesKnown = op === 'eq' && a!.texts !== undefined && (a!.known === '1' || b!.known === '1');
   return boolean(impliesKnown ? isTrue : all(terms, [isTrue, known]), known);
 };
 
@@ -144,7 +149,7 @@ const division =
     return divide(terms, op, a!, b!);
   };
 
-const FUNCTIONS: Readonly<Record<FunctionName, Compile>> = {
+const FUNCTIONS: Readonly<Record<Exclude<FunctionName, TextFunction>, Compile>> = {
   and: (terms, args) => logical(terms, 'and', args),
   or: (terms, args) => logical(terms, 'or', args),
   not: (terms, [value]) => boolean(isFalse(terms, value!), value!.known),
@@ -275,12 +280,14 @@ export const compileExpression = (terms: Terms, columns: ReadonlyMap<string, Val
   if (expression.op === 'constant') return constant(expression.type, expression.value);
   if ('args' in expression) {
     const args = expression.args.map((arg) => compileExpression(terms, columns, arg));
+    if (isTextFunction(expression.op)) return TEXT_FUNCTIONS[expression.op](terms, args);
     // A function may hand back an argument as it is, but the checker takes no function's result for
     // an attribute.
     const { attribute: _attribute, date: _date, ...value } = FUNCTIONS[expression.op](terms, args);
     return value;
   }
-  const value = compileExpression(terms, columns, expression.value);
+  const names = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
+  const value = named(terms, compileExpression(terms, columns, expression.value), names);
   if (expression.op === 'in') return isIn(terms, value, expression.list);
   if (expression.op === 'lookup')
     return expression.keys

@@ -1,6 +1,6 @@
 /** GROUP BY subject and further columns, in which rows that don't count add nothing (rule B4). */
 import type { RowSource, Terms } from './terms.ts';
-import { all, compute, flag, holds, maxOf, minOf, times, type Value, type Whole } from './values.ts';
+import { all, compute, flag, holds, isOpen, maxOf, minOf, times, type Value, type Whole } from './values.ts';
 
 /** A relation. A filter drops none of its rows and only clears `live`. */
 export interface Frame extends RowSource {
@@ -51,6 +51,9 @@ export const groupKeys = (terms: Terms, values: readonly Value[]): readonly stri
   const parts = values.flatMap(({ sql, known, attribute }) => (attribute ? [attribute] : [sql, known]));
   return [...new Set([...terms.groupingColumns(parts), ...terms.determinants(parts)])];
 };
+
+/** The bytes of an open text in a group, for the plan of memory alone. */
+const TEXT_BYTES = 144;
 
 export class Grouping {
   readonly keys: readonly string[];
@@ -112,7 +115,7 @@ export class Grouping {
     return {
       perRecord: this.#terms.groupsPerRecord(this.keys),
       groups: this.#terms.groupsPerSubject(this.keys),
-      bytes: 48 + 8 * this.keys.length + 24 * this.#aggregates.size,
+      bytes: 48 + 8 * this.keys.length + 24 * this.#aggregates.size + TEXT_BYTES * this.#terms.textsAmong(this.keys),
     };
   }
 }
@@ -132,8 +135,8 @@ export const onceForEach = (
   keys: readonly string[],
 ): string => {
   if (tellGroupsApart(terms, values, keys)) return counts;
-  const parts = values.flatMap(({ sql, known, attribute }) =>
-    attribute ? [attribute] : [`${sql} * ${known}`, `${known} + 0`],
+  const parts = values.flatMap(({ sql, known, attribute, ...range }) =>
+    attribute ? [attribute] : [isOpen(range) ? sql : `${sql} * ${known}`, `${known} + 0`],
   );
   const rank = terms.define(
     `row_number() OVER (PARTITION BY ${['subject', ...parts].join(', ')} ORDER BY ${counts} + 0 DESC)`,

@@ -8,6 +8,7 @@ import { addGroup, partialShapes, type CarriedColumn, type PartialShape } from '
 import type { ExecutionContext, PlanResult } from '../execution-context.ts';
 import { SqlParameters } from '../statement.ts';
 import { countParquetRows, forEachRange } from '../subject-ranges.ts';
+import { named } from './open-text.ts';
 import { chunksOf, numberAt, WORDS, type WordColumn } from './person-rows.ts';
 import { peopleQuery, recordsQuery, type Input, type SubjectRange } from './records.ts';
 import { Compiler } from './relations.ts';
@@ -82,7 +83,8 @@ const fieldOf = (terms: Terms, value: Value, { low, high, ifNull, texts }: Carri
   const none = BigInt(ifNull ?? low);
   if (!texts) return choose(terms, value.known, clamp(terms, value, BigInt(low), BigInt(high)), literal(none));
   const codes = codesOf(texts);
-  return lookUp(terms, value.sql, [none, ...(value.texts ?? []).map((text) => BigInt((codes.get(text) ?? 0) - 1))]);
+  const listed = named(terms, value, texts);
+  return lookUp(terms, listed.sql, [none, ...(listed.texts ?? []).map((text) => BigInt((codes.get(text) ?? 0) - 1))]);
 };
 
 /** Groups that are not live take the same way, into the spare row. */

@@ -7,9 +7,10 @@ import type { Relation } from '@scs/protocol/sql';
 import { dateAttribute } from './dates.ts';
 import { boolean } from './expressions.ts';
 import type { Frame } from './grouping.ts';
+import { textAttribute } from './open-text.ts';
 import type { Table } from './tables.ts';
 import type { Terms } from './terms.ts';
-import { all, any, holds, literal, not, sameKind, type Value } from './values.ts';
+import { all, any, holds, isOpen, literal, not, sameKind, type Value } from './values.ts';
 
 type Product = Extract<Relation, { op: 'product' }>;
 
@@ -70,6 +71,7 @@ class Copies {
       this.dates.add(copy);
       return dateAttribute(terms, copy, copy);
     }
+    if (isOpen(value)) return textAttribute(terms, copy);
     const sql = value.type === 'key' ? copy : `coalesce(${copy}, 0)`;
     return { ...rest, sql, known: holds(terms, `${copy} IS NOT NULL`), attribute: copy };
   }

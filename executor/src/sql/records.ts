@@ -8,6 +8,7 @@ import { rangeRowsSql, type OpenedSegment } from '@scs/proto';
 import { GROUP_OF } from '../hash-groups.ts';
 import { quote, type Columns, type SqlParameters } from '../statement.ts';
 import { dateAttribute, TYPICAL_DAYS } from './dates.ts';
+import { cutText, textAttribute } from './open-text.ts';
 import type { Terms } from './terms.ts';
 import { codesOf, holds, literal, sortedTexts, type Value } from './values.ts';
 
@@ -39,6 +40,7 @@ const BIGINT = { low: -(2n ** 63n), high: 2n ** 63n - 1n };
 /** The column `c<index>` of the records as a value. */
 export const sourceValue = (terms: Terms, { derivation }: ColumnSource, index: number): Value => {
   const attribute = `c${index}`;
+  if (derivation.kind === 'text') return textAttribute(terms, terms.markAttribute(attribute, Infinity));
   if (derivation.kind === 'aggregate' && derivation.unit === 'day')
     return dateAttribute(terms, terms.markAttribute(attribute, TYPICAL_DAYS), attribute);
   if (derivation.kind === 'aggregate' || derivation.kind === 'key') {
@@ -147,8 +149,9 @@ const decoded = (
     case 'listedNumbers':
     case 'nullableBoolean':
     case 'timestamp':
-    case 'text':
       throw new Error(`checkScan lets no plan read a column of kind ${derivation.kind}`);
+    case 'text':
+      return { sql: cutText(text) };
     case 'key':
       // The keys of two tables may differ in their type, and a conversion to a number could fail.
       return { sql: columns.has(TABLE_COLUMN) && type !== 'UUID' ? text : column };

@@ -53,6 +53,7 @@ export class Terms {
   readonly #cardinalities = new Map<string, number>();
   readonly #products = new Map<string, { readonly factor: number }>();
   readonly #lookups = new Map<string, SubjectTable>();
+  readonly #texts = new Set<string>();
   #count = 0;
 
   newName(): string {
@@ -100,6 +101,17 @@ export class Terms {
     for (const name of attributes) for (const used of namesIn(this.#definitions.get(name) ?? '')) attributes.add(used);
     const products = new Set([...attributes].flatMap((name) => this.#products.get(name) ?? []));
     return [...products].reduce((groups, { factor }) => groups * factor, 1);
+  }
+
+  /** Notes that the attribute is an open text, which takes more memory than a number. */
+  markText(name: string): string {
+    this.#texts.add(name);
+    return name;
+  }
+
+  /** Counts the open texts among the attributes that determine these expressions. */
+  textsAmong(expressions: readonly string[]): number {
+    return this.determinants(expressions).filter((attribute) => this.#texts.has(attribute)).length;
   }
 
   /** Names an aggregate, or a column of a table that is joined by further keys. */

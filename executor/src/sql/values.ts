@@ -4,7 +4,15 @@
  * and NULL handling take longer for some values than for others. The range picks an integer type
  * that can't overflow, so no expression fails.
  */
-import { compareTexts, DECIMAL_ONE, MAX_DAY, MAX_MAGNITUDE, MIN_DAY, type ColumnType } from '@scs/protocol/sql';
+import {
+  compareTexts,
+  DECIMAL_ONE,
+  MAX_DAY,
+  MAX_MAGNITUDE,
+  MAX_TEXT_CHARACTERS,
+  MIN_DAY,
+  type ColumnType,
+} from '@scs/protocol/sql';
 import type { Terms } from './terms.ts';
 
 export interface Whole {
@@ -29,6 +37,13 @@ export interface Value extends Whole {
   readonly date?: string;
 }
 
+/**
+ * The range of an open text, which is a VARCHAR and is empty where it is NULL. The ends stand for
+ * the least and the greatest text, so `literal`, `choose` and `times` with a flag take it too.
+ */
+export const ANY_TEXT = { low: -(2n ** 256n), high: 2n ** 256n };
+export const isOpen = ({ low, high }: Omit<Whole, 'sql'>): boolean => low === ANY_TEXT.low || high === ANY_TEXT.high;
+
 export const minOf = (...numbers: readonly bigint[]): bigint => numbers.reduce((a, b) => (b < a ? b : a));
 export const maxOf = (...numbers: readonly bigint[]): bigint => numbers.reduce((a, b) => (b > a ? b : a));
 export const magnitude = ({ low, high }: Omit<Whole, 'sql'>): bigint => maxOf(-low, high);
@@ -41,6 +56,8 @@ export const widthOf = ({ low, high }: Omit<Whole, 'sql'>): Width => {
 
 export const literal = (number: bigint): Whole => {
   const range = { low: number, high: number };
+  if (isOpen(range))
+    return { ...ANY_TEXT, sql: number < 0n ? "''" : `repeat(chr(1114111), ${MAX_TEXT_CHARACTERS + 1})` };
   const width = widthOf(range);
   if (width !== 'INTEGER') return { ...range, sql: `CAST('${number}' AS ${width})` };
   return { ...range, sql: number < 0n ? `(${number})` : String(number) };
@@ -76,8 +93,14 @@ export const plus = (terms: Terms, a: Whole, b: Whole): Whole => {
 export const minus = (terms: Terms, a: Whole, b: Whole): Whole =>
   compute(terms, a.low - b.high, a.high - b.low, [a, b], (x, y) => `${x} - ${y}`);
 
+const chooseText = (terms: Terms, condition: string, a: Whole, b: Whole): Whole => ({
+  ...ANY_TEXT,
+  sql: condition === '1' ? a.sql : terms.operand(`CASE WHEN ${condition} = 1 THEN ${a.sql} ELSE ${b.sql} END`),
+});
+
 /** The product's range must fit into a HUGEINT. */
 export const times = (terms: Terms, a: Whole, b: Whole): Whole => {
+  if (isOpen(a)) return chooseText(terms, b.sql, a, literal(a.low));
   if (a.sql === '0' || b.sql === '0') return literal(0n);
   if (a.sql === '1' || b.sql === '1') return a.sql === '1' ? b : a;
   const corners = [a.low * b.low, a.low * b.high, a.high * b.low, a.high * b.high];
@@ -129,6 +152,7 @@ export const holds = (terms: Terms, condition: string): string => terms.operand(
 /** `a` where the flag is 1, and else `b`. */
 export const choose = (terms: Terms, condition: string, a: Whole, b: Whole): Whole => {
   if (condition === '1' || condition === '0' || a.sql === b.sql) return condition === '0' ? b : a;
+  if (isOpen(a)) return chooseText(terms, condition, a, b);
   if (b.sql === '0' && a.low >= 0n && a.high <= 1n) return flag(all(terms, [a.sql, condition]));
   const parts = [times(terms, a, flag(condition)), times(terms, b, flag(not(terms, condition)))].filter(
     ({ sql }) => sql !== '0',

@@ -1,4 +1,5 @@
 /** Checks one expression of a plan: its names, types, constants and size, and finds its cuts. */
+import { checkTextCall } from './check-text.ts';
 import { constantNumber } from './constants.ts';
 import type { Cut } from './granularity.ts';
 import {
@@ -12,6 +13,7 @@ import {
   selectionTraces,
   type Traced,
 } from './lineage.ts';
+import { isTextFunction } from './open-text.ts';
 import {
   MAX_EXPRESSION_DEPTH,
   MAX_EXPRESSION_NODES,
@@ -136,6 +138,7 @@ const checkCall = (op: FunctionName, args: readonly Checked[], path: PlanPath): 
   const value = derived(type, args);
   if (op === 'and') return { ...value, ranges: [...union(args.map(({ ranges }) => ranges))] };
   if (op === 'isNull') return value;
+  if (isTextFunction(op)) return checkTextCall(op, args, value, path);
   if (!SELECTIONS.has(op)) return { ...value, traces: arithmeticTraces(op, type, args) };
   const results = op === 'case' ? caseParts(args).results : args;
   return { ...value, traces: selectionTraces(results), shows: union(results.map(({ shows }) => shows)) };

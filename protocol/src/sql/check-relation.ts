@@ -67,7 +67,7 @@ export const checkScan = (
     const column = table.columns.find((candidate) => candidate.name === name);
     if (!column) throw new PlanError('UnknownColumn', `${table.name} has no column ${name}`, [...path, 'columns', i]);
     const { derivation } = column.attribute;
-    if (isTableRule(derivation))
+    if (isTableRule(derivation) && derivation.kind !== 'text')
       throw new PlanError('UnknownColumn', `no slice reads ${name}, which is of kind ${derivation.kind}`, [
         ...path,
         'columns',

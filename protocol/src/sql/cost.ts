@@ -7,8 +7,16 @@ import { MAX_DAY, MIN_DAY, parseDay } from './constants.ts';
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
 import { isJoin, type PartialAggregate, type ResolvedJoin } from './join/plan.ts';
 import { clippedCounts } from './layout.ts';
-import type { Contribution, Expression, Relation, SqlPlan, Statement } from './plan.ts';
+import {
+  MAX_LIST_LENGTH,
+  type Contribution,
+  type Expression,
+  type Relation,
+  type SqlPlan,
+  type Statement,
+} from './plan.ts';
 import type { ColumnSource, ResolvedSql } from './sources.ts';
+import { groupedTexts, searchCost, TEXT_COSTS } from './text-cost.ts';
 import { windowCost } from './window-cost.ts';
 
 /** The span of records whose period nobody has declared. */
@@ -112,6 +120,9 @@ const costOfTables = (needed: readonly Table[]): number => {
   return sumOf(Array.from(tables, ({ cost }) => cost));
 };
 
+/** The open texts of which an aggregate may keep the least or the greatest. */
+const extremesIn = ({ args }: Costed): readonly Costed[] => args.filter(({ type }) => type === 'open');
+
 /** Groups by subject and by the attributes of `keys`. The result has no columns yet. */
 const grouped = (
   input: Frame,
@@ -132,6 +143,7 @@ const grouped = (
     COSTS.column * columns +
     computing(input.rows, [...keys, ...aggregated, ...input.conditions]) +
     input.rows * (COSTS.row + COSTS.rowKey * uniqueBy.size + COSTS.rowAggregate * aggregated.length) +
+    input.rows * TEXT_COSTS.group * (groupedTexts(keys) + groupedTexts(aggregated.flatMap(extremesIn))) +
     rows * (COSTS.group + COSTS.groupColumn * columns);
   return { rows, uniqueBy, columns: new Map(), conditions: [], tables: [{ cost, inputs: input.tables }] };
 };
@@ -284,6 +296,7 @@ const framesOf = ({ relations, sources = [] }: PersonPart, sizes: PublicSizes): 
 const decoding = ({ derivation: rule }: ColumnSource, records: number): number => {
   if (rule.kind === 'aggregate') return records * COSTS.number;
   if (rule.kind === 'key') return records * COSTS.key;
+  if (rule.kind === 'text') return records * TEXT_COSTS.decode;
   if (rule.kind === 'threshold') return records * (COSTS.text + 3 * rule.bands.length);
   const lists = rule.kind === 'bucket' ? rule.buckets : 'values' in rule ? [rule] : [];
   return records * COSTS.text + COSTS.listed * sumOf(lists.map(({ values }) => values.length));
@@ -322,6 +335,7 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
     joined +
     COSTS.table +
     COSTS.column * (cells.length + entries.length) +
+    groups.rows * searchCost(MAX_LIST_LENGTH) * [...cells, ...counts].filter(({ type }) => type === 'open').length +
     rows * (COSTS.fetch + perRow + (fetched.perRow ?? 0)) +
     sizes.subjects * (COSTS.subject + COSTS.subjectCount * counts.length + COSTS.subjectSum * sums.length)
   );

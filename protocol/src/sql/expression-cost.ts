@@ -5,13 +5,15 @@
 import { groupNames } from '../catalogue/catalogue.ts';
 import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from './plan.ts';
 import type { ColumnSource } from './sources.ts';
+import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
+import { isTextFunction, type TextFunction } from './open-text.ts';
 
 /** The most values that each of some attributes can have, NULL included. */
 export type Attributes = ReadonlyMap<string, number>;
 
 export interface Costed {
   /** Other types need not be told apart. */
-  readonly type?: 'boolean' | 'decimal' | 'text' | undefined;
+  readonly type?: 'boolean' | 'decimal' | 'text' | 'open' | undefined;
   /** The cost of its last step, after those of `args`. */
   readonly cost: number;
   readonly args: readonly Costed[];
@@ -54,6 +56,7 @@ export const computing = (rows: number, values: readonly Costed[]): number => {
 export const scanned = (name: string, source: ColumnSource | undefined, days: number): Costed => {
   const rule = source?.derivation;
   if (!rule || rule.kind === 'key') return asAttribute(step(1, []), name, Infinity);
+  if (rule.kind === 'text') return asAttribute(step(TEXT_COSTS.copy, [], 'open'), name, Infinity);
   if (rule.kind === 'aggregate') return asAttribute(step(3, []), name, rule.unit === 'day' ? days : Infinity);
   return asAttribute(step(0, [], rule.kind === 'boolean' ? 'boolean' : 'text'), name, groupNames(rule).length);
 };
@@ -62,7 +65,7 @@ export const scanned = (name: string, source: ColumnSource | undefined, days: nu
 type Costs = readonly [integers: number, decimals: number];
 const COMPARISON: Costs = [2, 9];
 const ROUNDING: Costs = [0, 400];
-const OF_FUNCTION: Readonly<Record<FunctionName, Costs>> = {
+const OF_FUNCTION: Readonly<Record<Exclude<FunctionName, TextFunction>, Costs>> = {
   and: [2, 2],
   or: [2, 2],
   not: [2, 2],
@@ -117,7 +120,19 @@ const ROUNDINGS = new Set<FunctionName>(['round', 'floor', 'ceil', 'trunc']);
 
 const isConstant = ({ cost, args, attribute }: Costed): boolean => cost === 0 && args.length === 0 && !attribute;
 
-const called = (op: FunctionName, args: readonly Costed[]): Costed => {
+const calledOnText = (op: TextFunction, operands: readonly Expression[], args: readonly Costed[]): Costed => {
+  const cost = textFunctionCost(op, operands);
+  if (op === 'like' || op === 'length') return step(cost, args, op === 'like' ? 'boolean' : undefined);
+  const { attribute } = args[0]!;
+  const result = step(cost, args, 'open');
+  return attribute
+    ? asAttribute(result, `${op} ${JSON.stringify(operands.slice(1))} of ${attribute}`, Infinity)
+    : result;
+};
+
+const called = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]): Costed => {
+  if (op !== 'isNull' && args.some(({ type }) => type === 'open'))
+    return step(TEXT_COSTS.copy * args.length, args, CONDITIONS.has(op) ? 'boolean' : 'open');
   if ((op === 'and' || op === 'or') && args.length === 1) return args[0]!;
   if (isRealFunction(op)) return step(OF_FUNCTION[op][1] * args.length, args, 'decimal');
   const isDecimal = op === 'toDecimal' || args.some(({ type }) => type === 'decimal');
@@ -154,10 +169,13 @@ export const costed = (expression: Expression, columns: ReadonlyMap<string, Cost
   if (expression.op === 'constant') return step(0, [], typeOf(expression.type));
   if ('args' in expression) {
     const args = expression.args.map((arg) => costed(arg, columns, days));
+    if (isTextFunction(expression.op)) return calledOnText(expression.op, expression.args, args);
     if (expression.op === 'multiply' && isScaling(expression.args, args)) return step(SCALING, args, 'decimal');
     return called(expression.op, args);
   }
-  const value = costed(expression.value, columns, days);
+  const given = costed(expression.value, columns, days);
+  const names = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
+  const value = given.type === 'open' ? step(searchCost(names.length), [given], 'text') : given;
   if (expression.op === 'lookup')
     return step(
       2 * LOOKUP + (expression.keys ? searching(expression.from.length) : 0),

@@ -166,7 +166,7 @@ export const checkSources = (columns: Iterable<TableColumn>, path: PlanPath): vo
     if (!first || !second) continue;
     if (
       [first, second, ...rest].some(
-        ({ attribute, minimumValues }) => attribute.derivation.kind === 'values' && minimumValues === 1,
+        ({ attribute, minimumValues }) => ['values', 'text'].includes(attribute.derivation.kind) && minimumValues === 1,
       )
     )
       continue;

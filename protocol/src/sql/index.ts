@@ -46,6 +46,16 @@ export {
 } from './layout.ts';
 export { addSqlNoise, noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
 export {
+  isOpenText,
+  isTextFunction,
+  MAX_TEXT_CHARACTERS,
+  patternParts,
+  prefixOf,
+  UNNAMED_TEXT,
+  type PatternPart,
+  type TextFunction,
+} from './open-text.ts';
+export {
   Aggregate,
   Constant,
   Contribution,

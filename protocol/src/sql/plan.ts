@@ -10,6 +10,7 @@
  */
 import * as z from 'zod';
 import { MAX_LISTED_VALUES } from '../catalogue/catalogue.ts';
+import { textFunctions } from './open-text.ts';
 
 export const MAX_SQL_TEXT_LENGTH = 32 * 1024;
 export const MAX_PLAN_BYTES = 128 * 1024;
@@ -37,7 +38,7 @@ export const MAX_PRODUCT_LIMIT = 128;
  *   integer   saturates at plus or minus 10^18
  *   decimal   has nine digits after the point, rounds half away from zero, and saturates likewise
  *   date      saturates at 0001-01-01 and 9999-12-31
- *   text      is always one of a public list, and is ordered by its bytes
+ *   text      is one of a public list or open (open-text.ts), and is ordered by its bytes
  *
  * A column can also have the type `key`. A key is only grouped by, joined on and counted.
  */
@@ -109,6 +110,7 @@ export const functions = [
   'greatest',
   'coalesce',
   'case',
+  ...textFunctions,
 ] as const;
 export type FunctionName = (typeof functions)[number];
 

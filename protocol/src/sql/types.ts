@@ -1,4 +1,5 @@
 /** The type rules of a plan's functions, which the checker and the compiler share. */
+import { TEXT_RESULT_TYPES } from './open-text.ts';
 import type { ColumnType, FunctionName, ValueType } from './plan.ts';
 
 type Types = readonly ColumnType[];
@@ -66,6 +67,7 @@ const RESULT_TYPES: Readonly<Record<FunctionName, (types: Types) => ValueType | 
   log: real(2),
   sqrt: real(1),
   power: real(2),
+  ...TEXT_RESULT_TYPES,
   least: commonType,
   greatest: commonType,
   coalesce: commonType,

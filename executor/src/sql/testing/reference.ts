@@ -10,6 +10,7 @@ import {
   DECIMAL_ONE,
   MAX_DAY,
   MAX_MAGNITUDE,
+  MAX_TEXT_CHARACTERS,
   MIN_DAY,
   monthsBetween,
   parseDecimal,
@@ -185,8 +186,9 @@ const sourceCell = ({ derivation, hashKey = '' }: ColumnSource, record: TestReco
     case 'listedNumbers':
     case 'nullableBoolean':
     case 'timestamp':
-    case 'text':
       throw new Error(`checkScan lets no plan read a column of kind ${derivation.kind}`);
+    case 'text':
+      return constant('text', raw && Array.from(raw).slice(0, MAX_TEXT_CHARACTERS).join(''));
     case 'key':
       return constant('key', raw);
     case 'aggregate':

@@ -26,6 +26,7 @@ import {
 import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.ts';
 import { checkCuts, type Cut } from '../granularity.ts';
 import { tablesIn } from '../plan-tables.ts';
+import { isTextFunction } from '../open-text.ts';
 import { inputsOf, isRealFunction, type ValueType } from '../plan.ts';
 import { PlanError, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
@@ -157,6 +158,13 @@ const checkShape = (plan: JoinPlan): void => {
   for (const [node, path] of nodesIn({ relations, statements }))
     if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
       throw hasFractions(path);
+  for (const [{ op }, path] of nodesIn({ relations, statements }))
+    if (isTextFunction(op))
+      throw new PlanError(
+        'NotInJoins',
+        `open text stays in its Vault, so ${op} can't follow the join; use it in WHERE or FILTER of one table`,
+        path,
+      );
   checkSize(plan);
 };
 

@@ -4,7 +4,8 @@
  */
 import { groupNames } from '../../catalogue/catalogue.ts';
 import { compareTexts, MAX_DAY, MIN_DAY } from '../constants.ts';
-import type { Relation, ValueType } from '../plan.ts';
+import { UNNAMED_TEXT } from '../open-text.ts';
+import type { Constant, Relation, ValueType } from '../plan.ts';
 import type { ResolvedSql } from '../sources.ts';
 import { nodesIn } from './parts.ts';
 import type { ResolvedJoin } from './plan.ts';
@@ -46,6 +47,16 @@ interface ValueField {
 
 export type RowField = GroupsField | ValueField;
 
+/** An open text reaches the joiner as one of the texts that the plan names, or as the rest. */
+const namesOfOpenTexts = (plan: ResolvedJoin): readonly Constant[] => {
+  if (!plan.sides.some(({ sources }) => sources.some(({ derivation }) => derivation.kind === 'text'))) return [];
+  const compared = [
+    ...nodesIn([plan.sides.map(({ relations }) => relations), plan.relations, plan.statements]),
+  ].flatMap(([node]) => (node.op === 'in' ? node.list : node.op === 'lookup' ? node.from : []));
+  const cells = plan.statements.flatMap(({ dimensions }) => dimensions.flatMap((dimension) => dimension.cells));
+  return [...compared, ...cells, UNNAMED_TEXT];
+};
+
 /** Every text that a value of the plan can be, but for Vaults' names, in the order of its bytes. */
 export const textsOf = (plan: ResolvedJoin): readonly string[] => {
   const listed = plan.sides.flatMap(({ sources }) =>
@@ -56,7 +67,9 @@ export const textsOf = (plan: ResolvedJoin): readonly string[] => {
   const written = [...nodesIn([plan.sides.map(({ relations }) => relations), plan.relations, plan.statements])].flatMap(
     ([node]) => ('type' in node && node.type === 'text' ? (node.op === 'lookup' ? node.to : [node.value]) : []),
   );
-  return [...new Set([...listed, ...written.filter((text) => typeof text === 'string')])].toSorted(compareTexts);
+  return [
+    ...new Set([...listed, ...[...written, ...namesOfOpenTexts(plan)].filter((text) => typeof text === 'string')]),
+  ].toSorted(compareTexts);
 };
 
 /** A side as the compiler of reports takes it. */

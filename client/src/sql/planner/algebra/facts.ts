@@ -1,5 +1,12 @@
 /** Derives the set of values of an expression from what is known about a relation's rows. */
-import { isRealFunction, monthsBetween, type ColumnType, type Expression, type FunctionName } from '@scs/protocol/sql';
+import {
+  isRealFunction,
+  MAX_TEXT_CHARACTERS,
+  monthsBetween,
+  type ColumnType,
+  type Expression,
+  type FunctionName,
+} from '@scs/protocol/sql';
 import { realValues } from './real-values.ts';
 import {
   addMonths,
@@ -99,6 +106,14 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
       return image('integer', a, b, (x, y) =>
         Number.isFinite(x - y) ? Math.trunc(monthsBetween(x, y) / (op === 'yearsBetween' ? 12 : 1)) : x - y,
       );
+    case 'lower':
+    case 'upper':
+    case 'trim':
+    case 'substring':
+    case 'right':
+      return anyOf('text', a.nullable);
+    case 'length':
+      return within(anyOf('integer', a.nullable), 0, MAX_TEXT_CHARACTERS);
     case 'least':
       return extreme(sets, Math.min);
     case 'greatest':
@@ -134,6 +149,7 @@ const derived = (expression: Expression, facts: Facts): ValueSet => {
     case 'in':
       return anyOf('boolean', set.nullable);
     case 'lookup': {
+      if (set.type === 'text' && !set.points) return ofConstants(expression.type, [...expression.to, null]);
       const results = new Map(expression.from.map((from, i) => [from, expression.to[i]!]));
       const points = pointsOf(set, set.points?.length);
       if (!points) return ofConstants(expression.type, [...expression.to, null]);

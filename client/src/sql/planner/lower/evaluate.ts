@@ -6,6 +6,7 @@ import type { Node } from 'libpg-query';
 import { formatDay, MAX_LIST_LENGTH, periods, type Constant, type Expression } from '@scs/protocol/sql';
 import type { Postgres, Rows } from '../../postgres.ts';
 import { as, columnNode, findAll, functionName, lastName, rewrite } from '../../syntax-tree.ts';
+import { isOpenValue, notForOpenText } from './open-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { findBinding, translate, type Scope } from '../bind/scope.ts';
@@ -200,11 +201,13 @@ export const missingRange = ({ context, bindings }: Scope, at: Node): Refusal =>
   return new Refusal('SqlCellsUnknown', message, at);
 };
 
-const notComputable = (node: Node): Refusal => {
-  const name = as('FuncCall', node)
+const nameOf = (node: Node): string =>
+  as('FuncCall', node)
     ? `${functionName(as('FuncCall', node)!)}()`
     : lastName(as('A_Expr', node)?.name) || 'This expression';
-  const message = `${name} can't be computed on private rows, unless its arguments have few known values. Use arithmetic, CASE, date_trunc or extract, give WHERE a range of days, or apply it to the aggregated result.`;
+
+const notComputable = (node: Node): Refusal => {
+  const message = `${nameOf(node)} can't be computed on private rows, unless its arguments have few known values. Use arithmetic, CASE, date_trunc or extract, give WHERE a range of days, or apply it to the aggregated result.`;
   return new Refusal('SqlUnsupported', message, node);
 };
 
@@ -218,6 +221,7 @@ export const evaluate = (node: Node, scope: Scope): Value => {
     const value = translate(part, scope);
     if (identifies(value)) throw misusedIdentity(value, part);
     if (value.type === 'interval') throw notComputable(node);
+    if (isOpenValue(value, scope)) throw notForOpenText(nameOf(node), node);
     const known = values.findIndex(
       (other) => other.type === value.type && keyOf(other.expression) === keyOf(value.expression),
     );

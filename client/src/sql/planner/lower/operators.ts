@@ -4,6 +4,7 @@ import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql'
 import { as, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
 import { listedItems } from './listed-values.ts';
+import { isOpenValue, openTextPattern } from './open-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
@@ -202,7 +203,7 @@ const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Va
     operator !== '=' &&
     operator !== '<>' &&
     [left, right].some(({ type }) => type === 'unknown') &&
-    [left, right].some(({ type }) => type === 'text');
+    [left, right].some((value) => value.type === 'text' && !isOpenValue(value, scope));
   return ordersText
     ? undefined
     : booleanValue(compare(operator, left, right, scope, left.type === 'text' ? rexpr! : node));
@@ -210,7 +211,7 @@ const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Va
 
 const between = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
   const value = translate(lexpr!, scope);
-  if (value.type === 'text') return undefined;
+  if (value.type === 'text' && !isOpenValue(value, scope)) return undefined;
   const [low, high] = as('List', rexpr)!.items!.map((item, i) =>
     kind!.endsWith('_SYM') ? translate(item, scope) : limitOf(value, i === 0 ? '>=' : '<=', item, scope),
   ) as [Value, Value];
@@ -290,4 +291,4 @@ const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | u
 };
 
 export const translateOperator = (node: Node, expression: A_Expr, scope: Scope): Value =>
-  nativeOperator(node, expression, scope) ?? evaluate(node, scope);
+  openTextPattern(expression, scope) ?? nativeOperator(node, expression, scope) ?? evaluate(node, scope);

@@ -13,6 +13,8 @@ import { cellCount, MAX_DIMENSIONS, MAX_LIST_LENGTH, MAX_SQL_OUTPUT_VALUES, type
 import { splitFederatedJoin } from './federated/split-join.ts';
 import { as, columnNode, locationOf, rewrite } from '../../syntax-tree.ts';
 import { missingRange } from '../lower/evaluate.ts';
+import { isOpenValue } from '../lower/open-text.ts';
+import { VAULT } from '../algebra/relation.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { anyOverflow, overflowsIn } from '../algebra/product.ts';
 import { Measures } from './statistics-to-sums.ts';
@@ -75,6 +77,8 @@ const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
       `This has more than ${MAX_LIST_LENGTH} possible values. Narrow WHERE, or group more coarsely.`,
       node,
     );
+  if (isOpenValue(value, scope) && !keyOf(value.expression).includes(VAULT))
+    throw new Refusal('SqlCellsUnknown', 'Name the values of this open text with WHERE ... IN (...).', node);
   if (!points && set.type === 'text') {
     const message = `Cells are fixed before any Vault is asked. Name the Vaults, as in FROM ${scope.context.report.table!.name}(vaults => 'alder/main, birch/main'), or with WHERE vault IN (...).`;
     throw new Refusal('SqlCellsUnknown', message, node);

@@ -191,7 +191,7 @@ export class Measures {
       return measure(this.#sum(of, { label, unit: undefined, scale: 'count', maxNorm: Infinity }));
     }
     const message =
-      'Across people, only subject and key columns have a distinct count. Write count(DISTINCT (subject, x)) to count each value once for each person, or GROUP BY the column and count the groups.';
+      'Across people, only subject and key columns have a distinct count. Write count(DISTINCT (subject, x)) to count each value once for each person, or GROUP BY a listed column and count the groups.';
     throw new Refusal('SqlMixesPeople', message, functionCall);
   }
 

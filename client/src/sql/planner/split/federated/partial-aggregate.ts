@@ -11,13 +11,14 @@ import {
 import { valuesOf } from '../../algebra/facts.ts';
 import { isSubjectKey } from '../../algebra/tables-read.ts';
 import { pointsOf } from '../../algebra/value-set.ts';
-import { and, column, columnsIn, filterField, keyOf, origins } from '../../algebra/value.ts';
+import { and, column, columnsIn, filterField, keyOf, operandsOf, origins } from '../../algebra/value.ts';
 import { Refusal } from '../../refusal.ts';
 import {
   AskedTerms,
   distinctKeyRefusal,
   filtered,
   guarded,
+  isLeaf,
   leavesIn,
   ofOneRow,
   partition,
@@ -90,6 +91,19 @@ export const clippingOf = (splitter: Splitter, partial: PartialAggregate) => {
   return { tree: { operator: { op: 'aggregate' as const, keys: [], aggregates }, inputs }, isClipped: column(name) };
 };
 
+/** The joiner can't tell apart the values of an open text that the plan does not name. */
+const checkNamed = (expression: Expression, rows: PersonRelation): void => {
+  const isTested = expression.op === 'in' || expression.op === 'lookup' || expression.op === 'isNull';
+  if (isTested && operandsOf(expression).every(isLeaf)) return;
+  if (!isLeaf(expression)) return operandsOf(expression).forEach((operand) => checkNamed(operand, rows));
+  if (!readsOnly(expression, (name) => inSlices(name) && rows.columns.includes(name))) return;
+  const { type, points } = valuesOf(expression, rows.facts);
+  if (type !== 'text' || points) return;
+  const message =
+    'Open text stays in its Vault, except for the values that the statement names. Name them with WHERE ... IN (...), or test the text in WHERE or FILTER of its own table.';
+  throw new Refusal('SqlUnsupported', message, origins.get(expression));
+};
+
 export const pushIntoSlice = (
   splitter: Splitter,
   relation: PersonRelation,
@@ -128,7 +142,11 @@ export const pushIntoSlice = (
     ...(value && { value }),
     ...filterField(where),
   }));
-  const { partial, names, mayClip } = partialAggregateOf(filter(relation, and(...own)), use, keys, aggregates);
+  const rows = filter(relation, and(...own));
+  const extremes = asked.terms.flatMap(({ fn, value }) => (value && (fn === 'min' || fn === 'max') ? [value] : []));
+  for (const carriedValue of [...afterwards, ...pushdown.keys, ...terms]) checkNamed(carriedValue, rows);
+  for (const extreme of extremes) if (valuesOf(extreme, rows.facts).type === 'text') checkNamed(extreme, rows);
+  const { partial, names, mayClip } = partialAggregateOf(rows, use, keys, aggregates);
   if (mayClip) splitter.clipping.push(partial);
   const carried = [...names, ...aggregates.map(({ name }) => name), VAULT].map(column);
   const { tree, columns } = projected(splitter, carriedTree(partial, { vault: VAULT }), carried);

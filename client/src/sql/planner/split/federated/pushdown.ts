@@ -79,9 +79,12 @@ export const partition = <T>(items: readonly T[], holds: (item: T) => boolean): 
   items.filter((item) => !holds(item)),
 ];
 
-/** Columns, and their calendar periods, are all that a slice can group by. */
-const isLeaf = (expression: Expression): boolean =>
+const TEXT_PARTS = new Set<string>(['lower', 'upper', 'trim', 'substring', 'right']);
+
+/** Columns, their calendar periods and parts of their text are all that a slice can group by. */
+export const isLeaf = (expression: Expression): boolean =>
   expression.op === 'column' ||
+  ('args' in expression && TEXT_PARTS.has(expression.op) && isLeaf(expression.args[0]!)) ||
   ((expression.op === 'dateTrunc' || expression.op === 'datePart') && expression.value.op === 'column');
 
 /** The leaves from which the expressions can be computed. A day makes its periods needless. */

@@ -1,0 +1,55 @@
+/** Open text, whose values nobody lists, and the functions that a plan has for it (ADR 0115). */
+
+/** A plan sees so many characters of a text, which bounds the cost of each step. */
+export const MAX_TEXT_CHARACTERS = 128;
+
+/** It is longer than any text of a plan and sorts after all. It stands for those without a name. */
+export const UNNAMED_TEXT = '\u{10FFFF}'.repeat(MAX_TEXT_CHARACTERS + 1);
+
+/**
+ * The first argument is an open text, and all others are constants. NULL gives NULL.
+ *
+ *   lower, upper   map each character by Unicode
+ *   trim           takes spaces off both ends
+ *   length         counts characters
+ *   substring      a text, the place of the first character from 1 on, and a count
+ *   right          a text and a count
+ *   like           a text and a pattern, in which a backslash escapes the next character
+ */
+export const textFunctions = ['lower', 'upper', 'trim', 'length', 'substring', 'right', 'like'] as const;
+export type TextFunction = (typeof textFunctions)[number];
+
+export const isTextFunction = (op: string): op is TextFunction => textFunctions.some((name) => name === op);
+
+const taking =
+  (result: 'text' | 'integer' | 'boolean', ...wanted: readonly string[]) =>
+  (types: readonly string[]) =>
+    types.join() === ['text', ...wanted].join() ? result : undefined;
+
+export const TEXT_RESULT_TYPES = {
+  lower: taking('text'),
+  upper: taking('text'),
+  trim: taking('text'),
+  length: taking('integer'),
+  substring: taking('text', 'integer', 'integer'),
+  right: taking('text', 'integer'),
+  like: taking('boolean', 'text'),
+} satisfies Record<TextFunction, unknown>;
+
+export const isOpenText = ({ type, values }: { readonly type: string; readonly values?: unknown }): boolean =>
+  type === 'text' && !values;
+
+export type PatternPart = '%' | '_' | { readonly character: string };
+
+/** Undefined if the pattern ends with a backslash that escapes nothing. */
+export const patternParts = (pattern: string): readonly PatternPart[] | undefined => {
+  const tokens = pattern.match(/\\.|./gsu) ?? [];
+  if (tokens.at(-1) === '\\') return undefined;
+  return tokens.map((token) => (token === '%' || token === '_' ? token : { character: token.replace(/^\\/, '') }));
+};
+
+/** The text with which all matches begin, if the pattern asks for nothing else. */
+export const prefixOf = (parts: readonly PatternPart[]): string | undefined => {
+  const characters = parts.flatMap((part) => (typeof part === 'string' ? [] : [part.character]));
+  return parts.at(-1) === '%' && characters.length === parts.length - 1 ? characters.join('') : undefined;
+};

@@ -1,0 +1,61 @@
+/**
+ * The worst-case cost of steps over open text (rule B4, ADR 0115). Each is measured on texts that
+ * all differ, share a long prefix, and have as many characters of four bytes as a plan sees.
+ */
+import { patternParts, prefixOf, type TextFunction } from './open-text.ts';
+import type { Expression } from './plan.ts';
+
+export const TEXT_COSTS = {
+  /** To cut a record's text. The hold allows for the bytes that are read beyond that. */
+  decode: 700,
+  /** To copy a text into a table or out of it. */
+  copy: 100,
+  compare: 60,
+  /** To hash a text for each row, and to keep it for each group. */
+  group: 500,
+};
+
+const OF_FUNCTION: Readonly<Record<TextFunction, number>> = {
+  lower: 3000,
+  upper: 3000,
+  trim: 1500,
+  length: 200,
+  substring: 100,
+  right: 1200,
+  like: 1500,
+};
+/** To pass one character on the way to a part of the text. */
+const CHARACTER = 6;
+/** Each `_` behind a `%` can double the states of the automaton, which then tries all ways. */
+const OPEN_PLACE = 2500;
+
+/** The cost of finding a text among so many, by halving the list. */
+export const searchCost = (texts: number): number => TEXT_COSTS.compare * (2 + Math.log2(texts + 1));
+
+const patternCost = (pattern: string): number => {
+  const parts = patternParts(pattern) ?? [];
+  if (prefixOf(parts) !== undefined) return TEXT_COSTS.compare;
+  const floating = parts.includes('%') ? parts.slice(parts.indexOf('%')) : [];
+  return OF_FUNCTION.like + (floating.includes('_') ? OPEN_PLACE * floating.length : 0);
+};
+
+export const textFunctionCost = (op: TextFunction, args: readonly Expression[]): number => {
+  const constants = args.flatMap((arg) => (arg.op === 'constant' ? [String(arg.value)] : []));
+  if (op === 'like') return patternCost(constants.at(-1) ?? '');
+  const passed = op === 'substring' ? constants.reduce((sum, count) => sum + Number(count), 0) : 0;
+  return OF_FUNCTION[op] + CHARACTER * passed;
+};
+
+interface Step {
+  readonly type?: string | undefined;
+  readonly args: readonly Step[];
+  readonly attribute?: string;
+}
+
+/** The number of open texts by which rows are grouped to compute these values. */
+export const groupedTexts = (values: readonly Step[]): number => {
+  const steps = new Set(values);
+  // A loop over a Set also visits the steps that are added meanwhile.
+  for (const { args, attribute } of steps) if (!attribute) for (const arg of args) steps.add(arg);
+  return [...steps].filter(({ type }) => type === 'open').length;
+};
