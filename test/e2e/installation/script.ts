@@ -6,6 +6,7 @@ import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { withTableFile } from '@scs/client/tables';
 import { Issuer, ISSUER, AUDIENCE } from '@scs/vault/testing/a-rights.ts';
 import { withClub } from '../../demo/campaign-lift.ts';
 import { prepareData, type DemoData, type Enterprise } from '../../demo/data.ts';
@@ -59,7 +60,7 @@ const genesis = (): string => {
 type Catalogue = Record<'domains' | 'canonicalAttributes' | 'queryAttributes', { name: string; domain?: string }[]>;
 /** Writes the demo's catalogue with the receipts of the starter catalogue, and returns its path. */
 const catalogue = (): string => {
-  const demo = parse(readFileSync(demoFiles.catalogue, 'utf8')) as Catalogue;
+  const demo: Catalogue = withTableFile(readFileSync(demoFiles.catalogue, 'utf8'), 'demo', 'CatalogueInvalid');
   const starter = parse(readFileSync(join(repository, 'examples/retail/catalogue.yaml'), 'utf8')) as Catalogue;
   // Purchases and receipts share the age, as they do in the starter catalogue.
   for (const attribute of [...demo.canonicalAttributes, ...demo.queryAttributes])
@@ -67,7 +68,7 @@ const catalogue = (): string => {
   for (const list of ['domains', 'canonicalAttributes', 'queryAttributes'] as const)
     demo[list].push(...starter[list].filter(({ name, domain }) => (domain ?? name) === RECEIPTS));
   const file = join(dataFolder(), 'catalogue-with-receipts.yaml');
-  writeFileSync(file, stringify(demo));
+  writeFileSync(file, stringify(demo, { aliasDuplicateObjects: false }));
   return file;
 };
 
