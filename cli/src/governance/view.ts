@@ -1,8 +1,9 @@
 /** Formats proposals for the terminal. */
 import { stringify } from 'yaml';
-import { encodeCanonical } from '@scs/protocol/core';
+import { encodeCanonical, equalBytes } from '@scs/protocol/core';
 import { blobDigest } from '@scs/protocol/task';
 import { readProposal, type Proposal } from '@scs/protocol/governance';
+import { parseTableFile, tableFileText } from '@scs/client/tables';
 import { alignColumns } from '../money/money.ts';
 import type { ProposalObject } from './objects.ts';
 
@@ -27,6 +28,18 @@ export const proposalTable = (objects: readonly ProposalObject[]): readonly stri
     ),
   ]);
 
+/** Tables are shown as their file, provided that it reads back as exactly what is voted on. */
+const changeText = (object: ProposalObject): string => {
+  const proposal = proposalIn(object);
+  if (typeof proposal !== 'string' && proposal.change.kind === 'catalogue') {
+    const { changes, closeEpoch } = proposal.change;
+    const text = tableFileText(changes.flatMap((change) => (change.kind === 'setTable' ? [change.table] : [])));
+    if (equalBytes(encodeCanonical(parseTableFile(text).changes), encodeCanonical(changes)))
+      return closeEpoch ? `${text}# It also closes the epoch.` : text;
+  }
+  return stringify(object.spec.change, { lineWidth: 0 });
+};
+
 export const proposalLines = (object: ProposalObject): readonly string[] => {
   const { metadata, spec } = object;
   const status = object.status?.observedGeneration === metadata.generation ? object.status : undefined;
@@ -36,7 +49,7 @@ export const proposalLines = (object: ProposalObject): readonly string[] => {
   return [
     ...field('proposal', [metadata.name]),
     ...field('reason', [spec.reason]),
-    ...field('text', stringify(spec.change, { lineWidth: 0 }).trimEnd().split('\n')),
+    ...field('text', changeText(object).trimEnd().split('\n')),
     ...field('changes', difference),
     ...field('votes', [
       ...votes.map(

@@ -3,6 +3,7 @@ import { equalBytes } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { isServed, type Catalogue } from '../catalogue.ts';
 import { identifierName, identifiersOf } from '../identifiers.ts';
+import { mendingsOf, publishesRange, publishesValues } from './column-difference.ts';
 
 const isSame = (a: unknown, b: unknown): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
 
@@ -13,7 +14,9 @@ const statementsOn = (catalogue: Catalogue, table: string): readonly string[] =>
   const served = catalogue.canonicalAttributes.filter(isServed);
   return [
     ...(domain.rows ? ['has one row for each subject'] : []),
-    ...(domain.joins ?? []).map((other) => `goes together with ${other} within a Vault`),
+    ...(domain.joins
+      ? [`lets one statement read any of these within a Vault: ${[...new Set([table, ...domain.joins])].join(', ')}`]
+      : []),
     ...identifiersOf(catalogue, table).map(({ column, kind }) => `has the identifier ${column} (${kind})`),
     ...served.flatMap(({ name, joins = [] }) =>
       joins
@@ -49,6 +52,17 @@ const attributeLines = (before: Catalogue, after: Catalogue, table: string): str
     ...listing(
       `${table} changes columns`,
       kept.filter((column) => !isSame(column, old.get(column.name))),
+    ),
+    ...kept.flatMap((column) =>
+      mendingsOf(column, old.get(column.name) ?? column).map((statement) => `${table}.${column.name} ${statement}`),
+    ),
+    ...listing(
+      `${table} makes public the listed values of`,
+      columns.filter((column) => publishesValues(column, old.get(column.name))),
+    ),
+    ...listing(
+      `${table} makes public the ranges of`,
+      columns.filter((column) => publishesRange(column, old.get(column.name))),
     ),
     ...listing(
       `${table} loses columns`,

@@ -45,6 +45,26 @@ test('S1, S6: voters read what a mended type costs, and the earlier version stay
   ).toMatchObject({ places: 2 });
 });
 
+test('G5: voters read what becomes public, and how a list and a range change', () => {
+  const world = new World();
+  const ward = (...values: string[]): ColumnDefinition => ({
+    name: 'ward',
+    derivation: { kind: 'values', from: 'ward', values },
+  });
+  expect(enacted(world, setTable(ward('east', 'wset'), decimal('dose'))).difference.slice(-2)).toEqual([
+    'study.patient makes public the listed values of: ward',
+    'study.patient makes public the ranges of: dose',
+  ]);
+  const unbounded = { name: 'dose', derivation: { kind: 'number', from: 'dose', places: 2 } } as const;
+  expect(enacted(world, setTable(ward('east', 'west'), unbounded)).difference.toSorted()).toEqual([
+    expect.stringContaining('changes columns'),
+    'study.patient makes public the listed values of: ward',
+    'study.patient.dose range: 0 to 12.5 -> none',
+    'study.patient.ward also lists west',
+    'study.patient.ward no longer lists wset',
+  ]);
+});
+
 test('S4: a name that another table has means the column of the table that is asked', () => {
   const world = new World();
   const derivation = { kind: 'listedNumbers' as const, from: 'age_group', places: 1, values: ['1.5', '2'] };

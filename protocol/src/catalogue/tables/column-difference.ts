@@ -1,0 +1,47 @@
+/** Tells those who vote what columns make public, and what a mended one does (rule G5). */
+import { groupNames, type DerivationRule, type QueryAttribute } from '../catalogue.ts';
+
+const MAX_NAMED_VALUES = 10;
+
+const valuesOf = (rule: DerivationRule | undefined): readonly string[] => {
+  if (rule?.kind === 'bucket')
+    return [...new Set([...groupNames(rule), ...rule.buckets.flatMap(({ values }) => values)])];
+  return rule && 'values' in rule ? rule.values : [];
+};
+const rangeOf = (rule: DerivationRule | undefined): string | undefined =>
+  rule?.kind === 'number' && rule.range ? `${rule.range.low} to ${rule.range.high}` : undefined;
+const finestOf = ({ granularity: { minimumDays, minimumBuckets } }: QueryAttribute): string => {
+  if (minimumDays !== undefined) return `${minimumDays} days`;
+  return minimumBuckets === undefined ? 'no limit' : `${minimumBuckets} values`;
+};
+
+const valuesBeyond = (rule: DerivationRule | undefined, other: DerivationRule | undefined): readonly string[] => {
+  const known = new Set(valuesOf(other));
+  return valuesOf(rule).filter((value) => !known.has(value));
+};
+const someOf = (values: readonly string[]): string => {
+  const more = values.length - MAX_NAMED_VALUES;
+  return `${values.slice(0, MAX_NAMED_VALUES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+};
+
+export const publishesValues = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
+  valuesBeyond(column.derivation, old?.derivation).length > 0;
+
+export const publishesRange = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
+  ![undefined, rangeOf(old?.derivation)].includes(rangeOf(column.derivation));
+
+/** Each statement continues a sentence that begins with the column's name. */
+export const mendingsOf = (column: QueryAttribute, before: QueryAttribute): string[] => {
+  const { derivation: now } = column;
+  const { derivation: old } = before;
+  const gained = valuesBeyond(now, old);
+  const lost = valuesBeyond(old, now);
+  return [
+    ...(gained.length > 0 ? [`also lists ${someOf(gained)}`] : []),
+    ...(lost.length > 0 ? [`no longer lists ${someOf(lost)}`] : []),
+    ...(now.kind === 'text' && old.kind !== 'text' ? ['becomes open text, so a question may name any value'] : []),
+    ...(rangeOf(now) === rangeOf(old) ? [] : [`range: ${rangeOf(old) ?? 'none'} -> ${rangeOf(now) ?? 'none'}`]),
+    ...(finestOf(column) === finestOf(before) ? [] : [`finest: ${finestOf(before)} -> ${finestOf(column)}`]),
+    ...(column.groupable && !before.groupable ? ['can be grouped by'] : []),
+  ];
+};
