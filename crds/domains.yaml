@@ -348,6 +348,13 @@ spec:
                         items:
                           type: string
                           maxLength: 64
+                      fields:
+                        description: Fields that it says it has; absent = all.
+                        maxItems: 1000
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 100
                       period:
                         description: The days that it says its records cover.
                         type: object

@@ -41,7 +41,7 @@ spec:
         - name: Enterprise
           type: string
           jsonPath: .spec.enterprise
-          description: Account address of the enterprise.
+          description: Name or account address of the enterprise.
           priority: 1
         - name: Key
           type: string
@@ -90,8 +90,8 @@ spec:
                 enterprise:
                   type: string
                   maxLength: 66
-                  pattern: ^0x[0-9a-f]{64}$
-                  description: Account address of the enterprise.
+                  pattern: ^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$
+                  description: Name or account address of the enterprise.
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: "spec.enterprise is immutable: a Vault belongs to one enterprise for good"
@@ -134,6 +134,15 @@ spec:
                             - train
                         description: Task classes offered for it.
                         x-kubernetes-list-type: set
+                      fields:
+                        description: Fields that it has, for `describe`; absent = those that its sources map, or else all. Nothing checks it.
+                        minItems: 1
+                        maxItems: 500
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 100
                     required:
                       - name
                       - usages
@@ -144,13 +153,13 @@ spec:
                     - name
                 actors:
                   default: []
-                  description: Actors that may use it; "deny by default".
+                  description: Names or addresses of the actors that may use it; "deny by default".
                   maxItems: 1000
                   type: array
                   items:
                     type: string
                     maxLength: 66
-                    pattern: ^0x[0-9a-f]{64}$
+                    pattern: ^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$
                   x-kubernetes-list-type: set
                 programs:
                   description: Which of the submitters' own programs may run here; none if absent. Built-in programs need only their
@@ -1289,10 +1298,10 @@ spec:
                     type: object
                     properties:
                       actor:
-                        description: "Actor that it limits; without it: each actor that no other quota names."
+                        description: "Name or address of the actor that it limits; without it: each actor that no other quota names."
                         type: string
                         maxLength: 66
-                        pattern: ^0x[0-9a-f]{64}$
+                        pattern: ^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$
                       usage:
                         description: "Usage category that it limits; without it: all together."
                         type: string
@@ -2007,6 +2016,24 @@ spec:
                       - name
                       - type
                       - coverage
+                actors:
+                  description: The actor that each name means, for as long as the manifest has it.
+                  maxItems: 1300
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        description: A name in the manifest.
+                      address:
+                        description: Absent if it meant nobody when it entered the manifest.
+                        type: string
+                        maxLength: 66
+                        pattern: ^0x[0-9a-f]{64}$
+                    required:
+                      - name
                 conditions:
                   description: Conditions by type.
                   maxItems: 16

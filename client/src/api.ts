@@ -246,12 +246,22 @@ export interface Table {
   readonly description: string;
   /** The most Vaults that hold one person. */
   readonly overlapBound: number;
+  /** Vaults are to hold one row of each subject. */
+  readonly onePerSubject?: true;
+  /** The tables that one statement may read together with it, within a Vault. */
+  readonly joins?: readonly string[];
+  /** The catalogue's columns that no Vault says it has. `columns` and `identifiers` lack them. */
+  readonly absent?: readonly string[];
   readonly columns: readonly {
     readonly name: string;
-    readonly type: 'bigint' | 'numeric' | 'key' | 'date' | 'text' | 'boolean';
+    readonly type: 'bigint' | 'numeric' | 'key' | 'date' | 'timestamp' | 'text' | 'boolean';
     readonly description: string;
     readonly unit?: string;
-    /** All values of a text, beside NULL. */
+    /** A decimal has this many digits after the point. */
+    readonly places?: number;
+    /** A number is clamped to these bounds. */
+    readonly range?: { readonly low: string; readonly high: string };
+    /** All listed values of a text or a number, beside NULL. */
     readonly values?: readonly string[];
     readonly nullable: boolean;
     readonly groupable: boolean;

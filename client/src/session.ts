@@ -148,7 +148,10 @@ export class Session {
     const { catalogue, policy } = await this.rules();
     return Promise.all(
       tablesOf(catalogue).map(async (table) =>
-        shownTable(table, await tryCluster(this.#settings, (kube) => kube.vaultSlots(domainObject(table))), policy),
+        shownTable(table, await tryCluster(this.#settings, (kube) => kube.vaultSlots(domainObject(table))), {
+          catalogue,
+          policy,
+        }),
       ),
     );
   }

@@ -15,7 +15,7 @@ import {
   leftOutWarnings,
   percentOfEpoch,
   plainText,
-  SQL_TYPES,
+  sqlTypeOf,
   taskNotes,
   typeName,
   type PrintableAnswer,
@@ -66,10 +66,19 @@ export const tableView = ({ table, vaults }: ShownTable, quoted: (name: string) 
       granularity: KEY_USE,
     })),
     ...table.columns.map((column) => {
-      const { name, type, unit, values, groupable, attribute } = column;
+      const { name, unit, values, range, groupable, attribute } = column;
       const description = `${attribute.state === 'deprecated' ? 'Deprecated. ' : ''}${attribute.description}`;
-      const granularity = granularityText(column);
-      return { name, sqlName: quoted(name), type: SQL_TYPES[type], unit, values, groupable, description, granularity };
+      const granularity = range ? `${range.low} to ${range.high}` : granularityText(column);
+      return {
+        name,
+        sqlName: quoted(name),
+        type: sqlTypeOf(column),
+        unit,
+        values,
+        groupable,
+        description,
+        granularity,
+      };
     }),
   ],
   vaults: vaults?.map(({ vault, period }) => ({ vault, period: period && `${period.first} to ${period.last}` })),

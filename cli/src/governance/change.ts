@@ -70,7 +70,7 @@ export interface ProposedChange {
  * Returns the catalogue in force plus the changes that wait for the epoch's end, or undefined if no
  * group is reachable.
  */
-const nextCatalogue = async (
+export const nextCatalogue = async (
   invocation: Invocation,
 ): Promise<{ catalogue: Catalogue; isCurrent: boolean } | undefined> => {
   const genesis = await tryFindGenesis(invocation);

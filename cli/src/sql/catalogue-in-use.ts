@@ -10,23 +10,25 @@ import { domainObject, shownTable, type ShownTable } from '@scs/client/sql';
 import { catalogueOption } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 
-/** The policy is absent where the catalogue came from a file. Throws ScsError. */
-export const catalogueInUse = async (invocation: Invocation): Promise<{ catalogue: Catalogue; policy?: Policy }> => {
+interface CatalogueInUse {
+  readonly catalogue: Catalogue;
+  /** It is absent where the catalogue came from a file. */
+  readonly policy?: Policy;
+}
+
+/** Throws ScsError. */
+export const catalogueInUse = async (invocation: Invocation): Promise<CatalogueInUse> => {
   const inForce = async () =>
     rulesInForce(invocation, (await findGenesis(invocation, () => connect(invocation))).genesis);
   const catalogue = await catalogueOption(invocation, async () => (await inForce()).catalogue);
   return catalogue ? { catalogue } : inForce();
 };
 
-export const withVaults = async (
-  invocation: Invocation,
-  table: Table,
-  policy: Policy | undefined,
-): Promise<ShownTable> => {
-  const asks = policy !== undefined && !isOffline(invocation);
+export const withVaults = async (invocation: Invocation, table: Table, inUse: CatalogueInUse): Promise<ShownTable> => {
+  const asks = inUse.policy !== undefined && !isOffline(invocation);
   return shownTable(
     table,
     asks ? await tryCluster(invocation, (kube) => kube.vaultSlots(domainObject(table))) : undefined,
-    policy,
+    inUse,
   );
 };

@@ -16,7 +16,14 @@ export { apiCaller, connect, MAX_TASKS, taskName, type KubeAccess } from '../kub
 export { requestClusterObject } from '../kube/cluster-object.ts';
 export { kubeConfig, type Kubeconfig } from '../kube/kubeconfig.ts';
 export { leafOf, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
-export { hasClusterOption, hasGenesisOption, isOffline, tryCluster, tryFindGenesis } from '../kube/optional-cluster.ts';
+export {
+  hasClusterOption,
+  hasGenesisOption,
+  isOffline,
+  tryCluster,
+  tryFindGenesis,
+  withShortTimeout,
+} from '../kube/optional-cluster.ts';
 export { generationOf, withCurrentMasters, withMastersOf } from '../masters/current-masters.ts';
 export {
   appendCompletedRecovery,

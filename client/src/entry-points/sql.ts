@@ -60,7 +60,7 @@ export {
   granularityText,
   KEY_USE,
   shownTable,
-  SQL_TYPES,
+  sqlTypeOf,
   tableJson,
   tablesLines,
   type ShownTable,

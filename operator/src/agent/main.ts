@@ -293,6 +293,7 @@ const createReconcilers = (
     },
     events,
     enterprise: identity,
+    founders: identity.genesis.actors,
     genesisDigest: identity.digest,
     genesisFileDigest: identity.fileDigest,
     simulated,

@@ -104,6 +104,8 @@ export const INTRODUCED_IN = {
   paidCancellation: 5,
   /** One change sets a whole table, with its own names and the usual types (ADR 0109). */
   tables: 5,
+  /** A Vault's offer can say which fields it has. */
+  offeredFields: 5,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -5,6 +5,11 @@ export const Address = z
   .string()
   .regex(/^0x[0-9a-f]{64}$/)
   .max(66);
+/** An actor's address, or its name. A name begins with a letter. */
+export const ActorReference = z
+  .string()
+  .regex(/^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$/)
+  .max(66);
 export const PublicKey = z
   .string()
   .regex(/^[0-9a-f]{64}$/)

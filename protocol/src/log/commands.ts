@@ -50,6 +50,8 @@ export const LocalAttribute = z.strictObject({
 });
 export type LocalAttribute = z.infer<typeof LocalAttribute>;
 
+/** The limit holds for all domains of an offer together. */
+export const MAX_OFFERED_FIELDS = 1000;
 /**
  * The offer that an enterprise's agent registers for a Vault. The agent or the enterprise signs it.
  */
@@ -65,6 +67,8 @@ export const VaultOffer = z.strictObject({
         name: z.string().max(100),
         usages: z.array(z.enum(usages)).min(1).max(usages.length),
         classes: z.array(z.enum(taskClasses)).min(1).max(taskClasses.length),
+        /** The fields that the Vault says it has. Absent means all. No rule depends on it. */
+        fields: z.array(z.string().min(1).max(100)).min(1).max(MAX_OFFERED_FIELDS).exactOptional(),
       }),
     )
     .min(1)

@@ -10,6 +10,7 @@ export {
 } from './anchor.ts';
 export { Block, blockDigest, decodeBlock, encodeBlock, headOf, MAX_BLOCK_BYTES } from './block.ts';
 export {
+  MAX_OFFERED_FIELDS,
   Command,
   decodeCommand,
   EconomyReading,

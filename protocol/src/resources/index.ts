@@ -68,3 +68,4 @@ export {
   vaultChoiceText,
 } from './vault-choice.ts';
 export { RESTORE_BACKUP, RESTORE_REQUEST, RestoreOutcome, VaultSpec, VaultStatus, type Vault } from './vault.ts';
+export { ActorReference } from '../core/schemas.ts';

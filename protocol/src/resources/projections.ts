@@ -251,6 +251,7 @@ export const DomainStatus = z.object({
           .describe(
             'Digests of the submitters\' own programs that it allows, or "all"; absent where that is not known.',
           ),
+        fields: z.array(z.string().max(100)).max(1000).optional().describe('Fields that it says it has; absent = all.'),
         period: CoveredPeriod.optional().describe('The days that it says its records cover.'),
         matching: Matching.optional().describe('The joins that it takes part in.'),
         labels: z.array(z.string().max(63)).max(8).optional().describe('Labels by which a Task can choose it.'),

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { normalizations } from '../catalogue/catalogue.ts';
 import { usages } from '../governance/policy.ts';
-import { Address, Decimal } from '../core/schemas.ts';
+import { ActorReference, Address, Decimal } from '../core/schemas.ts';
 import { column, consentFields, corrections, SubjectNaming } from './deliveries.ts';
 import { fileFormats, IcebergCatalog, PostgresSource, Schedule, tableFormats } from './source-reading.ts';
 
@@ -294,7 +294,9 @@ export const Source = z.object({
 export type Source = z.infer<typeof Source>;
 
 export const Quota = z.object({
-  actor: Address.optional().describe('Actor that it limits; without it: each actor that no other quota names.'),
+  actor: ActorReference.optional().describe(
+    'Name or address of the actor that it limits; without it: each actor that no other quota names.',
+  ),
   usage: z.enum(usages).optional().describe('Usage category that it limits; without it: all together.'),
   openTasks: z.int().min(0).max(100_000).optional().describe('Tasks that hold a reservation at a time.'),
   tasksPerDay: z.int().min(0).max(1_000_000).optional().describe('Reservations in 24 hours.'),

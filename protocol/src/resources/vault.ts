@@ -7,7 +7,7 @@ import { taskClasses, usages } from '../governance/policy.ts';
 import { Backup, Encryption, Journal, Quota, Resources, S3Location, Source } from './vault-storage.ts';
 import { OwnAttribute } from '../catalogue/own-attribute-spec.ts';
 import { Condition, GROUP, Proof, type Resource } from './common.ts';
-import { Address, CoveredPeriod, Decimal, DigestHex, Hex, PublicKey } from '../core/schemas.ts';
+import { ActorReference, Address, CoveredPeriod, Decimal, DigestHex, Hex, PublicKey } from '../core/schemas.ts';
 import { SubjectNaming } from './deliveries.ts';
 import { Matching } from './matching.ts';
 import { ReceiptsSpec } from './receipts.ts';
@@ -16,19 +16,31 @@ import { SourceStatus } from './source-reading.ts';
 import { VaultLabel } from './vault-choice.ts';
 
 export const VaultSpec = z.object({
-  enterprise: Address.describe('Account address of the enterprise.'),
+  enterprise: ActorReference.describe('Name or account address of the enterprise.'),
   domains: z
     .array(
       z.object({
         name: z.string().min(1).max(100).describe('Domain of the semantic catalogue.'),
         usages: z.array(z.enum(usages)).min(1).max(4).describe('Usage categories offered for it.'),
         classes: z.array(z.enum(taskClasses)).min(1).max(4).describe('Task classes offered for it.'),
+        fields: z
+          .array(z.string().min(1).max(100))
+          .min(1)
+          .max(500)
+          .exactOptional()
+          .describe(
+            'Fields that it has, for `describe`; absent = those that its sources map, or else all. Nothing checks it.',
+          ),
       }),
     )
     .min(1)
     .max(32)
     .describe('What the Vault offers.'),
-  actors: z.array(Address).max(1000).default([]).describe('Actors that may use it; "deny by default".'),
+  actors: z
+    .array(ActorReference)
+    .max(1000)
+    .default([])
+    .describe('Names or addresses of the actors that may use it; "deny by default".'),
   programs: z
     .object({
       allow: z.enum(['all', 'listed', 'none']).describe('Every module, those in `digests`, or none.'),
@@ -216,6 +228,16 @@ export const VaultStatus = z.object({
     .max(64)
     .optional()
     .describe('Columns that are not canonical, never their values (S3).'),
+  actors: z
+    .array(
+      z.object({
+        name: z.string().max(63).describe('A name in the manifest.'),
+        address: Address.optional().describe('Absent if it meant nobody when it entered the manifest.'),
+      }),
+    )
+    .max(1300)
+    .optional()
+    .describe('The actor that each name means, for as long as the manifest has it.'),
   conditions: z.array(Condition).max(16).optional().describe('Conditions by type.'),
 });
 export type VaultSpec = z.infer<typeof VaultSpec>;

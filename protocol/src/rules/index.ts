@@ -43,7 +43,7 @@ export {
   voterProblem,
 } from './governance/proposals.ts';
 export { isActiveEnterprise } from './members/active-enterprise.ts';
-export { REGISTRATION_RATE } from './members/joining.ts';
+export { nameIndex, REGISTRATION_RATE } from './members/joining.ts';
 export { sameOffer } from './members/register-vault.ts';
 export {
   afterHandover,

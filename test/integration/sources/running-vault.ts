@@ -120,6 +120,7 @@ export const runningVaultScene = (system: () => Sources): void =>
       cluster,
       masters,
       genesisDigest,
+      founders: genesis.actors,
       genesisFileDigest: genesisDigest,
       sizeBands: 4,
       now: Date.now,

@@ -57,9 +57,7 @@ const sessionOf = (vaults: LocalRunner, caps: Caps): AskingSession => {
   return {
     rules: async () => rules,
     tables: async () =>
-      Promise.all(
-        tablesOf(rules.catalogue).map(async (table) => shownTable(table, await kube.vaultSlots(''), rules.policy)),
-      ),
+      Promise.all(tablesOf(rules.catalogue).map(async (table) => shownTable(table, await kube.vaultSlots(''), rules))),
     quote,
     ask: answer,
     get spent() {

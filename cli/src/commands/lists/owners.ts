@@ -14,6 +14,12 @@ export const forOwners: readonly ListedCommand[] = [
     load: async () => (await import('../enterprise/import.ts')).importCheck,
   },
   {
+    words: ['vault', 'new'],
+    summary: 'print the manifest of a Vault for a table',
+    common: true,
+    load: async () => (await import('../enterprise/vault-new.ts')).vaultNew,
+  },
+  {
     words: ['vault', 'import'],
     summary: 'load a file of records or consents into a Vault',
     common: true,

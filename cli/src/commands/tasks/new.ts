@@ -17,8 +17,9 @@ const isJoinKind = (word: string): word is JoinStarter => Object.hasOwn(JOIN_QUE
 const printJoin = async (invocation: Invocation, kind: JoinStarter): Promise<void> => {
   if (invocation.positionals.length > 1)
     throw new UsageError(`A statement has no name. Write new ${kind} > ${kind}.sql.`);
-  const { catalogue, policy } = await catalogueInUse(invocation);
-  const tables = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, policy)));
+  const inUse = await catalogueInUse(invocation);
+  const { catalogue } = inUse;
+  const tables = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, inUse)));
   const statements = joinStarter(kind, catalogue, tables, { domain: invocation.text('domain') });
   invocation.out(
     `-- Ask it with: kubectl symphony sql -f ${kind}.sql, and see its price first with --explain.\n\n${statements}`,

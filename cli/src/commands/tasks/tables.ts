@@ -28,8 +28,9 @@ ${OPTIONS_HELP}`,
   options,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
-    const { catalogue, policy } = await catalogueInUse(invocation);
-    const shown = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, policy)));
+    const inUse = await catalogueInUse(invocation);
+    const { catalogue } = inUse;
+    const shown = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, inUse)));
     invocation.out(
       format === 'json' ? JSON.stringify({ tables: shown.map(tableJson) }, null, 2) : tablesLines(shown).join('\n'),
     );
@@ -39,7 +40,8 @@ ${OPTIONS_HELP}`,
 export const describe: CliCommand = {
   help: `kubectl symphony describe TABLE
 
-Shows each column with its type, unit, granularity and values, and each Vault with its size band and the period that it covers.
+Shows each column that some Vault has, with its type, range, unit, granularity and values. Also shows which tables go
+together with it, and each Vault with its size band and the period that it covers.
 
 ${OPTIONS_HELP}`,
   options,
@@ -49,10 +51,11 @@ ${OPTIONS_HELP}`,
     if (name === undefined) throw new UsageError('Which table? kubectl symphony tables lists them.');
     if (/^tasks?(\/|$)/.test(name))
       throw new UsageError('describe shows a table. For a task, use kubectl symphony status task/NAME.');
-    const { catalogue, policy } = await catalogueInUse(invocation);
+    const inUse = await catalogueInUse(invocation);
+    const { catalogue } = inUse;
     const table = findTable(name, tablesOf(catalogue));
     if (typeof table === 'string') throw new ScsError('SqlUnknownName', table);
-    const shown = await withVaults(invocation, table, policy);
+    const shown = await withVaults(invocation, table, inUse);
     invocation.out(format === 'json' ? JSON.stringify(tableJson(shown), null, 2) : describeLines(shown).join('\n'));
   },
 };

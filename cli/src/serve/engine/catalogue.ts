@@ -114,12 +114,13 @@ const SETUP = `
   ${SET_CONFIG}
   ${CONNECTIONS}`;
 
-const commentOf = ({ attribute, type, unit, values, minimumDays }: TableColumn): string => {
+const commentOf = ({ attribute, type, unit, range, values, minimumDays }: TableColumn): string => {
   const successor = attribute.successor === undefined ? '' : `; use ${attribute.successor}`;
   return [
     attribute.state === 'deprecated' && `Deprecated${successor}.`,
     attribute.description,
     unit !== undefined && `Unit: ${unit}.`,
+    range && `Range: ${range.low} to ${range.high}.`,
     type === 'key' && 'It is only grouped by, joined on and counted.',
     minimumDays > 1 && `Ranges and periods have at least ${minimumDays} days.`,
     values && values.length <= MAX_NAMED_VALUES && `Values: ${values.join(', ')}.`,

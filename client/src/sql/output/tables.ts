@@ -1,7 +1,8 @@
 /** The tables of a catalogue and the Vaults behind them, for `tables` and `describe`. */
+import { goTogether, type Catalogue } from '@scs/protocol/catalogue';
 import { overlapOf, type Policy } from '@scs/protocol/governance';
 import { bandSubjects } from '@scs/protocol/rules';
-import type { Table, TableColumn } from '@scs/protocol/sql';
+import { tableOf, type Table, type TableColumn } from '@scs/protocol/sql';
 import type { Table as PlainTable } from '../../api.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { tableLines } from './text.ts';
@@ -9,7 +10,12 @@ import { formatNumber } from './values.ts';
 import { quoteLiteral } from '../names.ts';
 
 export interface ShownTable {
+  /** It has only the columns that some Vault has, as far as the Vaults say. */
   readonly table: Table;
+  /** The names of the other columns. */
+  readonly absent?: readonly string[];
+  /** The tables that one statement may read together with it. */
+  readonly joins?: readonly string[];
   /** Undefined where no cluster shows the Vaults. */
   readonly vaults: readonly ShownVault[] | undefined;
 }
@@ -19,28 +25,53 @@ interface ShownVault extends Pick<PublishedSlot, 'vault' | 'state' | 'sizeBand' 
   readonly partners?: readonly string[];
 }
 
+const shownVault = (place: PublishedSlot, policy: Policy | undefined): ShownVault => {
+  const { vault, state, sizeBand, period, usages, labels, matching } = place;
+  const maxSubjects = policy && sizeBand !== undefined ? bandSubjects(policy, sizeBand) : undefined;
+  return {
+    vault,
+    state,
+    sizeBand,
+    period,
+    usages,
+    labels,
+    maxSubjects,
+    ...(matching && { partners: matching.partners }),
+  };
+};
+
+/** A Vault may name a field by its short name. One that names no fields may have all. */
+const hasField = ({ fields, matching }: PublishedSlot, field: string): boolean =>
+  !fields ||
+  fields.some((name) => name === field || field.endsWith(`.${name}`)) ||
+  matching?.identifiers.includes(field) === true;
+
+const withHeldColumns = (table: Table, places: readonly PublishedSlot[]): Pick<ShownTable, 'table' | 'absent'> => {
+  const isHeld = (field: string): boolean => places.length === 0 || places.some((place) => hasField(place, field));
+  const columns = table.columns.filter(({ attribute }) => attribute.crossDomain ?? isHeld(attribute.derivation.from));
+  const identifiers = table.identifiers?.filter(({ column }) => isHeld(column));
+  const held = new Set<object>([...columns, ...(identifiers ?? [])]);
+  const absent = [...(table.identifiers ?? []), ...table.columns].flatMap((one) => (held.has(one) ? [] : [one.name]));
+  return absent.length > 0 ? { table: { ...table, columns, ...(identifiers && { identifiers }) }, absent } : { table };
+};
+
 export const shownTable = (
   table: Table,
   places: readonly PublishedSlot[] | undefined,
-  policy: Policy | undefined,
-): ShownTable => ({
-  table: policy ? { ...table, overlapBound: overlapOf(policy, table.overlapBound) } : table,
-  vaults: places
-    ?.filter(({ state }) => state !== 'Gone')
-    .map(({ vault, state, sizeBand, period, usages, labels, matching }) => {
-      const maxSubjects = policy && sizeBand !== undefined ? bandSubjects(policy, sizeBand) : undefined;
-      return {
-        vault,
-        state,
-        sizeBand,
-        period,
-        usages,
-        labels,
-        maxSubjects,
-        ...(matching && { partners: matching.partners }),
-      };
-    }),
-});
+  { catalogue, policy }: { readonly catalogue: Catalogue; readonly policy?: Policy },
+): ShownTable => {
+  const present = places?.filter(({ state }) => state !== 'Gone');
+  const bounded = policy ? { ...table, overlapBound: overlapOf(policy, table.overlapBound) } : table;
+  const joins = catalogue.domains
+    .map(({ name }) => name)
+    .filter((name) => name !== table.name && goTogether(catalogue, table.name, name))
+    .filter((name) => tableOf(catalogue, name)?.columns.length);
+  return {
+    ...withHeldColumns(bounded, present ?? []),
+    ...(joins.length > 0 && { joins }),
+    vaults: present?.map((place) => shownVault(place, policy)),
+  };
+};
 
 const rowLines = (rows: readonly (readonly string[])[]): string[] =>
   tableLines(rows[0]!.map((_, i) => ({ cells: rows.map((row) => row[i]!) })));
@@ -62,7 +93,7 @@ export const tablesLines = (tables: readonly ShownTable[]): string[] => [
   'kubectl symphony describe TABLE shows its columns and their values.',
 ];
 
-export const SQL_TYPES = {
+const SQL_TYPES = {
   integer: 'bigint',
   decimal: 'numeric',
   key: 'key',
@@ -71,10 +102,26 @@ export const SQL_TYPES = {
   boolean: 'boolean',
 } as const;
 
+export const sqlTypeOf = ({ type, hasTime }: TableColumn): PlainTable['columns'][number]['type'] =>
+  hasTime ? 'timestamp' : SQL_TYPES[type];
+
+const typeText = (column: TableColumn): string => {
+  const { type, places, range, unit, values } = column;
+  const details = [
+    ...(places === undefined || values ? [] : [`${places} ${places === 1 ? 'place' : 'places'}`]),
+    ...(range ? [`${range.low} to ${range.high}`] : []),
+    ...(unit === undefined ? [] : [unit]),
+    ...(values ? [`${values.length} values`] : []),
+    ...(type === 'text' && !values ? ['not listed'] : []),
+  ];
+  return `${sqlTypeOf(column)}${details.length > 0 ? ` (${details.join(', ')})` : ''}`;
+};
+
 export const KEY_USE = 'only grouped by, joined on and counted';
 
 export const granularityText = ({ type, minimumDays, minimumValues, groupable }: TableColumn): string => {
   if (type === 'key') return KEY_USE;
+  if (type === 'date' && minimumDays === 0) return '';
   if (type === 'date') return minimumDays > 1 ? `ranges and periods of at least ${minimumDays} days` : 'single days';
   return [
     ...(minimumValues > 1 ? [`conditions name at least ${minimumValues} values`] : []),
@@ -92,8 +139,11 @@ const wrapped = (words: readonly string[]): string[] =>
       : [...lines.slice(0, -1), `${last} ${word}`];
   }, []);
 
-const valueLines = ({ name, values, nullable }: TableColumn): string[] => {
-  const all = [...(values ?? []).map(quoteLiteral), ...(nullable ? ['NULL'] : [])];
+const valueLines = ({ name, type, values, nullable }: TableColumn): string[] => {
+  const all = [
+    ...(values ?? []).map((value) => (type === 'text' ? quoteLiteral(value) : value)),
+    ...(nullable ? ['NULL'] : []),
+  ];
   return values
     ? ['', `Values of ${name}:`, ...wrapped(all.map((value, i) => (i < all.length - 1 ? `${value},` : value)))]
     : [];
@@ -119,8 +169,10 @@ const vaultLines = (vaults: readonly ShownVault[] | undefined): string[] => {
 
 const SUBJECT = 'The person or household.';
 
-export const describeLines = ({ table, vaults }: ShownTable): string[] => [
-  `${table.name}: ${table.description}`,
+export const describeLines = ({ table, vaults, absent, joins }: ShownTable): string[] => [
+  table.description ? `${table.name}: ${table.description}` : table.name,
+  ...(table.onePerSubject ? ['It has one row for each subject.'] : []),
+  ...(joins ? [`Within a Vault it goes together with ${joins.join(', ')}.`] : []),
   '',
   ...rowLines([
     ['column', 'type', 'granularity', 'description'],
@@ -132,39 +184,38 @@ export const describeLines = ({ table, vaults }: ShownTable): string[] => [
       description,
     ]),
     ...table.columns.map((column) => {
-      const { name, type, unit, values, attribute } = column;
-      const detail = unit ?? (values && `${values.length} values`);
+      const { name, attribute } = column;
       const deprecated =
         attribute.state === 'deprecated'
           ? `Deprecated${attribute.successor ? `; use ${attribute.successor}` : ''}. `
           : '';
-      return [
-        name,
-        `${SQL_TYPES[type]}${detail ? ` (${detail})` : ''}`,
-        granularityText(column),
-        deprecated + attribute.description,
-      ];
+      return [name, typeText(column), granularityText(column), deprecated + attribute.description];
     }),
   ]),
+  ...(absent ? ['', `No Vault says that it has ${absent.join(', ')}.`] : []),
   '',
   ...vaultLines(vaults),
   ...table.columns.flatMap(valueLines),
 ];
 
 export const tableJson = ({
-  table: { name, description, overlapBound, columns, identifiers },
+  table: { name, description, overlapBound, onePerSubject, columns, identifiers },
   vaults,
+  absent,
+  joins,
 }: ShownTable): PlainTable => ({
   name,
   description,
   overlapBound,
+  ...(onePerSubject && { onePerSubject }),
+  ...(joins && { joins }),
+  ...(absent && { absent }),
   columns: [
     { name: 'subject', type: 'key', nullable: false, groupable: false, description: SUBJECT },
-    ...columns.map(({ attribute, type, ...column }) => ({
-      ...column,
-      type: SQL_TYPES[type],
-      description: attribute.description,
-    })),
+    ...columns.map((column) => {
+      const { attribute, hasTime: _hasTime, ...plain } = column;
+      return { ...plain, type: sqlTypeOf(column), description: attribute.description };
+    }),
   ],
   ...(identifiers && {
     identifiers: identifiers.map((one) => ({ name: one.name, kind: one.kind, description: one.description })),

@@ -12,6 +12,7 @@ import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
 import type { Pod } from '../../kube/objects.ts';
 import { rfc3339, setCondition, type Condition, type NewCondition } from '../../kube/conditions.ts';
 import { lastTermination, diagnosePod, type Diagnosis } from '../pod-diagnosis.ts';
+import { withFields, withoutFields } from './offered-fields.ts';
 import { lastBackupTime, restorableCondition } from './restorable.ts';
 import { rightsObjectName } from './rights-objects.ts';
 import { sourcesDigest } from './source-objects.ts';
@@ -298,7 +299,7 @@ const offerOf = (
     enterprise,
     publicKey: health.publicKey,
     noiseKeyCommitment: health.noiseKeyCommitment,
-    domains: spec.domains,
+    domains: versionHas(protocolVersion, 'offeredFields') ? withFields(spec) : withoutFields(spec),
     actors: spec.actors,
     sizeBand: spec.sizeBand,
     revision: certified?.revision ?? 0,

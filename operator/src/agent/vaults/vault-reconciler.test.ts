@@ -41,6 +41,7 @@ const contextOf = (cluster: Partial<VaultContext['cluster']>, more: Partial<Vaul
   }),
   events: { record: () => undefined },
   enterprise: { address: vault.spec.enterprise, seed: '1'.repeat(64) },
+  founders: [],
   genesisDigest: '0'.repeat(64),
   genesisFileDigest: '1'.repeat(64),
   sizeBands: 4,

@@ -12,9 +12,11 @@ import type { Pod, Secret, Service, StatefulSet } from '../../kube/objects.ts';
 import { sameJson } from '../../kube/same-json.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import type { AgentConfig } from '../config.ts';
+import { isActorName, namedActors, unknownActors, withAddresses, type ActorDirectory } from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
 import { decideVault, isNormalReason, type VaultHealth } from './decide-vault.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
+import { withFields } from './offered-fields.ts';
 import { readerStatefulSet } from './reader-objects.ts';
 import { withAllowedRights } from './rights-objects.ts';
 import { ensureSourceSecret, sourceSecretName } from './source-objects.ts';
@@ -39,6 +41,7 @@ export interface VaultContext {
   readonly config: AgentConfig;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly enterprise: { readonly address: string; readonly seed: string };
+  readonly founders: ActorDirectory['founders'];
   readonly genesisDigest: string;
   /** The SHA-256 of the whole genesis file, in hex. */
   readonly genesisFileDigest: string;
@@ -55,12 +58,17 @@ const READY_MS = 30_000;
 
 export const reconcileVault = async (
   context: VaultContext,
-  vault: Vault,
+  written: Vault,
   refusals: Map<string, RegistrationFailure>,
   signal: AbortSignal,
 ): Promise<Requeue> => {
   const { cluster, config, enterprise } = context;
-  if (vault.metadata.deletionTimestamp) return {};
+  if (written.metadata.deletionTimestamp) return {};
+  const actors = await namedActors(context, written, signal);
+  const vault = withAddresses(written, actors);
+  // Until a master answers, nobody knows whether the Vault is ours.
+  if (isActorName(vault.spec.enterprise) && !actors.some(({ name }) => name === vault.spec.enterprise))
+    return { requeueAfterMs: NOT_READY_MS };
   const key = `${vault.metadata.namespace}/${vault.metadata.name}`;
   const isOurs = vault.spec.enterprise === enterprise.address;
   const [pod, health, known] = await Promise.all([
@@ -86,7 +94,7 @@ export const reconcileVault = async (
       ...known,
       refusal: refusals.get(key),
       refusalAhead: ahead,
-      unapplied,
+      unapplied: unapplied ?? (health && unknownActors(actors)),
       hasJournalClaim: hasJournalClaim(vault, pod, config.journalClaims && unapplied?.reason !== 'ClaimRefused'),
       subjectRights: config.subjectRights,
       simulated: context.simulated,
@@ -95,7 +103,7 @@ export const reconcileVault = async (
     context.now(),
   );
   if (decision.register) await register(context, decision.register, refusals, signal);
-  await writeStatus(context, vault, decision.status);
+  await writeStatus(context, vault, { ...decision.status, ...(actors.length > 0 && { actors }) });
   return { requeueAfterMs: decision.status.state === 'Ready' ? READY_MS : NOT_READY_MS };
 };
 
@@ -264,7 +272,12 @@ const certifiedVault = async (
   try {
     const leaf = await masters.getLeaf(`vault/${key}`, { signal, timeoutMs: 5_000 });
     const meta =
-      (spec.programs ?? spec.period ?? spec.matching ?? spec.labels ?? spec.sharedNoise) &&
+      (spec.programs ??
+        spec.period ??
+        spec.matching ??
+        spec.labels ??
+        spec.sharedNoise ??
+        withFields(spec).find(({ fields }) => fields)) &&
       (await masters.getLeaf('meta/', { signal, timeoutMs: 5_000 }));
     const protocolVersion = meta && decodeRecord('meta', meta.value).protocolVersion;
     return { mastersReachable: true, certified: leaf && decodeRecord('vault', leaf.value), protocolVersion };

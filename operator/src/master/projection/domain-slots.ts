@@ -16,6 +16,7 @@ export interface DomainSlotRow {
   readonly sizeBand?: number;
   readonly classes?: readonly string[];
   readonly usages?: readonly string[];
+  readonly fields?: readonly string[];
   readonly active?: boolean;
   readonly actors?: readonly string[];
   readonly programs?: readonly string[];
@@ -29,13 +30,14 @@ export interface DomainSlotRow {
 const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lostIn }: DomainSlot): DomainSlotRow => {
   if (!serves) return { vault, state: 'Gone', ...(lostIn.length > 0 && { freeAfter: lostIn }) };
   const offer = state.must('vault', vault);
-  const { classes = [], usages = [] } = offer.domains.find(({ name }) => name === domain) ?? {};
+  const { classes = [], usages = [], fields } = offer.domains.find(({ name }) => name === domain) ?? {};
   return {
     vault,
     state: isVaultAbsent(offer) ? 'Away' : 'Serving',
     sizeBand: offer.sizeBand,
     classes,
     usages,
+    ...(fields && { fields }),
     active: isActiveEnterprise(state, offer.enterprise, policy),
     actors: offer.actors,
     ...(has(state, 'offeredPrograms') && { programs: [offer.programs ?? []].flat() }),
@@ -54,11 +56,17 @@ const withinSize = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] =>
   rows.reduce((sum, row) => sum + listedIn(row), 0) <= MAX_LISTED
     ? rows
     : rows.map(({ actors: _actors, programs: _programs, matching: _matching, ...row }) => row);
+/** Fields have their own limit, so that a wide table does not hide who may ask. */
+const withFewFields = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] =>
+  rows.flatMap(({ fields = [] }) => fields).length <= MAX_LISTED
+    ? rows
+    : rows.map(({ fields: _fields, ...row }) => row);
 const named = ({ vault, state }: DomainSlotRow): string =>
   state === 'Serving' ? vault : `${vault} (${state.toLowerCase()})`;
 
 export const domainSlotStatus = (state: State, domain: string, policy: Policy) => {
-  const places = withinSize(slotsIn(state, domain).map((place) => rowOf(state, domain, policy, place)));
+  const rows = slotsIn(state, domain).map((place) => rowOf(state, domain, policy, place));
+  const places = withFewFields(withinSize(rows));
   const more = places.length - MAX_NAMES;
   return {
     vaults: places.length,

@@ -58,7 +58,7 @@ export const Vault: Definition = {
       name: 'Enterprise',
       jsonPath: '.spec.enterprise',
       priority: 1,
-      description: 'Account address of the enterprise.',
+      description: 'Name or account address of the enterprise.',
     },
     { name: 'Key', jsonPath: '.status.publicKey', priority: 1, description: "The Vault's Ed25519 key." },
     age,

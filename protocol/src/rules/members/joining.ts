@@ -29,7 +29,8 @@ type Group = Pick<RuleContext, 'genesis'>;
 export const REGISTRATION_RATE = { atOnce: 20, everyMs: 60_000 } as const;
 /** This part of `MAX_ACTORS` is reserved for enterprises. */
 const KEPT_FOR_ENTERPRISES = 500;
-const nameIndex = (name: string): string => `named/${name}`;
+/** The index holds the actor that first had the name. It is never released. */
+export const nameIndex = (name: string): string => `named/${name}`;
 
 /** An actor's statements are numbered without a gap. */
 export const numberFault = (known: Actor | undefined, number: number, signature: string): Fault | undefined => {

@@ -4,7 +4,7 @@
  * key's commitment never change.
  */
 import { permanentSlotFault } from '../legacy/permanent-slots.ts';
-import type { Command, VaultOffer } from '../../log/commands.ts';
+import { MAX_OFFERED_FIELDS, type Command, type VaultOffer } from '../../log/commands.ts';
 import { equalBytes } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -82,6 +82,11 @@ const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | 
     return fault('OfferInvalid', `${offer.vault} has labels, which takes version 4 of the protocol`);
   if (offer.sharedNoise && !has(draft, 'sharedNoise'))
     return fault('OfferInvalid', `${offer.vault} shares noise, which takes version 4 of the protocol`);
+  const fields = offer.domains.flatMap((domain) => domain.fields ?? []);
+  if (fields.length > 0 && !has(draft, 'offeredFields'))
+    return fault('OfferInvalid', `${offer.vault} names its fields, which takes version 5 of the protocol`);
+  if (fields.length > MAX_OFFERED_FIELDS)
+    return fault('OfferInvalid', `${offer.vault} names more than ${MAX_OFFERED_FIELDS} fields`);
   const limited = (offer.limits ?? []).map(({ usage }) => usage);
   if (new Set(limited).size !== limited.length) return fault('OfferInvalid', `${offer.vault} limits a usage twice`);
   const policy = policyInForce(ctx);

@@ -1,0 +1,159 @@
+/** `vault new` prints the manifest of a Vault. */
+import { Document } from 'yaml';
+import * as z from 'zod';
+import { nearestName } from '@scs/protocol/core';
+import { usages, type Genesis, type Policy } from '@scs/protocol/governance';
+import { API_VERSION, ActorSpec, ActorReference, GROUP, VERSION } from '@scs/protocol/resources';
+import { bandSubjects } from '@scs/protocol/rules';
+import { tablesOf } from '@scs/protocol/sql';
+import {
+  connect,
+  findGenesis,
+  isOffline,
+  requestClusterObject,
+  rulesInForce,
+  tryCluster,
+  withShortTimeout,
+} from '@scs/client/cluster';
+import { ScsError, UsageError } from '@scs/client/core';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { nextCatalogue } from '../../governance/change.ts';
+
+interface Member {
+  readonly name: string;
+  readonly address: string;
+  readonly role: string;
+  readonly enterprise?: { readonly namespace: string } | undefined;
+}
+interface Members {
+  readonly all: readonly Member[];
+  /** False if only the genesis is known, which lacks those who joined later. */
+  readonly isCurrent: boolean;
+}
+
+const ActorList = z.object({ items: z.array(z.object({ spec: ActorSpec })) });
+const membersOf = async (invocation: Invocation, { actors: founders }: Genesis): Promise<Members> => {
+  const list = () =>
+    requestClusterObject(withShortTimeout(invocation), 'the actors', ActorList, (api) =>
+      api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors' }),
+    );
+  const listed = isOffline(invocation) ? undefined : await tryCluster(invocation, list);
+  const later = (listed?.items ?? [])
+    .map(({ spec }) => ({ ...spec, name: spec.displayName }))
+    .filter(({ address }) => !founders.some((founder) => founder.address === address));
+  return { all: [...founders, ...later], isCurrent: (listed?.items.length ?? 0) > 0 };
+};
+
+/** A name that two founders share, or that a manifest can't hold, gives way to the address. */
+const referenceTo = ({ name, address }: Member, { all }: Members): string =>
+  all.filter((other) => other.name === name).length === 1 && ActorReference.safeParse(name).success ? name : address;
+
+const enterpriseOf = ({ text }: Invocation, namespace: string, members: Members): string => {
+  const given = text('enterprise');
+  if (given !== undefined) return given;
+  const [owner, rival] = members.all.filter(({ enterprise }) => enterprise?.namespace === namespace);
+  if (owner && !rival) return referenceTo(owner, members);
+  const namespaces = members.all.flatMap(({ enterprise }) => enterprise?.namespace ?? []);
+  throw new UsageError(
+    `No single enterprise is known to have the namespace ${namespace}. Give -n with one of ${namespaces.join(', ')}, or --enterprise NAME.`,
+  );
+};
+
+const submitterOf = ({ err }: Invocation, given: string, members: Members): string => {
+  const submitters = members.all.filter(({ role }) => role !== 'producer');
+  const [found, namesake] = submitters.filter(({ name, address }) => given === name || given === address);
+  if (namesake) throw new UsageError(`Several actors are called ${given}. Give --allow an address.`);
+  if (found) return given === found.address ? given : referenceTo(found, members);
+  const nearest = nearestName(
+    given,
+    submitters.map(({ name }) => name),
+  );
+  const advice = nearest === undefined ? '"kubectl get actors" lists them.' : `Did you mean ${nearest}?`;
+  if (members.isCurrent || !ActorReference.safeParse(given).success)
+    throw new ScsError('ActorUnknown', `The group has no submitter ${given}. ${advice}`);
+  err(`Warning: no cluster shows the actors, and the genesis has no submitter ${given}. ${advice}`);
+  return given;
+};
+
+/** A table counts from its vote on, because the Vault waits for the epoch's end by itself. */
+const checkTables = async (invocation: Invocation, wanted: readonly string[]): Promise<void> => {
+  const next = await nextCatalogue(invocation);
+  const names = next ? tablesOf(next.catalogue).map(({ name }) => name) : [];
+  const missing = wanted.find((name) => !next?.catalogue.domains.some((domain) => domain.name === name));
+  if (missing === undefined) return;
+  const message = `has no table ${missing}, but ${names.join(', ')}. To add one: kubectl symphony propose NAME -f FILE.`;
+  if (next?.isCurrent) throw new ScsError('DomainUnknown', `The catalogue ${message}`);
+  invocation.err(`Warning: no cluster shows the catalogue in force. The genesis ${message}`);
+};
+
+const sizeBandOf = ({ required }: Invocation, policy: Policy): number => {
+  const people = Number(required('people'));
+  if (!Number.isInteger(people) || people < 1) throw new UsageError('--people takes a whole number, such as 50000.');
+  const sizes = policy.fees.query.perSizeBand.map((_, band) => bandSubjects(policy, band));
+  const band = sizes.findIndex((size) => size >= people);
+  if (band >= 0) return band;
+  throw new UsageError(`A Vault of this group holds at most ${sizes.at(-1)} people. Divide them among several.`);
+};
+
+const usagesOf = ({ texts }: Invocation): readonly string[] => {
+  const given = [...new Set(texts('usage'))];
+  const unknown = given.find((usage) => !usages.some((known) => known === usage));
+  if (unknown !== undefined) throw new UsageError(`--usage takes ${usages.join(', ')}, not ${unknown}.`);
+  return given.length > 0 ? given : ['analytics'];
+};
+
+export const vaultNew: CliCommand = {
+  help: `kubectl symphony vault new NAME -n NAMESPACE --table TABLE --allow SUBMITTER | kubectl apply -f -
+
+Prints the manifest of a Vault that answers queries. "kubectl explain vault.spec" shows what else it can say.
+
+  --table TABLE         a table that the Vault offers; repeat it for several
+  --allow SUBMITTER     name or address of a submitter who may ask; repeat it for several
+  --usage USAGE         a purpose that it serves: ${usages.join(', ')} (default: analytics)
+  --people NUMBER       the most people that it will hold, which sets its public size band (default: 10000)
+  --enterprise NAME     its owner (default: the enterprise of the namespace)
+${GENESIS_HELP}
+${KUBE_HELP.replace('of the task', 'of the Vault')}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    table: { type: 'string', multiple: true },
+    allow: { type: 'string', multiple: true },
+    usage: { type: 'string', multiple: true },
+    people: { type: 'string', default: '10000' },
+    enterprise: { type: 'string' },
+  },
+  arguments: 1,
+  run: async (invocation) => {
+    const [name = ''] = invocation.positionals;
+    if (!/^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name))
+      throw new UsageError("Give the Vault's name: at most 40 lowercase letters, digits and dashes, such as patients.");
+    const tables = [...new Set(invocation.texts('table'))];
+    if (tables.length === 0) throw new UsageError('Which table? Give --table; kubectl symphony tables lists them.');
+    const allowed = invocation.texts('allow');
+    if (allowed.length === 0) throw new UsageError('Who may ask? Give --allow; kubectl get actors lists them.');
+    const offered = usagesOf(invocation);
+    const { genesis } = await findGenesis(invocation, () => connect(invocation));
+    const namespace = invocation.text('namespace') ?? connect(invocation).namespace;
+    const [{ policy }, members] = await Promise.all([
+      rulesInForce(invocation, genesis),
+      membersOf(invocation, genesis),
+      checkTables(invocation, tables),
+    ]);
+    const sizeBand = sizeBandOf(invocation, policy);
+    const spec = {
+      enterprise: enterpriseOf(invocation, namespace, members),
+      domains: tables.map((table) => ({ name: table, usages: offered, classes: ['query'] })),
+      actors: [...new Set(allowed.map((given) => submitterOf(invocation, given, members)))],
+    };
+    const manifest = new Document(
+      { apiVersion: API_VERSION, kind: 'Vault', metadata: { name, namespace }, spec },
+      { aliasDuplicateObjects: false, version: '1.1' },
+    );
+    const band = manifest.createNode(sizeBand);
+    band.comment = ` up to ${bandSubjects(policy, sizeBand)} people`;
+    manifest.setIn(['spec', 'sizeBand'], band);
+    invocation.out(manifest.toString({ directives: false, lineWidth: 0 }).trimEnd());
+  },
+};

@@ -1,0 +1,78 @@
+/**
+ * Turns the names of actors in a Vault's manifest into addresses (rule C5). The masters never give
+ * a name to a second actor. But anybody may register a free name, so a name that meant nobody when
+ * the agent first saw it permits nobody for as long as the manifest has it.
+ */
+import type { Genesis } from '@scs/protocol/governance';
+import { decodeRecord } from '@scs/protocol/log';
+import type { Vault, VaultStatus } from '@scs/protocol/resources';
+import { nameIndex } from '@scs/protocol/rules';
+import { MastersUnavailable, type MastersPort } from '@scs/proto';
+import type { Diagnosis } from '../pod-diagnosis.ts';
+
+export type NamedActors = NonNullable<VaultStatus['actors']>;
+export interface ActorDirectory {
+  readonly founders: readonly Pick<Genesis['actors'][number], 'name' | 'address'>[];
+  readonly masters: Pick<MastersPort, 'getLeaf'>;
+}
+
+export const isActorName = (actor: string): boolean => !actor.startsWith('0x');
+
+const lookUp = async (
+  { founders, masters }: ActorDirectory,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const [founder, namesake] = founders.filter((actor) => actor.name === name);
+  if (founder) return namesake ? undefined : founder.address;
+  const leaf = await masters.getLeaf(`index/${nameIndex(name)}`, { signal, timeoutMs: 5_000 });
+  return leaf && decodeRecord('index', leaf.value)[0];
+};
+
+/** Keeps what the status says. A new name is left out while no master answers. */
+export const namedActors = async (
+  directory: ActorDirectory,
+  { spec: { enterprise, actors, quotas }, status }: Vault,
+  signal: AbortSignal,
+): Promise<NamedActors> => {
+  const names = new Set([enterprise, ...actors, ...quotas.flatMap(({ actor }) => actor ?? [])].filter(isActorName));
+  const entryOf = async (name: string): Promise<NamedActors> => {
+    const known = status?.actors?.find((entry) => entry.name === name);
+    if (known) return [known];
+    try {
+      const address = await lookUp(directory, name, signal);
+      return [{ name, ...(address !== undefined && { address }) }];
+    } catch (thrown) {
+      if (thrown instanceof MastersUnavailable) return [];
+      throw thrown;
+    }
+  };
+  return (await Promise.all([...names].map(entryOf))).flat();
+};
+
+/** Leaves out the actors and quotas whose names mean nobody. */
+export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
+  const addressOf = (actor: string): string | undefined =>
+    isActorName(actor) ? named.find(({ name }) => name === actor)?.address : actor;
+  const { enterprise, actors, quotas } = vault.spec;
+  const spec = {
+    ...vault.spec,
+    enterprise: addressOf(enterprise) ?? enterprise,
+    actors: [...new Set(actors.flatMap((actor) => addressOf(actor) ?? []))],
+    quotas: quotas.flatMap((quota) => {
+      if (quota.actor === undefined) return [quota];
+      const actor = addressOf(quota.actor);
+      return actor === undefined ? [] : [{ ...quota, actor }];
+    }),
+  };
+  return { ...vault, spec };
+};
+
+export const unknownActors = (named: NamedActors): Diagnosis | undefined => {
+  const names = named.flatMap(({ name, address }) => (address === undefined ? [name] : []));
+  if (names.length === 0) return undefined;
+  return {
+    reason: 'ActorUnknown',
+    message: `These names meant no single actor when they entered the manifest, and so have no effect: ${names.join(', ')}. Correct them, or write addresses, as "kubectl get actors -o yaml" shows them.`,
+  };
+};

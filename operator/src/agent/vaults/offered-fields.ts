@@ -1,0 +1,24 @@
+/** An offer's fields come from the manifest alone, so they tell nothing of records. */
+import { MAX_OFFERED_FIELDS, type VaultOffer } from '@scs/protocol/log';
+import type { VaultSpec } from '@scs/protocol/resources';
+
+type Manifest = Pick<VaultSpec, 'domains'> & Partial<Pick<VaultSpec, 'sources'>>;
+
+/** Undefined unless the domain has sources, and each of them lists what it maps. */
+const mappedFields = ({ sources = [] }: Manifest, domain: string): string[] | undefined => {
+  const lists = sources.filter((source) => source.domain === domain).map(({ mapping }) => mapping?.attributes ?? []);
+  if (lists.length === 0 || lists.some((list) => list.length === 0)) return undefined;
+  return [...new Set(lists.flat().map(({ attribute }) => attribute))].toSorted();
+};
+
+export const withoutFields = ({ domains }: Manifest): VaultOffer['domains'] =>
+  domains.map(({ fields: _fields, ...domain }) => domain);
+
+/** An offer with too many fields names none, which stands for all. */
+export const withFields = (manifest: Manifest): VaultOffer['domains'] => {
+  const domains = manifest.domains.map((domain) => {
+    const fields = domain.fields ?? mappedFields(manifest, domain.name);
+    return { ...domain, ...(fields && { fields }) };
+  });
+  return domains.flatMap(({ fields = [] }) => fields).length <= MAX_OFFERED_FIELDS ? domains : withoutFields(manifest);
+};
