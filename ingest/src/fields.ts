@@ -1,6 +1,7 @@
 /** Derives the fields that a mapping expects, and matches them to a file's columns. */
 import type { CanonicalAttribute, IdentifierForm } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
+import { sqlNameOf } from './column-names.ts';
 import { correctionsProblem } from './corrections.ts';
 import { identifierMappingProblem, type IdentifierReading } from './identifiers.ts';
 import { ImportError } from './import-error.ts';
@@ -220,6 +221,14 @@ export const formatColumnNames = (names: readonly string[]): string =>
     .map((name) => name.slice(0, 60) || '(no name)')
     .join(', ') + (names.length > 30 ? `, and ${names.length - 30} more` : '');
 
+/** The closest spelling wins: the same, the same but for case and spaces, or its name in SQL. */
+const columnsCalled = <C extends FileColumn>(wanted: string, columns: readonly C[]): readonly C[] =>
+  [
+    columns.filter(({ name }) => name === wanted),
+    columns.filter(({ name }) => foldColumnName(name) === foldColumnName(wanted)),
+    columns.filter(({ name }) => sqlNameOf(name) === wanted),
+  ].find((found) => found.length > 0) ?? [];
+
 /**
  * Returns each field's column, or undefined for a missing optional one. `shape` is appended to
  * messages. Throws ImportError.
@@ -232,9 +241,7 @@ export const matchColumns = <C extends FileColumn>(
   const has = `the file has ${formatColumnNames(columns.map(({ name }) => name))}${shape}`;
   const found = fields.map((field) => {
     const { from } = field;
-    const exact = columns.filter(({ name }) => name === from);
-    const [column, second] =
-      exact.length > 0 ? exact : columns.filter(({ name }) => foldColumnName(name) === foldColumnName(from));
+    const [column, second] = columnsCalled(from, columns);
     if (second) throw new ImportError('ColumnTwice', `column ${from} is there twice`);
     if (!column && !field.optional) throw new ImportError('ColumnMissing', `column ${from} is missing; ${has}`);
     if (column?.problem) throw new ImportError('FormatInvalid', `column ${from} ${column.problem}`);

@@ -13,6 +13,7 @@ export {
   type DryRunResult,
   type RejectedRows,
 } from './check.ts';
+export { sqlNameOf } from './column-names.ts';
 export {
   csvLayout,
   csvRows,
@@ -100,7 +101,7 @@ export {
   sharedKeyMessage,
   type CellNote,
 } from './notes.ts';
-export type { Sample } from './propose.ts';
+export { DATE_FORMATS, wordsOf, type Sample } from './propose.ts';
 export { currencyColumns, currencyIn, isCurrencyName, remarksOn, unmovedInstants } from './remarks.ts';
 export {
   ADDRESS,
@@ -111,6 +112,7 @@ export {
   COUNT,
   CURRENCY_SIGN,
   dayMarkers,
+  DOUBTFUL_MARKERS,
   FLOAT_ABSOLUTE_TOLERANCE,
   FLOAT_RELATIVE_TOLERANCE,
   floatPattern,
@@ -119,6 +121,7 @@ export {
   INTEGER_PATTERN,
   isAmount,
   ISO_DAY,
+  MARKERS,
   NEGATIVE,
   normalizeName,
   NUMERIC_DATE_FORMATS,

@@ -64,13 +64,15 @@ const DAYS = [
   '%d/%m/%y',
 ];
 const TIMES = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p'];
+/** The common ways to write a date that is not in ISO's form, most likely first. */
+export const DATE_FORMATS = TIMES.flatMap((time) => DAYS.map((day) => day + time));
 const COUNTS: readonly (readonly [string, RegExp])[] = [
   ['excel', /^[34]\d{4}(\.|$)/],
   ['unix-days', /^[12]\d{4}$/],
   ['unix-seconds', /^1\d{9}(\.|$)/],
   ['unix-millis', /^1\d{12}$/],
 ];
-const wordsOf = (name: string): readonly string[] =>
+export const wordsOf = (name: string): readonly string[] =>
   normalizeName(name)
     .replaceAll(/([a-z])([A-Z])/g, '$1 $2')
     .toLowerCase()
@@ -82,10 +84,7 @@ const candidateFormats = ({ name, type }: ImportAttribute, column: SampledColumn
   if (type === 'string') return [{}];
   if (type === 'date') {
     const counts = COUNTS.filter(([, shape]) => shape.test(present(column)[0] ?? '')).map(([format]) => format);
-    return [
-      {},
-      ...[...TIMES.flatMap((time) => DAYS.map((day) => day + time)), ...counts].map((dateFormat) => ({ dateFormat })),
-    ];
+    return [{}, ...[...DATE_FORMATS, ...counts].map((dateFormat) => ({ dateFormat }))];
   }
   const inCents = column.words.some((word) => /^cents?$/.test(word));
   const scales = name.endsWith('cents') ? [0, 2] : [0];

@@ -2,3 +2,5 @@
 export { LocalSnapshot } from '@scs/executor';
 export { LocalGroup, type LocalRunner, type RunnerOptions } from './local-group.ts';
 export type { LocalTerms, LocalVault } from './resolve.ts';
+export { inferFromFiles } from './infer/from-files.ts';
+export type { InferredTable } from './infer/index.ts';

@@ -3,6 +3,7 @@ export { attributeLabelOf, type AttributeLabel } from './attribute-labels.ts';
 export { CatalogueChange, tryChanges } from './catalogue-change.ts';
 export { catalogueFaults, catalogueProblem, type CatalogueFault } from './catalogue-problem.ts';
 export {
+  MAX_LISTED_VALUES,
   attributeStates,
   attributeTypes,
   CanonicalAttribute,

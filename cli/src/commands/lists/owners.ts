@@ -9,6 +9,12 @@ export const forOwners: readonly ListedCommand[] = [
     load: async () => (await import('../group/joining.ts')).join,
   },
   {
+    words: ['table', 'new'],
+    summary: 'describe a table from a file, and say what would be public',
+    common: true,
+    load: async () => (await import('../group/table-new.ts')).tableNew,
+  },
+  {
     words: ['import'],
     summary: 'propose a mapping for a file, and show what a Vault would store of it',
     load: async () => (await import('../enterprise/import.ts')).importCheck,

@@ -1,0 +1,45 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { symphony } from '../../testing/cli.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'scs-table-new-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+const file = join(folder, 'north.csv');
+const rows = Array.from({ length: 60 }, (_, i) => `${i};Xena ${i};${i < 9 ? 'gout' : 'flu'};${20 + i},5`);
+writeFileSync(file, ['Nr;Full name;Diagnosis;Weight (kg)', ...rows].join('\n'));
+const tableNew = (...args: string[]) => symphony(['table', 'new', ...args]);
+
+test('it prints the description, and says what becomes public and what does not', async () => {
+  const { out, err, code } = await tableNew('study.patient', '--from', file, '--subject', 'nr');
+  expect(code).toBe(0);
+  expect(out.trimEnd().split('\n')).toEqual([
+    'table: study.patient',
+    'rows: one-per-subject',
+    'columns:',
+    '  diagnosis: [flu]',
+    '  weight_kg: { type: decimal, places: 1, range: [20, 80] }',
+  ]);
+  expect(err).toContain('Column Full name is left out: it seems to hold names.');
+  expect(err).toContain('so do these:\n  diagnosis: flu\n  weight_kg: from 20 to 80\nAt least 10 people have each');
+  expect(err).toContain('{"attribute":"weight_kg","column":"Weight (kg)","decimal":"comma"}');
+  expect(out + err).not.toMatch(/gout|Xena/);
+});
+
+test('--min-people decides what is listed', async () => {
+  const { out } = await tableNew('patient', '--from', file, '--subject', 'nr', '--min-people', '9');
+  expect(out).toContain('diagnosis: [flu, gout]');
+});
+
+test.each([
+  [['Study.My Patients', '--from', file], 'Write study.my_patients.'],
+  [['patient'], '--from FILE'],
+  [['patient', '--from', file, '--min-people', '1'], 'from 2 on'],
+  [['patient', '--from', file], '--subject COLUMN'],
+  [['patient', '--from', join(folder, 'south.csv')], 'south.csv'],
+])('a wrong call says what to do, case %#', async (args, advice) => {
+  const { out, err } = await tableNew(...args);
+  expect(out).toBe('');
+  expect(err).toContain(advice);
+});

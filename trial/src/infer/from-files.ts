@@ -1,0 +1,24 @@
+/** Opens files, describes their table, and closes them. */
+import { withFormatErrors } from '@scs/vault/staging';
+import { fileError, Scratch, type ReadOptions } from '../files/scratch.ts';
+import { inferTables, type InferenceOptions, type InferredTable } from './index.ts';
+
+/** Returns one table, or none without files. Throws ScsError. */
+export const inferFromFiles = async (
+  name: string,
+  paths: readonly string[],
+  options: InferenceOptions & ReadOptions = {},
+): Promise<readonly InferredTable[]> => {
+  using scratch = await Scratch.open();
+  const files = [];
+  for (const path of paths) files.push({ path, table: await scratch.table(path, options) });
+  const [first] = files;
+  if (!first) return [];
+  const sql = {
+    rows: (select: string) =>
+      withFormatErrors(first.table, () => scratch.sql.rows(select)).catch((cause: unknown) => {
+        throw fileError(cause, paths.join(' or '));
+      }),
+  };
+  return await inferTables(sql, [{ name, files }], options);
+};

@@ -1,0 +1,221 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { tableFileText, withTableFile } from '@scs/client/tables';
+import { matchColumns } from '@scs/ingest';
+import { Scratch } from '../files/scratch.ts';
+import { inferTables, type InferenceOptions, type InferredTable } from './index.ts';
+import { roundedRange } from './range.ts';
+
+let folder: string;
+let scratch: Scratch;
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'scs-infer-'));
+  scratch = await Scratch.open();
+});
+afterAll(() => {
+  scratch[Symbol.dispose]();
+  rmSync(folder, { recursive: true });
+});
+
+type Cells = Readonly<Record<string, (row: number) => string | number>>;
+const id = (row: number): string => `p${row}`;
+const oneOf =
+  (...cells: readonly (string | number)[]) =>
+  (row: number) =>
+    cells[row % cells.length] ?? '';
+
+let files = 0;
+const csv = async (cells: Cells, rows = 120) => {
+  const path = join(folder, `${++files}.csv`);
+  const lines = Array.from({ length: rows }, (_, row) => Object.values(cells).map((cell) => `"${cell(row)}"`));
+  writeFileSync(path, [Object.keys(cells), ...lines].map((line) => `${line.join()}\n`).join(''));
+  return { path, table: await scratch.table(path) };
+};
+const infer = async (
+  cells: Cells | readonly Cells[],
+  options?: InferenceOptions,
+  rows?: number,
+): Promise<InferredTable> => {
+  const own = await Promise.all([cells].flat().map((one) => csv(one, rows)));
+  const [table] = await inferTables(scratch.sql, [{ name: 'patient', files: own }], options);
+  withTableFile(tableFileText([table!.definition]), 'inferred', 'Invalid');
+  return table!;
+};
+const linesOf = ({ definition }: InferredTable): string[] =>
+  tableFileText([definition])
+    .split('\n')
+    .filter((line) => line.startsWith('  '))
+    .map((line) => line.trim());
+
+describe('a column gets the type that its cells have', () => {
+  test.each<[string, Cells[string], string, object?]>([
+    ['sex', oneOf('M', 'F', ' F', ''), 'sex: [F, M]'],
+    ['grade', oneOf(10, 8, 9, 'NA'), 'grade: [8, 9, 10]'],
+    ['dose', oneOf('0.5', '1.25'), 'dose: { values: [0.5, 1.25], places: 2 }'],
+    ['age', (row) => 18 + (row % 76), 'age: { type: integer, range: [0, 100] }'],
+    ['age', (row) => `${18 + (row % 76)}.0`, 'age: { type: integer, range: [0, 100] }'],
+    ['year', (row) => 1951 + (row % 70), 'year: { type: integer, range: [1940, 2040] }'],
+    ['grade', (row) => (row === 7 ? 13 : 8 + (row % 3)), 'grade: { type: integer, range: [5, 15] }'],
+    ['change', (row) => (row - 30) / 8, 'change: { type: decimal, places: 3, range: [-5, 15] }'],
+    ['sum', (row) => row * 0.1 + 0.2, 'sum: { type: decimal, places: 1, range: [0, 15] }'],
+    ['third', (row) => row / 3, 'third: { type: decimal, places: 6, range: [0, 40] }', { round: true }],
+    ['price', (row) => `${row},50`, 'price: { type: decimal, places: 2, range: [0, 150] }', { decimal: 'comma' }],
+    ['pay', (row) => `$${row + 1},200`, 'pay: { type: integer, range: [0, 150000] }', { decimal: 'point' }],
+    ['died', oneOf('True', 'False', ''), 'died: boolean'],
+    ['email', oneOf('yes', 'no'), 'email: ["no", "yes"]'],
+    ['day', oneOf('2024-03-01', '2024-03-02 00:00:00'), 'day: date'],
+    ['day', (row) => `03/${10 + (row % 19)}/2024`, 'day: date', { dateFormat: '%m/%d/%Y' }],
+    ['day', (row) => `${10 + (row % 19)}/03/2024`, 'day: date', { dateFormat: '%d/%m/%Y' }],
+    ['seen', oneOf('2024-03-01 00:00:00', '2024-03-01T09:30:00'), 'seen: timestamp'],
+    ['district', oneOf('01', '02', '10'), 'district: ["01", "02", "10"]'],
+    ['code', (row) => String(row).padStart(4, '0'), 'code: text'],
+    ['Order ID', (row) => 5000 + row, 'order_id: key'],
+    ['store_id', oneOf(3, 4), 'store_id: [3, 4]'],
+    ['product name', oneOf('Tea', 'Coffee'), 'product_name: [Coffee, Tea]'],
+  ])('%s, case %#', async (heading, cell, line, spelling) => {
+    const table = await infer({ id, [heading]: cell });
+    expect(linesOf(table)).toEqual([line]);
+    expect(table.mappings[0]?.attributes).toMatchObject(spelling ? [spelling] : []);
+  });
+
+  test('each file has its own spelling and order of columns', async () => {
+    const table = await infer([
+      { id, Price: (row) => `${row}.5` },
+      { price: (row) => `${row + 100},25`, ID: id },
+    ]);
+    expect(linesOf(table)).toEqual(['price: { type: decimal, places: 2, range: [0, 300] }']);
+    expect(table.mappings).toMatchObject([
+      { subject: 'id', attributes: [] },
+      { subject: 'ID', attributes: [{ attribute: 'price', decimal: 'comma' }] },
+    ]);
+    expect(table.definition.rows).toBe('one-per-subject');
+  });
+
+  test('a question mark is a missing number, and another stray cell is named', async () => {
+    const table = await infer({ id, a: (row) => (row === 5 ? '?' : row), b: (row) => (row === 5 ? '<3' : row) });
+    expect(linesOf(table)).toEqual(['a: { type: integer, range: [0, 150] }', 'b: text']);
+    expect(table.mappings[0]?.missing).toContain('?');
+    expect(table.notes).toContain('Column b is text, because "<3" is no number; mend or empty such cells.');
+  });
+
+  test('a long file is sampled from end to end', async () => {
+    const source = `(SELECT i::VARCHAR AS id, ['a', 'b'][1 + i // 250000] AS part FROM range(260000) t(i))`;
+    const columns = ['id', 'part'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
+    const [table] = await inferTables(scratch.sql, [
+      { name: 't', files: [{ path: 'long', table: { source, columns } }] },
+    ]);
+    expect(linesOf(table!)).toEqual(['part: [a, b]']);
+    expect(table?.notes.at(-1)).toMatch(/a sample of 200000 rows/);
+  });
+});
+
+test('headings become names that an import finds without a mapping', async () => {
+  const flag = oneOf(0, 1);
+  const cells = { id, 'Weight (kg)': flag, Größe: flag, BirthYear: flag, '2024 sales': flag, 'a.b': flag };
+  const { definition, mappings } = await infer(cells);
+  const names = definition.columns.map(({ name }) => name);
+  expect(names).toEqual(['weight_kg', 'grosse', 'birthyear', 'n2024_sales', 'a_b']);
+  expect(mappings[0]?.attributes).toEqual([]);
+  const found = matchColumns(
+    names.map((name) => ({ name, from: name, kind: 'integer', markers: [] })),
+    Object.keys(cells).map((name) => ({ name, type: 'VARCHAR' })),
+  );
+  expect(found.map((column) => column?.name)).toEqual(Object.keys(cells).slice(1));
+});
+
+test('a heading that gives no name of its own is mapped', async () => {
+  const flag = oneOf(0, 1);
+  const { mappings } = await infer({ id, 年齢: flag, 'tax %': flag, 'tax $': flag, subject: oneOf('maths', 'art') });
+  expect(mappings[0]?.attributes.map(({ attribute, column }) => `${attribute} from ${column}`)).toEqual([
+    'column2 from 年齢',
+    'tax from tax %',
+    'tax_2 from tax $',
+    'subject_value from subject',
+  ]);
+});
+
+describe('the description holds nothing of few people', () => {
+  test('people count, and not rows, spellings or files', async () => {
+    const cells = {
+      id: (row: number) => (row < 20 ? oneOf('p0', 'P0 ', 'p1', 'p2', 'p3')(row) : id(row)),
+      drug: (row: number) => (row < 20 ? 'rare' : 'common'),
+    };
+    const table = await infer([cells, cells], { minimumPeople: 5 });
+    expect(linesOf(table)).toEqual(['drug: [common]']);
+    expect(table.notes.join()).toContain('NULL in 40 of 240 rows');
+    expect(table.definition.rows).toBeUndefined();
+    expect(linesOf(await infer(cells, { minimumPeople: 4 }))).toEqual(['drug: [common, rare]']);
+  });
+
+  test.each<[string, Cells[string], 'left out' | 'open text']>([
+    ['First Name', oneOf('Xena', 'Yuri'), 'left out'],
+    ['lastName', oneOf('Xu', 'Young'), 'left out'],
+    ['home_address', oneOf('Elm House', 'The Mill'), 'left out'],
+    ['a', oneOf('x@example.org', 'y@example.org'), 'left out'],
+    ['a', oneOf('12 Elm Street', 'Hauptstraße 3'), 'left out'],
+    ['a', oneOf('+6591234567', '(555) 123-4567'), 'left out'],
+    ['name', oneOf('Xena', 'Yuri'), 'open text'],
+    ['seen_by', oneOf('Dr. Okafor', 'Mary Quill', 'Xena Young'), 'open text'],
+    ['zip', oneOf(10115, 20095), 'open text'],
+    ['Comments', oneOf('fine', 'late'), 'open text'],
+    ['a', oneOf('She came in with her son.', 'He did not feel well today.'), 'open text'],
+  ])('%s, case %#, is not listed although many share each value', async (heading, cell, fate) => {
+    const table = await infer({ id, sex: oneOf('F'), [heading]: cell });
+    expect(linesOf(table).slice(1)).toEqual(fate === 'left out' ? [] : [expect.stringMatching(/: text$/)]);
+    expect(table.notes.join()).toContain(`Column ${heading} is ${fate}`);
+  });
+
+  test('a range lies beyond the extremes, unless one is zero', () => {
+    const whole = fc.integer({ min: -1e9, max: 1e9 });
+    fc.assert(
+      fc.property(whole, fc.nat(1e6), fc.nat(6), (first, span, places) => {
+        const least = first / 10 ** places;
+        const most = (first + span) / 10 ** places;
+        const { low, high } = roundedRange({ least, most, places }, () => false);
+        expect(Number(low) < least || (least === 0 && low === '0')).toBe(true);
+        expect(Number(high) > most || (most === 0 && high === '0')).toBe(true);
+      }),
+      { seed: 48 },
+    );
+  });
+});
+
+test('tables join by their subjects, and across Vaults by the identifier', async () => {
+  const email = (row: number): string => `p${row % 60}@example.org`;
+  const tables = await inferTables(
+    scratch.sql,
+    [
+      { name: 'patient', files: [await csv({ Id: id, email, sex: oneOf('F', 'M') })] },
+      { name: 'visit', files: [await csv({ id, patient_id: (row) => id(row % 60), email })] },
+    ],
+    { identifier: 'Email' },
+  );
+  expect(tables.map(({ mappings }) => mappings[0]?.subject)).toEqual(['Id', 'patient_id']);
+  expect(tables.map(({ definition }) => definition)).toMatchObject([
+    { joins: ['visit'], identifiers: [{ name: 'email', form: { kind: 'email' }, joins: ['visit'] }] },
+    { columns: [{ name: 'id', derivation: { kind: 'key' } }], identifiers: [{ name: 'email' }] },
+  ]);
+  withTableFile(tableFileText(tables.map(({ definition }) => definition)), 'inferred', 'Invalid');
+});
+
+test.each<[string, Cells | Cells[], RegExp, InferenceOptions?, number?]>([
+  ['NoSubjectColumn', { order_id: id, member: oneOf('yes', 'no') }, /--subject COLUMN; the file has order_id, member/],
+  ['NoSubjectColumn', { user_id: id, customer_id: id }, /user_id, customer_id\. Choose one/],
+  ['NoSubjectColumn', { who: oneOf(''), age: oneOf(1) }, /Column who of .* is empty/, { subject: 'who' }],
+  ['ColumnMissing', { id, age: oneOf(1) }, /--subject names who, but the columns are id, age/, { subject: 'who' }],
+  [
+    'ColumnsDiffer',
+    [
+      { id, age: id },
+      { id, years: id },
+    ],
+    /csv has age\. Only .*csv has years\./,
+  ],
+  ['NoRecords', { id, age: id }, /has headings and no rows/, {}, 0],
+  ['NoRecords', { id, surname: id }, /no column to ask about.*surname is left out/],
+])('%s says what to do, case %#', async (code, cells, message, options, rows) => {
+  await expect(infer(cells, options, rows)).rejects.toMatchObject({ code, message: expect.stringMatching(message) });
+});
