@@ -9,6 +9,7 @@ import {
 } from '@scs/protocol/plan';
 import { isJoin, TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
 import { failed, type ExecutorOutcome } from './fault.ts';
+import { isStoredNumber } from './sql/stored-numbers.ts';
 import type { Columns } from './statement.ts';
 
 const INTEGERS = new Set([
@@ -95,6 +96,7 @@ const planFault = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undef
 
 const sourceFault = ({ derivation }: ColumnSource, columns: Columns): ExecutorOutcome<never> | undefined => {
   const column = derivation.from;
+  if (isStoredNumber(derivation)) return measureFault({ column }, columns);
   if (derivation.kind === 'threshold') return predicateFault({ op: 'range', column }, columns);
   if (derivation.kind !== 'aggregate') return predicateFault({ op: 'in', column, values: [] }, columns);
   return derivation.unit === 'day' ? dateFault(column, columns) : measureFault({ column }, columns);

@@ -60,7 +60,7 @@ describe('a table file', () => {
     ['[0.5, 1]', { type: 'decimal', values: ['0.5', '1'], places: 6 }],
     ['{ type: decimal, places: 2, range: [-0.50, 100.0] }', { type: 'decimal', range: { low: '-0.5', high: '100' } }],
     ['boolean', { type: 'boolean', nullable: true }],
-    ['timestamp', { type: 'date', hasTime: true, minimumDays: 0 }],
+    ['timestamp', { type: 'timestamp', minimumDays: 0 }],
     ['{ type: date, finest: month }', { type: 'date', minimumDays: 28 }],
     ['text', { type: 'text', groupable: true }],
   ])('reads and prints %s', (written, column) => {

@@ -5,7 +5,7 @@ import { all, clamp, holds, plus, type Value } from './values.ts';
 
 const EPOCH = "DATE '1970-01-01'";
 /** It is a Monday. */
-const FIRST_DAY = "DATE '0001-01-01'";
+export const FIRST_DAY = "DATE '0001-01-01'";
 const DAYS = { type: 'date', low: BigInt(MIN_DAY), high: BigInt(MAX_DAY) } as const;
 const MONTHS = { low: 12n, high: 9999n * 12n + 11n };
 /** A subject's records are assumed to span about so many days, for the plan of memory alone. */

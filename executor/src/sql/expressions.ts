@@ -13,11 +13,12 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import { absolute, divide, multiply, toDecimal, toInteger } from './arithmetic.ts';
-import { addMonths, datePart, dateTrunc, spansBetween } from './dates.ts';
+import { datePart, dateTrunc, spansBetween } from './dates.ts';
 import { exp, ln, log, power, sqrt } from './real-functions.ts';
 import { placeAmong } from './search.ts';
 import { named, opened, TEXT_FUNCTIONS } from './open-text.ts';
 import type { Terms } from './terms.ts';
+import { monthsLater, timeOfDay, toDate, toTimestamp } from './timestamps.ts';
 import {
   all,
   any,
@@ -185,7 +186,10 @@ const FUNCTIONS: Readonly<Record<Exclude<FunctionName, TextFunction>, Compile>> 
   floor: (terms, [value]) => toInteger(terms, 'floor', value!),
   ceil: (terms, [value]) => toInteger(terms, 'ceil', value!),
   trunc: (terms, [value]) => toInteger(terms, 'trunc', value!),
-  addMonths: (terms, [date, months]) => addMonths(terms, date!, months!),
+  toTimestamp: (terms, [date]) => toTimestamp(terms, date!),
+  toDate: (terms, [timestamp]) => toDate(terms, timestamp!),
+  timeOfDay: (terms, [timestamp]) => timeOfDay(terms, timestamp!),
+  addMonths: (terms, [time, months]) => monthsLater(terms, time!, months!),
   monthsBetween: (terms, [later, earlier]) => spansBetween(terms, later!, earlier!, 1),
   yearsBetween: (terms, [later, earlier]) => spansBetween(terms, later!, earlier!, 12),
   exp: (terms, [value]) => exp(terms, value!),
@@ -281,8 +285,9 @@ export const compileExpression = (terms: Terms, columns: ReadonlyMap<string, Val
   if ('args' in expression) {
     const args = expression.args.map((arg) => compileExpression(terms, columns, arg));
     if (isTextFunction(expression.op)) return TEXT_FUNCTIONS[expression.op](terms, args);
-    // A function may hand back an argument as it is, but the checker takes no function's result for
-    // an attribute.
+    if (expression.op === 'toDate') return FUNCTIONS.toDate(terms, args);
+    // A function may hand back an argument as it is, but the checker takes no other function's
+    // result for an attribute.
     const { attribute: _attribute, date: _date, ...value } = FUNCTIONS[expression.op](terms, args);
     return value;
   }

@@ -9,6 +9,7 @@ import { GROUP_OF } from '../hash-groups.ts';
 import { quote, type Columns, type SqlParameters } from '../statement.ts';
 import { dateAttribute, TYPICAL_DAYS } from './dates.ts';
 import { cutText, textAttribute } from './open-text.ts';
+import { BIGINT, decodedNumber, isStoredNumber, storedValue } from './stored-numbers.ts';
 import type { Terms } from './terms.ts';
 import { codesOf, holds, literal, sortedTexts, type Value } from './values.ts';
 
@@ -35,12 +36,11 @@ export const isWithin = ({ from, below }: SubjectRange, type: string, parameters
   return ['TRUE', ...low, ...high].join(' AND ');
 };
 
-const BIGINT = { low: -(2n ** 63n), high: 2n ** 63n - 1n };
-
 /** The column `c<index>` of the records as a value. */
 export const sourceValue = (terms: Terms, { derivation }: ColumnSource, index: number): Value => {
   const attribute = `c${index}`;
   if (derivation.kind === 'text') return textAttribute(terms, terms.markAttribute(attribute, Infinity));
+  if (isStoredNumber(derivation)) return storedValue(terms, derivation, attribute);
   if (derivation.kind === 'aggregate' && derivation.unit === 'day')
     return dateAttribute(terms, terms.markAttribute(attribute, TYPICAL_DAYS), attribute);
   if (derivation.kind === 'aggregate' || derivation.kind === 'key') {
@@ -149,7 +149,7 @@ const decoded = (
     case 'listedNumbers':
     case 'nullableBoolean':
     case 'timestamp':
-      throw new Error(`checkScan lets no plan read a column of kind ${derivation.kind}`);
+      return decodedNumber(derivation, column, alias, parameters);
     case 'text':
       return { sql: cutText(text) };
     case 'key':

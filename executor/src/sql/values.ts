@@ -10,7 +10,9 @@ import {
   MAX_DAY,
   MAX_MAGNITUDE,
   MAX_TEXT_CHARACTERS,
+  MAX_TIMESTAMP,
   MIN_DAY,
+  MIN_TIMESTAMP,
   type ColumnType,
 } from '@scs/protocol/sql';
 import type { Terms } from './terms.ts';
@@ -181,6 +183,7 @@ const LIMITS: Readonly<Partial<Record<ColumnType, readonly [bigint, bigint]>>> =
   integer: [-MAX_MAGNITUDE, MAX_MAGNITUDE],
   decimal: [-MAX_MAGNITUDE * DECIMAL_ONE, MAX_MAGNITUDE * DECIMAL_ONE],
   date: [BigInt(MIN_DAY), BigInt(MAX_DAY)],
+  timestamp: [MIN_TIMESTAMP, MAX_TIMESTAMP],
 };
 
 /** A value of the type, saturated at the type's limits. */

@@ -11,6 +11,7 @@ import {
   equalityTest,
   periodTraces,
   selectionTraces,
+  timestampTraces,
   type Traced,
 } from './lineage.ts';
 import { isTextFunction } from './open-text.ts';
@@ -23,7 +24,7 @@ import {
   type FunctionName,
 } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
-import type { TableColumn } from './tables.ts';
+import type { Table, TableColumn } from './tables.ts';
 import { caseParts, resultType } from './types.ts';
 
 /** All that the checker knows of a value. A column that is only renamed keeps the same object. */
@@ -48,8 +49,14 @@ export interface Checked extends Traced {
 export interface Scope {
   readonly columns: ReadonlyMap<string, Checked>;
   /** Shared by the whole plan. */
-  readonly size: { nodes: number; steps: number };
+  readonly size: { nodes: number; steps: number; readonly hasTimestamps: boolean };
 }
+
+export const emptySize = (tables: readonly Pick<Table, 'columns'>[]): Scope['size'] => ({
+  nodes: 0,
+  steps: 0,
+  hasTimestamps: tables.some(({ columns }) => columns.some(({ type }) => type === 'timestamp')),
+});
 
 /** Cuts and traces can multiply with each operator, so the work of following them has a limit. */
 const MAX_STEPS = 200_000;
@@ -139,6 +146,8 @@ const checkCall = (op: FunctionName, args: readonly Checked[], path: PlanPath): 
   if (op === 'and') return { ...value, ranges: [...union(args.map(({ ranges }) => ranges))] };
   if (op === 'isNull') return value;
   if (isTextFunction(op)) return checkTextCall(op, args, value, path);
+  if (!SELECTIONS.has(op) && [type, ...types].includes('timestamp'))
+    return { ...value, isAttribute: op === 'toDate' && args[0]!.isAttribute, traces: timestampTraces(op, type, args) };
   if (!SELECTIONS.has(op)) return { ...value, traces: arithmeticTraces(op, type, args) };
   const results = op === 'case' ? caseParts(args).results : args;
   return { ...value, traces: selectionTraces(results), shows: union(results.map(({ shows }) => shows)) };

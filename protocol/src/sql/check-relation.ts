@@ -1,7 +1,6 @@
 /**
  * Checks the operators of the person's part: their rows and groups never follow from a condition.
  */
-import { isTableRule } from '../catalogue/catalogue.ts';
 import {
   checkComparison,
   checkCondition,
@@ -49,10 +48,13 @@ const scannedOrigins = new WeakMap<TableColumn, Origin>();
 
 const scannedTables = new WeakMap<TableColumn, string>();
 
-const tracesOf = (column: TableColumn): readonly Trace[] => {
+/** Beside timestamps every date is traced, so that comparing the two is known to fix no day. */
+const tracesOf = (column: TableColumn, { hasTimestamps }: Scope['size']): readonly Trace[] => {
   const origin = scannedOrigins.get(column) ?? { column, aggregated: false };
   scannedOrigins.set(column, origin);
-  if (column.type === 'date' && column.minimumDays > 1)
+  if (column.type === 'timestamp')
+    return [{ origin, form: 'linear', sign: 1, offset: 0, orFixed: false, hasTime: true }];
+  if (column.type === 'date' && (column.minimumDays > 1 || hasTimestamps))
     return [{ origin, form: 'linear', sign: 1, offset: 0, orFixed: false }];
   return column.type === 'text' && column.minimumValues > 1 ? [{ origin, form: 'text' }] : [];
 };
@@ -66,13 +68,6 @@ export const checkScan = (
   const found = columns.map((name, i): readonly [string, Checked] => {
     const column = table.columns.find((candidate) => candidate.name === name);
     if (!column) throw new PlanError('UnknownColumn', `${table.name} has no column ${name}`, [...path, 'columns', i]);
-    const { derivation } = column.attribute;
-    if (isTableRule(derivation) && derivation.kind !== 'text')
-      throw new PlanError('UnknownColumn', `no slice reads ${name}, which is of kind ${derivation.kind}`, [
-        ...path,
-        'columns',
-        i,
-      ]);
     scannedTables.set(column, table.name);
     const itself = new Set([column]);
     return [
@@ -83,7 +78,7 @@ export const checkScan = (
         perSubject: false,
         reads: itself,
         shows: itself,
-        traces: tracesOf(column),
+        traces: tracesOf(column, size),
       },
     ];
   });

@@ -7,6 +7,7 @@ import {
   checkConstant,
   checkExpression,
   countSteps,
+  emptySize,
   malformed,
   refuseKeys,
   union,
@@ -218,7 +219,7 @@ export const checkPlan = (plan: SqlPlan, tables: KnownTables): void => {
   const mayClip = plan.relations.some(({ op }) => op === 'product');
   checkGraph(plan.relations, inputsOf, [...plan.statements, ...(mayClip ? clippedCounts(plan) : [])], []);
   checkSize(plan);
-  const relations = checkRelations(plan, tables, { nodes: 0, steps: 0 }, []);
+  const relations = checkRelations(plan, tables, emptySize([tables].flat()), []);
   for (const [index, statement] of plan.statements.entries()) {
     if ('clipped' in statement && !mayClip) throw malformed('only a join clips events', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);

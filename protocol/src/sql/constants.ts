@@ -11,6 +11,11 @@ export const MAX_MAGNITUDE = 10n ** 18n;
 export const MIN_DAY = -719_162;
 export const MAX_DAY = 2_932_896;
 
+/** A timestamp counts microseconds since 1970. */
+export const DAY_MICROS = 86_400_000_000n;
+export const MIN_TIMESTAMP = BigInt(MIN_DAY) * DAY_MICROS;
+export const MAX_TIMESTAMP = BigInt(MAX_DAY + 1) * DAY_MICROS - 1n;
+
 const DAY_MS = 86_400_000;
 
 /** "-1.5" gives -1,500,000,000. Undefined if the text is no decimal or is out of range. */
@@ -45,14 +50,31 @@ const placeInCalendar = (day: number): number => {
 export const monthsBetween = (later: number, earlier: number): number =>
   Math.trunc((placeInCalendar(later) - placeInCalendar(earlier)) / 32) + 0;
 
+/** Undefined unless the text is written like "2017-01-02 09:30:00" or "2017-01-02 09:30:00.25". */
+export const parseTimestamp = (text: string): bigint | undefined => {
+  const match = /^(\S+) ([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d{1,6}))?$/.exec(text);
+  const [, date = '', hours, minutes, seconds, fraction = ''] = match ?? [];
+  const day = parseDay(date);
+  if (day === undefined) return undefined;
+  const ofDay = (Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds);
+  return BigInt(day) * DAY_MICROS + BigInt(ofDay) * 1_000_000n + BigInt(fraction.padEnd(6, '0'));
+};
+
+export const formatTimestamp = (micros: bigint): string => {
+  const fraction = (micros - MIN_TIMESTAMP) % 1_000_000n;
+  const seconds = new Date(Number((micros - fraction) / 1000n)).toISOString().slice(0, 19).replace('T', ' ');
+  return `${seconds}.${String(fraction).padStart(6, '0')}`.replace(/\.?0*$/, '');
+};
+
 /**
- * A constant as the whole number that stands for it: 0 or 1, days since 1970, or parts of one.
- * Undefined if it is no constant of the type. Texts have no number.
+ * A constant as the whole number that stands for it: 0 or 1, days or microseconds since 1970, or
+ * parts of one. Undefined if it is no constant of the type. Texts have no number.
  */
 export const constantNumber = (type: ValueType, value: string | boolean): bigint | undefined => {
   if (typeof value === 'boolean') return type === 'boolean' ? BigInt(value) : undefined;
   if (type === 'integer') return parseInteger(value);
   if (type === 'decimal') return parseDecimal(value);
+  if (type === 'timestamp') return parseTimestamp(value);
   const day = type === 'date' ? parseDay(value) : undefined;
   return day === undefined ? undefined : BigInt(day);
 };

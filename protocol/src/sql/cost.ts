@@ -294,7 +294,8 @@ const framesOf = ({ relations, sources = [] }: PersonPart, sizes: PublicSizes): 
 };
 
 const decoding = ({ derivation: rule }: ColumnSource, records: number): number => {
-  if (rule.kind === 'aggregate') return records * COSTS.number;
+  if (rule.kind === 'listedNumbers') return records * (COSTS.number + COSTS.text) + COSTS.listed * rule.values.length;
+  if (['aggregate', 'number', 'nullableBoolean', 'timestamp'].includes(rule.kind)) return records * COSTS.number;
   if (rule.kind === 'key') return records * COSTS.key;
   if (rule.kind === 'text') return records * TEXT_COSTS.decode;
   if (rule.kind === 'threshold') return records * (COSTS.text + 3 * rule.bands.length);

@@ -3,6 +3,7 @@
  * values (rule B4, ADR 0100). A cost counts nanoseconds of the reference machine.
  */
 import { groupNames } from '../catalogue/catalogue.ts';
+import { scaledNumber } from '../catalogue/numbers.ts';
 import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from './plan.ts';
 import type { ColumnSource } from './sources.ts';
 import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
@@ -52,11 +53,20 @@ export const computing = (rows: number, values: readonly Costed[]): number => {
   return sum;
 };
 
+const numbersIn = ({ range, places }: Extract<ColumnSource['derivation'], { kind: 'number' }>): number =>
+  range ? Number(scaledNumber(range.high, places) - scaledNumber(range.low, places)) + 1 : Infinity;
+
 /** A column without a source may have any number of values. */
 export const scanned = (name: string, source: ColumnSource | undefined, days: number): Costed => {
   const rule = source?.derivation;
   if (!rule || rule.kind === 'key') return asAttribute(step(1, []), name, Infinity);
   if (rule.kind === 'text') return asAttribute(step(TEXT_COSTS.copy, [], 'open'), name, Infinity);
+  if (rule.kind === 'timestamp') return asAttribute(step(3, []), name, Infinity);
+  if (rule.kind === 'nullableBoolean') return asAttribute(step(3, [], 'boolean'), name, 2);
+  if (rule.kind === 'number' || rule.kind === 'listedNumbers') {
+    const number = rule.places ? step(TO_DECIMAL, [], 'decimal') : step(3, []);
+    return asAttribute(number, name, rule.kind === 'number' ? numbersIn(rule) : rule.values.length);
+  }
   if (rule.kind === 'aggregate') return asAttribute(step(3, []), name, rule.unit === 'day' ? days : Infinity);
   return asAttribute(step(0, [], rule.kind === 'boolean' ? 'boolean' : 'text'), name, groupNames(rule).length);
 };
@@ -89,6 +99,9 @@ const OF_FUNCTION: Readonly<Record<Exclude<FunctionName, TextFunction>, Costs>> 
   floor: ROUNDING,
   ceil: ROUNDING,
   trunc: ROUNDING,
+  toTimestamp: [35, 35],
+  toDate: [40, 40],
+  timeOfDay: [40, 40],
   addMonths: [220, 220],
   monthsBetween: [220, 220],
   yearsBetween: [220, 220],
@@ -171,7 +184,10 @@ export const costed = (expression: Expression, columns: ReadonlyMap<string, Cost
     const args = expression.args.map((arg) => costed(arg, columns, days));
     if (isTextFunction(expression.op)) return calledOnText(expression.op, expression.args, args);
     if (expression.op === 'multiply' && isScaling(expression.args, args)) return step(SCALING, args, 'decimal');
-    return called(expression.op, args);
+    const result = called(expression.op, args);
+    const timestamp = expression.op === 'toDate' ? args[0]!.attribute : undefined;
+    // A Vault's declared period speaks of its dates, so a timestamp may fall on any day.
+    return timestamp ? asAttribute(result, `day of ${timestamp}`, Infinity) : result;
   }
   const given = costed(expression.value, columns, days);
   const names = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];

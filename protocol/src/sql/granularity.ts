@@ -8,6 +8,7 @@ import { formatDay, monthsBetween } from './constants.ts';
 import type { Period } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import type { TableColumn } from './tables.ts';
+import { isNumber, isTime } from './types.ts';
 
 /**
  * One value that goes back to an attribute. A record's day and the subject's first day are two
@@ -36,7 +37,7 @@ interface Anniversaries {
 }
 
 export type Cut = { readonly origin: Origin; readonly path: PlanPath } & (
-  | /** Between this day and the one before. */ { readonly kind: 'day'; readonly day: number }
+  | /** Where this day begins. A fraction is a time of day. */ { readonly kind: 'day'; readonly day: number }
     /** At the start of each period, after the day is moved by `shift`. */
   | { readonly kind: 'period'; readonly period: Stride; readonly shift: number }
   /** No cut: a filter keeps only the days in [from, until), so cuts outside of them do nothing. */
@@ -44,6 +45,9 @@ export type Cut = { readonly origin: Origin; readonly path: PlanPath } & (
   /** Between texts to which `classOf` gives different answers. */
   | { readonly kind: 'texts'; readonly classOf: (text: string) => unknown }
 );
+
+/** The part of a day by which a cut after a timestamp lies behind the cut before it. */
+export const INSTANT = 2 ** -27;
 
 const SHORTEST_DAYS: Readonly<Record<Period, number>> = { week: 7, month: 28, quarter: 90, year: 365 };
 const MONTHS: Readonly<Record<Exclude<Period, 'week'>, number>> = { month: 1, quarter: 3, year: 12 };
@@ -105,7 +109,9 @@ const remainingDays = (cuts: readonly Cut[]): { readonly from: number; readonly 
 const checkDays = (column: TableColumn, cuts: readonly Cut[]): void => {
   const { from, until } = remainingDays(cuts);
   const checkPiece = (first: number, end: number, path: PlanPath, advice: string): void => {
-    if (first < from || end > until || first === end || end - first >= column.minimumDays) return;
+    if (first < from || end > until || first === end || end - first >= column.minimumDays - 2 * INSTANT) return;
+    if (!Number.isInteger(first) || !Number.isInteger(end))
+      throw tooFine(column, `this sets apart less around ${formatDay(first)}; bound it by >= and < at midnights`, path);
     throw tooFine(
       column,
       `this sets apart the ${end - first} day(s) from ${formatDay(first)} to ${formatDay(end - 1)}; ${advice}`,
@@ -127,7 +133,7 @@ const checkDays = (column: TableColumn, cuts: readonly Cut[]): void => {
         path,
       );
     for (const cut of days) {
-      const [start, end] = periodAround(cut.day + shift, period).map((day) => day - shift);
+      const [start, end] = periodAround(Math.floor(cut.day) + shift, period).map((day) => day - shift);
       const advice = `let the range begin and end with a ${nameOf(period)}, such as on ${formatDay(start!)} or ${formatDay(end!)}`;
       checkPiece(start!, cut.day, cut.path, advice);
       checkPiece(cut.day, end!, cut.path, advice);
@@ -149,7 +155,7 @@ const checkTexts = ({ name, values = [], minimumValues }: TableColumn, cuts: rea
 
 export const checkCuts = (cuts: readonly Cut[]): void => {
   for (const [{ column }, ofOrigin] of Map.groupBy(cuts, ({ origin }) => origin.rowsOf ?? origin))
-    (column.type === 'date' ? checkDays : checkTexts)(column, ofOrigin);
+    (isTime(column.type) ? checkDays : checkTexts)(column, ofOrigin);
 };
 
 /**
@@ -158,7 +164,7 @@ export const checkCuts = (cuts: readonly Cut[]): void => {
 export const checkSources = (columns: Iterable<TableColumn>, path: PlanPath): void => {
   // The tables of a join can have the same attribute.
   const distinct = new Map([...columns].map((column) => [fullName(column.attribute), column]));
-  const grouping = [...distinct.values()].filter(({ type }) => type !== 'integer' && type !== 'key');
+  const grouping = [...distinct.values()].filter(({ type }) => !isNumber(type) && type !== 'key');
   for (const [source, [first, second, ...rest]] of Map.groupBy(
     grouping,
     ({ attribute }) => attribute.derivation.from,

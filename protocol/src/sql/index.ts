@@ -6,14 +6,20 @@ export { checkBudget, checkPlan } from './check.ts';
 export {
   compareTexts,
   constantNumber,
+  DAY_MICROS,
+  DECIMAL_DIGITS,
   DECIMAL_ONE,
   formatDay,
+  formatTimestamp,
   MAX_DAY,
   MAX_MAGNITUDE,
+  MAX_TIMESTAMP,
   MIN_DAY,
+  MIN_TIMESTAMP,
   monthsBetween,
   parseDay,
   parseDecimal,
+  parseTimestamp,
 } from './constants.ts';
 export { ALL_DAYS, daysOfPeriod, fetchCost, vaultCost, type PublicSizes } from './cost.ts';
 export { costProblem, priceFactorOf } from './dear-plans.ts';
@@ -94,4 +100,4 @@ export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { tableOf, tablesOf, type Table, type TableColumn } from './tables.ts';
-export { caseParts, commonType, resultType } from './types.ts';
+export { caseParts, commonType, isTime, resultType } from './types.ts';

@@ -2,8 +2,8 @@
  * Follows an attribute with a granularity through expressions, to find the cuts that they make in
  * it (rule S2). Days of one subject may be compared and subtracted freely: that fixes no day.
  */
-import { compareTexts, DECIMAL_ONE, MAX_DAY, MIN_DAY } from './constants.ts';
-import { tooFine, type Cut, type Origin, type Stride } from './granularity.ts';
+import { compareTexts, DAY_MICROS, DECIMAL_ONE, MAX_DAY, MIN_DAY } from './constants.ts';
+import { INSTANT, tooFine, type Cut, type Origin, type Stride } from './granularity.ts';
 import type { Constant, DatePart, FunctionName, Period, ValueType } from './plan.ts';
 import type { PlanPath } from './problem.ts';
 
@@ -11,7 +11,14 @@ import type { PlanPath } from './problem.ts';
 export type Trace = { readonly origin: Origin } & (
   | /** It is one of the attribute's texts. */ { readonly form: 'text' }
     /** It is sign * day + offset. With `orFixed`, it may be a fixed value in place of that. */
-  | { readonly form: 'linear'; readonly sign: number; readonly offset: number; readonly orFixed: boolean }
+  | {
+      readonly form: 'linear';
+      readonly sign: number;
+      readonly offset: number;
+      readonly orFixed: boolean;
+      /** The day is that of a timestamp, and has its time as a fraction. */
+      readonly hasTime?: boolean;
+    }
   /** It depends on the day only through the period of day + shift. */
   | { readonly form: 'period'; readonly period: Stride; readonly shift: number }
   /**
@@ -27,12 +34,14 @@ export interface Traced {
   readonly constant?: { readonly value: Constant; readonly number?: number };
 }
 
+const UNITS: Readonly<Partial<Record<ValueType, bigint>>> = { decimal: DECIMAL_ONE, timestamp: DAY_MICROS };
+
 export const constantOf = (
   type: ValueType,
   value: Constant,
   whole: bigint | undefined,
 ): NonNullable<Traced['constant']> =>
-  whole === undefined ? { value } : { value, number: Number(whole) / (type === 'decimal' ? Number(DECIMAL_ONE) : 1) };
+  whole === undefined ? { value } : { value, number: Number(whole) / Number(UNITS[type] ?? 1) };
 
 const linearOf = ({ traces }: Traced): Linear | undefined =>
   traces.length === 1 && traces[0]!.form === 'linear' ? traces[0] : undefined;
@@ -61,8 +70,27 @@ const moved = (trace: Linear, sign: number, by: number): readonly Trace[] => {
   if (Math.abs(offset) > MAX_OFFSET_DAYS) return [{ origin: trace.origin, form: 'opaque' }];
   return [{ ...trace, sign: sign * trace.sign, offset }];
 };
-const areOwnDays = (a: Linear | undefined, b: Linear | undefined): boolean =>
-  a !== undefined && b !== undefined && a.sign === b.sign && !a.orFixed && !b.orFixed;
+const areOwnDays = (a: Linear | undefined, b: Linear | undefined): boolean => {
+  if (!a || !b || a.sign !== b.sign || a.orFixed || b.orFixed) return false;
+  // A timestamp and its own date differ by the time of day.
+  return a.origin !== b.origin || a.hasTime === b.hasTime;
+};
+
+/** The traces of a function that takes or gives timestamps. Its integers count microseconds. */
+export const timestampTraces = (op: FunctionName, type: ValueType, args: readonly Traced[]): readonly Trace[] => {
+  const [first, second] = args.map(linearOf);
+  const micros = args[1]?.constant?.number;
+  if (op === 'toTimestamp') return args[0]!.traces;
+  if (op === 'toDate')
+    return args[0]!.traces.flatMap((trace) =>
+      trace.form === 'linear' && Number.isInteger(trace.offset)
+        ? [{ ...trace, ...(trace.hasTime && { hasTime: false }) }]
+        : obscured([{ traces: [trace] }]),
+    );
+  if (op === 'subtract' && type === 'integer' && areOwnDays(first, second)) return [];
+  if (!first || micros === undefined || type !== 'timestamp' || op === 'addMonths') return obscured(args);
+  return moved(first, 1, (op === 'add' ? micros : -micros) / Number(DAY_MICROS));
+};
 
 /**
  * An age on a fixed day cuts the days at its anniversaries. An age between two of a subject's own
@@ -120,8 +148,9 @@ export const periodTraces = (value: Traced, part: DatePart): readonly Trace[] =>
 };
 
 /** The days that begin where the traced value reaches `number`, and where it passes it. */
-const daysAt = ({ sign, offset }: Linear, number: number): readonly [reaches: number, passes: number] => {
+const daysAt = ({ sign, offset, hasTime }: Linear, number: number): readonly [reaches: number, passes: number] => {
   const day = Math.max(MIN_DAY, Math.min(MAX_DAY, sign * (number - offset)));
+  if (hasTime) return [day, day + INSTANT];
   const [before, after] = [Math.ceil(day), Math.floor(day) + 1];
   return sign > 0 ? [before, after] : [after, before];
 };
@@ -135,10 +164,14 @@ export interface Test {
   readonly classOf: (text: string) => unknown;
 }
 
+/** Nothing is too fine for a column without a limit. Its trace only tells it from a fixed day. */
+const isFree = ({ origin: { column } }: Trace): boolean => column.minimumDays <= Number(column.type === 'date');
+
 export const cutsOf = ({ traces }: Traced, { below, above, classOf }: Test, path: PlanPath): readonly Cut[] =>
   traces.flatMap((trace): readonly Cut[] => {
     const { origin } = trace;
     if (trace.form === 'text') return [{ origin, path, kind: 'texts', classOf }];
+    if (isFree(trace)) return [];
     if (trace.form === 'period') return [{ origin, path, kind: 'period', period: trace.period, shift: trace.shift }];
     if (trace.form === 'opaque')
       throw tooFine(

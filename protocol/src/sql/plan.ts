@@ -39,14 +39,15 @@ export const MAX_PRODUCT_LIMIT = 128;
  *   decimal   has nine digits after the point, rounds half away from zero, and saturates likewise
  *   date      saturates at 0001-01-01 and 9999-12-31
  *   text      is one of a public list or open (open-text.ts), and is ordered by its bytes
+ *   timestamp has microseconds and no zone, and saturates at the ends of those two days
  *
  * A column can also have the type `key`. A key is only grouped by, joined on and counted.
  */
-export const valueTypes = ['boolean', 'integer', 'decimal', 'date', 'text'] as const;
+export const valueTypes = ['boolean', 'integer', 'decimal', 'date', 'timestamp', 'text'] as const;
 export type ValueType = (typeof valueTypes)[number];
 export type ColumnType = ValueType | 'key';
 
-/** Numbers and dates are written as text: "-12", "0.25", "2017-01-02". */
+/** Numbers and times are written as text: "-12", "0.25", "2017-01-02", "2017-01-02 09:30:00.5". */
 export const Constant = z.union([z.string().max(128), z.boolean(), z.null()]);
 export type Constant = z.infer<typeof Constant>;
 
@@ -67,14 +68,17 @@ export const isRealFunction = (op: string): op is RealFunction => realFunctions.
  *   and, or                        two or more booleans
  *   not, isNull                    one argument; isNull also takes a key
  *   eq, ne, lt, le, gt, ge, same   two of one type; `same` is IS NOT DISTINCT FROM
- *   add, subtract                  two numbers; a date and an integer; or date - date
+ *   add, subtract                  two numbers; a date and an integer; or date - date;
+ *                                  likewise with timestamps, where integers count microseconds
  *   multiply, divide, modulo       two numbers; integers divide toward zero; by zero gives NULL
  *   negate, abs, toDecimal         one number
  *   round, floor, ceil, trunc      one number; the result is an integer
- *   addMonths                      a date and an integer
+ *   addMonths                      a date or a timestamp, and an integer
  *   monthsBetween, yearsBetween    two dates; the whole months or years of age(first, second)
  *   exp, ln, sqrt                  one number; NULL where the function has no real value
  *   log, power                     two numbers, of which the first is the base; NULL likewise
+ *   toTimestamp                    a date; the result is its midnight
+ *   toDate, timeOfDay              a timestamp; its time of day is an integer of microseconds
  *   least, greatest, coalesce      one or more of one type; NULLs are skipped
  *   case                           condition, result, ..., condition, result, and the ELSE result
  */
@@ -102,6 +106,9 @@ export const functions = [
   'floor',
   'ceil',
   'trunc',
+  'toTimestamp',
+  'toDate',
+  'timeOfDay',
   'addMonths',
   'monthsBetween',
   'yearsBetween',

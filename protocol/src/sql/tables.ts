@@ -5,7 +5,7 @@
 import { groupNames, isServed, lineageOf, type Catalogue, type QueryAttribute } from '../catalogue/catalogue.ts';
 import { identifiersOf, type Identifier } from '../catalogue/identifiers.ts';
 import type { ColumnType } from './plan.ts';
-import { isNumber } from './types.ts';
+import { isNumber, isTime } from './types.ts';
 
 export interface TableColumn {
   readonly name: string;
@@ -19,8 +19,6 @@ export interface TableColumn {
   readonly places?: number;
   /** A number is clamped to these bounds, which are written as in a plan. */
   readonly range?: { readonly low: string; readonly high: string };
-  /** A date with a time of day is a timestamp. */
-  readonly hasTime?: true;
   readonly nullable: boolean;
   /** Whether its values may be cells. Dates are grouped by periods that are long enough. */
   readonly groupable: boolean;
@@ -46,13 +44,13 @@ export interface Table {
   readonly identifiers?: readonly Identifier[];
 }
 
-type Shape = Pick<TableColumn, 'type' | 'values' | 'nullable' | 'places' | 'range' | 'hasTime'>;
+type Shape = Pick<TableColumn, 'type' | 'values' | 'nullable' | 'places' | 'range'>;
 
 /** Undefined for buckets that overlap, because a column has one value in each row. */
 const shapeOf = ({ derivation }: QueryAttribute): Shape | undefined => {
   if (derivation.kind === 'boolean') return { type: 'boolean', nullable: false };
   if (derivation.kind === 'nullableBoolean') return { type: 'boolean', nullable: true };
-  if (derivation.kind === 'timestamp') return { type: 'date', hasTime: true, nullable: true };
+  if (derivation.kind === 'timestamp') return { type: 'timestamp', nullable: true };
   if (derivation.kind === 'text') return { type: 'text', nullable: true };
   if (derivation.kind === 'number' || derivation.kind === 'listedNumbers') {
     const { kind: _kind, from: _from, ...declared } = derivation;
@@ -78,8 +76,8 @@ export const columnOf = (attribute: QueryAttribute, crossesDomains: boolean): Ta
   return {
     name,
     ...shape,
-    groupable: attribute.groupable || shape.type === 'date' || (isNumber(shape.type) && !shape.values),
-    minimumDays: granularity.minimumDays ?? (shape.hasTime ? 0 : 1),
+    groupable: attribute.groupable || isTime(shape.type) || (isNumber(shape.type) && !shape.values),
+    minimumDays: granularity.minimumDays ?? (shape.type === 'timestamp' ? 0 : 1),
     minimumValues: granularity.minimumBuckets ?? 1,
     ...(measure?.grid && { grid: measure.grid }),
     ...(unit !== undefined && { unit }),

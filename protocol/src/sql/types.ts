@@ -5,6 +5,7 @@ import type { ColumnType, FunctionName, ValueType } from './plan.ts';
 type Types = readonly ColumnType[];
 
 export const isNumber = (type: ColumnType | undefined): boolean => type === 'integer' || type === 'decimal';
+export const isTime = (type: ColumnType | undefined): boolean => type === 'date' || type === 'timestamp';
 
 /** The type to which all of these convert, if there is one. */
 export const commonType = (types: Types): ValueType | undefined => {
@@ -32,6 +33,7 @@ const unary = (types: Types) => numbers(types, 1);
 const binary = (types: Types) => numbers(types, 2);
 const real = (count: number) => (types: Types) => numbers(types, count) && 'decimal';
 const age = (types: Types) => when(are(types, 'date', 'date'), 'integer');
+const moved = (types: Types) => (['date', 'timestamp'] as const).find((type) => are(types, type, 'integer'));
 const rounding = (types: Types) => unary(types) && 'integer';
 
 const RESULT_TYPES: Readonly<Record<FunctionName, (types: Types) => ValueType | undefined>> = {
@@ -46,9 +48,11 @@ const RESULT_TYPES: Readonly<Record<FunctionName, (types: Types) => ValueType | 
   gt: comparison,
   ge: comparison,
   same: comparison,
-  add: (types) => binary(types) ?? when(are(types, 'date', 'integer') || are(types, 'integer', 'date'), 'date'),
+  add: (types) => binary(types) ?? moved(types) ?? when(are(types, 'integer', 'date'), 'date'),
   subtract: (types) =>
-    binary(types) ?? when(are(types, 'date', 'integer'), 'date') ?? when(are(types, 'date', 'date'), 'integer'),
+    binary(types) ??
+    moved(types) ??
+    when(are(types, 'date', 'date') || are(types, 'timestamp', 'timestamp'), 'integer'),
   multiply: binary,
   divide: binary,
   modulo: binary,
@@ -59,7 +63,10 @@ const RESULT_TYPES: Readonly<Record<FunctionName, (types: Types) => ValueType | 
   floor: rounding,
   ceil: rounding,
   trunc: rounding,
-  addMonths: (types) => when(are(types, 'date', 'integer'), 'date'),
+  toTimestamp: (types) => when(are(types, 'date'), 'timestamp'),
+  toDate: (types) => when(are(types, 'timestamp'), 'date'),
+  timeOfDay: (types) => when(are(types, 'timestamp'), 'integer'),
+  addMonths: moved,
   monthsBetween: age,
   yearsBetween: age,
   exp: real(1),

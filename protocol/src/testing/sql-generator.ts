@@ -44,7 +44,7 @@ interface Drawn {
   readonly index: number;
   readonly columns: readonly Named[];
 }
-export type Constants = Readonly<Record<Exclude<ValueType, 'text' | 'boolean'>, readonly string[]>>;
+export type Constants = Readonly<Record<Exclude<ValueType, 'text' | 'boolean' | 'timestamp'>, readonly string[]>>;
 
 export const CONSTANTS: Constants = {
   integer: ['0', '1', '-1', '2', '3', '7', '250', '-300', '1000000000000000000', '-999999999999'],
@@ -57,15 +57,19 @@ class Generator {
   readonly #chance: Chance;
   readonly #table: Table;
   readonly #constants: Readonly<Record<ValueType, readonly Constant[]>>;
+  /** Timestamps are drawn only for a table that has one. */
+  readonly #types: readonly ValueType[];
   #names = 0;
 
   constructor(chance: Chance, table: Table, constants: Constants) {
     this.#chance = chance;
     this.#table = table;
+    this.#types = valueTypes.filter((type) => type !== 'timestamp' || table.columns.some((one) => one.type === type));
     this.#constants = {
       ...constants,
       boolean: [true, false],
-      text: [...new Set(table.columns.flatMap(({ values = [] }) => values.slice(0, 5)))],
+      timestamp: ['2020-02-29 00:00:00', '1969-12-31 23:59:59.5', '0001-01-01 00:00:00', '9999-12-31 23:59:59.999999'],
+      text: [...new Set(table.columns.flatMap(({ type, values = [] }) => (type === 'text' ? values.slice(0, 5) : [])))],
     };
   }
 
@@ -80,12 +84,13 @@ class Generator {
     if (depth === 0 || (type !== 'boolean' && chance.below(3) === 0)) return this.#leaf(type, columns);
     const of = (wanted: ValueType): Expression => this.expression(wanted, columns, depth - 1);
     const some = (wanted: ValueType): Constant[] => this.#constants[wanted].filter(() => chance.below(2) === 0);
-    const other = chance.pick(valueTypes);
+    const other = chance.pick(this.#types);
     const number = (): Expression => of(chance.pick(['integer', 'decimal']));
     const arithmetic = chance.pick(['add', 'subtract', 'multiply', 'divide', 'modulo'] as const);
     const listed = this.#table.columns.filter(
       ({ name, values }) => values && columns.some((named) => named.name === name),
     );
+    const timed = (...makers: (() => Expression)[]) => (this.#types.includes('timestamp') ? makers : []);
     const own: Record<ValueType, (() => Expression)[]> = {
       boolean: [
         () => call(chance.pick(['and', 'or']), ...chance.list(2, 3, () => of('boolean'))),
@@ -106,6 +111,10 @@ class Generator {
         () => call(chance.pick(['round', 'floor', 'ceil', 'trunc']), number()),
         () => call('subtract', of('date'), of('date')),
         () => ({ op: 'datePart', part: chance.pick(dateParts), value: of('date') }),
+        ...timed(
+          () => call('timeOfDay', of('timestamp')),
+          () => call('subtract', of('timestamp'), of('timestamp')),
+        ),
       ],
       decimal: [
         () => call(arithmetic, of('decimal'), number()),
@@ -115,6 +124,11 @@ class Generator {
       date: [
         () => call(chance.pick(['add', 'subtract', 'addMonths']), of('date'), of('integer')),
         () => ({ op: 'dateTrunc', period: chance.pick(periods), value: of('date') }),
+        ...timed(() => call('toDate', of('timestamp'))),
+      ],
+      timestamp: [
+        () => call(chance.pick(['add', 'subtract', 'addMonths']), of('timestamp'), of('integer')),
+        () => call('toTimestamp', of('date')),
       ],
       text: [],
     };
@@ -145,7 +159,7 @@ class Generator {
   #project({ index, columns }: Drawn): Drawn {
     const chance = this.#chance;
     const added = chance.list(1, 2, () => {
-      const type = chance.pick(valueTypes);
+      const type = chance.pick(this.#types);
       return { type, isKey: false, value: this.expression(type, columns) };
     });
     const periodic = columns
@@ -174,7 +188,7 @@ class Generator {
         'max',
         ...(distinct.length > 0 ? (['countDistinct'] as const) : []),
       ] as const);
-      const type = chance.pick(fn === 'sum' ? (['integer', 'decimal'] as const) : valueTypes);
+      const type = chance.pick(fn === 'sum' ? (['integer', 'decimal'] as const) : this.#types);
       const value = fn === 'countDistinct' ? column(chance.pick(distinct).name) : this.expression(type, columns, 1);
       const aggregate = {
         name,
@@ -273,7 +287,7 @@ class Generator {
     const chance = this.#chance;
     const { index: input, columns } = this.relation(chance.below(4));
     const dimensions = chance.list(0, 2, () => {
-      const type = chance.pick(valueTypes);
+      const type = chance.pick(this.#types);
       return {
         value: this.expression(type, columns, chance.below(2)),
         cells: [null, ...this.#constants[type].slice(0, 6)],

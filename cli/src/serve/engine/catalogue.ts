@@ -16,7 +16,15 @@ import { quoteLiteral } from '@scs/client/postgres';
 const OWNER = 'postgres';
 const MAX_NAMED_VALUES = 20;
 
-const TYPES = { integer: 'bigint', decimal: 'numeric', key: 'text', date: 'date', text: 'text', boolean: 'boolean' };
+const TYPES = {
+  integer: 'bigint',
+  decimal: 'numeric',
+  key: 'text',
+  date: 'date',
+  timestamp: 'timestamp',
+  text: 'text',
+  boolean: 'boolean',
+};
 
 export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 

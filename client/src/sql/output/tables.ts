@@ -2,7 +2,7 @@
 import { goTogether, type Catalogue } from '@scs/protocol/catalogue';
 import { overlapOf, type Policy } from '@scs/protocol/governance';
 import { bandSubjects } from '@scs/protocol/rules';
-import { tableOf, type Table, type TableColumn } from '@scs/protocol/sql';
+import { isTime, tableOf, type Table, type TableColumn } from '@scs/protocol/sql';
 import type { Table as PlainTable } from '../../api.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { tableLines } from './text.ts';
@@ -98,12 +98,12 @@ const SQL_TYPES = {
   decimal: 'numeric',
   key: 'key',
   date: 'date',
+  timestamp: 'timestamp',
   text: 'text',
   boolean: 'boolean',
 } as const;
 
-export const sqlTypeOf = ({ type, hasTime }: TableColumn): PlainTable['columns'][number]['type'] =>
-  hasTime ? 'timestamp' : SQL_TYPES[type];
+export const sqlTypeOf = ({ type }: TableColumn): PlainTable['columns'][number]['type'] => SQL_TYPES[type];
 
 const typeText = (column: TableColumn): string => {
   const { type, places, range, unit, values } = column;
@@ -121,8 +121,8 @@ export const KEY_USE = 'only grouped by, joined on and counted';
 
 export const granularityText = ({ type, minimumDays, minimumValues, groupable }: TableColumn): string => {
   if (type === 'key') return KEY_USE;
-  if (type === 'date' && minimumDays === 0) return '';
-  if (type === 'date') return minimumDays > 1 ? `ranges and periods of at least ${minimumDays} days` : 'single days';
+  if (isTime(type) && minimumDays === 0) return '';
+  if (isTime(type)) return minimumDays > 1 ? `ranges and periods of at least ${minimumDays} days` : 'single days';
   return [
     ...(minimumValues > 1 ? [`conditions name at least ${minimumValues} values`] : []),
     ...(groupable ? [] : ['not in GROUP BY']),
@@ -213,7 +213,7 @@ export const tableJson = ({
   columns: [
     { name: 'subject', type: 'key', nullable: false, groupable: false, description: SUBJECT },
     ...columns.map((column) => {
-      const { attribute, hasTime: _hasTime, ...plain } = column;
+      const { attribute, ...plain } = column;
       return { ...plain, type: sqlTypeOf(column), description: attribute.description };
     }),
   ],

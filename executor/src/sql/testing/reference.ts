@@ -1,17 +1,20 @@
 /**
  * For tests: what a plan means, computed row by row in the plainest way. Filters drop rows here.
  */
-import { hashGroup } from '@scs/protocol/catalogue';
+import { hashGroup, scaledNumber } from '@scs/protocol/catalogue';
 import {
   caseParts,
   commonType,
   compareTexts,
   constantNumber,
+  DAY_MICROS,
   DECIMAL_ONE,
   MAX_DAY,
   MAX_MAGNITUDE,
   MAX_TEXT_CHARACTERS,
+  MAX_TIMESTAMP,
   MIN_DAY,
+  MIN_TIMESTAMP,
   monthsBetween,
   parseDecimal,
   resultType,
@@ -45,6 +48,7 @@ const truth = (value: boolean | null): Cell => constant('boolean', value);
 const within = (value: bigint, low: bigint, high: bigint): bigint =>
   [low, value, high].toSorted((a, b) => Number(a - b))[1]!;
 const saturated = (type: ColumnType, value: bigint): Cell => {
+  if (type === 'timestamp') return { type, value: within(value, MIN_TIMESTAMP, MAX_TIMESTAMP) };
   const most = MAX_MAGNITUDE * (type === 'decimal' ? DECIMAL_ONE : 1n);
   return {
     type,
@@ -129,7 +133,11 @@ const strictCall = (op: FunctionName, type: ColumnType, args: readonly Cell[]): 
     floor: () => floored(a),
     ceil: () => -floored(-a),
     trunc: () => a / DECIMAL_ONE,
-    addMonths: () => monthsLater(a, b),
+    toTimestamp: () => a * DAY_MICROS,
+    toDate: () => (a - MIN_TIMESTAMP) / DAY_MICROS + BigInt(MIN_DAY),
+    timeOfDay: () => (a - MIN_TIMESTAMP) % DAY_MICROS,
+    addMonths: () =>
+      type === 'date' ? monthsLater(a, b) : monthsLater(results.toDate!(), b) * DAY_MICROS + results.timeOfDay!(),
     monthsBetween: () => BigInt(monthsBetween(Number(a), Number(b))),
     yearsBetween: () => BigInt(monthsBetween(Number(a), Number(b))) / 12n,
   };
@@ -179,14 +187,25 @@ const evaluate = (expression: Expression, row: Row): Cell => {
   return { type: 'integer', value: known ? BigInt(known.parts[expression.part]) : null };
 };
 
+type NumberRule = Extract<ColumnSource['derivation'], { kind: 'number' | 'listedNumbers' }>;
+const numberCell = (rule: NumberRule, stored: bigint | null): Cell => {
+  const type = rule.places ? 'decimal' : 'integer';
+  const scaled = (text: string): bigint => scaledNumber(text, rule.places);
+  if (stored === null || ('values' in rule && !rule.values.map(scaled).includes(stored))) return { type, value: null };
+  const held = 'range' in rule ? within(stored, scaled(rule.range.low), scaled(rule.range.high)) : stored;
+  return { type, value: rule.places ? (held * DECIMAL_ONE) / scaled('1') : held };
+};
+
 const sourceCell = ({ derivation, hashKey = '' }: ColumnSource, record: TestRecord): Cell => {
   const raw = record[derivation.from]?.toString() ?? null;
   switch (derivation.kind) {
     case 'number':
     case 'listedNumbers':
+      return numberCell(derivation, raw === null ? null : BigInt(raw));
     case 'nullableBoolean':
+      return truth(raw === null ? null : BigInt(raw) > 0n);
     case 'timestamp':
-      throw new Error(`checkScan lets no plan read a column of kind ${derivation.kind}`);
+      return raw === null ? constant('timestamp', null) : saturated('timestamp', BigInt(raw));
     case 'text':
       return constant('text', raw && Array.from(raw).slice(0, MAX_TEXT_CHARACTERS).join(''));
     case 'key':

@@ -26,6 +26,7 @@ import type { People } from '../vectors.ts';
 
 /**
  * A record by the names of canonical attributes, with `subject`. Dates are written as 2017-01-31.
+ * Decimals, booleans and timestamps are the whole numbers that a Vault stores.
  * Among records of several tables, each names its own in `TABLE_COLUMN`.
  */
 export type TestRecord = Readonly<Record<string, string | number | bigint | null | undefined>>;
@@ -90,7 +91,7 @@ export const snapshotOfRows = (catalogue: Catalogue, records: readonly TestRecor
     writeParquet(join(folder, 'snapshot.parquet'), {
       columns,
       dates: named('date'),
-      integers: named('integer'),
+      integers: ['integer', 'decimal', 'boolean', 'timestamp'].flatMap(named),
       identifiers: named('identifier'),
       rows,
     }),

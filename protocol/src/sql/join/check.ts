@@ -7,6 +7,7 @@ import {
   columnIn,
   countSteps,
   derived,
+  emptySize,
   malformed,
   union,
   type Checked,
@@ -44,6 +45,13 @@ const hasFractions = (path: PlanPath): PlanError =>
     path,
   );
 
+const hasTimes = (path: PlanPath): PlanError =>
+  new PlanError(
+    'NotInJoins',
+    'across Vaults, a person has whole days only; cast the timestamp, as in seen::date',
+    path,
+  );
+
 const checkPartialAggregates = (
   { relations, carries }: SidePlan,
   checked: readonly CheckedRelation[],
@@ -60,6 +68,7 @@ const checkPartialAggregates = (
       throw new PlanError('NotInJoins', problem, at);
     }
     if ([...columns.values()].some(({ type }) => type === 'decimal')) throw hasFractions(at);
+    if ([...columns.values()].some(({ type }) => type === 'timestamp')) throw hasTimes(at);
     const source = checked[relation.input]!.columns;
     for (const { fn, value } of relation.aggregates)
       if (fn === 'countDistinct' && (value?.op !== 'column' || source.get(value.name)!.type !== 'key'))
@@ -155,9 +164,11 @@ const checkShape = (plan: JoinPlan): void => {
   const counted = statements.flatMap((statement) => (statement.kind === 'sums' && statement.clipped) || []);
   checkGraph(relations, joinerInputsOf, [...statements, ...counted], []);
   for (const [index, side] of sides.entries()) checkGraph(side.relations, inputsOf, side.carries, ['sides', index]);
-  for (const [node, path] of nodesIn({ relations, statements }))
+  for (const [node, path] of nodesIn({ relations, statements })) {
     if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
       throw hasFractions(path);
+    if (node.op === 'toTimestamp' || ('type' in node && node.type === 'timestamp')) throw hasTimes(path);
+  }
   for (const [{ op }, path] of nodesIn({ relations, statements }))
     if (isTextFunction(op))
       throw new PlanError(
@@ -178,7 +189,7 @@ export const resolveJoin = (
   hashKeyOf: (attribute: string) => string,
 ): ResolvedJoin => {
   checkShape(plan);
-  const size = { nodes: 0, steps: 0 };
+  const size = emptySize(tables.flat());
   const ofSides = plan.sides.map((side, index) => {
     const checked = checkRelations(side, tables, size, ['sides', index]);
     checkPartialAggregates(side, checked, ['sides', index]);

@@ -61,7 +61,7 @@ const namesOfOpenTexts = (plan: ResolvedJoin): readonly Constant[] => {
 export const textsOf = (plan: ResolvedJoin): readonly string[] => {
   const listed = plan.sides.flatMap(({ sources }) =>
     sources.flatMap(({ derivation }) =>
-      derivation.kind === 'aggregate' || derivation.kind === 'key' ? [] : groupNames(derivation),
+      ['aggregate', 'key', 'listedNumbers', 'nullableBoolean'].includes(derivation.kind) ? [] : groupNames(derivation),
     ),
   );
   const written = [...nodesIn([plan.sides.map(({ relations }) => relations), plan.relations, plan.statements])].flatMap(
@@ -95,6 +95,7 @@ export const rowLayout = (plan: ResolvedJoin, side: number): readonly RowField[]
     text: [0, Math.max(0, texts.length - 1)],
     integer: [-MAX_CARRIED_INTEGER, MAX_CARRIED_INTEGER],
     decimal: [0, 0],
+    timestamp: [0, 0],
   };
   const { carries, relations } = plan.sides[side]!;
   return carries.flatMap(({ input, limit, columns }, carry): RowField[] => {

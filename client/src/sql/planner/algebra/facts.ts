@@ -1,6 +1,8 @@
 /** Derives the set of values of an expression from what is known about a relation's rows. */
 import {
+  DAY_MICROS,
   isRealFunction,
+  isTime,
   MAX_TEXT_CHARACTERS,
   monthsBetween,
   type ColumnType,
@@ -32,6 +34,7 @@ import { keyOf } from './value.ts';
 export type Facts = ReadonlyMap<string, ValueSet>;
 
 const MAX_COMBINATIONS = 40_000;
+const DAY = Number(DAY_MICROS);
 
 const roundHalfAway = (x: number): number => Math.sign(x) * Math.round(Math.abs(x));
 /** Keeps floats from drifting off the nine digits that a plan's decimals have. */
@@ -76,7 +79,7 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
     case 'add':
       return image(b.type === 'date' ? 'date' : type, a, b, (x, y) => x + y);
     case 'subtract':
-      return image(b.type === 'date' ? 'integer' : type, a, b, (x, y) => x - y);
+      return image(isTime(b.type) ? 'integer' : type, a, b, (x, y) => x - y);
     case 'multiply':
       return image(type, a, b, (x, y) => (x === 0 || y === 0 ? 0 : x * y));
     case 'divide':
@@ -99,7 +102,17 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
     case 'ceil':
     case 'trunc':
       return mapped('integer', a, Math[op]);
+    case 'toTimestamp':
+      return mapped('timestamp', a, (day) => day * DAY);
+    case 'toDate':
+      return mapped('date', a, (micros) => Math.floor(micros / DAY));
+    case 'timeOfDay':
+      return within(anyOf('integer', a.nullable), 0, DAY - 1);
     case 'addMonths':
+      if (a.type === 'timestamp') {
+        const days = ofCall(op, [ofCall('toDate', [a]), b]);
+        return within(anyOf(a.type, days.nullable), days.low * DAY, (days.high + 1) * DAY - 1);
+      }
       return image('date', a, b, (day, months) => (Number.isFinite(day) ? addMonths(day, months) : day));
     case 'monthsBetween':
     case 'yearsBetween':
@@ -179,6 +192,15 @@ export const valuesOf = (expression: Expression, facts: Facts): ValueSet => {
 const restricted = (facts: Facts, expression: Expression, set: ValueSet): Facts => {
   if (expression.op === 'constant') return facts;
   const next = new Map(facts).set(keyOf(expression), set);
+  if (expression.op === 'toDate' || expression.op === 'toTimestamp') {
+    const time = valuesOf(expression.args[0]!, next);
+    const [low, high] =
+      expression.op === 'toDate' ? [set.low * DAY, (set.high + 1) * DAY - 1] : [set.low / DAY, set.high / DAY];
+    return restricted(next, expression.args[0]!, {
+      ...within(time, low, high),
+      nullable: time.nullable && set.nullable,
+    });
+  }
   if (expression.op !== 'lookup' && expression.op !== 'dateTrunc' && expression.op !== 'datePart') return next;
   const argument = valuesOf(expression.value, next);
   if (expression.op === 'lookup') {

@@ -1,7 +1,7 @@
 /** The relations of the person's part as a tree, each with what is known about its rows. */
 import type { Aggregate, Expression, JoinerRelation, Relation, Table } from '@scs/protocol/sql';
 import { assuming, valuesOf, type Facts } from './facts.ts';
-import { anyOf, listOf, pointsOf, within, type ValueSet } from './value-set.ts';
+import { anyOf, listOf, ofColumn, pointsOf, within, type ValueSet } from './value-set.ts';
 import { and, column, columnsIn, isTrue, keyOf, TRUE, withOrigin, type Value } from './value.ts';
 
 type Operator<R> = R extends unknown ? Omit<R, 'input' | 'left' | 'right' | 'side' | 'carry'> : never;
@@ -97,10 +97,7 @@ export const ANYBODY: PersonRelation = {
 export const scan = ({ name: table, columns, onePerSubject }: Table, use?: TableUse): PersonRelation => {
   const subject = use?.hasSubject ? [SUBJECT] : [];
   const names = [...columns.map(({ name }) => name), ...(use ? [VAULT] : []), ...subject];
-  const sets = columns.map(
-    ({ name, type, values, nullable }) =>
-      [name, values ? listOf(type, values, nullable) : anyOf(type, nullable)] as const,
-  );
+  const sets = columns.map((one) => [one.name, ofColumn(one)] as const);
   const vaults = use ? [[VAULT, use.vaults ? listOf('text', use.vaults, false) : anyOf('text', false)] as const] : [];
   const facts = factsOf([...sets, ...vaults, ...subject.map((name) => [name, anyOf('key', false)] as const)]);
   return {

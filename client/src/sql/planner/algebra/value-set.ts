@@ -4,16 +4,19 @@
  */
 import {
   formatDay,
+  formatTimestamp,
   MAX_LIST_LENGTH,
   parseDay,
+  parseTimestamp,
   type ColumnType,
   type Constant,
   type DatePart,
   type Period,
+  type TableColumn,
 } from '@scs/protocol/sql';
 import { decimalText } from './value.ts';
 
-/** Dates are days since 1970. */
+/** Dates are days since 1970, and timestamps microseconds. */
 export type Point = string | number | boolean;
 
 export interface ValueSet {
@@ -38,11 +41,13 @@ export const listOf = (type: ColumnType, values: readonly Point[], nullable: boo
 
 export const toPoint = (type: ColumnType, value: string | boolean): Point => {
   if (typeof value === 'boolean' || type === 'text') return value;
+  if (type === 'timestamp') return Number(parseTimestamp(value));
   return type === 'date' ? parseDay(value)! : Number(value);
 };
 
 export const toConstant = (type: ColumnType, point: Point): Constant => {
   if (typeof point !== 'number') return point;
+  if (type === 'timestamp') return formatTimestamp(BigInt(point));
   return type === 'date' ? formatDay(point) : decimalText(point);
 };
 
@@ -52,6 +57,12 @@ export const ofConstants = (type: ColumnType, values: readonly Constant[]): Valu
     values.flatMap((value) => (value === null ? [] : [toPoint(type, value)])),
     values.includes(null),
   );
+
+/** The values that the catalogue allows a column. */
+export const ofColumn = ({ type, values, range, nullable }: TableColumn): ValueSet => {
+  if (values) return { ...ofConstants(type, values), nullable };
+  return range ? within(anyOf(type, nullable), Number(range.low), Number(range.high)) : anyOf(type, nullable);
+};
 
 /** Undefined if there are more than `limit`. */
 export const pointsOf = (

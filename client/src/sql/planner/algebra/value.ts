@@ -14,14 +14,29 @@ import { quoteLiteral } from '../../names.ts';
 const NUMBER_TYPES = ['integer', 'bigint', 'numeric', 'float8'] as const;
 const DAY_TYPES = ['date', 'timestamp', 'timestamptz'] as const;
 
+/**
+ * The day types hold midnights and `interval` holds whole days, so a plan computes them as dates.
+ * These two hold microseconds. To PostgreSQL they are other names of `timestamp` and `interval`.
+ */
+export const INSTANT = 'timestamp(6)';
+export const DURATION = 'interval(6)';
+
 /** A string literal or a NULL has the type `unknown` until it meets another value. */
 export type SqlType =
-  (typeof NUMBER_TYPES | typeof DAY_TYPES)[number] | 'boolean' | 'text' | 'interval' | 'unknown' | 'key' | 'subject';
+  | (typeof NUMBER_TYPES | typeof DAY_TYPES)[number]
+  | typeof INSTANT
+  | typeof DURATION
+  | 'boolean'
+  | 'text'
+  | 'interval'
+  | 'unknown'
+  | 'key'
+  | 'subject';
 
 export interface Value {
   /**
    * A plan can't name the subject, so the expression of a `subject` says whether it is not NULL.
-   * The expression of an `interval` counts days.
+   * The expression of an `interval` counts days, and that of a `DURATION` microseconds.
    */
   readonly expression: Expression;
   readonly type: SqlType;
@@ -36,6 +51,7 @@ export interface Value {
 
 export const isNumber = (type: SqlType): boolean => NUMBER_TYPES.some((other) => other === type);
 export const isDay = (type: SqlType): boolean => DAY_TYPES.some((other) => other === type);
+export const isInterval = (type: SqlType): boolean => type === 'interval' || type === DURATION;
 export const isWhole = (type: SqlType): boolean => type === 'integer' || type === 'bigint';
 /** Whether the value tells people apart. A key always stands for the pair of subject and key. */
 export const identifies = ({ type }: Value): boolean => type === 'subject' || type === 'key';
@@ -44,7 +60,7 @@ export const identifies = ({ type }: Value): boolean => type === 'subject' || ty
 export const widerType = (a: SqlType, b: SqlType): SqlType | undefined => {
   if (a === b || b === 'unknown') return a;
   if (a === 'unknown') return b;
-  const families: readonly (readonly SqlType[])[] = [NUMBER_TYPES, DAY_TYPES];
+  const families: readonly (readonly SqlType[])[] = [NUMBER_TYPES, [...DAY_TYPES, INSTANT], ['interval', DURATION]];
   return families
     .find((family) => family.includes(a) && family.includes(b))
     ?.findLast((type) => type === a || type === b);
@@ -74,7 +90,8 @@ export const booleanValue = (expression: Expression): Value => ({ expression, ty
 
 export const planType = (type: SqlType): ValueType => {
   if (isDay(type)) return 'date';
-  if (isNumber(type) || type === 'interval') return 'integer';
+  if (type === INSTANT) return 'timestamp';
+  if (isNumber(type) || isInterval(type)) return 'integer';
   return type === 'boolean' || type === 'subject' ? 'boolean' : 'text';
 };
 
@@ -97,11 +114,12 @@ export const literal = (text: string | null, type: SqlType, at: object): Value =
   const typed = (value: Constant, as = planType(type)): Value => ({ expression: constant(as, value), type });
   if (text === null) return typed(type === 'subject' ? false : null);
   if (type === 'boolean') return typed(text === 't');
-  if (isDay(type)) {
-    const day = /^(\d{4}-\d\d-\d\d)( 00:00:00(\+00)?)?$/.exec(text)?.[1];
+  if (isDay(type) || type === INSTANT) {
+    const [, day, time = '00:00:00'] = /^(\d{4}-\d\d-\d\d)(?: ([\d:.]+)(?:\+00)?)?$/.exec(text) ?? [];
     if (day === undefined)
-      throw new Refusal('SqlUnsupported', `Tables hold whole days, and ${text} is none. Write a DATE.`, at);
-    return typed(day);
+      throw new Refusal('SqlUnsupported', `Tables hold the years 1 to 9999, and ${text} is in none. Write a DATE.`, at);
+    if (type !== INSTANT && time === '00:00:00') return typed(day);
+    return { expression: constant('timestamp', `${day} ${time}`), type: INSTANT };
   }
   if (!isNumber(type)) {
     if (text.length > 128) throw new Refusal('SqlTooLarge', 'A text has at most 128 characters here. Shorten it.', at);

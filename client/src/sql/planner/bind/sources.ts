@@ -22,7 +22,7 @@
  */
 import type { Alias, Node, RangeVar, SelectStmt } from 'libpg-query';
 import { vaultChoiceText } from '@scs/protocol/resources';
-import type { Table } from '@scs/protocol/sql';
+import type { ColumnType, Table } from '@scs/protocol/sql';
 import { PostgresError, type Postgres, type Rows } from '../../postgres.ts';
 import { as, findAll, namesOf, tableName } from '../../syntax-tree.ts';
 import { findTable } from '../../find-table.ts';
@@ -30,7 +30,7 @@ import { Refusal } from '../refusal.ts';
 import { identifiersText } from './several-tables.ts';
 import { scan, SUBJECT, VAULT } from '../algebra/relation.ts';
 import type { Binding, Context, Matching, NamedQuery, PrivateQuery, PublicQuery, Query } from './scope.ts';
-import { column, TRUE, type Value } from '../algebra/value.ts';
+import { column, INSTANT, TRUE, type SqlType, type Value } from '../algebra/value.ts';
 import { choiceOf, onlyNames, type TableChoice } from '../parse/vault-choice.ts';
 
 export const renamed = <T extends { readonly name: string }>(
@@ -123,9 +123,19 @@ export const constantRows = ({ select }: PublicQuery, context: Context, at: obje
 
 const PERSON: Value = { expression: TRUE, type: 'subject' };
 
+const SQL_TYPES: Readonly<Record<ColumnType, SqlType>> = {
+  boolean: 'boolean',
+  integer: 'bigint',
+  decimal: 'numeric',
+  date: 'date',
+  timestamp: INSTANT,
+  text: 'text',
+  key: 'key',
+};
+
 const columnsOf = ({ columns }: Table): Binding[] =>
   columns.map((source) => {
-    const type = source.type === 'integer' ? 'bigint' : source.type === 'decimal' ? 'numeric' : source.type;
+    const type = SQL_TYPES[source.type];
     return { name: source.name, value: { expression: column(source.name), type, unit: source.unit, source } };
   });
 

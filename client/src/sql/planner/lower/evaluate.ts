@@ -3,7 +3,7 @@
  * function of values from a short public list, whose results then go into the plan as a table.
  */
 import type { Node } from 'libpg-query';
-import { formatDay, MAX_LIST_LENGTH, periods, type Constant, type Expression } from '@scs/protocol/sql';
+import { formatDay, isTime, MAX_LIST_LENGTH, periods, type Constant, type Expression } from '@scs/protocol/sql';
 import type { Postgres, Rows } from '../../postgres.ts';
 import { as, columnNode, findAll, functionName, lastName, rewrite } from '../../syntax-tree.ts';
 import { isOpenValue, notForOpenText } from './open-text.ts';
@@ -15,9 +15,12 @@ import {
   call,
   constant,
   constantIn,
+  DURATION,
   identifies,
+  INSTANT,
   integer,
   isDay,
+  isInterval,
   keyOf,
   literal,
   misusedIdentity,
@@ -28,6 +31,7 @@ import {
 } from '../algebra/value.ts';
 import { queryAt } from '../bind/sources.ts';
 import { quoteLiteral } from '../../names.ts';
+import { dated, isTimed, timed } from './timestamps.ts';
 
 const TYPES_BY_OID: Readonly<Record<number, SqlType>> = {
   16: 'boolean',
@@ -48,11 +52,13 @@ const TYPES_BY_OID: Readonly<Record<number, SqlType>> = {
 const MAX_BRANCHES = 128;
 
 const intervalOf = (text: string, postgres: Postgres, at: object): Value => {
-  const parts = `SELECT extract(year FROM i) * 12 + extract(month FROM i), extract(day FROM i), i = date_trunc('day', i)`;
-  const [months, days, isWholeDays] = queryAt(postgres, `${parts} FROM CAST(${quoteLiteral(text)} AS interval) i`, at)
-    .rows[0]!;
-  if (isWholeDays !== 't')
-    throw new Refusal('SqlUnsupported', 'Tables hold whole days. Write the interval in days or months.', at);
+  const parts = `SELECT extract(year FROM i) * 12 + extract(month FROM i), extract(day FROM i), (extract(epoch FROM i - date_trunc('month', i)) * 1000000)::bigint, i = date_trunc('day', i)`;
+  const [months, days, micros, isWholeDays] = queryAt(
+    postgres,
+    `${parts} FROM CAST(${quoteLiteral(text)} AS interval) i`,
+    at,
+  ).rows[0]!;
+  if (isWholeDays !== 't') return { expression: constant('integer', micros!), type: DURATION, months: Number(months) };
   return { expression: integer(Number(days)), type: 'interval', months: Number(months) };
 };
 
@@ -194,8 +200,8 @@ const branches = ([variable, ...others]: readonly Variable[], results: readonly 
 export const missingRange = ({ context, bindings }: Scope, at: Node): Refusal => {
   const used = findAll('ColumnRef', at).flatMap((reference) => findBinding(reference, bindings) ?? []);
   const day = (
-    used.find(({ value, ungrouped }) => isDay(value.type) && !ungrouped) ??
-    context.report.table!.columns.find(({ type }) => type === 'date')
+    used.find(({ value, ungrouped }) => (isDay(value.type) || value.type === INSTANT) && !ungrouped) ??
+    context.report.table!.columns.find(({ type }) => isTime(type))
   )?.name;
   const message = `A series, or a function of days, needs a first and a last day, because its values can't come from the data. Add WHERE ${day} BETWEEN '2017-01-02' AND '2017-12-31', with your days.`;
   return new Refusal('SqlCellsUnknown', message, at);
@@ -211,6 +217,13 @@ const notComputable = (node: Node): Refusal => {
   return new Refusal('SqlUnsupported', message, node);
 };
 
+/** Whether it is `to_char` with a format that has no time of day. */
+const printsDayOnly = (node: Node): boolean => {
+  const print = as('FuncCall', node);
+  const format = print && functionName(print) === 'to_char' ? as('A_Const', print.args?.[1])?.sval?.sval : undefined;
+  return format !== undefined && !/HH|MI|SS|[MU]S|FF|[AP]\.?M/i.test(format);
+};
+
 /** Computes the node's own function or operator in PostgreSQL, for all values of its arguments. */
 export const evaluate = (node: Node, scope: Scope): Value => {
   const { postgres } = scope.context;
@@ -218,10 +231,11 @@ export const evaluate = (node: Node, scope: Scope): Value => {
   const template = rewrite(node, (part) => {
     if (part === node || 'List' in part || 'A_ArrayExpr' in part) return undefined;
     if (isConstantNode(part, postgres)) return part;
-    const value = translate(part, scope);
+    const given = translate(part, scope);
+    const value = printsDayOnly(node) ? dated(given, 'timestamp') : given;
     if (identifies(value)) throw misusedIdentity(value, part);
-    if (value.type === 'interval') throw notComputable(node);
     if (isOpenValue(value, scope)) throw notForOpenText(nameOf(node), node);
+    if (isInterval(value.type)) throw notComputable(node);
     const known = values.findIndex(
       (other) => other.type === value.type && keyOf(other.expression) === keyOf(value.expression),
     );
@@ -240,8 +254,8 @@ export const evaluate = (node: Node, scope: Scope): Value => {
   const combinations = variables.reduce((product, { cases }) => product * cases.length, 1);
   if (combinations > MAX_LIST_LENGTH + 1 || variables.slice(0, -1).some(({ cases }) => cases.length > MAX_BRANCHES))
     throw notComputable(node);
-  const results = tabulate(template, variables, postgres, node);
-  if (results.length !== combinations || (combinations > 1 && results[0]!.type === 'interval'))
-    throw notComputable(node);
+  const tabulated = tabulate(template, variables, postgres, node);
+  const results = tabulated.some(isTimed) ? tabulated.map(timed) : tabulated;
+  if (results.length !== combinations || (combinations > 1 && isInterval(results[0]!.type))) throw notComputable(node);
   return { ...results[0]!, expression: branches(variables, results, scope) };
 };

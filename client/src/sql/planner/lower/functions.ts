@@ -5,11 +5,13 @@ import { inWholeNumbers } from './integer-division.ts';
 import { as, functionName, lastName } from '../../syntax-tree.ts';
 import { evaluate } from './evaluate.ts';
 import { arithmetic, unify } from './operators.ts';
+import { dated, timeField, truncatedTime } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import {
   call,
   constantIn,
+  INSTANT,
   integer,
   isDay,
   isNotNull,
@@ -29,17 +31,22 @@ const fieldName = (value: Value | undefined): string =>
     .toLowerCase()
     .replace(/s$/, '');
 
-const dateTrunc: Translation = ([field, day, zone]) => {
+const dateTrunc: Translation = ([field, value, zone]) => {
+  const day = value && dated(value, 'timestamp');
   if (!day || zone || !isDay(day.type)) return undefined;
   const type = day.type === 'date' ? 'timestamptz' : day.type;
   if (fieldName(field) === 'day') return { ...day, type };
   const period = periods.find((name) => name === fieldName(field));
-  return period && { expression: { op: 'dateTrunc', period, value: day.expression }, type };
+  if (!period) return truncatedTime(fieldName(field), value);
+  return { expression: { op: 'dateTrunc', period, value: day.expression }, type };
 };
 
 const datePart =
   (type: SqlType): Translation =>
-  ([field, day]) => {
+  ([field, value]) => {
+    const ofTime = value && timeField(fieldName(field), value);
+    if (ofTime) return { expression: ofTime, type };
+    const day = value && dated(value);
     const part = dateParts.find((name) => name === fieldName(field));
     if (part === 'day' && day?.type === 'interval') return { expression: day.expression, type, unit: 'days' };
     return part && day && isDay(day.type)
@@ -116,7 +123,7 @@ const FUNCTIONS = new Map<string, Translation>([
   ['date_trunc', dateTrunc],
   ['extract', datePart('numeric')],
   ['date_part', datePart('float8')],
-  ['date', ([day]) => (day && isDay(day.type) ? { ...day, type: 'date' } : undefined)],
+  ['date', ([day]) => (day && isDay(dated(day).type) ? { ...dated(day), type: 'date' } : undefined)],
   ['round', rounding('round')],
   ['trunc', rounding('trunc')],
   ['floor', rounding('floor')],
@@ -175,7 +182,7 @@ const translateReal = (node: Node, functionCall: FuncCall, translation: Translat
 const ageRefusal = (at: object): Refusal =>
   new Refusal(
     'SqlUnsupported',
-    'Of an age, a person has the years and the months. Write extract(year FROM age(a, b)) or extract(month FROM age(a, b)), and a - b for days.',
+    'Of an age, a person has the years and the months. Write extract(year FROM age(a, b)) or extract(month FROM age(a, b)), and a - b for days. Cast a timestamp to date.',
     at,
   );
 
@@ -237,6 +244,7 @@ export const translateCast = (node: Node, { arg, typeName }: TypeCast, scope: Sc
       ? { ...value, type }
       : { expression: toDigits('round', expression, digits), type, unit };
   }
+  if (type && isDay(type) && value.type === INSTANT) return type === 'date' ? dated(value) : value;
   if (type === value.type || (type && isDay(type) && isDay(value.type))) return { ...value, type };
   return evaluate(node, scope);
 };

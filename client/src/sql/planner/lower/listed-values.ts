@@ -29,6 +29,7 @@ export const listedItems = (
   if (!source?.values) return items;
   const { name, values } = source;
   const listed = new Set(values);
+  const shown = source.type === 'text' ? quoteLiteral : String;
   const unlistedText = ({ expression }: Value): string | undefined => {
     const text = constantIn(expression);
     return typeof text === 'string' && !listed.has(text) ? text : undefined;
@@ -37,9 +38,9 @@ export const listedItems = (
   const [first] = unlisted;
   if (first === undefined) return items;
   const kept = items.filter((item) => unlistedText(item) === undefined);
-  const nearest = nearestValue(first, values);
+  const nearest = source.type === 'text' ? nearestValue(first, values) : undefined;
   const more = unlisted.length > SHOWN_UNLISTED ? ` and ${unlisted.length - SHOWN_UNLISTED} more` : '';
-  const lacks = `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(quoteLiteral).join(', ')}${more}`;
+  const lacks = `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(shown).join(', ')}${more}`;
   if (kept.some(({ expression }) => constantIn(expression) !== null)) {
     const hint = nearest === undefined || unlisted.length > 1 ? '' : ` Did you mean ${nearest}?`;
     context.warnings.add(`${lacks}, so ${unlisted.length > 1 ? 'these match' : 'it matches'} nothing.${hint}`);
@@ -47,7 +48,7 @@ export const listedItems = (
   }
   const all =
     values.length <= SHOWN_VALUES
-      ? `It has ${values.map(quoteLiteral).join(', ')}.`
+      ? `It has ${values.map(shown).join(', ')}.`
       : 'kubectl symphony describe lists its values.';
   const at = places[items.findIndex((item) => unlistedText(item) === first)] ?? places[0];
   throw new Refusal('SqlUnknownName', `${lacks}. ${nearest === undefined ? all : `Did you mean ${nearest}?`}`, at);

@@ -14,9 +14,12 @@ import {
   call,
   constant,
   constantIn,
+  DURATION,
   identifies,
+  INSTANT,
   integer,
   isDay,
+  isInterval,
   isNumber,
   isWhole,
   literal,
@@ -29,6 +32,7 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { quoteLiteral } from '../../names.ts';
+import { isTimed, timeArithmetic, timed } from './timestamps.ts';
 
 const COMPARISONS: Readonly<Record<string, FunctionName>> = {
   '=': 'eq',
@@ -48,13 +52,30 @@ const ARITHMETIC: Readonly<Record<string, FunctionName>> = {
 
 /** Gives a literal the type that its place asks for. */
 export const coerce = (value: Value, type: SqlType, scope: Scope, at: object): Value => {
-  if (value.type !== 'unknown') return { ...value, type };
+  if (value.type !== 'unknown') return type === INSTANT || type === DURATION ? timed(value) : { ...value, type };
   const text = constantIn(value.expression);
   if (typeof text !== 'string') return literal(null, type, at);
   if (type === 'text' || (isDay(type) && parseDay(text) !== undefined)) return literal(text, type, at);
-  if (isDay(type) && /now|today|tomorrow|yesterday/i.test(text))
+  if ((isDay(type) || type === INSTANT) && /now|today|tomorrow|yesterday/i.test(text))
     throw new Refusal('SqlUnsupported', "Write current_date, or a day such as '2017-01-31'.", at);
   return evaluateSql(`${quoteLiteral(text)}::${type}`, scope.context.postgres, at)[0]!;
+};
+
+const mismatchHint = (values: readonly Value[]): string => {
+  const has = (is: (type: SqlType) => boolean): boolean => values.some(({ type }) => is(type));
+  const { source } = values.find(({ type }) => type === 'text') ?? {};
+  const [first] = source?.values ?? [];
+  if (source && first !== undefined && has(isNumber))
+    return source.values?.every((text) => /^-?\d+$/.test(text))
+      ? `${source.name} holds digits as text, where '10' comes before '9'. Write ${source.name}::int.`
+      : `Write a text in single quotes, such as ${source.name} = ${quoteLiteral(first)}.`;
+  if (has((type) => type === 'text')) return "Write a text in single quotes, such as '1'.";
+  if (!has(isNumber)) return 'Cast one of them.';
+  if (has((type) => isDay(type) || type === INSTANT)) return "Write a day in single quotes, such as '2017-01-31'.";
+  if (has(isInterval)) return "Write an interval, such as interval '2 days'.";
+  return has((type) => type === 'boolean')
+    ? 'Write true or false, or cast the boolean with ::int.'
+    : 'Cast one of them.';
 };
 
 /** Converts the values to their common type. */
@@ -70,15 +91,13 @@ export const unify = (values: readonly Value[], scope: Scope, at: object): Value
         'Months differ in length. Add the interval to a date, and compare the dates.',
         at,
       );
-    const hint =
-      isDay(type) && isNumber(value.type)
-        ? "Write a day in single quotes, such as '2017-01-31'."
-        : type === 'text' || value.type === 'text'
-          ? "Write a text in single quotes, such as '1'."
-          : 'Cast one of them.';
-    throw new Refusal('SqlInvalid', `The types ${type} and ${value.type} don't go together. ${hint}`, at);
+    const types = `${type} and ${value.type}`.replaceAll('(6)', '');
+    throw new Refusal('SqlInvalid', `The types ${types} don't go together. ${mismatchHint(values)}`, at);
   }, 'unknown');
-  return values.map((value) => coerce(value, common === 'unknown' ? 'text' : common, scope, at));
+  const coerced = values.map((value) => coerce(value, common === 'unknown' ? 'text' : common, scope, at));
+  // Only a literal's text shows whether it has a time of day, or months.
+  const differ = coerced.some(({ type, months }) => type !== coerced[0]!.type || months);
+  return differ ? unify(coerced, scope, at) : coerced;
 };
 
 export const condition = (node: Node, scope: Scope): Expression => {
@@ -148,14 +167,14 @@ export const arithmetic = (
   scope: Scope,
   at: object,
 ): Value | undefined => {
-  if (
-    op === 'subtract' &&
-    (isDay(left.type) || isDay(right.type)) &&
-    (left.type === 'unknown' || right.type === 'unknown')
-  ) {
+  const types = [left.type, right.type];
+  if (op === 'subtract' && types.includes('unknown') && (types.some(isDay) || types.includes(INSTANT))) {
     const [later, earlier] = unify([left, right], scope, at);
-    return dayArithmetic(op, later!, earlier!);
+    return arithmetic(op, later!, earlier!, scope, at);
   }
+  if (left.type === INSTANT && right.type === 'unknown')
+    return timeArithmetic(op, left, coerce(right, DURATION, scope, at));
+  if (isTimed(left) || isTimed(right)) return timeArithmetic(op, left, right);
   if (isDay(left.type)) return dayArithmetic(op, left, right);
   if (isDay(right.type)) return op === 'add' ? dayArithmetic(op, right, left) : undefined;
   if (![left, right].every(({ type }) => isNumber(type) || type === 'unknown')) return undefined;
@@ -171,14 +190,11 @@ export const arithmetic = (
  */
 const limitOf = (left: Value, operator: string, node: Node, scope: Scope): Value => {
   const { postgres } = scope.context;
-  try {
-    return translate(node, scope);
-  } catch (error) {
-    const isLimit = isDay(left.type) && /^[<>]=?$/.test(operator) && isConstantNode(node, postgres);
-    if (!(error instanceof Refusal) || !isLimit) throw error;
-    const day = `(${postgres.deparse(node)})::date`;
-    return evaluateSql(operator === '<=' || operator === '>' ? day : `${day} + 1`, postgres, node)[0]!;
-  }
+  const limit = translate(node, scope);
+  const isLimit = isDay(left.type) && /^[<>]=?$/.test(operator) && isConstantNode(node, postgres);
+  if (limit.type !== INSTANT || !isLimit) return limit;
+  const day = `(${postgres.deparse(node)})::date`;
+  return evaluateSql(operator === '<=' || operator === '>' ? day : `${day} + 1`, postgres, node)[0]!;
 };
 
 const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {

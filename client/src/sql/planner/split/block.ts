@@ -9,7 +9,14 @@
  *   shown0, shown1, ...       the same, but they stay as they are while intervals are simulated
  */
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
-import { cellCount, MAX_DIMENSIONS, MAX_LIST_LENGTH, MAX_SQL_OUTPUT_VALUES, type Dimension } from '@scs/protocol/sql';
+import {
+  cellCount,
+  isTime,
+  MAX_DIMENSIONS,
+  MAX_LIST_LENGTH,
+  MAX_SQL_OUTPUT_VALUES,
+  type Dimension,
+} from '@scs/protocol/sql';
 import { splitFederatedJoin } from './federated/split-join.ts';
 import { as, columnNode, locationOf, rewrite } from '../../syntax-tree.ts';
 import { missingRange } from '../lower/evaluate.ts';
@@ -35,6 +42,7 @@ import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
 import {
   constantIn,
   identifies,
+  isInterval,
   keyOf,
   misusedIdentity,
   quotedConstant,
@@ -67,10 +75,16 @@ const openEnd = ({ type, low, high }: ValueSet): string => {
 
 const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
   if (identifies(value)) throw misusedIdentity(value, node);
-  if (value.type === 'interval')
+  if (isInterval(value.type))
     throw new Refusal('SqlUnsupported', 'Cast both days to date, so that their difference is a number.', node);
   const set = valuesOf(value.expression, scope.relation.facts);
   const points = pointsOf(set, MAX_LIST_LENGTH);
+  if (!points && set.type === 'timestamp' && !keyOf(value.expression).includes('"op":"timeOfDay"'))
+    throw new Refusal(
+      'SqlCellsUnknown',
+      "Timestamps are too many to be cells. Group by date_trunc('month', x), or by x::date.",
+      node,
+    );
   if (!points && Number.isFinite(set.high - set.low) && set.type !== 'decimal')
     throw new Refusal(
       'SqlTooManyCells',
@@ -84,7 +98,7 @@ const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
     throw new Refusal('SqlCellsUnknown', message, node);
   }
   if (!points) {
-    if (set.type === 'date' || keyOf(value.expression).includes('"op":"datePart"')) throw missingRange(scope, node);
+    if (isTime(set.type) || keyOf(value.expression).includes('"op":"datePart"')) throw missingRange(scope, node);
     const message = `Cells can't come from the data, and this number ${openEnd(set)} Or make bands with CASE or width_bucket.`;
     throw new Refusal('SqlCellsUnknown', message, node);
   }
@@ -154,7 +168,7 @@ const overCells = (
     if (!('ColumnRef' in node)) return undefined;
     const { name, value } = resolveColumn(node.ColumnRef, scope.bindings);
     if (identifies(value)) throw misusedIdentity(value, node);
-    if (constantIn(value.expression) === undefined || value.type === 'interval') throw ungroupedColumn(name, node);
+    if (constantIn(value.expression) === undefined || isInterval(value.type)) throw ungroupedColumn(name, node);
     return parsed(quotedConstant(value));
   };
 };

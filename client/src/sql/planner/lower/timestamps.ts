@@ -1,0 +1,79 @@
+/** Timestamps and their differences, which a plan counts in microseconds, beside days. */
+import { DAY_MICROS, type Expression, type FunctionName } from '@scs/protocol/sql';
+import {
+  call,
+  constant,
+  constantIn,
+  DURATION,
+  INSTANT,
+  integer,
+  isDay,
+  isInterval,
+  type SqlType,
+  type Value,
+} from '../algebra/value.ts';
+
+const DAY = Number(DAY_MICROS);
+const MICROS_IN: Readonly<Record<string, number>> = { day: DAY, hour: DAY / 24, minute: 60_000_000, second: 1_000_000 };
+/** The next larger unit, of which a field of a time is the rest. */
+const MICROS_AROUND: Readonly<Record<string, number | undefined>> = { hour: DAY, minute: DAY / 24, second: 60_000_000 };
+
+export const isTimed = ({ type }: Value): boolean => type === INSTANT || type === DURATION;
+
+/** A day as its midnight, or an interval of days in microseconds. Other values stay as they are. */
+export const timed = (value: Value): Value => {
+  const { expression, type, months = 0 } = value;
+  const fixed = constantIn(expression);
+  if (isDay(type)) {
+    if (fixed === undefined) return { expression: call('toTimestamp', expression), type: INSTANT };
+    return { expression: constant('timestamp', fixed && `${fixed} 00:00:00`), type: INSTANT };
+  }
+  if (type !== 'interval') return value;
+  if (fixed === undefined) return { expression: call('multiply', expression, integer(DAY)), type: DURATION };
+  return { expression: constant('integer', fixed && String(BigInt(fixed) * DAY_MICROS)), type: DURATION, months };
+};
+
+/** The date of a timestamp. Other values stay as they are. */
+export const dated = (value: Value, type: SqlType = 'date'): Value => {
+  if (value.type !== INSTANT) return value;
+  const fixed = constantIn(value.expression);
+  if (fixed === undefined) return { expression: call('toDate', value.expression), type };
+  return { expression: constant('date', fixed && String(fixed).slice(0, 10)), type };
+};
+
+/** Undefined if the plan has no such operator. One of the two must be timed. */
+export const timeArithmetic = (op: FunctionName, left: Value, right: Value): Value | undefined => {
+  if (op === 'add' && isInterval(left.type) && !isInterval(right.type)) return timeArithmetic(op, right, left);
+  const { expression: time, type } = timed(left);
+  const { expression: other, type: otherType, months } = timed(right);
+  if (type !== INSTANT || (op !== 'add' && op !== 'subtract')) return undefined;
+  if (otherType === INSTANT && op === 'subtract') return { expression: call(op, time, other), type: DURATION };
+  if (otherType !== DURATION) return undefined;
+  const moved = months ? call('addMonths', time, integer(op === 'add' ? months : -months)) : time;
+  return { expression: constantIn(other) === '0' ? moved : call(op, moved, other), type };
+};
+
+/** `date_trunc` to hours, minutes or seconds. */
+export const truncatedTime = (field: string, value: Value): Value | undefined => {
+  if (value.type !== INSTANT || !MICROS_AROUND[field]) return undefined;
+  const unit = integer(MICROS_IN[field]!);
+  const units = call('divide', call('timeOfDay', value.expression), unit);
+  return { expression: call('add', timed(dated(value)).expression, call('multiply', units, unit)), type: INSTANT };
+};
+
+const inSeconds = (micros: Expression): Expression => call('multiply', micros, constant('decimal', '0.000001'));
+
+/** The fields of `extract` that no date has. Undefined for the others. */
+export const timeField = (field: string, value: Value): Expression | undefined => {
+  const { expression, type } = value;
+  if (field === 'epoch') {
+    if (type === 'interval' && !value.months) return call('multiply', expression, integer(86_400));
+    if (type === INSTANT) return inSeconds(call('subtract', expression, constant('timestamp', '1970-01-01 00:00:00')));
+    return type === DURATION ? inSeconds(expression) : undefined;
+  }
+  if (!isTimed(value) || !Object.hasOwn(MICROS_IN, field) || (field === 'day' && type === INSTANT)) return undefined;
+  const micros = type === INSTANT ? call('timeOfDay', expression) : expression;
+  const around = MICROS_AROUND[field];
+  const rest = around ? call('modulo', micros, integer(around)) : micros;
+  return field === 'second' ? inSeconds(rest) : call('divide', rest, integer(MICROS_IN[field]!));
+};
