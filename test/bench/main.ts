@@ -31,6 +31,7 @@ import { sqlBreakdowns } from './sql/breakdowns.ts';
 import { sqlCoverage } from './sql/coverage/benchmark.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
+import { sqlTables } from './sql/tables.ts';
 import { sqlYear } from './sql/year/benchmark.ts';
 import { sums } from './sums/benchmark.ts';
 import { noise } from './sums/noise.ts';
@@ -65,6 +66,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-breakdowns whether the top three departments of each age are found or called uncertain
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
+  sql-tables   joins of two tables of 10 M rows in one Vault, beside bare DuckDB
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
   compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
@@ -88,11 +90,11 @@ Without names: all, in this order. The figures go into docs/reference/benchmarks
   --quick      small sizes, to see that it works; writes nothing
   --attach     latency, review, sql-report: on the demo that runs already, instead of a cluster made anew
   --tasks N,M  throughput: these numbers of tasks instead of 100,1000; living, years: one number instead of 1000, 20000
-  --records N,M  vault, living, size: these numbers of records instead of 1000000,10000000; delivery, sql-speed, pods: one number
+  --records N,M  vault, living, size: these numbers of records instead of 1000000,10000000; delivery, sql-speed, sql-tables, pods: one number
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed: only these recipes; writes nothing
-  --runs N     sql-speed: runs of each recipe instead of 3; sql-coverage: draws for each table instead of 200
+  --runs N     sql-speed, sql-tables: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
   --no-write   print only; this also works on a busy machine
 `;
 const options = {
@@ -155,6 +157,11 @@ const main = async (): Promise<void> => {
         runs: counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!,
         questions: values.questions === undefined ? undefined : counts('--questions', values.questions, 2),
       }),
+    'sql-tables': () =>
+      sqlTables(
+        counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 9).at(-1)!,
+        counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!,
+      ),
     'sql-report': () => sqlReport(values.quick, values.attach),
     joins: () => joins(counts('--people', values.people ?? (values.quick ? '20000' : '1000000'), 8), values.quick),
     compute: () => compute(values.quick),

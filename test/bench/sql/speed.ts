@@ -37,8 +37,8 @@ interface Timing {
   readonly plain: number;
 }
 
-const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
-const RANGE_RECORDS = 2_000_000;
+export const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
+export const RANGE_RECORDS = 2_000_000;
 const MAX_RATIO = 2;
 
 /** The plan of the Task that answers. Its bounds are the client's stand-ins. */
@@ -64,14 +64,14 @@ export const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> 
   };
 };
 
-const timed = async (work: () => Promise<unknown>): Promise<number> => {
+export const timed = async (work: () => Promise<unknown>): Promise<number> => {
   const start = processorMs();
   await work();
   return processorMs() - start;
 };
 
 /** An executor starts a database ahead of each range, and closes it after the answer. */
-const inExecutor = async (plan: Plan, ranges: readonly PlanInputs[]): Promise<number> => {
+export const inExecutor = async (plan: Plan, ranges: readonly PlanInputs[]): Promise<number> => {
   let ms = 0;
   for (const files of ranges) {
     const started = Promise.resolve(await StartedDatabase.start());

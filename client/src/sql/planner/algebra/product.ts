@@ -15,7 +15,7 @@ import {
 } from './relation.ts';
 import { isSubjectKey, relationsIn } from './tables-read.ts';
 import { anyOf, pointsOf } from './value-set.ts';
-import { and, call, column, columnsIn, integer, isTrue, not, or, TRUE, withOrigin } from './value.ts';
+import { and, call, column, columnsIn, integer, isNotNull, isTrue, not, or, TRUE, withOrigin } from './value.ts';
 
 /** Unless the table says otherwise, a row is paired with so many rows at most. */
 const DEFAULT_PAIRED_ROWS = 64;
@@ -172,7 +172,7 @@ export const overflowsIn = (relation: PersonRelation): Overflow[] => {
   return [...new Map(limited.map((one) => [one.factor, one])).values()].map(({ left, factor, limit }) => {
     const keys = factor.on.map((key) => column(key.right));
     const counted = aggregate(factor.relation, keys, [{ name: '_rows', fn: 'count' }], undefined).relation;
-    const above = aggregate(filter(counted, call('gt', column('_rows'), integer(limit))), [], [], undefined).relation;
+    const above = aggregate(filter(counted, and(call('gt', column('_rows'), integer(limit)), ...keys.map(isNotNull))), [], [], undefined).relation;
     const { operator } = firstScan(factor.relation);
     return {
       relation: join('inner', above, aggregate(left, [], [], undefined).relation, [], []).relation,

@@ -23,10 +23,10 @@ import { compare, condition } from './operators.ts';
 import { aggregateCalls, aggregatesOfCalls } from './per-person-aggregates.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
 
-/** The condition that a subject or a key is not NULL. */
-const isPresent = ({ type, expression }: Value, { facts }: PersonRelation): Expression => {
+/** The condition that a subject is not NULL. A table's own key is compared by the product. */
+const isPresent = ({ type, expression, source }: Value, { facts }: PersonRelation): Expression => {
   if (type === 'subject') return expression;
-  return valuesOf(expression, facts).nullable ? isNotNull(expression) : TRUE;
+  return !source && valuesOf(expression, facts).nullable ? isNotNull(expression) : TRUE;
 };
 
 /** The rows of `right` as a factor of products with `left`. */
