@@ -355,6 +355,7 @@ S4:
   says: >-
     Domains form a tree, and a query uses the attributes of its own domain and of the domains above
     it. An attribute of another concrete domain needs a derivation that governance has approved.
+    A report reads several tables of one Vault only if governance lets them go together.
   code:
     - protocol/src/rules/resolution/query-plan.ts#resolveQuery
     - protocol/src/catalogue/catalogue.ts#lineageOf
@@ -362,6 +363,7 @@ S4:
     - vault/src/store/database/schema.ts#columnsOf
     - vault/src/store/snapshots/read-set.ts#readSetRowsSql
   test:
+    - protocol/src/rules/resolution/several-tables.test.ts
     - protocol/src/rules/resolution/query-plan.test.ts
     - protocol/src/rules/resolution/cross-domain.test.ts
     - vault/src/store/database/schema.test.ts

@@ -96,7 +96,7 @@ export {
   type RealFunction,
   type ValueType,
 } from './plan.ts';
-export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
+export { TABLE_COLUMN, tablesIn } from './plan-tables.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { tableOf, tablesOf, type Table, type TableColumn } from './tables.ts';

@@ -72,7 +72,8 @@ const inBareDuckDb = async (sql: string, folder: string): Promise<number> => {
   const instance = await DuckDBInstance.create(':memory:', { threads: '1' });
   const db = await instance.connect();
   try {
-    for (const table of Object.keys(TABLES)) await db.run(`CREATE VIEW ${table} AS FROM '${join(folder, `${table}.parquet`)}'`);
+    for (const table of Object.keys(TABLES))
+      await db.run(`CREATE VIEW ${table} AS FROM '${join(folder, `${table}.parquet`)}'`);
     return await timed(() => db.runAndReadAll(sql));
   } finally {
     db.closeSync();
@@ -103,7 +104,7 @@ export const sqlTables = async (rows: number, runs: number): Promise<BenchReport
     name: 'sql-tables',
     work: [
       `Two tables of ${rows.toLocaleString('en')} generated rows each, ${ROWS_PER_PERSON} for each person in each. ` +
-        `The executor reads them in ${ranges.length} ranges with ${mebibytes(SLICE.memoryBytes)}, and bare DuckDB runs the plain statement over two Parquet files without a limit. ` +
+        `The executor reads them in ranges of ${RANGE_RECORDS.toLocaleString('en')} rows with ${mebibytes(SLICE.memoryBytes)}, and bare DuckDB runs the plain statement over two Parquet files without a limit. ` +
         `Processor time on one thread, ${runs === 1 ? 'one run' : `the median of ${runs} runs`}.`,
       `${within} of ${timings.length} questions take at most ${MAX_RATIO} times the plain statement.`,
     ],

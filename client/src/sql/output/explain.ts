@@ -29,13 +29,14 @@ const columnRows = ({ name, isSum, sums }: ColumnForecast): (readonly [string, s
 const statementLines = ({ statement, cells, storedIn, columns, warnings }: StatementForecast): string[] => {
   const rows = [['column', 'expected error in each cell, in 95 of 100 cases'] as const, ...columns.flatMap(columnRows)];
   const carried = carriedText(statement);
+  const room = statement.aggregates.some(({ isJoined }) => isJoined) ? 'carries' : 'is joined with';
   const stored = storedIn.length > 0 ? `, stored in ${storedIn.map((task) => `task/${task}`).join(' and ')}` : '';
   return [
     '',
     headingOf(statement),
     `${cells} ${cells === 1 ? 'cell' : 'cells'}${stored}`,
     ...(columns.length > 0 ? tableLines([0, 1].map((i) => ({ cells: rows.map((row) => row[i]!) }))) : []),
-    ...(carried ? [`A person's row carries ${carried} in each Vault.`] : []),
+    ...(carried ? [`A person's row ${room} ${carried} in each Vault.`] : []),
     ...warnings.map((warning) => `Warning: ${warning}`),
   ];
 };

@@ -172,7 +172,12 @@ export const overflowsIn = (relation: PersonRelation): Overflow[] => {
   return [...new Map(limited.map((one) => [one.factor, one])).values()].map(({ left, factor, limit }) => {
     const keys = factor.on.map((key) => column(key.right));
     const counted = aggregate(factor.relation, keys, [{ name: '_rows', fn: 'count' }], undefined).relation;
-    const above = aggregate(filter(counted, and(call('gt', column('_rows'), integer(limit)), ...keys.map(isNotNull))), [], [], undefined).relation;
+    const above = aggregate(
+      filter(counted, and(call('gt', column('_rows'), integer(limit)), ...keys.map(isNotNull))),
+      [],
+      [],
+      undefined,
+    ).relation;
     const { operator } = firstScan(factor.relation);
     return {
       relation: join('inner', above, aggregate(left, [], [], undefined).relation, [], []).relation,
