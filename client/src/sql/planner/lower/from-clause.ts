@@ -1,0 +1,152 @@
+/** FROM over private rows: its tables, its joins, and the public tables that they look up. */
+import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
+import { joinLateral } from './federated-joins.ts';
+import { conjuncts, namesOf } from '../../syntax-tree.ts';
+import { lookUpRows, publicTable, type PublicTable } from './lookups.ts';
+import { condition } from './operators.ts';
+import { Refusal } from '../refusal.ts';
+import { filter, type PersonRelation } from '../algebra/relation.ts';
+import { type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { isLateral, planSource } from '../bind/sources.ts';
+import { and, onlyIf, or, TRUE, type Value } from '../algebra/value.ts';
+import { applyConditions, joinPrivate, type JoinRequest, type JoinResult } from './subject-joins.ts';
+
+/** A side without a relation is public. If it has one row, its values are constants. */
+interface JoinOperand {
+  readonly relation: PersonRelation | undefined;
+  readonly bindings: readonly Binding[];
+  readonly table?: PublicTable;
+}
+
+const NO_PUBLIC_JOIN =
+  'A public table is joined to private rows by JOIN or LEFT JOIN, with the private rows first. To show its rows that nobody has, aggregate first and join the result.';
+
+const isOneRow = ({ table }: JoinOperand): boolean => (table?.rowCount ?? 1) === 1;
+
+const joinLookup = (left: JoinOperand, right: JoinOperand, request: JoinRequest, context: Context): JoinResult => {
+  const isFirst = request.kind === 'inner' && !left.relation;
+  const { relation, bindings } = isFirst ? right : left;
+  const { table } = isFirst ? left : right;
+  if (!relation || !table || request.kind === 'full') throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, request.at);
+  const scope = { context, relation, bindings };
+  const { matched, bindings: found, others } = lookUpRows(scope, table, request);
+  if (request.kind === 'inner')
+    return {
+      relation: filter(scope.relation, matched),
+      left: isFirst ? found : bindings,
+      right: isFirst ? bindings : found,
+      others,
+    };
+  const both: Scope = { ...scope, bindings: [...bindings, ...found] };
+  const matches = and(...others.map((node) => condition(node, both)));
+  const matching = found.map((one) => ({ ...one, value: onlyIf(matches, one.value) }));
+  return { relation: both.relation, left: bindings, right: matching, others: [] };
+};
+
+const joinSides = (
+  left: JoinOperand,
+  right: JoinOperand,
+  request: JoinRequest,
+  context: Context,
+): Omit<JoinResult, 'relation'> & Pick<JoinOperand, 'relation'> => {
+  if (left.relation && right.relation)
+    return joinPrivate(
+      { ...left, context, relation: left.relation },
+      { ...right, context, relation: right.relation },
+      request,
+    );
+  if (request.kind !== 'inner' || request.using.length > 0 || !isOneRow(left) || !isOneRow(right))
+    return joinLookup(left, right, request, context);
+  return {
+    relation: left.relation ?? right.relation,
+    left: left.bindings,
+    right: right.bindings,
+    others: request.conditions,
+  };
+};
+
+const JOIN_KINDS: Readonly<Record<string, JoinRequest['kind']>> = {
+  JOIN_INNER: 'inner',
+  JOIN_LEFT: 'left',
+  JOIN_RIGHT: 'left',
+  JOIN_FULL: 'full',
+};
+
+const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]): JoinOperand => {
+  const { jointype, larg, rarg, usingClause, quals, isNatural, alias } = join;
+  const later = alias ? [] : where;
+  // WHERE sees the NULLs that an outer join fills in, so it says nothing about that side's rows.
+  const first = fromItem(larg!, context, jointype === 'JOIN_INNER' || jointype === 'JOIN_LEFT' ? later : []);
+  if (context.report.matching && isLateral(rarg!)) return joinLateral({ ...first, context }, join, fromScope);
+  const second = fromItem(rarg!, context);
+  const unqualified = ({ bindings }: JoinOperand): string[] =>
+    bindings.filter(({ qualifiedOnly, value }) => !qualifiedOnly && !value.isVault).map(({ name }) => name);
+  const using = isNatural
+    ? unqualified(first).filter((name) => unqualified(second).includes(name))
+    : namesOf(usingClause);
+  const isRight = jointype === 'JOIN_RIGHT';
+  const request = { kind: JOIN_KINDS[jointype!]!, using, conditions: conjuncts(quals), at: quals ?? rarg!, later };
+  const { relation, left, right, others } = joinSides(
+    isRight ? second : first,
+    isRight ? first : second,
+    request,
+    context,
+  );
+  const merged = using.map((name) => {
+    const [value, other] = [left, right].map(
+      (side) => side.find((one) => one.name === name && !one.qualifiedOnly)!.value,
+    ) as [Value, Value];
+    if (request.kind !== 'full') return { name, value };
+    // Across Vaults neither side's identifier is NULL, so every row has one.
+    const expression = context.report.matching ? TRUE : or(value.expression, other.expression);
+    return { name, value: { ...value, expression } };
+  });
+  const sides = (isRight ? [...right, ...left] : [...left, ...right]).map((one) =>
+    using.includes(one.name) ? { ...one, qualifiedOnly: true } : one,
+  );
+  const all: Binding[] = [...merged, ...sides];
+  const bindings = alias
+    ? all.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table: alias.aliasname }))
+    : all;
+  if (!relation && others.length > 0) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, others[0]);
+  return { relation: relation && applyConditions({ context, relation, bindings: all }, others).relation, bindings };
+};
+
+const fromItem = (node: Node, context: Context, where: readonly Node[] = []): JoinOperand => {
+  if ('JoinExpr' in node) return joinExpression(node.JoinExpr, context, where);
+  if (isLateral(node))
+    throw new Refusal(
+      'SqlUnsupported',
+      'Private rows allow no LATERAL. Write a subquery with GROUP BY subject, and JOIN it.',
+      node,
+    );
+  const source = planSource(node, context);
+  if (source?.query.kind === 'private') {
+    const { relation, columns } = source.query;
+    return { relation, bindings: columns.map(({ name, value }) => ({ name, value, table: source.table })) };
+  }
+  const table = publicTable(node, context);
+  return { relation: undefined, bindings: table.bindings, table };
+};
+
+/** The rows of FROM, and the conditions of WHERE that its joins have not used. */
+export const fromScope = (select: SelectStmt, context: Context): { scope: Scope; conditions: readonly Node[] } => {
+  let conditions: readonly Node[] = conjuncts(select.whereClause);
+  const [first, ...rest] = select.fromClause!;
+  const { relation, bindings } = rest.reduce(
+    (left, node) => {
+      if (context.report.matching && isLateral(node))
+        return joinLateral({ ...left, context }, { jointype: 'JOIN_INNER', rarg: node }, fromScope);
+      const joined = joinSides(
+        left,
+        fromItem(node, context),
+        { kind: 'inner', using: [], conditions, at: node, later: [] },
+        context,
+      );
+      conditions = joined.others;
+      return { relation: joined.relation, bindings: [...joined.left, ...joined.right] };
+    },
+    fromItem(first!, context, conditions),
+  );
+  return { scope: { context, relation: relation!, bindings }, conditions };
+};
