@@ -40,3 +40,30 @@ test('propose names the line of a fault in a table file', async () => {
   const { err } = await symphony(['propose', 'p', '--reason', 'Why', '--dry-run', '-f', '-', ...inGroup], { input });
   expect(err).toContain('at visit.paid, line 3');
 });
+
+const inLoyalty = { domain: 'retail.loyalty', state: 'active', description: '' };
+const tier = { ...inLoyalty, name: 'loyalty.tier', type: 'integer', directlyQueryable: true };
+const derivation = { kind: 'aggregate', from: tier.name, unit: 'number' };
+const spend = { ...inLoyalty, name: 'spend', derivation, granularity: {}, groupable: false };
+test.each([
+  [[], 'SQL will see no table retail.loyalty'],
+  [[{ kind: 'addQuery', attribute: spend }], 'retail.purchase has a column spend already; a table file'],
+])('single changes that miss their aim lead to the table file: %#', async (more, sentence) => {
+  const changes = [
+    { kind: 'addDomain', domain: { name: 'retail.loyalty', parent: 'retail', overlapBound: 3, description: '' } },
+    { kind: 'addCanonical', attribute: tier },
+    ...more,
+  ];
+  const input = JSON.stringify({ kind: 'catalogue', changes });
+  const { err } = await symphony(['propose', 'p', '--reason', 'Why', '--dry-run', '-f', '-', ...inGroup], { input });
+  expect(err).toContain(sentence);
+  expect(err).not.toContain('comes next');
+});
+
+test.each([
+  [['new', 'catalogue']],
+  [['import', '--check', visits]],
+  [['import', '--check', visits, '--domain', 'visit', ...inGroup]],
+])('a command that lacks a table leads to table new: %#', async (args) =>
+  expect((await symphony(args)).err).toContain('kubectl symphony table new NAME --from FILE'),
+);

@@ -10,6 +10,7 @@ import {
   CatalogueChange,
   catalogueFaults,
   Domain,
+  fullName,
   QueryAttribute,
   ROOT_DOMAIN,
   tryChanges,
@@ -98,6 +99,23 @@ const expandTransitions = (change: CatalogueChange): readonly CatalogueChange[] 
   ];
 };
 
+/** The rules would complain about a move of the other table's column, and not name that table. */
+const takenNames = (base: Catalogue, changes: readonly CatalogueChange[]): readonly CatalogueFault[] =>
+  changes.flatMap((change) => {
+    if (change.kind !== 'addQuery') return [];
+    const name = fullName(change.attribute);
+    const holder = base.queryAttributes.find((attribute) => fullName(attribute) === name);
+    if (!holder) return [];
+    const message = `${holder.domain} has a column ${name} already; a table file can mend that one, or give another table the same name (docs/concepts/semantics.md)`;
+    return [{ name, message }];
+  });
+
+const changeFaults = (base: Catalogue, changes: readonly CatalogueChange[]): readonly CatalogueFault[] => {
+  const taken = takenNames(base, changes);
+  const others = tryChanges(base, changes).faults.filter((fault) => !taken.some(({ name }) => name === fault.name));
+  return [...taken, ...others];
+};
+
 export interface ParsedCatalogueChanges {
   /** The changes as the masters accept them, with every transition written out. */
   readonly changes: readonly CatalogueChange[];
@@ -111,7 +129,7 @@ export const readChanges = (yaml: ParsedYaml): ParsedCatalogueChanges => {
   return {
     changes,
     isWellFormed: malformed.length === 0,
-    faultsOn: (base) => [...malformed, ...describeFaults(base ? tryChanges(base, changes).faults : [], entries)],
+    faultsOn: (base) => [...malformed, ...describeFaults(base ? changeFaults(base, changes) : [], entries)],
   };
 };
 

@@ -1,7 +1,8 @@
 /** Builds a change from the options of `propose`. The caller validates its schema. */
 import * as z from 'zod';
-import { CatalogueChange, tryChanges, type Catalogue } from '@scs/protocol/catalogue';
+import { tryChanges, type Catalogue, type CatalogueChange } from '@scs/protocol/catalogue';
 import { MAX_CATALOGUE_CHANGES, Seat } from '@scs/protocol/governance';
+import { tableOf } from '@scs/protocol/sql';
 import { parseYaml, ScsError, UsageError } from '@scs/client/core';
 import { rulesInForce, tryFindGenesis } from '@scs/client/cluster';
 import { isTableFile, parseTableFile } from '@scs/client/tables';
@@ -15,7 +16,7 @@ import {
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 import { readManifestFile } from '../shell/manifest-file.ts';
 import { ALLOW_HELP, parseAllowOption, parseRetireOption } from '../source/allowed.ts';
-import { listProposals } from './objects.ts';
+import { catalogueChangesIn, listProposals } from './objects.ts';
 
 export const changeOptions = {
   set: { type: 'string', multiple: true },
@@ -70,7 +71,7 @@ export interface ProposedChange {
  * Returns the catalogue in force plus the changes that wait for the epoch's end, or undefined if no
  * group is reachable.
  */
-export const nextCatalogue = async (
+const nextCatalogue = async (
   invocation: Invocation,
 ): Promise<{ catalogue: Catalogue; isCurrent: boolean } | undefined> => {
   const genesis = await tryFindGenesis(invocation);
@@ -79,9 +80,18 @@ export const nextCatalogue = async (
   const accepted = isCurrent
     ? (await listProposals(invocation)).filter(({ status }) => status?.state === 'accepted')
     : [];
-  const staged = accepted.flatMap(({ spec }) => z.array(CatalogueChange).safeParse(spec.change['changes']).data ?? []);
+  const staged = accepted.flatMap(catalogueChangesIn);
   return { catalogue: tryChanges(catalogue, staged).catalogue, isCurrent };
 };
+/** A canonical attribute is no column, even if it is directly queryable. */
+const addedWithoutColumns = (base: Catalogue, changes: readonly CatalogueChange[]): readonly string[] => {
+  const { catalogue } = tryChanges(base, changes);
+  const domains = changes.flatMap((change) =>
+    change.kind === 'addCanonical' && change.attribute.directlyQueryable ? [change.attribute.domain] : [],
+  );
+  return [...new Set(domains)].filter((domain) => tableOf(catalogue, domain)?.columns.length === 0);
+};
+
 const catalogueChange = async (
   invocation: Invocation,
   file: string,
@@ -95,6 +105,10 @@ const catalogueChange = async (
     if (faults.length > 0)
       invocation.err(
         `Warning: no cluster shows the catalogue in force. Against that of the genesis, ${file} has faults:\n${faults.join('\n')}`,
+      );
+    for (const domain of next ? addedWithoutColumns(next.catalogue, changes) : [])
+      invocation.err(
+        `Warning: SQL will see no table ${domain}, because directlyQueryable makes no column. A table file makes one of each line.`,
       );
   };
   if (!isWellFormed) await checkFile();

@@ -1,5 +1,6 @@
 /** Reads and writes Proposal objects (rule G5). All functions throw ScsError. */
 import * as z from 'zod';
+import { CatalogueChange } from '@scs/protocol/catalogue';
 import { GROUP, ProposalSpec, ProposalStatus, VERSION } from '@scs/protocol/resources';
 import type { Proposal } from '@scs/protocol/governance';
 import { sleep } from '@scs/runtime';
@@ -27,6 +28,9 @@ export const manifestOf = ({ name, ...spec }: Proposal) => ({
   metadata: { name },
   spec,
 });
+
+export const catalogueChangesIn = ({ spec }: ProposalObject): readonly CatalogueChange[] =>
+  z.array(CatalogueChange).safeParse(spec.change['changes']).data ?? [];
 
 export const getProposal = (invocation: Invocation, name: string): Promise<ProposalObject> =>
   requestClusterObject(invocation, `proposal ${name}`, ProposalObject, (api) =>

@@ -42,7 +42,7 @@ const MISSING: Readonly<Partial<Record<keyof Names, string>>> = {
   amount: 'an amount in the table of purchases',
   contactDay: 'a day in the table of contacts',
   campaign: 'a listed text that names the campaign',
-  arm: 'a listed text with a value such as held_out or control',
+  arm: 'a listed text with a value such as held_out or control, which a table file makes by arm: { groups: { held_out: [YOUR VALUE] }, otherwise: sent }',
 };
 
 const HELD_OUT = /^(held|hold).?out$|^control$/i;

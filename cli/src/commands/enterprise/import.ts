@@ -28,6 +28,9 @@ import { fileRows, parquetSample } from '../../import/rows.ts';
 import { dryRunImport } from '../../import/trial.ts';
 import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 
+const NEW_TABLE =
+  'For a new table, run kubectl symphony table new NAME --from FILE, and give what it prints to --catalogue.';
+
 const Entry = z.looseObject({
   domain: z.string().optional(),
   mapping: Mapping.optional(),
@@ -53,7 +56,10 @@ const catalogueOf = async (invocation: Invocation): Promise<Pick<RulesInForce, '
 const attributesOf = (catalogue: Catalogue, domain: string): readonly ImportAttribute[] => {
   const domains = catalogue.domains.map(({ name }) => name);
   if (!domains.includes(domain))
-    throw new ScsError('DomainUnknown', `The catalogue has no domain ${domain}. It has ${domains.join(', ')}.`);
+    throw new ScsError(
+      'DomainUnknown',
+      `The catalogue has no domain ${domain}. It has ${domains.join(', ')}. ${NEW_TABLE}`,
+    );
   return recordAttributesOf(catalogue, domain);
 };
 
@@ -67,7 +73,8 @@ const sampledFile = async ({ text }: Invocation, path: string) => ({
 });
 /** Returns what checks a file of records, once the catalogue is there. */
 const recordCheck = async (invocation: Invocation, source: z.infer<typeof Entry> | undefined) => {
-  const domain = source?.domain ?? invocation.required('domain');
+  const domain = source?.domain ?? invocation.text('domain');
+  if (domain === undefined) throw new UsageError(`Which table is the file for? Give --domain TABLE. ${NEW_TABLE}`);
   const rules = await catalogueOf(invocation);
   const attributes = withCatalogueHint(rules, () => attributesOf(rules.catalogue, domain));
   return (file: SampledFile): Promise<void> => {

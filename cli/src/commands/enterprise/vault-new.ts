@@ -1,6 +1,7 @@
 /** `vault new` prints the manifest of a Vault. */
 import { Document } from 'yaml';
 import * as z from 'zod';
+import { tryChanges } from '@scs/protocol/catalogue';
 import { nearestName } from '@scs/protocol/core';
 import { usages, type Genesis, type Policy } from '@scs/protocol/governance';
 import { API_VERSION, ActorSpec, ActorReference, GROUP, VERSION } from '@scs/protocol/resources';
@@ -14,11 +15,12 @@ import {
   rulesInForce,
   tryCluster,
   withShortTimeout,
+  type RulesInForce,
 } from '@scs/client/cluster';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
-import { nextCatalogue } from '../../governance/change.ts';
+import { catalogueChangesIn, listProposals } from '../../governance/objects.ts';
 
 interface Member {
   readonly name: string;
@@ -77,13 +79,18 @@ const submitterOf = ({ err }: Invocation, given: string, members: Members): stri
 };
 
 /** A table counts from its vote on, because the Vault waits for the epoch's end by itself. */
-const checkTables = async (invocation: Invocation, wanted: readonly string[]): Promise<void> => {
-  const next = await nextCatalogue(invocation);
-  const names = next ? tablesOf(next.catalogue).map(({ name }) => name) : [];
-  const missing = wanted.find((name) => !next?.catalogue.domains.some((domain) => domain.name === name));
+const checkTables = async (invocation: Invocation, wanted: readonly string[], rules: RulesInForce): Promise<void> => {
+  const lacking = wanted.filter((name) => !rules.catalogue.domains.some((domain) => domain.name === name));
+  const proposals = lacking.length > 0 && rules.isCurrent ? await listProposals(invocation) : [];
+  const voted = proposals
+    .filter(({ status }) => status?.state === 'accepted' || status?.state === 'enacted')
+    .flatMap(catalogueChangesIn);
+  const { domains } = tryChanges(rules.catalogue, voted).catalogue;
+  const missing = lacking.find((name) => !domains.some((domain) => domain.name === name));
   if (missing === undefined) return;
-  const message = `has no table ${missing}, but ${names.join(', ')}. To add one: kubectl symphony propose NAME -f FILE.`;
-  if (next?.isCurrent) throw new ScsError('DomainUnknown', `The catalogue ${message}`);
+  const names = tablesOf(rules.catalogue).map(({ name }) => name);
+  const message = `has no table ${missing}, but ${names.join(', ')}. Two masters add one: see docs/start/your-own-data.md.`;
+  if (rules.isCurrent) throw new ScsError('DomainUnknown', `The catalogue ${message}`);
   invocation.err(`Warning: no cluster shows the catalogue in force. The genesis ${message}`);
 };
 
@@ -136,11 +143,10 @@ ${KUBE_HELP.replace('of the task', 'of the Vault')}`,
     const offered = usagesOf(invocation);
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const namespace = invocation.text('namespace') ?? connect(invocation).namespace;
-    const [{ policy }, members] = await Promise.all([
-      rulesInForce(invocation, genesis),
-      membersOf(invocation, genesis),
-      checkTables(invocation, tables),
-    ]);
+    const rules = await rulesInForce(invocation, genesis);
+    await checkTables(invocation, tables, rules);
+    const members = await membersOf(invocation, genesis);
+    const { policy } = rules;
     const sizeBand = sizeBandOf(invocation, policy);
     const spec = {
       enterprise: enterpriseOf(invocation, namespace, members),

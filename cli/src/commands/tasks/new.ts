@@ -53,6 +53,9 @@ ${KUBE_HELP}`,
     const { text, out, err } = invocation;
     const [kind = '', name = `my-${kind}`] = invocation.positionals;
     if (isJoinKind(kind)) return printJoin(invocation, kind);
+    if (['catalogue', 'table', 'domain'].includes(kind))
+      throw new UsageError('To describe a table, run kubectl symphony table new NAME --from FILE.');
+    if (kind === 'vault') throw new UsageError('For the manifest of a Vault, run kubectl symphony vault new.');
     if (!isKind(kind))
       throw new UsageError(`What kind of task? Give one of ${[...KINDS, ...JOIN_STARTERS].join(', ')}.`);
     const genesis = await tryFindGenesis(invocation);
