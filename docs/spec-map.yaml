@@ -304,13 +304,17 @@ S1:
   says: >-
     A canonical attribute says what a field of a record means. It belongs to one domain and goes
     through its life one step at a time; the digest of the whole catalogue is the semantic version.
+    A table file sets a domain and its attributes in one change.
   code:
+    - protocol/src/catalogue/tables/change.ts#withTable
+    - client/src/tables/table-file.ts#parseTableFile
     - protocol/src/catalogue/catalogue-change.ts#applyCatalogueChanges
     - protocol/src/catalogue/catalogue-problem.ts#catalogueProblem
     - protocol/src/rules/governance/catalogue-versions.ts#changeCatalogue
     - protocol/src/rules/resolution/derivation.ts#directPredicateOf
     - vault/src/tasks/catalogues.ts#Catalogues
   test:
+    - protocol/src/rules/governance/tables.test.ts
     - protocol/src/rules/governance/catalogue-versions.test.ts
     - protocol/src/rules/resolution/derivation.test.ts
     - operator/src/master/projection/projection.test.ts
