@@ -11,6 +11,7 @@ import {
   isTime,
   MAX_NAME_LENGTH,
   MAX_TEXT_LENGTH,
+  NOT_BOOLEAN,
   NOT_MISSING,
   NOT_ROUNDED,
   notRoundedMessage,
@@ -21,7 +22,9 @@ import {
 import { readIdentifier } from './identifiers.ts';
 import {
   ADDRESS,
-  AMBIGUOUS,
+  ambiguousPattern,
+  FALSE_WORDS,
+  TRUE_WORDS,
   amountPattern,
   beyondDigits,
   COMPACT_DAY,
@@ -41,6 +44,7 @@ import {
   SHORTENED,
   INTEGER_PATTERN,
 } from './spelling.ts';
+import { dayOfTimestamp, timestampReader } from './times.ts';
 
 export interface CellProblem {
   readonly reason: UnmatchedReason;
@@ -54,6 +58,10 @@ export const fullMatchRegex = (pattern: string): RegExp => new RegExp(`^(?:${pat
 const checkedInt64 = (value: bigint): string | CellProblem =>
   BigInt.asIntN(64, value) === value ? String(value) : OUT_OF_RANGE;
 
+const readBoolean: CellParser = (text) => {
+  if (TRUE_WORDS.includes(text.toLowerCase())) return '1';
+  return FALSE_WORDS.includes(text.toLowerCase()) ? '0' : MALFORMED;
+};
 const floatReader = (field: ImportField): CellParser => {
   const scale = field.scale ?? 0;
   const tooFine = isAmount(field) ? { ...MALFORMED, says: notRoundedMessage(field) } : MALFORMED;
@@ -74,12 +82,14 @@ const numberReader = (field: ImportField, type: string): CellParser => {
   const reading = type === 'VARCHAR' ? field : ({ ...field, decimal: 'point' } as const);
   const shape = fullMatchRegex(isAmount(reading) ? amountPattern(reading) : INTEGER_PATTERN);
   const anyPlaces = isAmount(field) ? fullMatchRegex(amountPattern({ ...reading, round: true })) : undefined;
-  const [ambiguous, negative] = [fullMatchRegex(AMBIGUOUS), new RegExp(NEGATIVE)];
+  const [ambiguous, negative] = [fullMatchRegex(ambiguousPattern(field)), new RegExp(NEGATIVE)];
   const [others, sign] = [new RegExp(beyondDigits(reading), 'g'), new RegExp(CURRENCY_SIGN)];
   return (text) => {
     if (type === 'VARCHAR' && printed.test(text))
       return shortened.test(text) ? { ...MALFORMED, says: NOT_ROUNDED } : float(text.replace(',', '.'));
     if (reading.decimal === undefined && ambiguous.test(text)) return MALFORMED;
+    if (!isAmount(field) && !shape.test(text) && readBoolean(text) !== MALFORMED)
+      return { ...MALFORMED, says: NOT_BOOLEAN };
     if (!shape.test(text)) return anyPlaces?.test(text) ? { ...MALFORMED, says: notRoundedMessage(field) } : MALFORMED;
     if (field.currency !== undefined && (sign.exec(text)?.[0] ?? field.currency) !== field.currency)
       return { reason: 'ValueUnknown', says: `an amount in ${field.currency}` };
@@ -138,6 +148,13 @@ const textReader = ({ kind }: ImportField, type: string): CellParser => {
   };
 };
 
+const READERS: Partial<Record<ImportField['kind'], (field: ImportField, type: string) => CellParser>> = {
+  integer: numberReader,
+  boolean: () => readBoolean,
+  date: dateReader,
+  timestamp: timestampReader,
+};
+
 /**
  * Returns a parser for the normalized cells of a column of `type`, given as text. Null is a missing
  * value.
@@ -147,12 +164,8 @@ export const cellReader = (
   type: string,
 ): ((cell: string | null) => string | null | CellProblem) => {
   const { kind, identifier, values = [] } = field;
-  const typed = kind === 'integer' ? numberReader : dateReader;
-  const read = (kind === 'integer' || kind === 'date' ? typed : textReader)(
-    field,
-    values.length > 0 ? 'VARCHAR' : type,
-  );
-  const noDays = kind === 'date' && values.length === 0 ? dayMarkers(field.markers) : [];
+  const read = (READERS[kind] ?? textReader)(field, values.length > 0 ? 'VARCHAR' : type);
+  const noDays = (kind === 'date' || kind === 'timestamp') && values.length === 0 ? dayMarkers(field.markers) : [];
   return (cell) => {
     const text = cell !== null && hasFractions(type) ? cell.replace(/\.0+$/, '') : cell;
     if (text === null || field.markers.includes(text))
@@ -163,6 +176,8 @@ export const cellReader = (
       const digest = readIdentifier(value, { ...field, identifier });
       return digest === null || typeof digest === 'string' ? digest : { ...MALFORMED, ...digest };
     }
-    return noDays.some((day) => day === value || text.startsWith(day)) ? null : value;
+    if (noDays.length === 0) return value;
+    const own = kind === 'timestamp' && typeof value === 'string' ? dayOfTimestamp(value) : value;
+    return noDays.some((day) => day === own || text.startsWith(day)) ? null : value;
   };
 };

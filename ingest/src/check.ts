@@ -3,19 +3,15 @@
  * it on the whole file, and stores nothing.
  */
 import type { Mapping } from '@scs/protocol/resources';
-import {
-  formatColumnNames,
-  partitionsOf,
-  unreadColumns,
-  type ImportAttribute,
-  type UnmatchedReason,
-} from './fields.ts';
+import type { ImportAttribute } from './attributes.ts';
+import { findingLine, printable, shownValue, type Finding } from './findings.ts';
+import { formatColumnNames, partitionsOf, unreadColumns, type UnmatchedReason } from './fields.ts';
 import { inspectParquet } from './formats/parquet.ts';
 import { textRows } from './formats/text-rows.ts';
 import { lastRowNote } from './corrections.ts';
 import { ImportError } from './import-error.ts';
-import { toYamlFlow, NO_PRODUCER, propose, type Sample } from './propose.ts';
-import { sharedKeyMessage } from './notes.ts';
+import { toYamlFlow, propose, type MappingPreset, type Sample } from './propose.ts';
+import { secondRowMessage, sharedKeyMessage } from './notes.ts';
 import { readFileHead, readTextChunks, type FileFormat } from './text.ts';
 
 export const SAMPLE_ROWS = 1000;
@@ -38,7 +34,10 @@ export interface DryRunResult {
    */
   readonly duplicates: number;
   readonly shared: number | undefined;
-  /** The first records, by field name. */
+  /** The first row whose subject has an earlier one, in a table with one row for each. */
+  readonly secondRow: number | undefined;
+  readonly findings: readonly Finding[];
+  /** The first records as they are stored, by field name. */
   readonly records: readonly Readonly<Record<string, string | null>>[];
   /** Sorted by their first row. */
   readonly losses: readonly RejectedRows[];
@@ -53,7 +52,11 @@ export interface FileCheck {
   readonly encoding?: string | undefined;
   readonly domain: string;
   readonly attributes: readonly ImportAttribute[];
+  readonly hasOneRow: boolean;
   readonly mapping: Mapping | undefined;
+  readonly preset?: MappingPreset | undefined;
+  /** Receives the outcome as data, before a refusal is thrown. */
+  readonly onResult?: (result: DryRunResult & { readonly mapping: Mapping }) => void;
   readonly sampleParquet: () => Promise<Sample>;
   readonly attempt: (mapping: Mapping) => Promise<DryRunResult>;
 }
@@ -117,21 +120,18 @@ export const sampleFile = async (file: SampledFile, say: Say) => {
   return { ...sample, csv: csv as NonNullable<Mapping['csv']>, questions: questions as readonly string[] };
 };
 
-/** Replaces control characters, so that no cell can break a line or control the terminal. */
-const printable = (line: string): string => line.replaceAll(/\p{Cc}/gu, '·');
 export const section = (say: Say, title: string, lines: readonly string[]): void => {
   if (lines.length > 0) for (const line of ['', title, ...lines.map((text) => `  ${text}`)]) say(printable(line));
 };
 const sourceLines = (
   { domain, format, name }: FileCheck,
-  { attributes, producer, producerColumn, ...rest }: Mapping,
+  { attributes, producerColumn, ...rest }: Mapping,
 ): readonly string[] => [
   `- domain: ${domain}`,
   `  format: ${format}`,
   `  path: ${toYamlFlow(name || 'FILE')}`,
   '  mapping:',
-  // The placeholder is invalid in a manifest, so an oversight cannot send rewards to nobody.
-  ...Object.entries({ ...rest, ...(producer === NO_PRODUCER ? { producer: '0x...' } : { producerColumn }) }).map(
+  ...Object.entries({ ...rest, ...(producerColumn !== 'producer' && { producerColumn }) }).map(
     ([key, value]) => `    ${key}: ${toYamlFlow(value)}`,
   ),
   `    attributes:${attributes.length === 0 ? ' []' : ''}`,
@@ -139,17 +139,25 @@ const sourceLines = (
 ];
 const proposed = async (checking: FileCheck, say: Say): Promise<Mapping> => {
   const { csv, questions, ...sample } = await sampleFile(checking, say);
-  const proposal = propose(sample, checking.attributes);
+  const proposal = propose(sample, checking.attributes, checking);
   const mapping = { ...proposal.mapping, ...(Object.keys(csv).length > 0 && { csv }) };
-  section(say, 'Proposed for spec.sources:', sourceLines(checking, mapping));
+  section(say, 'Proposed for vault import --mapping FILE, or for spec.sources:', sourceLines(checking, mapping));
   section(say, 'For you to decide:', [...questions, ...proposal.questions]);
   return mapping;
 };
 const tableOf = (records: DryRunResult['records'], attributes: readonly ImportAttribute[]): readonly string[] => {
   const [first] = records;
   if (!first) return [];
-  const names = ['subject', ...attributes.map(({ name }) => name).filter((name) => name in first)];
-  return aligned([names, ...records.map((record) => names.map((name) => record[name] ?? '(missing)'))]);
+  const shown: readonly ImportAttribute[] = [
+    { name: 'subject', type: 'string' },
+    ...attributes.filter(({ name }) => name in first),
+  ];
+  const cellsOf = (record: typeof first): readonly string[] =>
+    shown.map((attribute) => {
+      const stored = record[attribute.name];
+      return typeof stored === 'string' ? shownValue(attribute, stored) : '(missing)';
+    });
+  return aligned([shown.map(({ name, field }) => field ?? name), ...records.map(cellsOf)]);
 };
 /** Lays out rows of equal length as a table, with long cells cut short. */
 export const aligned = (table: readonly (readonly string[])[]): readonly string[] => {
@@ -169,14 +177,17 @@ export const describeLoss = ({ rows, firstRow, column, expected }: RejectedRows)
  * Reports its findings to `say`. Throws the ImportError with which an import would reject the file.
  */
 export const checkFile = async (checking: FileCheck, say: Say): Promise<void> => {
-  const mapping = checking.mapping ?? (await proposed(checking, say));
-  const { rows, duplicates, shared, records, losses, unread, notes } = await checking.attempt(mapping);
+  const mapping = checking.mapping ? { ...checking.mapping, ...checking.preset } : await proposed(checking, say);
+  const result = await checking.attempt(mapping);
+  checking.onResult?.({ mapping, ...result });
+  const { rows, duplicates, shared, secondRow, findings, records, losses, unread, notes } = result;
   const { key = '', changed = 'refuse', unmatched } = mapping;
   const describeClash = changed === 'replace' ? lastRowNote : sharedKeyMessage;
   const clash = shared === undefined || changed === 'add' ? undefined : describeClash(key, shared);
   const refusesClash = changed === 'refuse' && unmatched === 'refuse';
   section(say, 'The first records, as they would be stored:', tableOf(records, checking.attributes));
   section(say, 'Notes:', notes);
+  section(say, 'Values that questions would not see as written:', findings.map(findingLine));
   section(say, 'What would be lost:', [
     ...(unread.length > 0 ? [`columns that are not read: ${formatColumnNames(unread)}`] : []),
     ...losses.map(describeLoss),
@@ -191,4 +202,5 @@ export const checkFile = async (checking: FileCheck, say: Say): Promise<void> =>
     say('An import would refuse the file. With unmatched: skip it would leave those rows out.');
   assertLossesAllowed(losses, rows, mapping.unmatched);
   if (clash !== undefined && refusesClash) throw new ImportError('KeyNotUnique', clash);
+  if (secondRow !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(mapping.subject, secondRow));
 };

@@ -20,10 +20,10 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
   H: '(?<hour>[01]?\\d|2[0-3])',
   I: '(?<clock>0?[1-9]|1[0-2])',
   M: `(?<minute>${SIXTY})`,
-  S: SIXTY,
-  g: '\\d{1,3}',
-  f: '\\d{1,6}',
-  n: '\\d{1,9}',
+  S: `(?<second>${SIXTY})`,
+  g: '(?<fraction>\\d{1,3})',
+  f: '(?<fraction>\\d{1,6})',
+  n: '(?<fraction>\\d{1,9})',
   p: '(?<half>[ap])m',
 };
 
@@ -41,6 +41,8 @@ export interface LocalTime {
   readonly day: string;
   /** The minutes since midnight. */
   readonly minutes: number;
+  /** The microseconds since the minute began. */
+  readonly micros?: number;
 }
 /** Throws ImportError MappingInvalid for a directive that only a Vault supports. */
 export const localTimeReader = (format: string): ((text: string) => LocalTime | undefined) => {
@@ -56,7 +58,19 @@ export const localTimeReader = (format: string): ((text: string) => LocalTime | 
   return (text) => {
     const found = pattern.exec(bare === format ? text : text.replace(offset, ''))?.groups;
     if (!found) return undefined;
-    const { year, short, month = 1, name, day = 1, hour = 0, clock, half, minute = 0 } = found;
+    const {
+      year,
+      short,
+      month = 1,
+      name,
+      day = 1,
+      hour = 0,
+      clock,
+      half,
+      minute = 0,
+      second = 0,
+      fraction = '',
+    } = found;
     const named = name === undefined ? undefined : MONTHS.findIndex((full) => full.startsWith(name.toLowerCase())) + 1;
     const written = dayOf(
       Number(year ?? Number(short) + (Number(short) < 69 ? 2000 : 1900)),
@@ -64,7 +78,8 @@ export const localTimeReader = (format: string): ((text: string) => LocalTime | 
       Number(day),
     );
     const hours = clock === undefined ? Number(hour) : (Number(clock) % 12) + (half?.toLowerCase() === 'p' ? 12 : 0);
-    return written === undefined ? undefined : { day: written, minutes: hours * 60 + Number(minute) };
+    const micros = Number(second) * 1_000_000 + Number(fraction.padEnd(6, '0').slice(0, 6));
+    return written === undefined ? undefined : { day: written, minutes: hours * 60 + Number(minute), micros };
   };
 };
 

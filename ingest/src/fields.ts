@@ -1,6 +1,6 @@
 /** Derives the fields that a mapping expects, and matches them to a file's columns. */
-import type { CanonicalAttribute, IdentifierForm } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
+import type { ImportAttribute } from './attributes.ts';
 import { sqlNameOf } from './column-names.ts';
 import { correctionsProblem } from './corrections.ts';
 import { identifierMappingProblem, type IdentifierReading } from './identifiers.ts';
@@ -14,26 +14,23 @@ import {
   type CellFormat,
 } from './spelling.ts';
 
-export interface ImportAttribute {
-  readonly name: string;
-  readonly type: CanonicalAttribute['type'];
-  readonly identifier?: IdentifierForm;
-  /** The column of a local attribute (S3). */
-  readonly local?: string;
-}
 export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   readonly name: string;
   /** The column's name in the mapping. */
   readonly from: string;
+  /** The attribute that the field fills, if any. */
+  readonly of?: ImportAttribute;
+  /** The places of a decimal, which is read as an integer with this scale. */
+  readonly places?: number | undefined;
   /**
    * A `name` is a subject or a key, a `part` is a further key column, and a `time` is a consent's
    * timestamp, and a `filter` decides whether the row is read.
    */
-  readonly kind: 'string' | 'integer' | 'date' | 'identifier' | 'name' | 'part' | 'address' | 'time' | 'filter';
+  readonly kind: Exclude<ImportAttribute['type'], 'decimal'> | 'name' | 'part' | 'address' | 'time' | 'filter';
   /** The values of a filter in lower case, and whether they keep a row or leave it out. */
   readonly filter?: { readonly values: readonly string[]; readonly keeps: boolean };
   /** The reason why a file may lack the column. */
-  readonly optional?: 'unmapped' | 'local' | undefined;
+  readonly optional?: 'unmapped' | 'local' | 'replaced' | 'default' | undefined;
   /** The strings that mark a missing value. */
   readonly markers: readonly string[];
   /** Strings that may mean a missing value, but are stored. */
@@ -81,6 +78,9 @@ const isTimeZone = (timeZone: string): boolean => {
     return false;
   }
 };
+const attributeCalled = (known: readonly ImportAttribute[], called: string): ImportAttribute | undefined =>
+  known.find(({ name, local }) => name === called && local === undefined) ??
+  known.find(({ field }) => field === called);
 const mappingProblem = (
   domain: string,
   known: readonly ImportAttribute[],
@@ -92,10 +92,13 @@ const mappingProblem = (
     return `mapping.timeZone: there is no ${timeZone}; write it as America/New_York`;
   for (const [i, mapped] of attributes.entries()) {
     const { attribute, dateFormat } = mapped;
-    const { type, identifier } = known.find(({ name, local }) => name === attribute && local === undefined) ?? {};
-    if (type === undefined || attributes.findIndex((other) => other.attribute === attribute) !== i)
+    const meant = attributeCalled(known, attribute);
+    if (!meant || attributes.findIndex((other) => attributeCalled(known, other.attribute) === meant) !== i)
       return `the mapping's attribute ${attribute} is not of ${domain}, or there twice`;
-    if (isAmount(mapped) && type !== 'integer')
+    const { type, identifier, places } = meant;
+    if (type === 'decimal' && mapped.scale !== undefined)
+      return `attribute ${attribute} has ${places} places in the catalogue, so it takes no scale`;
+    if (isAmount(mapped) && type !== 'integer' && type !== 'decimal')
       return `attribute ${attribute} is no number, so it takes neither scale nor decimal, round or currency`;
     const unfit = identifierMappingProblem(identifier, mapped);
     if (unfit !== undefined) return `attribute ${attribute} ${unfit}`;
@@ -105,12 +108,14 @@ const mappingProblem = (
   return undefined;
 };
 
-/** Throws ImportError MappingInvalid. */
-export const kindOf = ({ name, type }: ImportAttribute): ImportField['kind'] => {
-  if (type === 'decimal' || type === 'boolean' || type === 'timestamp')
-    throw new ImportError('MappingInvalid', `attribute ${name} is a ${type}, which no import reads`);
-  return type;
-};
+/** Returns how an attribute's cells are read. A decimal is rounded, unless `format` forbids it. */
+export const readingOf = (
+  { type, places }: ImportAttribute,
+  format: CellFormat = {},
+): CellFormat & Pick<ImportField, 'kind' | 'places'> =>
+  type === 'decimal'
+    ? { ...format, kind: 'integer', places, scale: places, round: format.round ?? true }
+    : { ...format, kind: type };
 
 /** Returns the fields in the order in which they are checked. Throws ImportError MappingInvalid. */
 export const fieldsOf = (
@@ -122,16 +127,18 @@ export const fieldsOf = (
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
   const chosen = mapping?.missing?.map(normalizeName);
   const markers = ['', ...(chosen ?? [...MARKERS, ...DOUBTFUL_MARKERS])];
-  const ofAttribute = ({ name, type, identifier, local }: ImportAttribute): ImportField => {
-    const mapped = mapping?.attributes.find(({ attribute }) => attribute === name);
+  const ofAttribute = (of: ImportAttribute): ImportField => {
+    const { name, type, identifier, local, isReplaced } = of;
+    const mapped = mapping?.attributes.find(({ attribute }) => attributeCalled(attributes, attribute) === of);
     const values = (mapped?.values ?? []).map(({ from, to }) => ({ from: normalizeName(from), to }));
     const doubtful = type === 'string' && !chosen && values.length === 0 ? DOUBTFUL_MARKERS : [];
-    const unmapped = local === undefined ? 'unmapped' : 'local';
+    const unmapped = isReplaced ? 'replaced' : local === undefined ? 'unmapped' : 'local';
     return {
       ...mapped,
       name,
-      from: mapped?.column ?? local ?? name,
-      kind: kindOf({ name, type }),
+      of,
+      from: mapped?.column ?? local ?? of.field ?? name,
+      ...readingOf(of, mapped),
       ...(identifier && { identifier }),
       values,
       optional: mapped ? undefined : unmapped,
@@ -141,13 +148,20 @@ export const fieldsOf = (
     };
   };
   const field = (name: string, from: string, kind: ImportField['kind']): ImportField => ({ name, from, kind, markers });
+  const { producer, producerColumn = 'producer' } = mapping ?? {};
+  const producerFields = (): readonly ImportField[] => {
+    if (producerColumn !== 'producer') return [field('producer', producerColumn, 'address')];
+    // A table may have a column of its own by this name.
+    if (attributes.some((attribute) => attribute.field === 'producer')) return [];
+    return [{ ...field('producer', producerColumn, 'address'), optional: 'default' }];
+  };
   return [
     ...attributes.map(ofAttribute),
     {
       ...field('subject', mapping?.subject ?? 'subject', 'name'),
       doubtful: SUM_ROWS.filter((name) => !markers.includes(name)),
     },
-    ...(mapping?.producer === undefined ? [field('producer', mapping?.producerColumn ?? 'producer', 'address')] : []),
+    ...(producer === undefined ? producerFields() : []),
     ...(mapping?.key === undefined ? [] : [field('key', mapping.key, 'name')]),
     ...(mapping?.keyWith ?? []).map((from, i) => field(`key/${i}`, from, 'part')),
     ...(mapping?.deleted ? [field('deleted', mapping.deleted.column, 'part')] : []),
@@ -158,12 +172,24 @@ export const fieldsOf = (
   ];
 };
 export const isAttribute = ({ kind }: ImportField): boolean =>
-  kind === 'string' || kind === 'integer' || kind === 'date' || kind === 'identifier';
+  ['string', 'integer', 'boolean', 'date', 'timestamp', 'identifier'].includes(kind);
+/** A column that the mapping does not name may have its attribute's short name or its full one. */
+const namesOf = ({ name, from, optional }: ImportField): readonly string[] =>
+  optional === 'unmapped' && from !== name ? [from, name] : [from];
+/** Returns the names of all columns that the fields may read. */
+export const wantedColumns = (fields: readonly ImportField[]): readonly string[] => fields.flatMap(namesOf);
 
 /** Describes a field's valid values, for error messages. */
 export const describeExpected = (field: ImportField): string => {
   if (field.values?.length) return 'a value that the mapping knows';
-  const amount = `an amount with at most ${field.scale ?? 0} decimal places, after a ${field.decimal ?? 'point'}`;
+  const mark = field.decimal ?? 'point';
+  if (field.places !== undefined)
+    return `a number with a decimal ${mark}; the attribute's decimal (point or comma) says how to read 12,50 and 1,250`;
+  const amount = `an amount with at most ${field.scale ?? 0} decimal places, after a ${mark}`;
+  const whole =
+    field.of?.field === undefined
+      ? 'a whole number; for amounts such as 12.50, give the attribute scale: 2'
+      : 'a whole number; for 12.5, make the column a decimal in its table, or give the attribute round: true';
   return {
     string: `text of at most ${MAX_TEXT_LENGTH} characters`,
     part: `text of at most ${MAX_TEXT_LENGTH} characters`,
@@ -173,7 +199,12 @@ export const describeExpected = (field: ImportField): string => {
     address: "the producer's address, 0x and 64 hex digits",
     integer: isAmount(field)
       ? `${amount}; the attribute's decimal (point or comma) says how to read 12,50 and 1.250`
-      : 'a whole number; for amounts such as 12.50, give the attribute scale: 2',
+      : whole,
+    boolean: 'true or false, yes or no, 1 or 0; for other words, give the attribute values',
+    timestamp:
+      field.dateFormat === undefined
+        ? 'a time, as 2024-03-01 21:30:00; for another form, give the attribute a dateFormat'
+        : `a time as ${field.dateFormat}`,
     date:
       field.dateFormat === undefined
         ? 'a date, YYYY-MM-DD; for another form, give the attribute a dateFormat'
@@ -184,6 +215,8 @@ export const describeExpected = (field: ImportField): string => {
 export const notRoundedMessage = ({ scale = 0 }: CellFormat): string =>
   `an amount with at most ${scale} decimal places; to round it, give the attribute round: true`;
 export const shortYearMessage = (format: string): string => `a date as ${format}; a year of two digits needs %y`;
+export const NOT_BOOLEAN =
+  'a whole number, not a word for true or false; make the column a boolean in its table, or give the attribute values, such as { from: "True", to: "1" }';
 export const NOT_MISSING = 'a value, but the cell is empty or marks a missing one';
 export const NOT_ROUNDED = 'text or a whole number with all its digits; export the column as text';
 
@@ -204,7 +237,7 @@ const typeProblem = (field: ImportField, type: string): string | undefined => {
   const isCompatible =
     isText ||
     (isNumber && kind !== 'time') ||
-    (isTime(type) && ['date', 'time', 'part'].includes(kind)) ||
+    (isTime(type) && ['date', 'timestamp', 'time', 'part'].includes(kind)) ||
     (type === 'DATE' && kind === 'filter');
   if (type.startsWith('STRUCT') && !type.endsWith(']')) return `name one of its fields, as ${field.from}.FIELD`;
   return isCompatible ? undefined : `expected ${describeExpected(field)}`;
@@ -229,6 +262,7 @@ const columnsCalled = <C extends FileColumn>(wanted: string, columns: readonly C
     columns.filter(({ name }) => sqlNameOf(name) === wanted),
   ].find((found) => found.length > 0) ?? [];
 
+const NAME_THE_SUBJECT = '; say which column names the person, by --subject or mapping.subject';
 /**
  * Returns each field's column, or undefined for a missing optional one. `shape` is appended to
  * messages. Throws ImportError.
@@ -241,9 +275,17 @@ export const matchColumns = <C extends FileColumn>(
   const has = `the file has ${formatColumnNames(columns.map(({ name }) => name))}${shape}`;
   const found = fields.map((field) => {
     const { from } = field;
-    const [column, second] = columnsCalled(from, columns);
+    const [column, second] =
+      namesOf(field)
+        .map((name) => columnsCalled(name, columns))
+        .find((called) => called.length > 0) ?? [];
     if (second) throw new ImportError('ColumnTwice', `column ${from} is there twice`);
-    if (!column && !field.optional) throw new ImportError('ColumnMissing', `column ${from} is missing; ${has}`);
+    const advice = field.name === 'subject' && from === 'subject' ? NAME_THE_SUBJECT : '';
+    if (!column && !field.optional)
+      throw new ImportError(
+        'ColumnMissing',
+        `column ${from} is missing; ${has}${fields.some(({ of }) => of) ? advice : ''}`,
+      );
     if (column?.problem) throw new ImportError('FormatInvalid', `column ${from} ${column.problem}`);
     const problem = column && typeProblem(field, column.type);
     if (column && problem)
@@ -260,7 +302,7 @@ export const matchColumns = <C extends FileColumn>(
 
 /** Returns the type as which a field reads its column. A key keeps the spelling that it has had. */
 export const typeFor = ({ kind }: ImportField, { type, isInt96 }: FileColumn): string =>
-  isInt96 && (kind === 'date' || kind === 'time') ? INSTANT_TYPE : type;
+  isInt96 && (kind === 'date' || kind === 'timestamp' || kind === 'time') ? INSTANT_TYPE : type;
 /** Returns the columns that no field reads. A structure's fields stand for it. */
 export const unreadColumns = <C extends FileColumn>(columns: readonly C[], found: readonly (C | undefined)[]): C[] =>
   columns.filter(

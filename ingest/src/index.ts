@@ -2,6 +2,27 @@
  * Reading of files and of their cells, for the Vault's imports and the plugin's `import
  * --check`.
  */
+export {
+  hasOneRowPerSubject,
+  importAttributesOf,
+  tableOfFile,
+  type ImportAttribute,
+  type ValueLimit,
+} from './attributes.ts';
+export {
+  COMMONEST_VALUES,
+  exceeds,
+  findingKinds,
+  findingLine,
+  foldValue,
+  limitFinding,
+  NEGLIGIBLE,
+  precisionFinding,
+  valueCounter,
+  type Finding,
+  type Tally,
+} from './findings.ts';
+export { zoneOffsets } from './times.ts';
 export { cellReader, fullMatchRegex, type CellProblem } from './cells.ts';
 export {
   assertLossesAllowed,
@@ -38,6 +59,7 @@ export {
   MAX_NAME_LENGTH,
   MAX_TEXT_LENGTH,
   maxExactInteger,
+  NOT_BOOLEAN,
   NOT_MISSING,
   NOT_ROUNDED,
   notRoundedMessage,
@@ -45,8 +67,8 @@ export {
   shortYearMessage,
   typeFor,
   unreadColumns,
+  wantedColumns,
   type FileColumn,
-  type ImportAttribute,
   type ImportField,
 } from './fields.ts';
 export {
@@ -98,14 +120,25 @@ export {
   columnNotes,
   currenciesNote,
   filteredNote,
+  secondRowMessage,
   sharedKeyMessage,
   type CellNote,
 } from './notes.ts';
-export { DATE_FORMATS, wordsOf, type Sample } from './propose.ts';
-export { currencyColumns, currencyIn, isCurrencyName, remarksOn, unmovedInstants } from './remarks.ts';
+export { DATE_FORMATS, wordsOf, type MappingPreset, type Sample } from './propose.ts';
+export {
+  currencyColumns,
+  currencyIn,
+  isCurrencyName,
+  lacksDecimalMark,
+  precisionTest,
+  remarksOn,
+  unmovedInstants,
+  withDecimalMark,
+} from './remarks.ts';
 export {
   ADDRESS,
   AMBIGUOUS,
+  ambiguousPattern,
   amountPattern,
   beyondDigits,
   COMPACT_DAY,
@@ -113,6 +146,7 @@ export {
   CURRENCY_SIGN,
   dayMarkers,
   DOUBTFUL_MARKERS,
+  FALSE_WORDS,
   FLOAT_ABSOLUTE_TOLERANCE,
   FLOAT_RELATIVE_TOLERANCE,
   floatPattern,
@@ -121,16 +155,20 @@ export {
   INTEGER_PATTERN,
   isAmount,
   ISO_DAY,
+  ISO_TIME,
   MARKERS,
   NEGATIVE,
   normalizeName,
   NUMERIC_DATE_FORMATS,
+  NUMERIC_OFFSET,
   OFFSET_AT_END,
   offsetPatterns,
   PLACEHOLDER_DAYS,
   ROUNDED,
   SHORTENED,
   SPACES,
+  TIME_OF_DAY,
+  TRUE_WORDS,
   withoutOffset,
 } from './spelling.ts';
 export {

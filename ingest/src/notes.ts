@@ -1,5 +1,5 @@
 /** The warnings of imports and checks. None of them quotes a value from the file. */
-import { formatColumnNames, type FileColumn, type ImportField } from './fields.ts';
+import { formatColumnNames, INSTANT_TYPE, typeFor, type FileColumn, type ImportField } from './fields.ts';
 import { otherRulesNote } from './identifiers.ts';
 
 export const CELL_NOTES = {
@@ -11,6 +11,8 @@ export const CELL_NOTES = {
     'have a day such as 1900-01-01, 1970-01-01 or 9999-12-31, which is stored; if it means "none", list it in mapping.missing',
   inUtc: 'are instants in UTC, and have their day there; for the local day, set mapping.timeZone',
   ownOffset: 'have an offset other than UTC, and keep their day as written; mapping.timeZone does not move them',
+  ownClock:
+    'have an offset or a zone, and keep their time as written; mapping.timeZone moves those with an offset to one clock',
   rounded: 'are rounded',
   unidentified: 'have a placeholder, or a garbled or impossible value, and are stored without this identifier',
 } as const;
@@ -31,11 +33,14 @@ export const columnNotes = (
   found: readonly (FileColumn | undefined)[],
 ): readonly string[] => [
   ...new Set(
-    fields.flatMap(({ kind, timeZone }, i) =>
-      found[i]?.isInt96 && kind === 'date' && timeZone === undefined
-        ? [`column ${found[i].name}: its timestamps (INT96) ${CELL_NOTES.inUtc}`]
-        : (found[i]?.note ?? []),
-    ),
+    fields.flatMap((field, i) => {
+      const column = found[i];
+      if (!column || field.timeZone !== undefined || typeFor(field, column) !== INSTANT_TYPE) return column?.note ?? [];
+      if (field.kind === 'date') return `column ${column.name}: its timestamps (INT96) ${CELL_NOTES.inUtc}`;
+      return field.kind === 'timestamp'
+        ? `column ${column.name} has instants, which are stored in UTC; for local times, set mapping.timeZone`
+        : (column.note ?? []);
+    }),
   ),
   ...fields.flatMap(
     ({ identifier, ...field }) => (identifier && otherRulesNote(field.from, { ...field, identifier })) ?? [],
@@ -46,10 +51,12 @@ export const columnNotes = (
 export const absentNotes = (fields: readonly ImportField[], found: readonly unknown[]): readonly string[] => {
   const absent = fields
     .filter(({ optional, identifier }, i) => optional === 'unmapped' && !identifier && found[i] === undefined)
-    .map(({ name }) => name);
+    .map(({ from }) => from);
   return absent.length === 0
     ? []
     : [`the file has no column for ${formatColumnNames(absent)}: missing in all its records`];
 };
+export const secondRowMessage = (subject: string, row: bigint | number): string =>
+  `column ${subject}, row ${row}: an earlier row has this subject, and the table has one row for each; keep one of them, or give the table rows: many`;
 export const sharedKeyMessage = (key: string, row: bigint | number): string =>
   `column ${key}, row ${row}: an earlier row of the subject has this key and other values, as the lines of a receipt do; name what tells them apart in mapping.keyWith, or replace the key by cumulative: true`;

@@ -4,15 +4,10 @@
  */
 import { identifierName } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
+import type { ImportAttribute } from './attributes.ts';
 import { cellReader } from './cells.ts';
-import {
-  kindOf,
-  foldColumnName,
-  INSTANT_TYPE,
-  unreadColumns,
-  type ImportAttribute,
-  type FileColumn,
-} from './fields.ts';
+import { sqlNameOf } from './column-names.ts';
+import { readingOf, foldColumnName, INSTANT_TYPE, unreadColumns, type FileColumn } from './fields.ts';
 import { readIdentifier } from './identifiers.ts';
 import { isNationalNumber } from './phone-numbers.ts';
 import { DOUBTFUL_MARKERS, MARKERS, normalizeName, offsetPatterns, type CellFormat } from './spelling.ts';
@@ -25,8 +20,8 @@ interface SampledColumn extends FileColumn {
   readonly words: readonly string[];
   readonly cells: readonly string[];
 }
-/** A placeholder until the user names a producer. */
-export const NO_PRODUCER = `0x${'0'.repeat(64)}`;
+/** The parts of a mapping that a command's options give. */
+export type MappingPreset = Partial<Pick<Mapping, 'subject' | 'timeZone'>>;
 
 /** The words that exports use for the terms of mappings and catalogues, most likely first. */
 const SYNONYMS: ReadonlyMap<string, string> = new Map(
@@ -63,7 +58,7 @@ const DAYS = [
   '%m/%d/%y',
   '%d/%m/%y',
 ];
-const TIMES = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p'];
+const TIMES = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p', ' %H:%M:%S.%f', ' %H:%M:%S %z'];
 /** The common ways to write a date that is not in ISO's form, most likely first. */
 export const DATE_FORMATS = TIMES.flatMap((time) => DAYS.map((day) => day + time));
 const COUNTS: readonly (readonly [string, RegExp])[] = [
@@ -81,8 +76,9 @@ const present = ({ cells }: SampledColumn): readonly string[] =>
   cells.filter((cell) => cell !== '' && !MARKERS.includes(cell) && !DOUBTFUL_MARKERS.includes(cell));
 
 const candidateFormats = ({ name, type }: ImportAttribute, column: SampledColumn): readonly CellFormat[] => {
-  if (type === 'string') return [{}];
-  if (type === 'date') {
+  if (type === 'string' || type === 'boolean') return [{}];
+  if (type === 'decimal') return [{}, { decimal: 'point' }, { decimal: 'comma' }];
+  if (type === 'date' || type === 'timestamp') {
     const counts = COUNTS.filter(([, shape]) => shape.test(present(column)[0] ?? '')).map(([format]) => format);
     return [{}, ...[...DATE_FORMATS, ...counts].map((dateFormat) => ({ dateFormat }))];
   }
@@ -106,7 +102,7 @@ const bestFormatOf = (
   const cells = [...new Set(present(column))];
   const tried = candidateFormats(attribute, column)
     .map((way) => {
-      const read = cellReader({ ...way, name: '', from: '', kind: kindOf(attribute), markers: [] }, column.type);
+      const read = cellReader({ ...readingOf(attribute, way), name: '', from: '', markers: [] }, column.type);
       return { way, values: cells.map(read).filter((value) => typeof value === 'string') };
     })
     .toSorted((a, b) => b.values.length - a.values.length);
@@ -119,12 +115,12 @@ const bestFormatOf = (
 };
 /** An identifier's column has its name, and may name the subject too. */
 const proposeIdentifier = (
-  { name: attribute, identifier }: ImportAttribute,
+  { name, field: attribute = name, identifier }: ImportAttribute,
   columns: readonly SampledColumn[],
 ): { readonly mapped: Mapping['attributes'][number]; readonly question?: string } | undefined => {
   if (!identifier) return undefined;
   const isNamed = ({ words }: SampledColumn): boolean =>
-    words.join('').includes(wordsOf(identifierName(attribute)).join(''));
+    words.join('').includes(wordsOf(identifierName(name)).join(''));
   const hashed = identifier.kind === 'code' ? 'exact' : (identifier.normalization ?? 'uid2');
   const ways = [{ hashed }, {}, ...(identifier.kind === 'phone' ? [{ countryCode: 1 }] : [])] as const;
   for (const column of columns.filter(isNamed)) {
@@ -160,6 +156,10 @@ export const toYamlFlow = (value: unknown): string => {
 export const propose = (
   sample: Sample,
   attributes: readonly ImportAttribute[],
+  {
+    preset = {},
+    hasOneRow = false,
+  }: { readonly preset?: MappingPreset | undefined; readonly hasOneRow?: boolean } = {},
 ): { readonly mapping: Mapping; readonly questions: readonly string[] } => {
   const all = sample.columns.map((column, i): SampledColumn => ({
     ...column,
@@ -187,10 +187,14 @@ export const propose = (
   const isId = ({ words }: SampledColumn): boolean =>
     words.length === 1 || words.some((word) => /^(id|key|no|nr|number|code|email)$/.test(word));
 
-  const canonical = attributes.filter(({ local, identifier }) => local === undefined && !identifier);
-  const chosen = new Map(
-    canonical.map((attribute) => [attribute, take(({ name }) => foldColumnName(name) === attribute.name)]),
-  );
+  const named = (wanted: string | undefined): SampledColumn | undefined =>
+    wanted === undefined
+      ? undefined
+      : (take(({ name }) => foldColumnName(name) === foldColumnName(wanted)) ??
+        take(({ name }) => sqlNameOf(name) === wanted));
+  const givenSubject = named(preset.subject);
+  const canonical = attributes.filter(({ local, identifier, isReplaced }) => !local && !identifier && !isReplaced);
+  const chosen = new Map(canonical.map((attribute) => [attribute, named(attribute.field) ?? named(attribute.name)]));
   const choose = (
     find: (
       own: string,
@@ -206,10 +210,12 @@ export const propose = (
       );
   };
   choose((own) => take(({ words }) => words.join('_') === own));
-  const [subject, producer, key, line] = ['subject', 'producer', 'receipt', 'line'].map((word) => called(word, isId));
+  const subject = preset.subject === undefined ? (called('subject', isId) ?? named('id')) : givenSubject;
+  const producer = called('producer', isId);
+  const [key, line] = hasOneRow ? [] : ['receipt', 'line'].map((word) => called(word, isId));
   choose((own, accepts) => called(own, accepts));
   choose((_, accepts, { type }) =>
-    type === 'date' ? take((c) => /\D/.test(present(c)[0] ?? '') && accepts(c)) : undefined,
+    type === 'date' || type === 'timestamp' ? take((c) => /\D/.test(present(c)[0] ?? '') && accepts(c)) : undefined,
   );
 
   const mapped = [...chosen].flatMap(([attribute, column]) => {
@@ -219,7 +225,10 @@ export const propose = (
       questions.push(
         `Column ${column.name} can also be read ${Object.keys(rival).length > 0 ? `with ${toYamlFlow(rival)}` : 'without a scale'}. Which is right?`,
       );
-    return [{ attribute: attribute.name, column: column.name, ...best, values: [] }];
+    const fitsAsItIs = foldColumnName(column.name) === attribute.field && Object.keys(best ?? {}).length === 0;
+    return fitsAsItIs
+      ? []
+      : [{ attribute: attribute.field ?? attribute.name, column: column.name, ...best, values: [] }];
   });
   const identified = attributes.flatMap((attribute) => {
     const proposal = proposeIdentifier(attribute, [...free, ...(subject ? [subject] : [])]);
@@ -230,20 +239,20 @@ export const propose = (
     questions.push(`Column ${column} has amounts below a cent. May they be rounded?`);
   const inUtc = new RegExp(offsetPatterns(undefined).utc!);
   const hasInstants = ([{ type }, c]: [ImportAttribute, SampledColumn | undefined]): boolean =>
-    type === 'date' &&
+    (type === 'date' || type === 'timestamp') &&
     c !== undefined &&
     (c.type === INSTANT_TYPE ||
       c.isInt96 === true ||
       (c.type === 'VARCHAR' && c.cells.some((cell) => inUtc.test(cell))));
   const zoned = [...chosen].some(hasInstants) || mapped.some(({ dateFormat }) => /^unix-[sm]/.test(dateFormat ?? ''));
-  if (zoned) questions.push('The file has instants. In which timeZone do their days count?');
-  if (!subject) questions.push('Which column names the person? Write it as subject.');
-  if (!producer) questions.push('Who produced the records? Write the address of that account as producer.');
+  if (zoned && preset.timeZone === undefined)
+    questions.push('The file has instants. In which timeZone do their days count?');
+  if (!subject && preset.subject === undefined) questions.push('Which column names the person? Write it as subject.');
   const names = sample.rows.map((_, i) => JSON.stringify([subject, key, line].map((column) => column?.cells[i])));
   const keyed = key && new Set(names).size === names.length;
   if (keyed)
     questions.push('Will later files correct these records? Then add changed: replace, or such a file is refused.');
-  else
+  else if (!hasOneRow)
     questions.push(
       'No column was found that names a record. Will later files repeat these records? Then add cumulative: true.',
     );
@@ -252,9 +261,9 @@ export const propose = (
     mapping: {
       subject: subject?.name ?? 'subject',
       producerColumn: producer?.name ?? 'producer',
-      ...(!producer && { producer: NO_PRODUCER }),
       ...(keyed && { key: key.name, ...(line && { keyWith: [line.name] }) }),
       ...(zoned && { timeZone: 'UTC' }),
+      ...preset,
       unmatched: 'refuse',
       attributes: [...mapped, ...identified],
     },

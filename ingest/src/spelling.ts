@@ -70,7 +70,14 @@ export const NEGATIVE = '[-−(]';
  * `1.250` and `1,250` mean about a thousand or about one, depending on the locale. Only `decimal`
  * can resolve that.
  */
-export const AMBIGUOUS = '[^0-9]*[1-9][0-9]{0,2}[.,][0-9]{3}[^0-9]*';
+const ambiguous = (marks: string): string => `[^0-9]*[1-9][0-9]{0,2}[${marks}][0-9]{3}[^0-9]*`;
+export const AMBIGUOUS = ambiguous('.,');
+/** Three places are usual in a decimal column, so only a comma leaves a doubt there. */
+export const ambiguousPattern = ({ places }: { readonly places?: number | undefined }): string =>
+  places === undefined ? AMBIGUOUS : ambiguous(',');
+/** The spellings of a boolean, in lower case. */
+export const TRUE_WORDS = ['true', 't', 'yes', 'y', '1', '1.0', 'ja', 'wahr'];
+export const FALSE_WORDS = ['false', 'f', 'no', 'n', '0', '0.0', 'nein', 'falsch'];
 /**
  * The distance that a scaled float may have from an integer, because 4.99 * 100 is not 499 in
  * binary.
@@ -82,6 +89,12 @@ export const FLOAT_RELATIVE_TOLERANCE = 3e-16;
 const OFFSET = ' ?([A-Za-z]+|[+-][0-9]{2}(:?[0-9]{2})?)';
 export const OFFSET_AT_END = `${OFFSET}$`;
 export const ISO_DAY = `[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9]{1,2}:[0-9:.]+(${OFFSET})?)?`;
+/** A timestamp needs a whole time. It may end with an offset, or with a zone such as CET. */
+export const ISO_TIME =
+  '[0-9]{4}-[0-9]{2}-[0-9]{2}([T ]([01]?[0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9](\\.[0-9]{1,9})?)?( ?([Zz]|[A-Z]{3,5}|[+-](0[0-9]|1[0-4])(:?[0-5][0-9])?))?)?';
+export const NUMERIC_OFFSET = '([+-])([0-9]{2}):?([0-9]{2})?$';
+/** Finds a time other than midnight in the text of a date. */
+export const TIME_OF_DAY = '[T ](0?0:[0:.]*[1-9]|0?[1-9]:|[12][0-9]:)';
 export const COMPACT_DAY = '%Y%m%d';
 /** Any offset at the end of a format, even a literal one, matches all offsets. */
 export const withoutOffset = (format: string): string => format.replace(/ ?(%[zZ]|(?<=%[SMfgp] ?)[+-]\d\d:?\d\d)$/, '');

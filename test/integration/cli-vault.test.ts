@@ -220,13 +220,24 @@ test('C4: erase asks, and answers', async () => {
   ]);
 });
 
+test('a file needs no table, takes its mapping as YAML, and brings one ground of consent', async () => {
+  await writeFile(at('guests.csv'), 'guest,purchase.commodity\ngil,tea\n');
+  await writeFile(at('mapping.yaml'), `mapping:\n  producer: "${PRODUCER}"\n`);
+  const args = ['-f', at('guests.csv'), '--mapping', at('mapping.yaml'), '--subject', 'guest', '--grant', 'analytics'];
+  expect((await vault('import', args)).err).toContain('--grant needs --basis');
+  expect(await printed('import', ...args, '--basis', 'ethics vote 12')).toMatch(
+    /the table is retail.purchase.*done: 1 rows\nanalytics: 1 grants on the ground "ethics vote 12"$/s,
+  );
+  expect(await printed('subject', '--subject', 'gil')).toContain('ethics vote 12');
+});
+
 test.each([
   [
     'backup',
     [],
     'Vault shoppers: the manifest has no spec.backup: name a bucket or a volume claim there. (BackupNotConfigured)',
   ],
-  ['import', [], 'Give either --domain DOMAIN or --consents.'],
+  ['import', ['--consents', '--domain', DOMAIN], 'Give either --domain DOMAIN or --consents.'],
   ['import', ['--consents', '-f', '/no/file'], "/no/file can't be read"],
   ['import', ['--consents', '-f', '.'], '. is a folder.'],
   ['erase', ['--subject', 'ann\nbob', '--yes'], "--subject takes the subject's name"],

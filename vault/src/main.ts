@@ -2,7 +2,8 @@
  * The Vault process (Data Sovereignty Service). Its commands are:
  *
  *   serve   (the default)
- *   import --domain <d> [--check] [--mapping <JSON>] [--format csv] [--encoding <e>] [file]
+ *   import [--domain <d>] [--check] [--mapping <JSON>] [--format csv] [--encoding <e>] [file]
+ *     [--subject <column>] [--time-zone <zone>] [--grant <usages> --basis <text>]
  *     [--changed <rule>] [--replace <period> [--as-source <name>]]
  *   import --consents [--check] [--mapping <JSON>] [--time-zone <zone of local times>] [file]
  *   import --undo <number of an import>
@@ -64,6 +65,8 @@ const options = {
   compare: { type: 'boolean', default: false },
   confirm: { type: 'string' },
   undo: { type: 'string' },
+  grant: { type: 'string' },
+  basis: { type: 'string' },
   'time-zone': { type: 'string' },
   subject: { type: 'string' },
   usage: { type: 'string' },
@@ -126,19 +129,29 @@ const run = async (args: readonly string[]): Promise<number> => {
       const { format, check, mapping, encoding, changed, replace, 'as-source': asSource } = values;
       if (format !== undefined && !fileFormats.some((known) => known === format))
         throw new ConfigError(`--format is one of ${fileFormats.join(', ')}`);
-      if (!values.consents && values.domain === undefined)
-        throw new ConfigError('say what it is: --domain <domain> or --consents');
       const kind = values.consents ? 'consents' : 'records';
-      const { domain, 'time-zone': timeZone } = values;
-      if (timeZone !== undefined && kind === 'records')
-        throw new ConfigError('--time-zone is for --consents: records have dates, which are read as written');
+      const { domain, subject, grant, basis, 'time-zone': timeZone } = values;
+      if (kind === 'consents' && (subject ?? grant ?? basis) !== undefined)
+        throw new ConfigError('--subject, --grant and --basis are for records; a file of consents takes a --mapping');
       if (kind === 'consents' && (changed ?? replace ?? asSource) !== undefined)
         throw new ConfigError(
           "--changed, --replace and --as-source are for records: a subject's latest consent counts",
         );
       const file = positionals[1] === '-' ? undefined : positionals[1];
       if (file !== undefined) input = await fileInPod(file);
-      const query = { format, domain, timeZone, encoding, changed, replace, asSource, name: values.name ?? file };
+      const query = {
+        format,
+        domain,
+        timeZone,
+        encoding,
+        changed,
+        replace,
+        asSource,
+        subject,
+        grant,
+        basis,
+        name: values.name ?? file,
+      };
       const checking = kind === 'records' ? 'check' : 'check-consents';
       return finish(await importFrom({ data, kind: check ? checking : kind, query, mapping, input, upload, say }));
     }

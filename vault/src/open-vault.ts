@@ -71,6 +71,7 @@ const openStore = async (
   const journalCopy = journalCopyOf(config);
   return VaultStore.open({
     vault: env.SCS_VAULT,
+    enterprise: manifest.enterprise,
     genesisDigest,
     folder,
     scratch: env.SCS_SCRATCH,

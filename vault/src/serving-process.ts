@@ -112,7 +112,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     onFault: (master, code) => log.warn({ master, code }, 'a master did not serve'),
   });
   cleanup.defer(() => masters.close());
-  const catalogues = new Catalogues(genesis, masters, (catalogue) => store.learn(catalogue));
+  const catalogues = new Catalogues(genesis, masters, (catalogue, isInForce) => store.learn(catalogue, isInForce));
   const policies = new PolicyCache(genesis, masters);
   const pace = new ReplyDelay({ now: () => performance.now(), sleep: (ms) => sleep(ms) });
   const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace };
@@ -120,7 +120,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   sources = sourceLoader(config, { ...context, places, log, signal: ending });
   const { receipts, folders } = receiptServices({ ...context, log }, env.SCS_RECEIPTS, places);
   const admin = await startAdmin(
-    { store, upkeep: maintenance, activation, folders, sources },
+    { store, upkeep: maintenance, activation, folders, sources, catalogues },
     socketPath(env.SCS_DATA),
     log,
   );

@@ -8,6 +8,7 @@ import {
   currencyColumns,
   currencyIn,
   describeExpected,
+  exceeds,
   filteredNote,
   foldColumnName,
   fullMatchRegex,
@@ -16,19 +17,27 @@ import {
   INTEGER_AS_FLOAT,
   isAmount,
   isAttribute,
+  lacksDecimalMark,
+  limitFinding,
   matchColumns,
   MAX_SHARING_SUBJECTS,
   normalizeName,
   partitionsOf,
+  precisionFinding,
+  precisionTest,
   remarksOn,
+  SAMPLE_ROWS,
   sharedIdentifierMessage,
   SHOWN_RECORDS,
   typeFor,
   unreadColumns,
+  valueCounter,
+  withDecimalMark,
   type CellNote,
   type DryRunResult,
   type FileColumn,
   type FileRows,
+  type Finding,
   type ImportField,
   type RejectedRows,
 } from '@scs/ingest';
@@ -50,6 +59,14 @@ const countingCellReader = (field: ImportField, column: Column) => {
   const [readTidy, remarks] = [cellReader(field, type), remarksOn(field, type)];
   const [counts, currencies] = [new Map<CellNote, number>(), new Set<string>()];
   const note = (which: CellNote) => counts.set(which, (counts.get(which) ?? 0) + 1);
+  const { of: attribute } = field;
+  const limits = (attribute?.limits ?? []).map((limit) => ({
+    limit,
+    isExceeded: exceeds(limit, attribute!),
+    counter: valueCounter(),
+  }));
+  const isTooPrecise = precisionTest(field, type);
+  const tooPrecise = valueCounter();
   let cell = '';
   const read = (row: Cells) => {
     const raw = column.of(row);
@@ -65,6 +82,8 @@ const countingCellReader = (field: ImportField, column: Column) => {
   const keep = (value: string | null): void => {
     if (value === null) return void (field.identifier && !field.markers.includes(cell) && note('unidentified'));
     for (const remark of remarks(cell, value)) note(remark);
+    for (const { isExceeded, counter } of limits) if (isExceeded(value)) counter.add(value);
+    if (isTooPrecise(cell)) tooPrecise.add(cell);
     const currency = isAmount(field) && !field.values?.length ? currencyIn(cell) : undefined;
     if (currency !== undefined) currencies.add(currency);
   };
@@ -72,7 +91,14 @@ const countingCellReader = (field: ImportField, column: Column) => {
     ...[...counts].map(([which, rows]) => cellNote(field, which, rows)),
     ...(currencies.size > 1 ? [currenciesNote(field.from, 'signs')] : []),
   ];
-  return { field, read, keep, notes };
+  const findings = (): readonly Finding[] =>
+    attribute
+      ? [
+          ...limits.map(({ limit, counter }) => limitFinding(limit, attribute, counter.tally())),
+          precisionFinding(attribute, tooPrecise.tally()),
+        ].filter(({ rows }) => rows > 0)
+      : [];
+  return { field, read, keep, notes, findings };
 };
 const rowFilter = ({ filter, markers }: ImportField, { of, type }: Column): ((row: Cells) => boolean) => {
   const { values, keeps } = filter!;
@@ -94,11 +120,18 @@ const crowdCheck = ({ name, from }: ImportField): ((record: CheckedRecord, row: 
   };
 };
 
-/** Throws ImportError. */
+const firstRows = async (file: FileRows): Promise<readonly Cells[]> => {
+  const rows: Cells[] = [];
+  for await (const batch of file.batches())
+    if (rows.push(...batch.slice(0, SAMPLE_ROWS - rows.length).map(({ cells }) => cells)) === SAMPLE_ROWS) break;
+  return rows;
+};
+
+/** With `hasOneRow` it looks for a subject's second row. Throws ImportError. */
 export const dryRunImport = async (
   file: FileRows,
   path: string,
-  fields: readonly ImportField[],
+  { fields, hasOneRow }: { readonly fields: readonly ImportField[]; readonly hasOneRow: boolean },
   progress: (line: string) => void,
 ): Promise<DryRunResult> => {
   const partitions = partitionsOf(path).filter(
@@ -109,9 +142,13 @@ export const dryRunImport = async (
     ...partitions.map(([name, value]) => ({ name, type: 'VARCHAR', of: () => value })),
   ];
   const found = matchColumns(fields, columns, file.shape);
-  const readers = fields.flatMap((field, i) =>
-    found[i] && !field.filter ? [countingCellReader(field, found[i])] : [],
-  );
+  const sample = fields.some(({ places }) => places) ? await firstRows(file) : [];
+  const readers = fields.flatMap((field, i) => {
+    const column = found[i];
+    if (!column || field.filter) return [];
+    const marked = lacksDecimalMark(field, column.type) ? withDecimalMark(field, sample.map(column.of)) : field;
+    return [countingCellReader(marked, column)];
+  });
   const filters = fields.flatMap((field, i) => (found[i] && field.filter ? [rowFilter(field, found[i])] : []));
   const unread = unreadColumns(columns, found);
   const read = readers.map(({ field }) => field);
@@ -121,6 +158,8 @@ export const dryRunImport = async (
   const [losses, keys, records] = [new Map<string, RejectedRows>(), new Map<string, string>(), [] as CheckedRecord[]];
   let [number, rows, duplicates, filtered] = [0, 0, 0, 0];
   let shared: number | undefined;
+  let secondRow: number | undefined;
+  const subjects = new Set<unknown>();
 
   const recordOf = (row: Cells): CheckedRecord | undefined => {
     const record: Record<string, string | null> = {};
@@ -160,7 +199,12 @@ export const dryRunImport = async (
       if (!isKept) filtered++;
       const record = isKept ? recordOf(row) : undefined;
       if (record && ++rows <= SHOWN_RECORDS) records.push(record);
+      const repeats = duplicates;
       if (record && keyed) compare(record);
+      if (record && hasOneRow && duplicates === repeats) {
+        if (subjects.has(record['subject'])) secondRow ??= number;
+        else if (subjects.size < MAX_KEYS) subjects.add(record['subject']);
+      }
       if (record) for (const check of crowdChecks) check(record, number);
     }
   const notes = [
@@ -172,12 +216,14 @@ export const dryRunImport = async (
     ...currencies.flatMap(({ name, seen }) => (seen.size > 1 ? [currenciesNote(name, 'names')] : [])),
     ...(number === 0 ? ['the file has no rows'] : []),
   ];
-  if (keys.size === MAX_KEYS)
+  if (keys.size === MAX_KEYS || subjects.size === MAX_KEYS)
     notes.push(`this check looks for repeats of the first ${MAX_KEYS} keys, and a Vault for those of all`);
   return {
     rows,
     duplicates,
     shared,
+    secondRow,
+    findings: readers.flatMap((reader) => reader.findings()),
     records,
     losses: [...losses.values()],
     unread: unread.map(({ name }) => name),

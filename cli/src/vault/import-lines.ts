@@ -1,5 +1,6 @@
 /** Formats the Vault's report of one import for the terminal. */
 import * as z from 'zod';
+import { findingKinds, findingLine } from '@scs/ingest';
 
 const Report = z.object({
   id: z.string().nullish(),
@@ -15,6 +16,17 @@ const Report = z.object({
   takenBack: z.string().nullish(),
   unmatched: z.array(z.object({ column: z.string(), reason: z.string(), rows: z.string(), firstRow: z.string() })),
   notes: z.array(z.string()).default([]),
+  findings: z
+    .array(
+      z.object({
+        column: z.string(),
+        kind: z.enum(findingKinds),
+        rows: z.number(),
+        says: z.string(),
+        commonest: z.array(z.object({ value: z.string(), rows: z.number(), near: z.string().optional() })),
+      }),
+    )
+    .default([]),
   producers: z.array(z.object({ records: z.coerce.number(), completeness: z.number() })).default([]),
 });
 /** A Vault lists at most this many producers of one file. */
@@ -35,8 +47,22 @@ const qualityLines = (producers: z.infer<typeof Report>['producers']): string[] 
 };
 
 export const importLines = (report: unknown): string[] => {
-  const { id, time, kind, domain, file, rows, stored, duplicates, unmatched, notes, producers, takenBack, ...removed } =
-    Report.parse(report);
+  const {
+    id,
+    time,
+    kind,
+    domain,
+    file,
+    rows,
+    stored,
+    duplicates,
+    unmatched,
+    notes,
+    findings,
+    producers,
+    takenBack,
+    ...removed
+  } = Report.parse(report);
   return [
     `${id ? `import ${id}  ` : ''}${inSeconds(time)}  ${domain || kind}  ${file || '(standard input)'}`,
     ...[
@@ -48,7 +74,7 @@ export const importLines = (report: unknown): string[] => {
       ...unmatched.map(
         (of) => `not mapped: ${of.column} in ${counted(of.rows, 'row')}, first in row ${of.firstRow} (${of.reason})`,
       ),
-      ...notes.map((note) => `note: ${note}`),
+      ...[...notes, ...findings.map(findingLine)].map((note) => `note: ${note}`),
       ...qualityLines(producers),
     ].map((line) => `  ${line}`),
   ];

@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
-import { fileInput } from './input.ts';
+import { fileInput, type VaultCommandInput } from './input.ts';
+import { awaitContainer, mayBeStarting } from './starting.ts';
 import { eachLine, type Reached } from './verb.ts';
 
 /**
@@ -12,8 +13,7 @@ import { eachLine, type Reached } from './verb.ts';
  */
 const RESUMED_FROM_BYTES = 1024 ** 2;
 
-const send = async (invocation: Invocation, vault: Reached, print: (line: string) => void): Promise<void> => {
-  const whole = await fileInput(invocation);
+const send = async (whole: VaultCommandInput, vault: Reached, print: (line: string) => void): Promise<void> => {
   const { file } = whole;
   if (!file || file.bytes < RESUMED_FROM_BYTES) return vault.call([whole], eachLine(print));
 
@@ -38,13 +38,22 @@ const send = async (invocation: Invocation, vault: Reached, print: (line: string
   });
 };
 
-export const sendImport = (invocation: Invocation, vault: Reached): Promise<void> => {
+/** `args` go to the Vault beside the command's own. */
+export const sendImport = async (invocation: Invocation, vault: Reached, args: readonly string[]): Promise<void> => {
+  const input = await fileInput(invocation);
+  const whole = { ...input, args: [...input.args, ...args] };
   let hasBegun = false;
   const print = (line: string): void => {
     hasBegun = true;
     invocation.out(line);
   };
-  return send(invocation, vault, print).catch((error: unknown) => {
+  const sent = send(whole, vault, print).catch(async (error: unknown) => {
+    // Standard input can't be read a second time.
+    if (hasBegun || !whole.file || !mayBeStarting(error)) throw error;
+    await awaitContainer(invocation, vault.name, error);
+    return send(whole, vault, print);
+  });
+  return sent.catch((error: unknown) => {
     if (!hasBegun || !(error instanceof ScsError) || error.code !== 'VaultUnreachable') throw error;
     throw new ScsError(
       error.code,

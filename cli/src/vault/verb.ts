@@ -27,7 +27,7 @@ interface Verb {
 }
 
 /** Options that the plugin reads itself. The others go to the Vault as they are. */
-const OWN = new Set(['file', 'subject', 'output', 'yes']);
+const OWN = new Set(['file', 'mapping', 'subject', 'output', 'yes']);
 const SHORT: Readonly<Record<string, string>> = { file: 'f', output: 'o' };
 
 const vaultName = (word: string | undefined): string => {

@@ -6,10 +6,12 @@ import { hash, randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import http from 'node:http';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Transform, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { CodedError, errorCode } from '@scs/runtime';
 import { MAX_FILE_BYTES } from '@scs/ingest';
 import { UPLOAD_PREFIX } from '../store/database/files.ts';
@@ -82,6 +84,23 @@ const bounded = (limit: number): Transform => {
   });
 };
 
+const isServing = (data: string): Promise<boolean> =>
+  new Promise((resolve) => {
+    const socket = connect(socketPath(data), () => {
+      socket.end();
+      resolve(true);
+    });
+    socket.on('error', () => resolve(false));
+  });
+const MAX_START_SECONDS = 300;
+/** A starting Vault empties the folder `incoming`, so no file may arrive before it serves. */
+const awaitStart = async (data: string, say: (line: string) => void): Promise<void> => {
+  for (let seconds = 0; seconds < MAX_START_SECONDS && !(await isServing(data)); seconds++) {
+    if (seconds % 10 === 0) say(`waiting for the Vault to open its store (${seconds} s)`);
+    await sleep(1000);
+  }
+};
+
 /** Saves the input to the Vault's volume, has it imported or checked, and removes it. */
 export const importFrom = async ({
   data,
@@ -92,6 +111,7 @@ export const importFrom = async ({
   upload,
   say,
 }: ImportArguments): Promise<AdminOutcome> => {
+  await awaitStart(data, say);
   const file = upload ? UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping])) : randomUUID();
   const path = join(data, 'incoming', file);
   const given = new URLSearchParams({ file });

@@ -5,20 +5,25 @@
 import { stat } from 'node:fs/promises';
 import type http from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
-import { changeRules, ConsentMapping, fileFormats, Mapping } from '@scs/protocol/resources';
-import { formatOfFile, ImportError, parsePeriod } from '@scs/ingest';
+import { changeRules, consentKinds, ConsentMapping, fileFormats, Mapping } from '@scs/protocol/resources';
+import { formatOfFile, ImportError, parsePeriod, tableOfFile } from '@scs/ingest';
 import { checkConsents, checkRecords } from '../import/check.ts';
+import type { Ground } from '../import/delivery/grants.ts';
 import { IMPORT_STEPS } from '../import/delivery/import-once.ts';
 import { undoImport } from '../import/delivery/undo.ts';
 import {
+  grantForFile,
   importConsents,
   importRecords,
+  knowsTable,
   type ImportResult,
   type Progress,
   type RecordOptions,
 } from '../import/import.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import type { Catalogues } from '../tasks/catalogues.ts';
 import { readLimitedBody } from './documents.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { withProgressReports } from './progress.ts';
@@ -35,6 +40,9 @@ const FileQuery = z.strictObject({
   changed: z.enum(changeRules).optional(),
   replace: text(30),
   asSource: z.string().max(512).optional(),
+  subject: text(200),
+  grant: text(100),
+  basis: z.string().optional(),
 });
 const MAX_MAPPING_BYTES = 128 * 1024;
 
@@ -53,7 +61,7 @@ const mappingOf = async <T>(request: http.IncomingMessage, schema: z.ZodType<T>)
 /** A command's `--changed` and `--replace` take the place of the mapping's fields. */
 const recordOptionsOf = (
   mapping: Mapping | undefined,
-  { name, changed, replace, asSource }: z.infer<typeof FileQuery>,
+  { name, changed, replace, asSource, subject, timeZone }: z.infer<typeof FileQuery>,
 ): RecordOptions => {
   if (changed !== undefined && mapping?.key === undefined)
     throw new ImportError(
@@ -66,26 +74,64 @@ const recordOptionsOf = (
   return {
     name,
     asSource,
+    preset: { ...(subject && { subject }), ...(timeZone && { timeZone }) },
     mapping: mapping && changed ? { ...mapping, changed } : mapping,
     whole: replace === 'all',
     replaces: replace === undefined ? undefined : { ...parsePeriod(replace), attribute },
   };
 };
 
+const MAX_BASIS_LENGTH = 200;
+const groundOf = ({ grant, basis = '' }: z.infer<typeof FileQuery>): Ground | undefined => {
+  if (grant === undefined && basis === '') return undefined;
+  const usages = z.array(z.enum(consentKinds)).safeParse(grant?.split(',').map((usage) => usage.trim())).data;
+  if (!usages)
+    throw new ImportError(
+      'MappingInvalid',
+      `--grant takes usages with commas between them: ${consentKinds.join(', ')}`,
+    );
+  if (basis.trim() === '' || basis.length > MAX_BASIS_LENGTH || /\p{Cc}/u.test(basis))
+    throw new ImportError(
+      'MappingInvalid',
+      `--grant needs --basis with the ground that the subjects are shown, in one line of at most ${MAX_BASIS_LENGTH} characters`,
+    );
+  return { usages, basis: basis.trim(), time: Date.now() };
+};
+
+export interface ImportServices {
+  readonly store: VaultStore;
+  readonly catalogues?: Pick<Catalogues, 'learnInForce'> | undefined;
+}
+const TABLE_POLL_MS = 5000;
+const MAX_TABLE_POLLS = 120;
+/**
+ * A file is imported only once, so it must be read with the catalogue in force (S1). While no
+ * master answers, the one that the Vault has will do.
+ */
+const awaitTable = async ({ store, catalogues }: ImportServices, domain: string, say: Progress): Promise<void> => {
+  if (!catalogues || !store.domains.includes(domain)) return;
+  for (let polls = 0; polls < MAX_TABLE_POLLS; polls++) {
+    await catalogues.learnInForce().catch(() => undefined);
+    if (knowsTable(store, domain)) return;
+    say(`waiting for table ${domain} to come into force, which a vote does at the end of its epoch`);
+    await sleep(TABLE_POLL_MS, undefined, { ref: false });
+  }
+};
+
 export type ImportKind = 'records' | 'consents' | 'check' | 'check-consents';
 export const importFile = async (
-  store: VaultStore,
+  services: ImportServices,
   kind: ImportKind,
   request: http.IncomingMessage,
   url: URL,
   say: Progress,
 ): Promise<AdminOutcome> => {
+  const { store } = services;
   const query = FileQuery.parse(Object.fromEntries(url.searchParams));
-  const { file: id, format, domain, timeZone, encoding, name } = query;
+  const { file: id, format, timeZone, encoding, name } = query;
   const path = join(store.folders.incoming, id);
   await using _file = useIncoming(path);
   const ofConsents = kind === 'consents' || kind === 'check-consents';
-  if (!ofConsents && domain === undefined) return { ok: false, code: 'DomainMissing', message: 'say which: --domain' };
   const found = await stat(path).catch(() => undefined);
   if (!found) throw new ImportError('FileMissing', 'there is no such file');
   if (found.size === 0)
@@ -101,8 +147,20 @@ export const importFile = async (
     load = (tell) => importConsents(store, file, Date.now(), tell, options);
   } else {
     const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), query);
-    if (kind === 'check') return await checkRecords(store, domain!, file, say, options).then(() => ({ ok: true }));
-    load = (tell) => importRecords(store, domain!, file, tell, options);
+    const ground = groundOf(query);
+    const domain = query.domain ?? tableOfFile(name ?? '', store.domains);
+    if (domain === undefined) {
+      const message = `say what is in the file: --consents, or --domain with one of ${store.domains.join(', ')}`;
+      return { ok: false, code: 'DomainMissing', message };
+    }
+    if (query.domain === undefined) say(`the table is ${domain}`);
+    await awaitTable(services, domain, say);
+    if (kind === 'check') return await checkRecords(store, domain, file, say, options).then(() => ({ ok: true }));
+    load = async (tell) => {
+      const imported = await importRecords(store, domain, file, tell, { ...options, tellOwner: tell });
+      if (ground) for (const note of (await grantForFile(store, domain, file, ground, options)).notes) tell(note);
+      return imported;
+    };
   }
   const imported = await withProgressReports(IMPORT_STEPS, say, load);
   return { ok: true, fresh: imported.fresh, rows: imported.rows.toString() };

@@ -4,7 +4,8 @@
  * lines and ends with a line of JSON.
  *
  *   POST /records?domain=<d>&format=<parquet|csv>&file=<name>[&name=<n>&encoding=<e>]
- *     also [&changed=<rule>&replace=<period>&asSource=<name>]
+ *     also [&changed=<rule>&replace=<period>&asSource=<name>&subject=<column>&timeZone=<zone>]
+ *     and [&grant=<usages>&basis=<text>]
  *   POST /check?...   like /records, but stores nothing; both take a mapping as their body
  *   POST /consents?format=...&file=<name>[&timeZone=<zone>]   with a mapping of consents, or none
  *   POST /check-consents?...   like /consents, but stores nothing
@@ -45,7 +46,7 @@ import type { Maintenance } from '../maintenance.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { answerDocuments, readLimitedBody } from './documents.ts';
-import { importFile, takeImportBack } from './imports.ts';
+import { importFile, takeImportBack, type ImportServices } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
 
 export const socketPath = (data: string): string => join(data, 'admin.sock');
@@ -109,15 +110,14 @@ const readSources = async (
   return failures.length === 0 ? { ok: true } : failedOutcome('SourceFailed', failures.join('\n'));
 };
 
-export interface AdminServices {
-  readonly store: VaultStore;
+export interface AdminServices extends ImportServices {
   readonly upkeep: Maintenance;
   readonly activation: ActivationCommands;
   readonly sources?: SourceLoader;
   readonly folders?: ReceiptFolders | undefined;
 }
 const answer = async (
-  { store, upkeep, activation, folders, sources }: AdminServices,
+  { store, upkeep, activation, folders, sources, catalogues }: AdminServices,
   request: http.IncomingMessage,
   say: Say,
 ): Promise<AdminOutcome> => {
@@ -125,13 +125,13 @@ const answer = async (
   const unknown = failedOutcome('SubjectUnknown', 'nothing is held of this subject');
   switch (`${request.method} ${url.pathname}`) {
     case 'POST /records':
-      return importFile(store, 'records', request, url, say);
+      return importFile({ store, catalogues }, 'records', request, url, say);
     case 'POST /check':
-      return importFile(store, 'check', request, url, say);
+      return importFile({ store, catalogues }, 'check', request, url, say);
     case 'POST /consents':
-      return importFile(store, 'consents', request, url, say);
+      return importFile({ store, catalogues }, 'consents', request, url, say);
     case 'POST /check-consents':
-      return importFile(store, 'check-consents', request, url, say);
+      return importFile({ store, catalogues }, 'check-consents', request, url, say);
     case 'POST /undo':
       return takeImportBack(store, url, say);
     case 'POST /backup':

@@ -34,8 +34,18 @@ const [DAY, SHAPE, RANGE, TEXT] = ['2024-03-01', 'TypeInvalid', 'OutOfRange', 'V
 const CENTS: How = { kind: 'integer', scale: 2 };
 const ROUNDED: How = { ...CENTS, round: true };
 const date = (dateFormat?: string): How => ({ kind: 'date', dateFormat, timeZone: 'America/New_York' });
+const decimal = (places: number, more: Partial<How> = {}): How => ({
+  kind: 'integer',
+  places,
+  scale: places,
+  round: true,
+  ...more,
+});
+const time = (dateFormat?: string, timeZone?: string): How => ({ kind: 'timestamp', dateFormat, timeZone });
+const at = (clock: string, micros = 0): string => String(Date.parse(`${DAY}T${clock}Z`) * 1000 + micros);
+const BERLIN = 'Europe/Berlin';
 const offsets = ['21:30:00-05:00', '01:30:00+0800', '21:30:00Z', '12:00:00+00'].map(
-  (time) => [`${DAY}T${time}`, DAY] as const,
+  (clock) => [`${DAY}T${clock}`, DAY] as const,
 );
 test.each<[How, string, Record<string, string>]>([
   [{ kind: 'integer' }, TEXT, { '1250.0': '1250', '+07': '7', '12.00': SHAPE, '1.000': SHAPE, $4: SHAPE }],
@@ -80,6 +90,55 @@ test.each<[How, string, Record<string, string>]>([
   [ROUNDED, 'DECIMAL(12,9)', { '0.004999999': '0', '-12.505': '-1251' }],
   [{ kind: 'integer', round: true }, 'DOUBLE', { '2.5': '3', '-2.5': '-3', '2.4': '2' }],
   [{ ...CENTS, currency: '$' }, TEXT, { '$4.50': '450', '4.50': '450', '€4.50': 'ValueUnknown', S$4: 'ValueUnknown' }],
+  [
+    decimal(2),
+    TEXT,
+    { '1.5': '150', '1.250': '125', '-1.005': '-101', '1e-02': '1', '.5': '50', '1,250': SHAPE, '1,5': SHAPE },
+  ],
+  [decimal(2, { decimal: 'comma' }), TEXT, { '1,5': '150', '1.250,255': '125026', '1.5': SHAPE }],
+  [decimal(2, { round: false }), TEXT, { '1.50': '150', '1.505': SHAPE }],
+  [decimal(9), TEXT, { '0.1234567895': '123456790', '1234567.123456789': '1234567123456789', '10000000000': RANGE }],
+  [decimal(9), 'DECIMAL(20,12)', { '0.123456789400': '123456789' }],
+  [decimal(1), 'DOUBLE', { '0.30000000000000004': '3', '1.25': '13' }],
+  [decimal(2), 'BIGINT', { 3: '300' }],
+  [
+    { kind: 'boolean' },
+    TEXT,
+    { True: '1', YES: '1', t: '1', '1.0': '1', f: '0', No: '0', 0: '0', 2: SHAPE, maybe: SHAPE },
+  ],
+  [{ kind: 'boolean' }, 'BOOLEAN', { true: '1', false: '0' }],
+  [{ kind: 'boolean' }, 'DOUBLE', { '1.0': '1', '0.5': SHAPE }],
+  [
+    time(),
+    TEXT,
+    {
+      [DAY]: at('00:00'),
+      [`${DAY} 9:30`]: at('09:30'),
+      [`${DAY}T21:30:05`]: at('21:30:05'),
+      [`${DAY} 21:30:05.1234567`]: at('21:30:05', 123_456),
+      [`${DAY}T21:30-05`]: at('21:30'),
+    },
+  ],
+  [
+    time(),
+    TEXT,
+    { [`${DAY} 24:00:00`]: SHAPE, [`${DAY} 09:30 PM`]: SHAPE, '2024-02-30 10:00:00': RANGE, '1.3.2024': SHAPE },
+  ],
+  [
+    time(undefined, BERLIN),
+    TEXT,
+    Object.fromEntries(
+      ['21:30:00', '20:30:00Z', '20:30 UTC', '15:30:00-05:00', '21:30:00+01', '16:00:00 -0430', '21:30:00 CET'].map(
+        (clock) => [`${DAY} ${clock}`, at('21:30')],
+      ),
+    ),
+  ],
+  [time('%m/%d/%Y %I:%M %p'), TEXT, { '3/1/2024 9:30 PM': at('21:30') }],
+  [time('%d.%m.%Y %H:%M:%S.%f %z', BERLIN), TEXT, { '1.3.2024 15:30:05.25 -0500': at('21:30:05.25') }],
+  [time('excel'), TEXT, { '45352.8958333333': at('21:30') }],
+  [time('unix-seconds', BERLIN), 'BIGINT', { 1709325000: at('21:30'), 1709325000000: RANGE }],
+  [time(undefined, BERLIN), INSTANT_TYPE, { [`${DAY}T20:30:00Z`]: at('21:30') }],
+  [time(undefined, BERLIN), 'TIMESTAMP_NS', { [`${DAY} 21:30:00`]: at('21:30') }],
   [{ kind: 'integer' }, 'BOOLEAN', { true: '1', false: '0' }],
   [
     date(),
@@ -118,13 +177,17 @@ test.each<[How, string, Record<string, string>]>([
 
 const texts = (parts: readonly string[]): string[] =>
   fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 6 }), { seed: 1, numRuns: 2000 });
-test.each<How>([{ kind: 'integer' }, CENTS, { ...CENTS, decimal: 'comma' }, { ...ROUNDED, currency: '$' }])(
-  'both read made-up amounts alike: %j',
-  async (how) => {
-    const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')', 'e', 'E+', '9999999']);
-    expect(await bySql(how, TEXT, cells)).toEqual(byScript(how, TEXT, cells));
-  },
-);
+test.each<How>([
+  { kind: 'integer' },
+  CENTS,
+  { ...CENTS, decimal: 'comma' },
+  { ...ROUNDED, currency: '$' },
+  decimal(2),
+  decimal(9),
+])('both read made-up amounts alike: %j', async (how) => {
+  const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')', 'e', 'E+', '9999999']);
+  expect(await bySql(how, TEXT, cells)).toEqual(byScript(how, TEXT, cells));
+});
 test('both tidy texts alike, and once is enough', async () => {
   const cells = texts([...SPACES.split(''), '="', '="', '"', '"', 'e', 'e', '\u0301', 'é']);
   expect(await select(normalizeNameSql(cellOf('x')), TEXT, cells)).toEqual(cells.map(normalizeName));

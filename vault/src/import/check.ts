@@ -6,6 +6,7 @@ import type { ConsentMapping, Mapping } from '@scs/protocol/resources';
 import {
   checkConsentFile,
   checkFile,
+  hasOneRowPerSubject,
   SHOWN_RECORDS,
   type ConsentTrial,
   type DryRunResult,
@@ -13,9 +14,18 @@ import {
 } from '@scs/ingest';
 import type { Sql } from '../store/database/database.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import { wholeKeySql } from './delivery/incoming.ts';
 import { repeatedKeys } from './delivery/keys.ts';
+import { secondRowIn } from './delivery/one-row.ts';
 import { identifyStaged, stagedRowsSql } from './delivery/staged-people.ts';
-import { consentStaging, rulesOf, type ConsentOptions, type Progress, type RecordOptions } from './import.ts';
+import {
+  attributesIn,
+  consentStaging,
+  rulesOf,
+  type ConsentOptions,
+  type Progress,
+  type RecordOptions,
+} from './import.ts';
 import { stage, type StagedFile, type StagingRules } from './staging.ts';
 import { firstRows, parquetTable, withTable, type ImportFile, type FileTable } from './table.ts';
 
@@ -48,11 +58,21 @@ const tried = <T>(
     return taken;
   });
 
-const trialOf = async (sql: Sql, staged: StagedFile, rows: string, mapping: Mapping): Promise<DryRunResult> => {
+const trialOf = async (
+  sql: Sql,
+  staged: StagedFile,
+  rows: string,
+  { mapping, hasOneRow }: { readonly mapping: Mapping; readonly hasOneRow: boolean },
+): Promise<DryRunResult> => {
   const first = await sql.rows(`SELECT COLUMNS(*)::VARCHAR FROM (FROM ${rows} ORDER BY number LIMIT ${SHOWN_RECORDS})`);
   const keyed = staged.fields.some(({ name }) => name === 'key');
   const repeated = keyed ? await repeatedKeys(sql, staged, rows, mapping) : { duplicates: 0, shared: undefined };
-  return { ...staged, ...repeated, rows: Number(staged.rows), records: first as DryRunResult['records'] };
+  // The key's rules decide about its repeats and deletions.
+  const distinct = keyed
+    ? `(SELECT subject, min(number) AS number FROM ${rows} GROUP BY subject, ${wholeKeySql(staged)})`
+    : rows;
+  const secondRow = hasOneRow && !mapping.deleted ? await secondRowIn(sql, distinct) : undefined;
+  return { ...staged, ...repeated, secondRow, rows: Number(staged.rows), records: first as DryRunResult['records'] };
 };
 
 /** Throws the ImportError with which an import would refuse the file. */
@@ -61,21 +81,24 @@ export const checkRecords = async (
   domain: string,
   file: ImportFile,
   say: Progress,
-  { mapping, name = '' }: RecordOptions = {},
+  { mapping, preset, name = '' }: RecordOptions = {},
 ): Promise<void> => {
   // Reject an invalid domain or mapping before reading the file.
-  rulesOf(store, domain, mapping);
+  rulesOf(store, domain, mapping, preset);
+  const hasOneRow = hasOneRowPerSubject(store.catalogue, domain);
   const attempt = (chosen: Mapping): Promise<DryRunResult> => {
     const rules = rulesOf(store, domain, chosen);
     const trial: Trial = { file, name, rules, stage: (sql, table) => stage(sql, table, rules) };
-    return tried(store, trial, say, (sql, staged, rows) => trialOf(sql, staged, rows, chosen));
+    return tried(store, trial, say, (sql, staged, rows) => trialOf(sql, staged, rows, { mapping: chosen, hasOneRow }));
   };
   await checkFile(
     {
       ...file,
       name,
       domain,
-      attributes: store.columnsOf(domain),
+      attributes: attributesIn(store, domain),
+      hasOneRow,
+      preset,
       mapping,
       sampleParquet: () => sampleOf(store, file.path),
       attempt,

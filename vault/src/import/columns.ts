@@ -1,16 +1,17 @@
 /**
  * SQL that parses a field's cells, with the checks in the order in which they apply. Nothing is
- * truncated or guessed, and an amount is rounded only if the mapping says so.
+ * truncated or guessed. A decimal is rounded to its places, and an amount if the mapping says so.
  */
 import {
   ADDRESS,
-  AMBIGUOUS,
+  ambiguousPattern,
   amountPattern,
   beyondDigits,
   COMPACT_DAY,
   COUNT,
   CURRENCY_SIGN,
   dayMarkers,
+  FALSE_WORDS,
   FLOAT_ABSOLUTE_TOLERANCE,
   FLOAT_RELATIVE_TOLERANCE,
   floatPattern,
@@ -26,6 +27,7 @@ import {
   MAX_TEXT_LENGTH,
   maxExactInteger,
   NEGATIVE,
+  NOT_BOOLEAN,
   NOT_MISSING,
   NOT_ROUNDED,
   notRoundedMessage,
@@ -35,11 +37,13 @@ import {
   ROUNDED,
   SHORTENED,
   shortYearMessage,
+  TRUE_WORDS,
   withoutOffset,
   type CellProblem,
   type ImportField,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '../store/database/database.ts';
+import { clockSql } from './times.ts';
 
 export interface CellCheck extends CellProblem {
   /** An SQL condition that holds if the cell is invalid. */
@@ -86,7 +90,7 @@ const numberOf = (field: ImportField, cell: string, type: string): ParsedSql => 
   if (isFloat(type)) return floatOf(field, cell, type);
   const { scale = 0, round = false } = field;
   const scaled = (number: string): string =>
-    `try_cast(try_cast(${number} AS DECIMAL(27, 7)) * ${10 ** scale} AS BIGINT)`;
+    `try_cast(try_cast(${number} AS DECIMAL(${scale > 6 ? '28, 10' : '27, 7'})) * ${10 ** scale} AS BIGINT)`;
   const whole = `try_cast(${cell} AS BIGINT)`;
   if (type !== 'VARCHAR') {
     if (isInteger(type) || type === 'BOOLEAN') return [scale > 0 ? scaled(cell) : whole, 'false'];
@@ -108,10 +112,17 @@ const numberOf = (field: ImportField, cell: string, type: string): ParsedSql => 
   const all = `replace(regexp_replace(${cell}, ${quoteLiteral(beyondDigits(field))}, '', 'g'), ',', '.')`;
   // One more place decides the rounding. The cast would round further places first.
   const digits = round ? `regexp_replace(${all}, '(\\.[0-9]{${scale + 1}})[0-9]+', '\\1')` : all;
-  return orFloat(
+  const [value, misshapen] = orFloat(
     `${scaled(digits)} * CASE WHEN regexp_matches(${cell}, ${quoteLiteral(NEGATIVE)}) THEN -1 ELSE 1 END`,
-    `NOT ${regexMatchSql(cell, amountPattern(field))} OR ${field.decimal === undefined ? regexMatchSql(cell, AMBIGUOUS) : 'false'}`,
+    `NOT ${regexMatchSql(cell, amountPattern(field))} OR ${field.decimal === undefined ? regexMatchSql(cell, ambiguousPattern(field)) : 'false'}`,
   );
+  if (field.places === undefined || field.decimal === 'comma') return [value, misshapen];
+  // A double holds these 15 digits, and reads them much faster than a DECIMAL does.
+  const isPlain = regexMatchSql(cell, `-?[0-9]{1,${15 - scale}}(\\.[0-9]{1,${scale}})?`);
+  return [
+    `CASE WHEN ${isPlain} THEN (try_cast(${cell} AS DOUBLE) * ${10 ** scale})::BIGINT ELSE ${value} END`,
+    `CASE WHEN ${isPlain} THEN false ELSE ${misshapen} END`,
+  ];
 };
 /** Builds a condition that holds if a well-formed amount has places beyond its scale. */
 export const isInexactSql = (field: ImportField, cell: string, type: string): string =>
@@ -172,6 +183,15 @@ const textOf = ({ kind }: ImportField, cell: string, type: string): FieldReader 
     checks: [...checks, { reason: 'TooLong', wrong: `strlen(${value}) > ${max} AND length(${value}) > ${max}` }],
   };
 };
+const booleanReader = (_field: ImportField, cell: string, type: string): FieldReader => {
+  const isAmong = (words: readonly string[]): string =>
+    `list_contains([${words.map(quoteLiteral).join(', ')}], lower(${asText(cell, type)}))`;
+  const value =
+    type === 'BOOLEAN'
+      ? `${cell}::BIGINT`
+      : `(CASE WHEN ${isAmong(TRUE_WORDS)} THEN 1 WHEN ${isAmong(FALSE_WORDS)} THEN 0 END)::BIGINT`;
+  return { value, checks: [{ reason: 'TypeInvalid', wrong: `${cell} IS NOT NULL AND ${value} IS NULL` }] };
+};
 const numberReader = (field: ImportField, cell: string, type: string): FieldReader => {
   const [value, misshapen] = numberOf(field, cell, type);
   const isMalformed = `${cell} IS NOT NULL AND (${misshapen})`;
@@ -182,29 +202,34 @@ const numberReader = (field: ImportField, cell: string, type: string): FieldRead
   }
   const canRound = `NOT (${numberOf({ ...field, round: true }, cell, type)[1]})`;
   const tooFine = { when: canRound, says: notRoundedMessage(field) };
-  checks.push({ reason: 'TypeInvalid', wrong: isMalformed, ...(isAmount(field) && { special: tooFine }) });
+  const isWord = { when: `${booleanReader(field, cell, type).value} IS NOT NULL`, says: NOT_BOOLEAN };
+  checks.push({ reason: 'TypeInvalid', wrong: isMalformed, special: isAmount(field) ? tooFine : isWord });
   if (field.currency !== undefined && type === 'VARCHAR') {
     const wrong = `${currencySql(cell)} NOT IN ('', ${quoteLiteral(field.currency)})`;
     checks.push({ reason: 'ValueUnknown', wrong, says: `an amount in ${field.currency}` });
   }
   return { value, checks: [...checks, { reason: 'OutOfRange', wrong: `${cell} IS NOT NULL AND ${value} IS NULL` }] };
 };
+/** Reads a date or a timestamp. */
 const dateReader = (field: ImportField, given: string, type: string): FieldReader => {
+  const parse = (cell: string): ParsedSql =>
+    field.kind === 'date' ? dateOf(field, cell, type) : clockSql(field, { cell, text: asText(cell, type), type });
   const noDays = field.values?.length ? '' : dayMarkers(field.markers).map(quoteLiteral).join(', ');
-  const isNone = `left(${given}::VARCHAR, 10) IN (${noDays}) OR (${dateOf(field, given, type)[0]})::VARCHAR IN (${noDays})`;
+  const isNone = `left(${given}::VARCHAR, 10) IN (${noDays}) OR (${parse(given)[0]})::DATE::VARCHAR IN (${noDays})`;
   const cell = noDays === '' ? given : `(CASE WHEN (${isNone}) IS NOT TRUE THEN ${given} END)`;
-  const [value, misshapen] = dateOf(field, cell, type);
+  const [parsed, misshapen] = parse(cell);
+  const day = field.kind === 'date' ? parsed : `(${parsed})::DATE`;
   const { dateFormat = '' } = field;
   // A two-digit year parsed as %Y would fall before the year 1000.
-  const shortYear = { when: `${value} < DATE '0100-01-01'`, says: shortYearMessage(dateFormat) };
+  const shortYear = { when: `${day} < DATE '0100-01-01'`, says: shortYearMessage(dateFormat) };
   return {
-    value,
+    value: field.kind === 'date' ? parsed : `epoch_us(${parsed})`,
     checks: [
       { reason: 'TypeInvalid', wrong: `${cell} IS NOT NULL AND (${misshapen})` },
       // These values are well formed but out of range, such as March 32.
       {
         reason: 'OutOfRange',
-        wrong: `${cell} IS NOT NULL AND (${value} BETWEEN DATE '1000-01-01' AND DATE '9999-12-31') IS NOT TRUE`,
+        wrong: `${cell} IS NOT NULL AND (${day} BETWEEN DATE '1000-01-01' AND DATE '9999-12-31') IS NOT TRUE`,
         ...(type === 'VARCHAR' && dateFormat.includes('%Y') && { special: shortYear }),
       },
     ],
@@ -212,7 +237,8 @@ const dateReader = (field: ImportField, given: string, type: string): FieldReade
 };
 const valueOf = (field: ImportField, cell: string, type: string): FieldReader => {
   if (field.kind === 'integer') return numberReader(field, cell, type);
-  return (field.kind === 'date' ? dateReader : textOf)(field, cell, type);
+  if (field.kind === 'boolean') return booleanReader(field, cell, type);
+  return (field.kind === 'date' || field.kind === 'timestamp' ? dateReader : textOf)(field, cell, type);
 };
 
 /** Builds the reader of a field from a column of `type`. */

@@ -1,13 +1,23 @@
 /** The ways into a Vault for a file of records or consents (rules C4, K4). */
 import { hash } from 'node:crypto';
-import type { ConsentMapping, Mapping, Replaces, Source } from '@scs/protocol/resources';
-import { consentFieldsOf, fieldsOf, ImportError, replacesProblem } from '@scs/ingest';
+import { Mapping, type ConsentMapping, type Replaces, type Source } from '@scs/protocol/resources';
+import {
+  consentFieldsOf,
+  fieldsOf,
+  hasOneRowPerSubject,
+  importAttributesOf,
+  ImportError,
+  replacesProblem,
+  type ImportAttribute,
+  type MappingPreset,
+} from '@scs/ingest';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { consentColumns } from './delivery/consent-columns.ts';
 import { stageConsents } from './delivery/consent-table.ts';
 import { loadConsents } from './delivery/consents.ts';
 import { sourceNameOf, type Delivery, type ImportResult, type Origin, type Progress } from './delivery/delivery.ts';
+import { loadGrants, type Ground } from './delivery/grants.ts';
 import { importOnce, type ImportRequest } from './delivery/import-once.ts';
 import { loadRecords } from './delivery/records.ts';
 import { localOffsets } from './local-time.ts';
@@ -16,19 +26,42 @@ import type { ImportFile } from './table.ts';
 
 export type { Delivery, ImportResult, Progress };
 
+export const attributesIn = (store: VaultStore, domain: string): readonly ImportAttribute[] => [
+  ...importAttributesOf(store.catalogue, domain),
+  ...store.localColumns(domain),
+];
+export const knowsTable = ({ catalogue }: VaultStore, domain: string): boolean =>
+  catalogue.domains.some(({ name }) => name === domain);
+const withPreset = (mapping: Mapping | undefined, preset: MappingPreset = {}): Mapping | undefined =>
+  Object.keys(preset).length === 0 ? mapping : { ...(mapping ?? Mapping.parse({})), ...preset };
+
 /**
  * Derives the staging rules from a mapping. Throws ImportError MappingInvalid if it names an
  * attribute that the domain lacks.
  */
-export const rulesOf = (store: VaultStore, domain: string, mapping: Mapping | undefined): StagingRules => {
+export const rulesOf = (
+  store: VaultStore,
+  domain: string,
+  mapping: Mapping | undefined,
+  preset?: MappingPreset,
+): StagingRules => {
   if (!store.domains.includes(domain))
     throw new ImportError(
       'DomainNotOffered',
       `this Vault offers ${store.domains.join(', ')}, not ${domain}; add it to the Vault's spec.domains`,
     );
+  if (!knowsTable(store, domain))
+    throw new ImportError(
+      'DomainNotOffered',
+      `the catalogue in force has no table ${domain}; a table that was voted in comes with the next epoch`,
+    );
+  const producer = mapping?.producer ?? store.enterprise;
+  const fields = fieldsOf(domain, attributesIn(store, domain), withPreset(mapping, preset));
   return {
-    expected: fieldsOf(domain, store.columnsOf(domain), mapping),
-    producer: mapping?.producer,
+    expected: fields.map((field) =>
+      field.optional === 'default' && producer === undefined ? { ...field, optional: undefined } : field,
+    ),
+    producer,
     others: mapping ? (mapping.others ?? 'ignore') : 'note',
     unmatched: mapping?.unmatched ?? 'refuse',
     csv: mapping?.csv,
@@ -38,6 +71,9 @@ export const rulesOf = (store: VaultStore, domain: string, mapping: Mapping | un
 
 export interface RecordOptions extends Delivery {
   readonly mapping?: Mapping | undefined;
+  readonly preset?: MappingPreset | undefined;
+  /** Receives the lines that quote values of the file. No log may keep them. */
+  readonly tellOwner?: Progress | undefined;
   readonly origin?: Origin | undefined;
   /** The period that a command names, in place of the mapping's. */
   readonly replaces?: Replaces | undefined;
@@ -45,8 +81,8 @@ export interface RecordOptions extends Delivery {
   readonly asSource?: string | undefined;
 }
 /**
- * Imports a domain's records. Without a mapping, the columns are the canonical attributes,
- * `subject` and `producer`. Throws ImportError.
+ * Imports a domain's records. Without a mapping, the columns are `subject` and the attributes, by
+ * their short or full names. Throws ImportError.
  */
 export const importRecords = (
   store: VaultStore,
@@ -55,9 +91,11 @@ export const importRecords = (
   progress: Progress,
   options: RecordOptions = {},
 ): Promise<ImportResult> => {
-  const { mapping, name = '', origin, asSource, version, whole, isUnordered, alongside, commit } = options;
+  const { preset, tellOwner, name = '', origin, asSource, version, whole, isUnordered, alongside, commit } = options;
   const { isAppended, countsGone, isConfirmed, doubt, notes } = options;
-  const rules = rulesOf(store, domain, mapping);
+  const rules = rulesOf(store, domain, options.mapping, preset);
+  const mapping = withPreset(options.mapping, preset);
+  const hasOneRow = hasOneRowPerSubject(store.catalogue, domain);
   // A table's new rows are not all the rows of their period.
   const named = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
   const replaces: Replaces | undefined = whole ? { period: 'all' } : named;
@@ -77,13 +115,14 @@ export const importRecords = (
     commit,
     alongside,
     notes,
+    tellOwner,
     readAs: version,
     reading: hash('sha256', JSON.stringify([mapping, replaces])),
-    corrects: replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
+    corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
     stage: (sql, table) => stage(sql, table, rules),
     load: (step) =>
       loadRecords(
-        { ...step, domain, mapping: mapping ?? {}, isUnordered, isAppended },
+        { ...step, domain, mapping: mapping ?? {}, hasOneRow, isUnordered, isAppended },
         {
           ...file,
           replacement,
@@ -94,6 +133,34 @@ export const importRecords = (
       ),
   };
   return importOnce(store, request, progress);
+};
+
+/**
+ * Records a stated ground of consent for the subjects of a file whose records were imported.
+ * Throws ImportError.
+ */
+export const grantForFile = (
+  store: VaultStore,
+  domain: string,
+  file: ImportFile,
+  ground: Ground,
+  { mapping, preset, name = '' }: RecordOptions = {},
+): Promise<ImportResult> => {
+  const rules: StagingRules = { ...rulesOf(store, domain, mapping, preset), unmatched: 'skip' };
+  const expected = rules.expected.filter((field) => field.name === 'subject' || field.filter);
+  const request: ImportRequest = {
+    kind: 'consents',
+    domain: '',
+    file,
+    name,
+    origin: undefined,
+    rules,
+    // A file that is given again may have subjects whom the Vault did not know then.
+    readAs: JSON.stringify(ground),
+    stage: (sql, table) => stage(sql, table, { ...rules, expected, others: 'ignore' }),
+    load: (step) => loadGrants(step, ground),
+  };
+  return importOnce(store, request, () => undefined);
 };
 
 export interface ConsentOptions extends Delivery {

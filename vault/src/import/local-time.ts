@@ -4,7 +4,7 @@
  * later one. This applies to times that a clock change repeats or skips, and to dates without a
  * time.
  */
-import { ImportError } from '@scs/ingest';
+import { ImportError, zoneOffsets } from '@scs/ingest';
 
 const DAY = 86_400_000;
 const STEP = 7 * DAY;
@@ -14,20 +14,14 @@ const STEP = 7 * DAY;
  * ImportError TimeZoneUnknown.
  */
 const offsetsOf = (timeZone: string): ((instant: number) => number) => {
-  let format: Intl.DateTimeFormat;
   try {
-    format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+    return zoneOffsets(timeZone);
   } catch {
     throw new ImportError(
       'TimeZoneUnknown',
       `there is no time zone ${timeZone}; write --time-zone America/New_York or --time-zone=-05:00`,
     );
   }
-  return (instant) => {
-    const name = format.formatToParts(instant).find(({ type }) => type === 'timeZoneName')?.value ?? '';
-    const [, sign, hours = 0, minutes = 0, seconds = 0] = /([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(name) ?? [];
-    return (sign === '-' ? -1000 : 1000) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
-  };
 };
 
 /**

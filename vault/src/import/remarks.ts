@@ -5,8 +5,11 @@
 import {
   cellNote,
   currenciesNote,
+  INSTANT_TYPE,
   isAmount,
+  isTime,
   PLACEHOLDER_DAYS,
+  TIME_OF_DAY,
   unmovedInstants,
   type CellNote,
   type ImportField,
@@ -35,22 +38,39 @@ export const currencyRemark = (column: string, currency: string, how: 'signs' | 
   note: () => currenciesNote(column, how),
 });
 
+/**
+ * Builds the SQL of the cell as text where it is more precise than its attribute, if it can be.
+ * The times of dates are only counted, so their text is empty.
+ */
+export const tooPreciseSql = (field: ImportField, type: string): string | undefined => {
+  const cell = cellOf(field.name);
+  if (!field.of || field.values?.length) return undefined;
+  if (field.places !== undefined) return `CASE WHEN ${isInexactSql(field, cell, type)} THEN ${cell}::VARCHAR END`;
+  if (field.kind !== 'date' || type === 'DATE') return undefined;
+  const when = (hasTime: string): string => `CASE WHEN ${hasTime} AND ${valueOf(field.name)} IS NOT NULL THEN '' END`;
+  if (isTime(type)) return when(type === INSTANT_TYPE ? 'true' : `try(${cell}::TIMESTAMP <> ${cell}::DATE)`);
+  return type === 'VARCHAR'
+    ? when(`CASE WHEN strlen(${cell}) > 10 THEN regexp_matches(${cell}, ${quoteLiteral(TIME_OF_DAY)}) END`)
+    : undefined;
+};
+
 export const remarksOn = (field: ImportField, type: string): readonly Remark[] => {
   const [cell, value] = [cellOf(field.name), valueOf(field.name)];
   if (field.identifier) return [counted(field, 'unidentified', `${cell} IS NOT NULL AND ${value} IS NULL`)];
-  if (field.kind === 'date') {
+  if (field.kind === 'date' || field.kind === 'timestamp') {
+    const ownDay = field.kind === 'date' ? value : `try(make_timestamp(${value})::DATE)`;
     const { upTo, from, others } = PLACEHOLDER_DAYS;
     const isPlaceholder = [`<= '${upTo}'`, `>= '${from}'`, ...others.map((day) => `= '${day}'`)];
     const [note, pattern] = unmovedInstants(field, type) ?? [];
     const isUnmoved = `CASE WHEN strlen(${cell}) > 10 THEN regexp_matches(${cell}, ${quoteLiteral(pattern ?? '')}) END`;
     return [
-      counted(field, 'placeholder', isPlaceholder.map((test) => `${value} ${test}`).join(' OR ')),
+      counted(field, 'placeholder', isPlaceholder.map((test) => `${ownDay} ${test}`).join(' OR ')),
       ...(note ? [counted(field, note, isUnmoved)] : []),
     ];
   }
   if (!isAmount(field) || field.values?.length) return [];
   return [
-    ...(field.round ? [counted(field, 'rounded', isInexactSql(field, cell, type))] : []),
+    ...(field.round && field.places === undefined ? [counted(field, 'rounded', isInexactSql(field, cell, type))] : []),
     ...(type === 'VARCHAR' ? [currencyRemark(field.from, currencySql(cell), 'signs')] : []),
   ];
 };

@@ -4,10 +4,13 @@
  * socket.
  */
 import * as z from 'zod';
-import type { Sql } from '../store/database/database.ts';
+import { findingKinds, importAttributesOf, type Finding } from '@scs/ingest';
+import type { Row, Sql } from '../store/database/database.ts';
+import { recordsTable } from '../store/database/schema.ts';
 import { qualityByImport, type ProducerQuality } from '../store/quality.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { ImportResult } from './delivery/delivery.ts';
+import { findingOf } from './findings.ts';
 import type { UnmatchedCount } from './staging.ts';
 
 export interface ImportReport {
@@ -33,6 +36,8 @@ export interface ImportReport {
   readonly unmatched: readonly UnmatchedCount[];
   /** Sentences about values that were changed or skipped. */
   readonly notes: readonly string[];
+  /** The counts are those of the import. The commonest values are of the records still held. */
+  readonly findings: readonly Finding[];
   /** The quality of the records that are still stored (K4), largest producer first. */
   readonly producers: readonly ProducerQuality[];
 }
@@ -44,7 +49,13 @@ const Unmatched = z.array(
     firstRow: z.string(),
   }),
 );
+/** A report keeps no value of a record, because it outlives an erasure (C4). */
+const SavedFindings = z.array(
+  z.object({ column: z.string(), kind: z.enum(findingKinds), rows: z.number(), says: z.string() }),
+);
 const MAX_LISTED_REPORTS = 1000;
+/** Values are looked up in the records for this many of the latest reports. */
+const MAX_QUOTING_REPORTS = 20;
 
 /** Returns the ID of the current import, which its report gets at the end of the transaction. */
 export const nextImportId = async (sql: Sql): Promise<bigint> => {
@@ -74,9 +85,9 @@ export const recordReport = (sql: Sql, imported: Imported, result: ImportResult)
   const { rows, duplicates, replaced, deleted } = result;
   const [unmatched, notes] = [JSON.stringify(result.unmatched), JSON.stringify(result.notes)];
   return sql.run(
-    `INSERT INTO import_reports (id, time, kind, domain, file, source, digest, reading, again, first_day, last_day, rows, stored, duplicates, replaced, deleted, unmatched, notes)
+    `INSERT INTO import_reports (id, time, kind, domain, file, source, digest, reading, again, first_day, last_day, rows, stored, duplicates, replaced, deleted, unmatched, notes, findings)
        VALUES ($id::BIGINT, $time::BIGINT, $kind, $domain, $file, $source, $digest, $reading, $again, $first::DATE, $last::DATE,
-         $read::BIGINT, $rows::BIGINT, $duplicates::BIGINT, $replaced::BIGINT, $deleted::BIGINT, $unmatched, $notes)`,
+         $read::BIGINT, $rows::BIGINT, $duplicates::BIGINT, $replaced::BIGINT, $deleted::BIGINT, $unmatched, $notes, $findings)`,
     {
       ...rest,
       reading,
@@ -88,8 +99,27 @@ export const recordReport = (sql: Sql, imported: Imported, result: ImportResult)
       deleted,
       unmatched,
       notes,
+      findings: JSON.stringify(SavedFindings.parse(result.findings ?? [])),
     },
   );
+};
+
+const findingsOf = async (sql: Sql, store: VaultStore, report: Row, quotes: boolean): Promise<readonly Finding[]> => {
+  const domain = String(report['domain']);
+  const saved = SavedFindings.parse(JSON.parse((report['findings'] as string | null) ?? '[]'));
+  const attributes = quotes && saved.length > 0 ? importAttributesOf(store.catalogue, domain) : [];
+  const limits = attributes.flatMap((attribute) => (attribute.limits ?? []).map((limit) => ({ attribute, limit })));
+  const held = `(FROM ${recordsTable(domain)} WHERE "import/id" = ${String(report['id'])})`;
+  const findings: Finding[] = [];
+  for (const finding of saved) {
+    const of = limits.find(({ limit }) => limit.column === finding.column && limit.kind === finding.kind);
+    const isStored = of && store.storedColumns.get(domain)?.some(({ name }) => name === of.attribute.name);
+    findings.push({
+      ...finding,
+      commonest: isStored ? (await findingOf(sql, held, of.attribute, of.limit)).commonest : [],
+    });
+  }
+  return findings;
 };
 
 /** Returns the latest reports, oldest first. */
@@ -99,7 +129,10 @@ export const importReports = (store: VaultStore): Promise<readonly ImportReport[
       `FROM (FROM import_reports ORDER BY time DESC, id DESC LIMIT ${MAX_LISTED_REPORTS}) ORDER BY time, id`,
     );
     const quality = await qualityByImport(sql, store);
-    return rows.map((row) => ({
+    const findings: (readonly Finding[])[] = [];
+    for (const [i, row] of rows.entries())
+      findings.push(await findingsOf(sql, store, row, i >= rows.length - MAX_QUOTING_REPORTS));
+    return rows.map((row, i) => ({
       id: (row['id'] as bigint | null)?.toString() ?? null,
       time: new Date(Number(row['time'])).toISOString(),
       kind: String(row['kind']),
@@ -114,6 +147,7 @@ export const importReports = (store: VaultStore): Promise<readonly ImportReport[
       takenBack: row['taken_back'] === null ? null : new Date(Number(row['taken_back'])).toISOString(),
       unmatched: Unmatched.parse(JSON.parse(String(row['unmatched']))),
       notes: typeof row['notes'] === 'string' ? z.array(z.string()).parse(JSON.parse(row['notes'])) : [],
+      findings: findings[i] ?? [],
       producers: quality.get(row['id'] as bigint | null) ?? [],
     }));
   });

@@ -16,19 +16,25 @@ import {
   ImportError,
   INTEGER_AS_FLOAT,
   isFloat,
+  lacksDecimalMark,
   matchColumns,
+  precisionFinding,
+  SAMPLE_ROWS,
   typeFor,
   unreadColumns,
+  withDecimalMark,
   type CellNote,
   type CellProblem,
+  type Finding,
   type RejectedRows,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
 import { needsNormalizingSql, normalizeNameSql } from '../store/subjects/spellings.ts';
 import { asText, cellOf, inUtcSql, regexMatchSql, readField, type ExpectedField } from './columns.ts';
+import { findingOf, tallyOf } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders, type DigestReader } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-attributes.ts';
-import { currencyRemark, remarksOn, valueOf } from './remarks.ts';
+import { currencyRemark, remarksOn, tooPreciseSql, valueOf } from './remarks.ts';
 import { damaged, withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
 export interface StagingRules {
@@ -59,9 +65,13 @@ export interface StagedFile {
   readonly reread: readonly string[];
   readonly unread: readonly string[];
   readonly notes: readonly string[];
+  readonly findings: readonly Finding[];
+  /** The producer of all rows, if no column names one. */
+  readonly producer: string | undefined;
   readonly local: readonly LocalCount[];
 }
 export const originalColumn = (field: string): string => quoteIdentifier(`written/${field}`);
+const preciseColumn = (field: string): string => quoteIdentifier(`precise/${field}`);
 export const formerColumn = (field: string): string => quoteIdentifier(`former/${field}`);
 
 /** A field, with the SQL expression and type of its raw cell. */
@@ -77,6 +87,12 @@ const inputOf = (field: ExpectedField, column: TableColumn): FieldInput => {
   // A comparison would not work: the statistics that pandas writes omit NaN, and DuckDB trusts
   // them.
   return { field, raw: isFloat(type) ? `(CASE WHEN NOT isnan(${sql}) THEN ${sql} END)` : sql, type };
+};
+const withMarkOfFile = async (sql: Sql, { source }: FileTable, input: FieldInput): Promise<FieldInput> => {
+  if (!lacksDecimalMark(input.field, input.type)) return input;
+  const first = await sql.rows(`SELECT coalesce(${input.raw}, '') AS cell FROM ${source} LIMIT ${SAMPLE_ROWS}`);
+  const cells = first.map((row) => String(row['cell']));
+  return { ...input, field: withDecimalMark(input.field, cells) };
 };
 const among = (text: string, texts: readonly string[] = []): string => {
   if (texts.length === 0) return 'false';
@@ -156,7 +172,12 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
     ...inputs.flatMap(({ field, type }) => (field.read ? [] : remarksOn(field, type))),
     ...currencies.map(({ name }, i) => currencyRemark(name, `"currency/${i}"`, 'names')),
   ];
+  const precise = inputs.flatMap(({ field, type }) => {
+    const ofRow = tooPreciseSql(field, type);
+    return ofRow === undefined ? [] : [{ name: field.name, ofRow }];
+  });
   const values = [
+    ...precise.map(({ name, ofRow }) => `${ofRow} AS ${preciseColumn(name)}`),
     ...reads.map(({ field }) => `${valueOf(field.name)} AS ${quoteIdentifier(field.name)}`),
     ...names.map(({ field }) => originalColumn(field.name)),
     ...[...digests].flatMap(([name, { former }]) => (former ? [`${former} AS ${formerColumn(name)}`] : [])),
@@ -171,6 +192,7 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
   );
   const counts = await sql.rows(
     `SELECT wrong, count(*) AS rows, min(number) AS first, approx_count_distinct(subject) AS subjects
+       ${precise.map(({ name }) => `, count(${preciseColumn(name)}) AS ${preciseColumn(name)}`).join('')}
        ${remarks.map(({ count }, i) => `, ${count(`"remark/${i}"`)} AS remark${i}`).join('')} FROM checked GROUP BY wrong ORDER BY first`,
   );
   if (counts.reduce((sum, row) => sum + (row['rows'] as bigint), 0n) < (table.rows ?? 0n)) throw damaged(table.format);
@@ -181,13 +203,29 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
     right,
     bad: counts.filter((row) => row !== right && row !== filtered),
     isWhole: counts.every((row) => row === right),
-    hidden: ['wrong', ...remarks.map((_, i) => `"remark/${i}"`)],
+    tooPrecise: precise.map(({ name }) => name).filter((name) => right?.[`precise/${name}`]),
+    hidden: ['wrong', ...precise.map(({ name }) => preciseColumn(name)), ...remarks.map((_, i) => `"remark/${i}"`)],
     notes: [
       ...(filtered ? [filteredNote(filtered['rows'] as bigint)] : []),
       ...remarks.flatMap(({ note }, i) => (right?.[`remark${i}`] ? [note(right[`remark${i}`] as bigint)] : [])),
       ...(counts.length === 0 ? ['the file has no rows'] : []),
     ],
   };
+};
+
+const findingsOf = async (
+  sql: Sql,
+  fields: readonly ExpectedField[],
+  tooPrecise: readonly string[],
+): Promise<readonly Finding[]> => {
+  const findings: Finding[] = [];
+  for (const attribute of fields.flatMap(({ of }) => of ?? [])) {
+    for (const limit of attribute.limits ?? []) findings.push(await findingOf(sql, 'staged', attribute, limit));
+    if (!tooPrecise.includes(attribute.name)) continue;
+    const tally = await tallyOf(sql, '(FROM checked WHERE wrong IS NULL)', preciseColumn(attribute.name));
+    findings.push(precisionFinding(attribute, tally));
+  }
+  return findings.filter(({ rows }) => rows > 0);
 };
 
 const cellNotes = async (sql: Sql, { source }: FileTable, { inputs, isKept }: Pass): Promise<readonly string[]> => {
@@ -236,9 +274,12 @@ const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules
  */
 export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<StagedFile> =>
   withFormatErrors(table, async () => {
-    const { expected, others, producer } = rules;
+    const { expected, others } = rules;
     const found = matchColumns(expected, table.columns, table.shape);
-    const all = expected.flatMap((field, i) => (found[i] ? [inputOf(field, found[i])] : []));
+    const all: FieldInput[] = [];
+    for (const [i, field] of expected.entries())
+      if (found[i]) all.push(await withMarkOfFile(sql, table, inputOf(field, found[i])));
+    const producer = all.some(({ field }) => field.name === 'producer') ? undefined : rules.producer;
     const inputs = all.filter(({ field }) => !field.filter);
     const [fields, unread] = [inputs.map(({ field }) => field), unreadColumns(table.columns, found)];
     const isKept = isKeptSql(all.filter(({ field }) => field.filter));
@@ -287,6 +328,8 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
       unread: unread.map(({ name }) => name),
       notes: [...notes, ...(tidied ? await cellNotes(sql, table, pass) : []), ...checked.notes],
+      findings: await findingsOf(sql, fields, checked.tooPrecise),
+      producer,
       local: others === 'report' ? await countLocal(sql, table.source, notCanonical) : [],
     };
   });

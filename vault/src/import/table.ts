@@ -16,6 +16,7 @@ import {
   SAMPLE_ROWS,
   textRows,
   unreadableFileError,
+  wantedColumns,
   type FileColumn,
   type FileFormat,
   type FileRows,
@@ -188,7 +189,7 @@ export const openTable = async (
   progress: (line: string) => void,
 ): Promise<OpenTable> => {
   const { path, format, encoding = rules.csv?.encoding } = file;
-  const wanted = rules.expected?.map(({ from }) => from);
+  const wanted = rules.expected && wantedColumns(rules.expected);
   if (format === 'parquet') {
     const table = partitioned(await parquetTable(store, path, wanted), name);
     return { table, located: (error) => Promise.resolve(error), close: () => Promise.resolve() };

@@ -129,7 +129,17 @@ const ConsentState = z.enum(consentStates);
 export const Consents = z
   .strictObject({
     consents: z.array(z.strictObject({ usage: ConsentKind, state: ConsentState })),
-    history: z.array(z.strictObject({ usage: z.string(), state: ConsentState, time: Time })),
+    history: z.array(
+      z.strictObject({
+        usage: z.string(),
+        state: ConsentState,
+        time: Time,
+        basis: z
+          .string()
+          .optional()
+          .describe('The ground that the enterprise stated for a grant that the subject did not give here.'),
+      }),
+    ),
   })
   .meta({ description: 'No consent recorded is no consent.' });
 

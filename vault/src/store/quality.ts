@@ -26,7 +26,10 @@ const rated = (columns: readonly RecordColumn[]): readonly RecordColumn[] =>
 const filled = (columns: readonly RecordColumn[]): string =>
   `(${['0', ...rated(columns).map(({ name }) => `(r.${quoteIdentifier(name)} IS NOT NULL)::BIGINT`)].join(' + ')})`;
 const daysOld = (columns: readonly RecordColumn[]): string => {
-  const dates = columns.filter(({ type }) => type === 'date').map(({ name }) => `r.${quoteIdentifier(name)}`);
+  const dates = columns.flatMap(({ name, type }) => {
+    if (type === 'timestamp') return `make_timestamp(r.${quoteIdentifier(name)})::DATE`;
+    return type === 'date' ? `r.${quoteIdentifier(name)}` : [];
+  });
   return dates.length === 0
     ? 'NULL::BIGINT'
     : `date_diff('day', greatest(${dates.join(', ')}), epoch_ms(i."import/time")::DATE)`;

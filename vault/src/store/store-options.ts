@@ -14,6 +14,8 @@ export interface StoreOptions extends Pick<
 > {
   /** The Vault's `namespace/name`. */
   readonly vault: string;
+  /** The account that produced the records whose file names no producer. */
+  readonly enterprise?: string | undefined;
   /** Identifies the Vault's group. Tests of the store alone omit it. */
   readonly genesisDigest?: string;
   /** The store's folder on the volume. */

@@ -9,7 +9,7 @@
  */
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Catalogue } from '@scs/protocol/catalogue';
+import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
 import type { RightsSpec } from '@scs/protocol/resources';
@@ -197,8 +197,15 @@ export class VaultStore {
     // A leftover copy could later confirm an old volume as the latest.
     await former?.clear();
   }
-  async #loadStoredDomains(): Promise<void> {
-    this.#storedColumns = await this.database.read(storedDomains);
+  async #loadStoredDomains(catalogue = this.#catalogue): Promise<void> {
+    // The database knows decimals, booleans and timestamps only as integers.
+    const known = new Map(catalogue.canonicalAttributes.map((attribute) => [attribute.name, attribute]));
+    const typed = (column: RecordColumn): RecordColumn => {
+      const { type = column.type, places } = known.get(column.name) ?? {};
+      return { ...column, type, ...(places && { places }) };
+    };
+    const stored = await this.database.read(storedDomains);
+    this.#storedColumns = new Map(Array.from(stored, ([domain, columns]) => [domain, columns.map(typed)]));
   }
   #recordTables(): readonly string[] {
     return [
@@ -211,6 +218,9 @@ export class VaultStore {
 
   get vault(): string {
     return this.#options.vault;
+  }
+  get enterprise(): string | undefined {
+    return this.#options.enterprise;
   }
   /** The domains that the manifest offers to tasks. */
   get domains(): readonly string[] {
@@ -234,19 +244,23 @@ export class VaultStore {
   }
   /**
    * Adopts a later catalogue. Its new canonical attributes become columns of the next snapshots
-   * (S1).
+   * (S1). Without a new column it must be the one in force, since a task may bring an older one.
    */
-  learn(catalogue: Catalogue): Promise<void> {
+  learn(catalogue: Catalogue, isInForce = false): Promise<void> {
     return this.#learning.run(async () => {
-      const grown = this.domains.filter(
-        (domain) => columnsOf(catalogue, domain).length > columnsOf(this.#catalogue, domain).length,
-      );
-      if (grown.length === 0) return;
+      const gain = (domain: string): number =>
+        columnsOf(catalogue, domain).length - columnsOf(this.#catalogue, domain).length;
+      const grown = this.domains.filter((domain) => gain(domain) > 0);
+      const isMended =
+        isInForce &&
+        [...this.#storedColumns.keys()].every((domain) => gain(domain) >= 0) &&
+        semanticVersion(catalogue) !== semanticVersion(this.#catalogue);
+      if (grown.length === 0 && !isMended) return;
       await this.write('learn', async (sql) => {
         for (const domain of grown) await addDomain(sql, domain, columnsOf(catalogue, domain));
         await saveCatalogue(sql, catalogue);
       });
-      await this.#loadStoredDomains();
+      await this.#loadStoredDomains(catalogue);
       this.#catalogue = catalogue;
     });
   }

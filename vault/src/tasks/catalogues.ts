@@ -15,13 +15,14 @@ const READ_OPTIONS = { timeoutMs: 8_000 } as const;
 export class Catalogues {
   readonly #known = new Map<string, Catalogue>();
   readonly #masters: Pick<MastersPort, 'getLeaf'>;
-  readonly #onLearnt: (catalogue: Catalogue) => Promise<void>;
+  readonly #onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>;
+  #inForce: string | undefined;
 
   /** `onLearnt` lets the store add the new catalogue's columns (`VaultStore.learn`). */
   constructor(
     genesis: Genesis,
     masters: Pick<MastersPort, 'getLeaf'>,
-    onLearnt: (catalogue: Catalogue) => Promise<void>,
+    onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>,
   ) {
     this.#masters = masters;
     this.#onLearnt = onLearnt;
@@ -55,7 +56,13 @@ export class Catalogues {
    */
   async learnInForce(): Promise<void> {
     const leaf = await this.#masters.getLeaf('meta/', READ_OPTIONS);
-    if (leaf) await this.learn(decodeRecord('meta', leaf.value).semanticVersion);
+    if (!leaf) return;
+    const { semanticVersion: version } = decodeRecord('meta', leaf.value);
+    await this.learn(version);
+    const catalogue = this.of(version);
+    if (!catalogue || version === this.#inForce) return;
+    await this.#onLearnt(catalogue, true);
+    this.#inForce = version;
   }
 
   /**
@@ -67,7 +74,7 @@ export class Catalogues {
     if (!leaf) return;
     const catalogue = decodeRecord('catalogue', leaf.value);
     if (semanticVersion(catalogue) !== version) return;
-    await this.#onLearnt(catalogue);
+    await this.#onLearnt(catalogue, false);
     this.#known.set(version, catalogue);
   }
 }

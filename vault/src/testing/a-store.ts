@@ -55,6 +55,7 @@ export const aFolder = async (): Promise<{ readonly folder: string; readonly rem
 export const openStore = async (folder: string, more: Partial<StoreOptions> = {}): Promise<VaultStore> =>
   VaultStore.open({
     vault: VAULT,
+    enterprise: PRODUCER,
     folder: join(folder, 'data'),
     scratch: join(folder, 'scratch'),
     key: 'ab'.repeat(32),

@@ -1,8 +1,10 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
+import { withTableFile } from '@scs/client/tables';
+import { readMapping } from '../../import/mapping.ts';
 import { symphony } from '../../testing/cli.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'scs-check-'));
@@ -15,7 +17,7 @@ const put = async (name: string, content: string | Buffer): Promise<string> => {
 const check = (path: string, more = ['--domain', 'retail.purchase']) =>
   symphony(['import', '--check', path, '--catalogue', CATALOGUE, ...more]);
 
-test('the proposal is an entry of spec.sources, once it names a producer', async () => {
+test('the proposal is an entry of spec.sources', async () => {
   const text =
     'Kasse 3\nBeleg;Pos;Kunde;Datum;Ware;Preis;Notiz\n1;1;Jürgen ;01.03.2024;TEAS;1.012,50;x\n1;2;Jürgen;01.03.2024;NULL;4,99;\n';
   const path = await put('a.csv', Buffer.from(text, 'latin1'));
@@ -25,11 +27,42 @@ test('the proposal is an entry of spec.sources, once it names a producer', async
   );
   const entry = /sources:\n(.*?)\n\n/s.exec(out)![1]!;
   const by = async (source: string) => check(path, ['--source', await put('source.yaml', source)]);
-  expect((await by(entry)).err).toContain('mapping.producer');
-  const whole = entry.replace('0x...', `0x${'7'.repeat(64)}`);
-  expect(await by(whole)).toMatchObject({ code: 0, out: out.slice(out.indexOf('\nThe first records')) });
-  expect((await by(whole.replace('keyWith: [Pos]', ''))).err).toContain('KeyNotUnique');
-  expect((await by(whole.replace('scale', 'scael'))).err).toMatch(/there is no field .*scael/);
+  expect(await by(entry)).toMatchObject({ code: 0, out: out.slice(out.indexOf('\nThe first records')) });
+  expect((await by(entry.replace('keyWith: [Pos]', ''))).err).toContain('KeyNotUnique');
+  expect((await by(entry.replace('scale', 'scael'))).err).toMatch(/there is no field .*scael/);
+});
+
+test('all that a check printed serves as a mapping, and so do its parts', async () => {
+  const { out } = await check(await put('c.csv', 'Customer,Price\nann,4.50\n'));
+  const mapping = { subject: 'Customer', unmatched: 'refuse', attributes: [expect.objectContaining({ scale: 2 })] };
+  const whole = await readMapping(await put('printed.txt', out));
+  expect([whole.domain, JSON.parse(whole.json)]).toEqual(['retail.purchase', mapping]);
+  for (const given of ['{"subject":"id"}', 'subject: id', await put('m.yaml', 'mapping:\n  subject: id\n')])
+    expect(await readMapping(given)).toMatchObject({ json: '{"subject":"id"}' });
+});
+
+test('a table file needs no mapping, and the check names what would vanish', async () => {
+  const table = await put(
+    'lab.yaml',
+    'table: lab.result\nrows: one-per-subject\ncolumns:\n  cause: [respiratory]\n  level: { type: decimal, places: 1, range: [0, 5] }\n  died: boolean\n  seen: timestamp\n  visits: integer\n',
+  );
+  const catalogue = await put(
+    'catalogue.json',
+    JSON.stringify(withTableFile(await readFile(table, 'utf8'), table, 'Invalid')),
+  );
+  const run = async (text: string, ...more: string[]) =>
+    symphony(['import', '--check', await put('d.csv', text), '--catalogue', catalogue, '--subject', 'nr', ...more]);
+  const text = 'Nr;Cause;Level;Died;Seen\n1;Respiratory;7,25;yes;2024-03-01 21:30\n';
+  expect((await run(text)).out).toMatch(/1 +Respiratory +true +7.3 +2024-03-01 21:30:00\n/);
+  expect(JSON.parse((await run(text, '-o', 'json')).out)).toMatchObject({
+    findings: [
+      { column: 'cause', kind: 'NotListed', rows: 1, commonest: [{ value: 'Respiratory', near: 'respiratory' }] },
+      { column: 'level', kind: 'OutOfRange', commonest: [{ value: '7.3' }] },
+      { column: 'level', kind: 'TooPrecise', commonest: [{ value: '7,25' }] },
+    ],
+  });
+  expect((await run('nr,visits\n1,True\n')).err).toContain('make the column a boolean');
+  expect((await run('nr,visits\n1,2\n1,3\n')).err).toContain('row 2: an earlier row has this subject');
 });
 
 test('C4: the proposal for an export of consents is an entry of spec.sources', async () => {

@@ -1,7 +1,9 @@
 /** The `vault` commands that apply to a whole Vault. */
 import { UsageError } from '@scs/client/core';
+import { readMapping } from '../../import/mapping.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf } from '../../shell/options.ts';
+import { forwardedArguments } from '../../vault/exec.ts';
 import { importLines } from '../../vault/import-lines.ts';
 import { sendImport } from '../../vault/upload.ts';
 import { eachLine, vaultCommand } from '../../vault/verb.ts';
@@ -22,24 +24,31 @@ const listing = (verb: string, about: string): CliCommand =>
 export const vaultImport = vaultCommand({
   verb: 'import',
   usage: [
-    '--domain DOMAIN -f FILE [--check] [--changed RULE] [--replace PERIOD]',
+    '-f FILE [--domain DOMAIN] [--subject COLUMN] [--mapping FILE] [--check]',
+    '-f FILE --grant USAGES --basis TEXT',
     '--consents -f FILE [--check]',
     '--undo NUMBER',
   ],
-  about: 'Sends a file of this machine to the Vault. The same file a second time adds nothing.',
+  about: 'Sends a file of this machine to the Vault, once that runs. The same file a second time adds nothing.',
   options: {
     file: ['FILE', 'the file (default: standard input)'],
-    domain: ['DOMAIN', 'the file holds records of this domain, such as retail.purchase'],
+    domain: ['DOMAIN', "the table of the records (default: the Vault's only one, or the file's name)"],
+    subject: ['COLUMN', 'the column that names the person (default: subject)'],
+    grant: ['USAGES', 'let these usages, such as analytics, use all in the file who have not decided otherwise'],
+    basis: ['TEXT', 'the ground for --grant, which is journaled and shown to each subject'],
     consents: ['', 'the file holds consents; without a mapping, in the columns subject, usage, state and time'],
     check: ['', 'store nothing: propose a mapping, and show what would be stored and lost'],
-    mapping: ['JSON', 'which column is what, as in spec.sources'],
+    mapping: ['FILE', 'which column is what, as a check prints it: YAML or JSON, in a file or given here'],
     changed: ['RULE', 'a row with a known key and other values: refuse (default), replace, add or ignore'],
     replace: ['PERIOD', 'the file replaces the records of 2026-03, 2026-03-02..2026-03-08, or all'],
     'as-source': ['NAME', 'the source whose records it replaces, if the period has those of several'],
     undo: ['NUMBER', 'take back the import that "vault imports" lists under this number'],
     format: ['FORMAT', 'csv, parquet, jsonl or xlsx (default: what the first bytes say)'],
     encoding: ['NAME', 'encoding of a CSV file, such as latin1'],
-    'time-zone': ['ZONE', 'zone of consent times without an offset, such as America/New_York'],
+    'time-zone': [
+      'ZONE',
+      "zone of the records' days and times, or of consent times without an offset, such as America/New_York",
+    ],
     name: ['NAME', "the file's name in reports (default: its own)"],
   },
   run: async (invocation, vault) => {
@@ -48,9 +57,17 @@ export const vaultImport = vaultCommand({
         throw new UsageError('--undo takes no file. Take the import back, then load the file.');
       return vault.call();
     }
-    if (invocation.flag('consents') === (invocation.text('domain') !== undefined))
+    const given = invocation.text('mapping');
+    const mapping = given === undefined ? undefined : await readMapping(given);
+    const domain = invocation.text('domain') ?? mapping?.domain;
+    if ((invocation.flag('consents') || mapping?.isOfConsents) && domain !== undefined)
       throw new UsageError('What is in the file? Give either --domain DOMAIN or --consents.');
-    await sendImport(invocation, vault);
+    await sendImport(invocation, vault, [
+      ...forwardedArguments(invocation, ['subject']),
+      ...(mapping ? [`--mapping=${mapping.json}`] : []),
+      ...(mapping?.isOfConsents ? ['--consents'] : []),
+      ...(mapping?.domain === undefined ? [] : [`--domain=${domain}`]),
+    ]);
   },
 });
 

@@ -62,7 +62,7 @@ const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
     ))
   );
 };
-const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
+export const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
   if (!(await hasRows(sql, 'consents WHERE NOT granted'))) return [];
   await findCarriedRevocations(sql);
   const count = await countRows(sql, '(SELECT DISTINCT id FROM carried)');

@@ -1,5 +1,6 @@
 /** The description of one file that is delivered, and of what its import did. */
 import type { Source } from '@scs/protocol/resources';
+import type { Finding } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import type { UnmatchedCount } from '../staging.ts';
 
@@ -61,4 +62,6 @@ export interface ImportResult {
   readonly unmatched: readonly UnmatchedCount[];
   /** Sentences about values that were changed or skipped. */
   readonly notes: readonly string[];
+  /** They quote the file, so only its owner may see them. */
+  readonly findings?: readonly Finding[];
 }

@@ -3,7 +3,7 @@
  * K4). Importing it again adds only the rows of subjects who were erased and have since consented
  * again.
  */
-import { assertLossesAllowed } from '@scs/ingest';
+import { assertLossesAllowed, findingLine } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { hasRows } from '../../store/database/tables.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
@@ -51,6 +51,8 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
   readonly reading?: string;
   /** The file replaces or deletes records, so it matters what was imported after it. */
   readonly corrects?: boolean;
+  /** Receives the lines that quote values of the file. */
+  readonly tellOwner?: Progress | undefined;
   readonly stage: (sql: Sql, table: FileTable) => Promise<StagedFile>;
   readonly load: (step: ImportStep) => Promise<Loaded>;
 }
@@ -186,6 +188,7 @@ export const importOnce = async (
       fresh: true,
       unmatched: [...(again ? [] : lost), ...loaded.unmatched],
       notes: [...(request.notes ?? []), ...staged.notes, ...loaded.notes],
+      ...(!again && staged.findings.length > 0 && { findings: staged.findings }),
     };
     const read = lost.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
     await recordReport(
@@ -207,6 +210,7 @@ export const importOnce = async (
   else await store.resumeImport();
   if (standing === 'done' && rules.sheet !== undefined)
     progress('note: a workbook is imported once, whatever its sheet; save another sheet as a file of its own');
+  for (const finding of done.findings ?? []) request.tellOwner?.(`note: ${findingLine(finding)}`);
   tell(done, progress);
   return done;
 };

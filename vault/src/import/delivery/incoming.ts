@@ -16,6 +16,8 @@ import { stagedRowsSql } from './staged-people.ts';
 export interface RecordStep extends ImportStep {
   readonly domain: string;
   readonly mapping: Partial<Mapping>;
+  /** The table has one row for each subject. */
+  readonly hasOneRow: boolean;
   readonly isUnordered: boolean | undefined;
   readonly isAppended: boolean | undefined;
 }

@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path/posix';
 import type { Replaces } from '@scs/protocol/resources';
-import { ImportError } from '@scs/ingest';
+import { ImportError, type ImportField } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { countRows, deleteRows, dropTables, hasRows, withinRangeSql } from '../../store/database/tables.ts';
@@ -23,16 +23,18 @@ export interface Replacement extends Replaces, Pick<Delivery, 'name' | 'alongsid
 }
 const ALL_DAYS: Days = { first: '0001-01-01', last: '9999-12-31' };
 
-/** Returns the attribute with a record's day. Throws ImportError MappingInvalid. */
-const dayAttributeOf = ({ staged }: RecordStep, { attribute }: Replaces): string => {
-  const dates = staged.fields.filter(({ kind }) => kind === 'date').map(({ name }) => name);
-  const [day, second] = dates.filter((name) => name === (attribute ?? name));
+/** Returns the field with a record's day. Throws ImportError MappingInvalid. */
+const dayFieldOf = ({ staged }: RecordStep, { attribute }: Replaces): ImportField => {
+  const dates = staged.fields.filter(({ kind }) => kind === 'date' || kind === 'timestamp');
+  const [day, second] = dates.filter(
+    ({ name, of }) => attribute === undefined || [name, of?.field].includes(attribute),
+  );
   if (day !== undefined && second === undefined) return day;
   throw new ImportError(
     'MappingInvalid',
     dates.length === 0
       ? 'a period is replaced by the days of its records, but the file has no date'
-      : `say in mapping.replaces.attribute which date counts: ${dates.join(' or ')}`,
+      : `say in mapping.replaces.attribute which date counts: ${dates.map(({ name, of }) => of?.field ?? name).join(' or ')}`,
   );
 };
 
@@ -49,8 +51,9 @@ const periodOf = async (step: RecordStep, replaces: Replaces): Promise<Period> =
   const { sql, staged, mapping } = step;
   const { period, from = '', to = '' } = replaces;
   if (period === 'all') return { condition: 'true', name: "'the table'", days: ALL_DAYS };
-  const attribute = dayAttributeOf(step, replaces);
-  const day = quoteIdentifier(attribute);
+  const { name: attribute, kind } = dayFieldOf(step, replaces);
+  const column = quoteIdentifier(attribute);
+  const day = kind === 'date' ? column : `make_timestamp(${column})::DATE`;
   const fits = period ? `${day} IS NOT NULL` : `${day} BETWEEN ${quoteLiteral(from)} AND ${quoteLiteral(to)}`;
   const [stray] = await sql.rows(
     `SELECT number FROM incoming WHERE NOT deleted AND (${fits}) IS NOT TRUE ORDER BY number LIMIT 1`,
@@ -62,8 +65,10 @@ const periodOf = async (step: RecordStep, replaces: Replaces): Promise<Period> =
     );
   if (!period) return { condition: fits, name: quoteLiteral(`${from} to ${to}`), days: { first: from, last: to } };
   // These are the periods of the whole file, including those of people and rows that are left out.
-  const filtered = mapping.where ? `UNION ALL SELECT ${day} FROM ${FILTERED_ROWS} AND NOT ${deletedSql(mapping)}` : '';
-  const rows = `(SELECT ${day} FROM staged ANTI JOIN (SELECT number FROM incoming WHERE deleted) USING (number) ${filtered})`;
+  const filtered = mapping.where
+    ? `UNION ALL SELECT ${column} FROM ${FILTERED_ROWS} AND NOT ${deletedSql(mapping)}`
+    : '';
+  const rows = `(SELECT ${column} FROM staged ANTI JOIN (SELECT number FROM incoming WHERE deleted) USING (number) ${filtered})`;
   const start = `date_trunc('${period}', ${day})::DATE`;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE periods AS SELECT start, unnest([start, (start + INTERVAL 1 ${period})::DATE - 1]) AS bound

@@ -12,6 +12,7 @@ import type { Loaded } from './import-once.ts';
 import { deletedSql, incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
 import { assertMostStay, countGone, type LossGuard } from './losses.ts';
+import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
 import { dropStoredRows, noteRepeats } from './repeats.ts';
 import { leaveOut, stagedRowsSql } from './staged-people.ts';
@@ -47,7 +48,7 @@ const passOverStrangers = ({ sql, staged, mapping }: RecordStep): Promise<void> 
     `UPDATE people SET id = 0 WHERE (id IS NULL OR id IN (SELECT id FROM nameless))
        AND written NOT IN (SELECT written FROM ${stagedRowsSql(staged)} WHERE NOT ${deletedSql(mapping)})`,
   );
-const addProducers = ({ sql, mapping: { producer } }: RecordStep): Promise<void> =>
+const addProducers = ({ sql, staged: { producer } }: RecordStep): Promise<void> =>
   sql.run(
     `INSERT INTO producers SELECT (SELECT coalesce(max(id), 0) FROM producers) + row_number() OVER (ORDER BY address), address
        FROM (SELECT DISTINCT ${producer === undefined ? 'producer AS address FROM staged' : '$producer AS address'}) s ANTI JOIN producers USING (address)`,
@@ -86,13 +87,15 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
     });
   const read = await countRows(sql, 'incoming');
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
+  if (step.hasOneRow) await assertOneRowEach(step);
   // A delivery that replaces records mends their digests.
   if (!replacement && mapping.changed !== 'replace') await keepFormerDigests(step);
   const gone = goneFrom === undefined ? {} : { gone: await countGone(step, goneFrom) };
   const period = replacement && (await replacePeriod(step, replacement));
   if (period) changes.push(period);
   if (isKeyed(staged)) changes.push(...(await applyKeys(step)));
-  if (mapping.cumulative && !period) changes.push(await dropStoredRows(step));
+  if ((mapping.cumulative || step.hasOneRow) && !period) changes.push(await dropStoredRows(step));
+  if (step.hasOneRow) changes.push(await replaceHeldRows(step));
   const columns = storedColumns(staged);
   const rows = await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM incoming`);
   if (isKeyed(staged)) await saveSmallestKeys(step);
@@ -112,7 +115,7 @@ interface RecordFile extends Pick<ImportFile, 'format'> {
 export const loadRecords = async (step: RecordStep, file: RecordFile): Promise<Loaded> => {
   const { format, replacement, isReread, guard } = file;
   const { sql, staged, mapping, again, subjectKey } = step;
-  const compares = isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
+  const compares = step.hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
   const wanted = again ? await keepReturned(step) : staged.rows;
   const unmatched = again ? [] : await leaveOutErased(step, compares || isReread, replacement !== undefined);
   if (mapping.deleted) await passOverStrangers(step);

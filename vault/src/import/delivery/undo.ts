@@ -1,6 +1,6 @@
 /** Decides whether an import can be taken back, and takes it back (docs/adr/0074). */
 import type { Source } from '@scs/protocol/resources';
-import { ImportError } from '@scs/ingest';
+import { hasOneRowPerSubject, ImportError } from '@scs/ingest';
 import type { Row, Sql } from '../../store/database/database.ts';
 import { recordsTable, removedTable } from '../../store/database/schema.ts';
 import { areStillKept, KEPT_DAYS } from '../../store/imports/removed-records.ts';
@@ -20,19 +20,26 @@ const isOfTable = ({ source, file }: Row): boolean =>
  * Selects the later imports that built on these. One that replaced the same days may have relied
  * on their records. If they removed records, those must not return beside a newer version.
  */
-const dependentsSql = (report: Row, ids: string): string => {
+const dependentsSql = (report: Row, ids: string, hasOneRow: boolean): string => {
   const domain = String(report['domain']);
   const sameDays = `SELECT l.id FROM import_reports l, import_reports n WHERE n.id = $id::BIGINT AND l.source = coalesce(n.source, l.source)
     AND l.first_day <= coalesce(n.last_day, l.first_day) AND l.last_day >= coalesce(n.first_day, l.last_day)`;
+  const sameKey = 'x."import/key" = r."import/key" AND x."import/line" IS NOT DISTINCT FROM r."import/line"';
   const sameRecords = `UNION SELECT "import/remover" FROM ${removedTable(domain)} WHERE "import/id" IN (${ids})
-    UNION SELECT r."import/id" FROM ${recordsTable(domain)} r JOIN ${removedTable(domain)} x ON x.subject = r.subject AND x."import/key" = r."import/key"
-      AND x."import/line" IS NOT DISTINCT FROM r."import/line" WHERE x."import/remover" IN (${ids}) AND r."import/id" > $id::BIGINT`;
+    UNION SELECT r."import/id" FROM ${recordsTable(domain)} r JOIN ${removedTable(domain)} x ON x.subject = r.subject AND ${hasOneRow || sameKey}
+      WHERE x."import/remover" IN (${ids}) AND r."import/id" > $id::BIGINT`;
   return `SELECT id FROM import_reports WHERE id > $id::BIGINT AND id NOT IN (${ids}) AND domain = $domain AND taken_back IS NULL
     AND (digest = $digest OR id IN (${sameDays} ${hasRemoved(report) ? sameRecords : ''})) ORDER BY id DESC`;
 };
 
 /** Returns the lines to print. A `listed` file loads again once it leaves the manifest's list. */
-const undo = async (sql: Sql, id: bigint, listed: boolean, now: number): Promise<readonly string[]> => {
+const undo = async (
+  store: VaultStore,
+  sql: Sql,
+  id: bigint,
+  listed: boolean,
+  now: number,
+): Promise<readonly string[]> => {
   const [report] = await sql.rows('FROM import_reports WHERE id = $id::BIGINT', { id });
   if (!report) throw refused(`there is no import ${id}; "vault imports" lists them`);
   if (report['kind'] !== 'records')
@@ -56,7 +63,7 @@ const undo = async (sql: Sql, id: bigint, listed: boolean, now: number): Promise
       `the records that import ${id} replaced or deleted were kept for ${KEPT_DAYS} days; deliver them again`,
     );
   const ids = [id, ...behind.filter((other) => behind[0] === id && other !== id)].join();
-  const dependents = await sql.rows(dependentsSql(report, ids), entry);
+  const dependents = await sql.rows(dependentsSql(report, ids, hasOneRowPerSubject(store.catalogue, domain)), entry);
   if (dependents.length > 0)
     throw refused(`later imports build on import ${id}; take them back first, in this order: ${numbers(dependents)}`);
   const { removed, restored } = await applyTakeBack(sql, entry);
@@ -88,7 +95,7 @@ export const undoImport = async (
   progress: Progress,
   now = Date.now(),
 ): Promise<void> => {
-  for (const line of await store.write('import undo', (sql) => undo(sql, id, false, now))) progress(line);
+  for (const line of await store.write('import undo', (sql) => undo(store, sql, id, false, now))) progress(line);
 };
 
 /** Takes back the imports of the files in the source's `takenBack`. Throws ImportError. */
@@ -107,6 +114,6 @@ export const takeBackListed = async (
     ),
   );
   for (const { id } of listed)
-    for (const line of await store.write('import undo', (sql) => undo(sql, id as bigint, true, Date.now())))
+    for (const line of await store.write('import undo', (sql) => undo(store, sql, id as bigint, true, Date.now())))
       progress(line);
 };

@@ -1,5 +1,5 @@
 /** Chooses the columns to copy. The values of the others never leave their database or table. */
-import { consentFieldsOf, foldColumnName, isCurrencyName } from '@scs/ingest';
+import { consentFieldsOf, foldColumnName, isCurrencyName, sqlNameOf, wantedColumns } from '@scs/ingest';
 import { rulesOf } from '../import.ts';
 import type { Reading } from './reader.ts';
 
@@ -8,13 +8,12 @@ export const columnsCalled = (name: string, names: readonly string[]): readonly 
   const where = (fits: (own: string) => boolean) => names.flatMap((own, i) => (fits(own) ? [i] : []));
   const exact = where((own) => own === name);
   // `customer.id` is a field of the structure `customer`.
-  return exact.length > 0 ? exact : where((own) => `${foldColumnName(name)}.`.startsWith(`${foldColumnName(own)}.`));
+  const alike = where((own) => `${foldColumnName(name)}.`.startsWith(`${foldColumnName(own)}.`));
+  return [exact, alike].find((found) => found.length > 0) ?? where((own) => sqlNameOf(own) === name);
 };
 
 const mappedNames = ({ store, source: { domain, mapping, consents } }: Reading): readonly string[] =>
-  (domain === undefined ? consentFieldsOf(consents!) : rulesOf(store, domain, mapping).expected).map(
-    ({ from }) => from,
-  );
+  wantedColumns(domain === undefined ? consentFieldsOf(consents!) : rulesOf(store, domain, mapping).expected);
 
 /** Tells of each column whether the mapping names it, an import only looks at it, or neither. */
 export const usesOf = (reading: Reading, names: readonly string[]): readonly ('mapped' | 'seen' | 'unread')[] => {

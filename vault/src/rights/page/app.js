@@ -9,8 +9,13 @@ import { at, button, doing, download, element, moveTo, save, say } from './show.
 import { showRules, showUses } from './uses.js';
 import { domainText, keeperOf, matchingText, timeText, usageText } from './words.js';
 
-const showConsents = (session, { consents }, { matching }, { odds }) => {
+const showConsents = (session, { consents, history }, { matching }, { odds }) => {
   const row = ({ usage, state }) => {
+    const latest = history.findLast((entry) => entry.usage === usage);
+    const ground =
+      state === 'granted' && latest?.basis
+        ? [element('br'), element('small', {}, `The company turned this on, and gave as its ground: ${latest.basis}`)]
+        : [];
     const box = element('input', {
       type: 'checkbox',
       role: 'switch',
@@ -33,7 +38,12 @@ const showConsents = (session, { consents }, { matching }, { odds }) => {
       usage === 'matching' && matching
         ? [element('br'), element('small', {}, `${matchingText(matching)} ${odds}`)]
         : [];
-    return element('li', { class: 'consent' }, box, element('label', { for: box.id }, usageText(usage), ...detail));
+    return element(
+      'li',
+      { class: 'consent' },
+      box,
+      element('label', { for: box.id }, usageText(usage), ...detail, ...ground),
+    );
   };
   at('consents').replaceChildren(...consents.map(row));
 };

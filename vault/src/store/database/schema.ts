@@ -24,6 +24,7 @@ import { quoteIdentifier, type Database, type Row, type Sql } from './database.t
  * - spellings: the subjects whose stored name is not their name's normal form, or leads elsewhere.
  * - nameless: the hashes that lead to an account without a name, after an erasure or a restore.
  * - consents: the consent history, which is never overwritten. `usage` may also be `matching`.
+ * - grounds: the ground that the owner stated for a grant to a whole file, and when.
  * - ledger: micro-rho per account and usage (B5). This view adds the reservations' charges to
  *   `folded`, in which earlier releases summed the reservations in `folded_reservations`.
  * - reservations: one per task (B2). `attempt` counts its lists of subjects (C2), `first_*` was
@@ -224,6 +225,10 @@ const migrations: readonly (readonly string[])[] = [
     `CREATE TABLE undated_revocations (
        source VARCHAR NOT NULL, file VARCHAR NOT NULL, id BIGINT NOT NULL, usage VARCHAR NOT NULL, rows BIGINT NOT NULL, is_last BOOLEAN NOT NULL)`,
   ],
+  [
+    'ALTER TABLE import_reports ADD COLUMN findings VARCHAR',
+    'CREATE TABLE grounds (id BIGINT NOT NULL, usage VARCHAR NOT NULL, basis VARCHAR NOT NULL, stated BIGINT NOT NULL)',
+  ],
 ];
 export const SCHEMA_VERSION = migrations.length;
 
@@ -263,6 +268,7 @@ const isSystemColumn = (name: string): boolean =>
 export interface RecordColumn {
   readonly name: string;
   readonly type: keyof typeof SQL_TYPES;
+  readonly places?: number;
   readonly identifier?: IdentifierForm;
 }
 export interface LocalColumn extends RecordColumn {

@@ -60,6 +60,7 @@ const Entry = z.discriminatedUnion('kind', [
     accounts,
     digest: z.string(),
     said: z.string(),
+    ground: z.object({ basis: z.string(), time: amount }).exactOptional(),
     more: z.literal(true).exactOptional(),
   }),
   z.object({
@@ -171,6 +172,16 @@ const parseConsentRow = (text: string): readonly SqlCell[] => {
   if (!match) throw new RangeError('malformed consent');
   return [BigInt(match[1]!), match[2]!, match[3] === 'true', BigInt(match[4]!)];
 };
+const replayConsents = async (sql: Sql, { said, ground }: Of<'consents'>): Promise<void> => {
+  const rows = said === '' ? [] : said.split(',').map(parseConsentRow);
+  await sql.append('consents', rows);
+  if (!ground) return;
+  const grants = rows.filter(([, , granted]) => granted);
+  await sql.append(
+    'grounds',
+    grants.map((row) => [...row.slice(0, 2), ground.basis, ground.time]),
+  );
+};
 const attemptOf = async (sql: Sql, given: z.infer<typeof opening>) => ({
   snapshot: given ? await idOfCommitment(sql, given.snapshot) : 0n,
   consentVersion: -1n,
@@ -258,7 +269,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
       return void (await applyTakeBack(sql, e));
     case 'consents':
       await replayAccounts(sql, e.accounts);
-      await sql.append('consents', e.said === '' ? [] : e.said.split(',').map(parseConsentRow));
+      await replayConsents(sql, e);
       if (e.more) return;
       // The journal does not say which revocations this export had, so the next ones count anew.
       await sql.run('DELETE FROM undated_revocations');

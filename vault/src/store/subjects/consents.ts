@@ -14,6 +14,8 @@ import { accountsReachedBy } from './twins.ts';
 
 /** For each account and usage, the latest entry wins. A revocation wins a tie. */
 export const LATEST_CONSENT_SQL = 'arg_max(granted, 2 * time + (NOT granted)::BIGINT)';
+/** A grant on a stated ground has this time, so that every decision wins over it. */
+export const GROUND_TIME = 0;
 /** A table expression of the accounts that consent to `$usage`. */
 export const CONSENTING = `(SELECT id FROM (SELECT id, ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE usage = $usage GROUP BY id) WHERE granted)`;
 
@@ -146,6 +148,7 @@ export const eraseAccount = async (
   await eraseRecords(sql, id);
   for (const table of recordTables) await sql.run(`DELETE FROM ${table} WHERE subject = $id::BIGINT`, { id });
   await sql.run('DELETE FROM consents WHERE id = $id::BIGINT', { id });
+  await sql.run('DELETE FROM grounds WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM own_revocations WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM undated_revocations WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM audience_members WHERE id = $id::BIGINT', { id });

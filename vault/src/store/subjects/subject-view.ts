@@ -5,7 +5,7 @@
 import { usages, type Usage } from '@scs/protocol/governance';
 import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
 import { keysOf } from './subject-keys.ts';
-import { LATEST_CONSENT_SQL } from './consents.ts';
+import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
 import { quoteIdentifier, type Row, type Sql } from '../database/database.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
 import { withoutKept } from '../snapshots/read-set.ts';
@@ -13,7 +13,7 @@ import { originColumns, ORIGINS_JOIN } from '../quality.ts';
 import { CHARGING_RESERVATIONS } from '../budget/cohorts.ts';
 import { LEDGER_OF_RANGE } from '../budget/ledger.ts';
 import { joinOfRow, type JoinTerms } from '../budget/reservations.ts';
-import { recordsTable } from '../database/schema.ts';
+import { recordsTable, type RecordColumn } from '../database/schema.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';
 
@@ -28,7 +28,13 @@ export interface DomainRecords {
 export interface SubjectConsents {
   /** Every usage, and `matching` if the subject has decided on it. */
   readonly consents: readonly { readonly usage: ConsentKind; readonly granted: boolean }[];
-  readonly history: readonly { readonly usage: string; readonly state: string; readonly time: string }[];
+  readonly history: readonly {
+    readonly usage: string;
+    readonly state: string;
+    readonly time: string;
+    /** The ground that the enterprise stated, where the subject did not decide. */
+    readonly basis?: string;
+  }[];
 }
 /** A task that the subject was charged for (B4), whether or not their records matched it. */
 export interface SubjectUse {
@@ -77,14 +83,18 @@ export const subjectViewColumns = (store: VaultStore, domain: string): readonly 
   const columns = store.storedColumns.get(domain)!;
   return [...columns.map(({ name }) => name), 'producer', ...Object.keys(originColumns(columns))];
 };
+const shownSql = ({ name, type, places = 0 }: RecordColumn): string => {
+  const stored = `r.${quoteIdentifier(name)}`;
+  if (type === 'identifier') return `replace(${stored}::VARCHAR, '-', '')`;
+  if (type === 'decimal') return `(${stored}::DECIMAL(19, 0) * ${(10 ** -places).toFixed(places)})::VARCHAR`;
+  if (type === 'boolean') return `(${stored} <> 0)::VARCHAR`;
+  return type === 'timestamp' ? `make_timestamp(${stored})::VARCHAR` : stored;
+};
 /** Builds the query for the records of account `$id`. */
 export const subjectRecordsSql = (store: VaultStore, domain: string): string => {
   const columns = store.storedColumns.get(domain)!;
   const read = [
-    ...columns.map(({ name, type }) => {
-      const column = quoteIdentifier(name);
-      return type === 'identifier' ? `replace(r.${column}::VARCHAR, '-', '') AS ${column}` : `r.${column}`;
-    }),
+    ...columns.map((column) => `${shownSql(column)} AS ${quoteIdentifier(column.name)}`),
     'address AS producer',
     ...Object.values(originColumns(columns)),
   ];
@@ -104,7 +114,7 @@ const recordsOf = async (
   });
   const latest = store.storedColumns
     .get(domain)!
-    .flatMap(({ name, type }) => (type === 'date' ? [`${quoteIdentifier(name)} DESC`] : []));
+    .flatMap(({ name, type }) => (type === 'date' || type === 'timestamp' ? [`${quoteIdentifier(name)} DESC`] : []));
   const rows = await sql.rows(
     `FROM (${subjectRecordsSql(store, domain)}) ORDER BY ${[...latest, 'COLUMNS(*)'].join(', ')} LIMIT ${limit}`,
     {
@@ -122,11 +132,13 @@ const recordsOf = async (
 /** Builds a query for the latest rows of `select`, in ascending order. */
 const latestOf = (select: string, order: string): string =>
   `FROM (${select} ORDER BY ${order} DESC LIMIT ${MAX_LISTED}) ORDER BY ${order}`;
-export const HISTORY = 'SELECT usage, granted, time FROM consents WHERE id = $id::BIGINT';
+export const HISTORY = `FROM (SELECT c.usage, granted, coalesce(stated, time) AS time, basis FROM (FROM consents WHERE id = $id::BIGINT) c
+  LEFT JOIN (FROM grounds WHERE id = $id::BIGINT) g ON g.usage = c.usage AND granted AND time = ${GROUND_TIME})`;
 export const consentHistoryEntryOf = (row: Row): SubjectConsents['history'][number] => ({
   usage: String(row['usage']),
   state: row['granted'] === true ? 'granted' : 'revoked',
   time: timeOf(row['time'])!,
+  ...(typeof row['basis'] === 'string' && { basis: row['basis'] }),
 });
 export const grantedOf = async (sql: Sql, id: bigint): Promise<SubjectConsents['consents']> => {
   const latest = await sql.rows(

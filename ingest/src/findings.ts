@@ -1,0 +1,112 @@
+/**
+ * Values that are stored, but that a question will not see as the file has them. A finding quotes
+ * the file, so it goes to the owner alone, and never to a log, a status or a master.
+ */
+import { scaledNumber } from '@scs/protocol/catalogue';
+import type { ImportAttribute, ValueLimit } from './attributes.ts';
+
+export const findingKinds = ['NotListed', 'OutOfRange', 'TooPrecise'] as const;
+export const COMMONEST_VALUES = 5;
+export interface CountedValue {
+  readonly value: string;
+  readonly rows: number;
+}
+export interface Finding {
+  readonly column: string;
+  readonly kind: (typeof findingKinds)[number];
+  readonly rows: number;
+  /** It continues the sentence "3 values ...". */
+  readonly says: string;
+  /** `near` is a listed value that differs in letter case or spaces alone. */
+  readonly commonest: readonly (CountedValue & { readonly near?: string | undefined })[];
+}
+/** The number of all values found, and the commonest of them as they are stored. */
+export type Tally = Pick<Finding, 'rows' | 'commonest'>;
+type StoredForm = Pick<ImportAttribute, 'type' | 'places'>;
+
+/** Writes a stored value as people do: 150 with two places is 1.50. */
+export const shownValue = ({ type, places = 0 }: StoredForm, stored: string): string => {
+  if (type === 'boolean') return String(stored !== '0');
+  if (type === 'timestamp') {
+    const micros = ((BigInt(stored) % 1_000_000n) + 1_000_000n) % 1_000_000n;
+    const seconds = new Date(Number((BigInt(stored) - micros) / 1000n)).toISOString().slice(0, 19);
+    return seconds.replace('T', ' ') + `.${String(micros).padStart(6, '0')}`.replace(/\.?0*$/, '');
+  }
+  if (places === 0) return stored;
+  const digits = stored.replace('-', '').padStart(places + 1, '0');
+  return `${stored.startsWith('-') ? '-' : ''}${digits.slice(0, -places)}.${digits.slice(-places)}`;
+};
+
+/** A near miss differs from a listed value in these parts and in letter case alone. */
+export const NEGLIGIBLE = '[ _]|\\.0+$';
+const negligible = new RegExp(NEGLIGIBLE, 'g');
+export const foldValue = (value: string): string => value.toLowerCase().replaceAll(negligible, '');
+
+/** Returns the test of a stored value. The Vault's SQL finds the same values. */
+export const exceeds = (limit: ValueLimit, { type, places }: StoredForm): ((stored: string) => boolean) => {
+  if (limit.kind === 'OutOfRange') {
+    const low = scaledNumber(limit.low, places);
+    const high = scaledNumber(limit.high, places);
+    return (stored) => BigInt(stored) < low || BigInt(stored) > high;
+  }
+  const listed = new Set(
+    limit.values.map((value) => (type === 'string' ? value : String(scaledNumber(value, places)))),
+  );
+  const folded = new Set(limit.values.map(foldValue));
+  return (stored) => !listed.has(stored) && (!limit.isPartial || folded.has(foldValue(stored)));
+};
+
+const MAX_QUOTED_LENGTH = 80;
+export const limitFinding = (limit: ValueLimit, form: StoredForm, { rows, commonest }: Tally): Finding => ({
+  column: limit.column,
+  kind: limit.kind,
+  rows,
+  says:
+    limit.kind === 'OutOfRange'
+      ? `are outside ${limit.low} to ${limit.high}, and count as the nearer end`
+      : `${limit.isPartial ? 'narrowly miss the list' : 'are not listed'}, and count as ${limit.otherwise}`,
+  commonest: commonest.map(({ value, rows: count }) => {
+    const listed = limit.kind === 'NotListed' && form.type === 'string' ? limit.values : [];
+    const near = listed.find((other) => foldValue(other) === foldValue(value));
+    return { value: shownValue(form, value).slice(0, MAX_QUOTED_LENGTH), rows: count, ...(near && { near }) };
+  }),
+});
+/** The values are as the file writes them. A date's lost times are only counted. */
+export const precisionFinding = ({ name, field, type, places }: ImportAttribute, tally: Tally): Finding => ({
+  column: field ?? name,
+  kind: 'TooPrecise',
+  rows: tally.rows,
+  says:
+    type === 'date'
+      ? 'have a time of day, and only the day is stored'
+      : `have more places than the column's ${places}, and are rounded`,
+  commonest: type === 'date' ? [] : tally.commonest,
+});
+
+/** A check in the plugin counts in memory, so it tells this many values apart. */
+const MAX_COUNTED_VALUES = 100_000;
+export const valueCounter = () => {
+  const counts = new Map<string, number>();
+  let all = 0;
+  return {
+    add: (value: string): void => {
+      all++;
+      if (counts.size < MAX_COUNTED_VALUES || counts.has(value)) counts.set(value, (counts.get(value) ?? 0) + 1);
+    },
+    tally: (): Tally => ({
+      rows: all,
+      commonest: Array.from(counts, ([value, rows]) => ({ value, rows }))
+        .toSorted((a, b) => b.rows - a.rows || (a.value < b.value ? -1 : 1))
+        .slice(0, COMMONEST_VALUES),
+    }),
+  };
+};
+
+/** Replaces control characters, so that no cell can break a line or control the terminal. */
+export const printable = (line: string): string => line.replaceAll(/\p{Cc}/gu, '·');
+export const findingLine = ({ column, rows, says, commonest }: Finding): string => {
+  const named = commonest.map(
+    ({ value, rows: count, near }) => `"${value}" (${count}${near === undefined ? '' : `; the list has "${near}"`})`,
+  );
+  return printable(`column ${column}: ${rows} values ${says}${named.length > 0 ? `: ${named.join(', ')}` : ''}`);
+};

@@ -1,0 +1,57 @@
+/**
+ * Records one stated ground of consent for all subjects of a file (rule C4). Such a grant counts as
+ * older than any decision, so every revocation wins over it, even one that is imported later.
+ */
+import type { ConsentKind } from '@scs/protocol/resources';
+import { countRows } from '../../store/database/tables.ts';
+import { addConsents, addedConsents, GROUND_TIME, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
+import { enrol } from '../../store/subjects/people.ts';
+import { carryRevocations } from './consents.ts';
+import type { ImportStep, Loaded } from './import-once.ts';
+import { leaveOut } from './staged-people.ts';
+
+export interface Ground {
+  readonly usages: readonly ConsentKind[];
+  /** The owner's words, which each subject is shown. */
+  readonly basis: string;
+  /** The time of the statement, as Unix time in milliseconds. */
+  readonly time: number;
+}
+
+export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground: Ground): Promise<Loaded> => {
+  const { basis } = ground;
+  const time = BigInt(ground.time);
+  await sql.run('DELETE FROM people WHERE id IS NULL');
+  const unmatched = await leaveOut(sql, staged, 'id IN (SELECT id FROM erasures)', 'Erased');
+  const accounts = await enrol(sql, subjectKey, staged.subjects);
+  const asked = `(SELECT DISTINCT id, usage FROM people, unnest(['${ground.usages.join("', '")}']) u(usage))`;
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE entries AS SELECT id, usage, true AS granted, ${GROUND_TIME}::BIGINT AS time
+       FROM ${asked} ANTI JOIN consents USING (id, usage)`,
+  );
+  await addConsents(sql, 'entries');
+  await sql.run('INSERT INTO grounds SELECT id, usage, $basis, $time::BIGINT FROM entries', { basis, time });
+  const rows = await countRows(sql, 'entries');
+  const carried = await carryRevocations(sql);
+  const revoked = await countRows(
+    sql,
+    `(SELECT DISTINCT id FROM consents SEMI JOIN ${asked} USING (id, usage) GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL})`,
+  );
+  const journaled = async function* (): AsyncGenerator<object, void> {
+    for await (const part of addedConsents(sql, 'entries', accounts)) yield { ...part, ground: { basis, time } };
+  };
+  return {
+    rows,
+    duplicates: 0n,
+    replaced: 0n,
+    deleted: 0n,
+    unmatched,
+    notes: [
+      `${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
+      ...(revoked > 0n ? [`${revoked} subjects have revoked, and stay so`] : []),
+      ...unmatched.map((erased) => `${erased.rows} rows are of erased subjects, who get no grant`),
+      ...carried,
+    ],
+    journaled: journaled(),
+  };
+};

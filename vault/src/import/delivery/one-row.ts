@@ -1,0 +1,53 @@
+/** Keeps a table's `rows: one-per-subject` true: a subject's new row replaces the held one. */
+import { ImportError, secondRowMessage } from '@scs/ingest';
+import type { Sql } from '../../store/database/database.ts';
+import { recordsTable } from '../../store/database/schema.ts';
+import { countRows, deleteRows, dropTables, hasRows } from '../../store/database/tables.ts';
+import { removeRecords } from '../../store/imports/removed-records.ts';
+import type { Changes, RecordStep } from './incoming.ts';
+import { columnOf } from './staged-people.ts';
+
+const laterRowsSql = (rows: string): string =>
+  `(SELECT number FROM ${rows} SEMI JOIN (SELECT subject FROM ${rows} GROUP BY subject HAVING count(*) > 1) USING (subject)
+     QUALIFY row_number() OVER (PARTITION BY subject ORDER BY number) > 1)`;
+/** Returns the number of the first of the `rows` whose subject has an earlier one. */
+export const secondRowIn = async (sql: Sql, rows: string): Promise<number | undefined> => {
+  const [row] = await sql.rows(`FROM ${laterRowsSql(rows)} ORDER BY number LIMIT 1`);
+  return row && Number(row['number']);
+};
+
+/** Throws ImportError KeyNotUnique, unless the file was accepted before the table had the rule. */
+export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Promise<void> => {
+  const rows = '(FROM incoming WHERE NOT deleted)';
+  if (again) return sql.run(`DELETE FROM incoming WHERE number IN ${laterRowsSql(rows)}`);
+  const second = await secondRowIn(sql, rows);
+  if (second !== undefined)
+    throw new ImportError('KeyNotUnique', secondRowMessage(columnOf(staged, 'subject'), second));
+};
+
+/** An old file that is read again for returned subjects must not replace a newer file's rows. */
+const dropOutdated = ({ sql, domain, seen }: RecordStep): Promise<bigint> => {
+  const firstReads = 'import_reports WHERE again IS NOT TRUE';
+  const newer = `SELECT digest FROM ${firstReads} AND id > (SELECT max(id) FROM ${firstReads} AND digest = '${seen.digest}')`;
+  return deleteRows(
+    sql,
+    `incoming WHERE subject IN (SELECT subject FROM ${recordsTable(domain)}
+       WHERE "import/id" IN (SELECT id FROM import_reports WHERE digest IN (${newer})))`,
+  );
+};
+
+/** Removes the records of the subjects who are left in `incoming`. */
+export const replaceHeldRows = async (step: RecordStep): Promise<Changes> => {
+  const { sql, domain, id, again } = step;
+  const records = recordsTable(domain);
+  if (!(await hasRows(sql, records))) return {};
+  const duplicates = again ? await dropOutdated(step) : 0n;
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE held AS SELECT rowid AS place FROM ${records} WHERE subject IN (SELECT subject FROM incoming)`,
+  );
+  const replaced = await removeRecords(sql, domain, { places: 'held', near: 'true' }, id);
+  await dropTables(sql, 'held');
+  const several = await countRows(sql, `(SELECT 1 FROM ${records} GROUP BY subject HAVING count(*) > 1)`);
+  const note = `${several} subjects still have several rows from before the table had one for each; import all rows with --replace all`;
+  return { duplicates, replaced, notes: several > 0n ? [note] : [] };
+};
