@@ -44,6 +44,8 @@ export const PresentedMeasure = z.strictObject({
   unit: z.string().optional(),
   /** Whether the true value is a whole number. */
   whole: z.boolean(),
+  /** Set if its sums are centred, as centring.ts says: the range of each argument. */
+  ranges: list(z.strictObject({ low: z.number(), high: z.number() })).optional(),
 });
 export type PresentedMeasure = z.infer<typeof PresentedMeasure>;
 

@@ -1,4 +1,5 @@
 /** The value and the interval of one measure in one cell, from the cell's estimated sums. */
+import { centringOf } from '../centring.ts';
 import type { PrintableMeasure, Statistic } from './printable.ts';
 import { intervalOfDraws, SIMULATIONS, type Interval, type Normal } from './gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
@@ -18,11 +19,10 @@ const once = <Value>(make: () => Value): (() => Value) => {
   return () => (value ??= make());
 };
 
+type OfSums = Exclude<Statistic, { kind: 'quantile' }>;
+
 /** The sums come in the order of `PrintableMeasure.sums`. */
-const compute = (
-  statistic: Exclude<Statistic, { kind: 'quantile' }>,
-  [n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[],
-): number => {
+const compute = (statistic: OfSums, [n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[]): number => {
   if (statistic.kind === 'count' || statistic.kind === 'sum') return n;
   const divisor = 'sample' in statistic && statistic.sample ? n - 1 : n;
   if (!(divisor > 0)) return Number.NaN;
@@ -50,6 +50,26 @@ const compute = (
       return (y - slope * x) / n;
   }
 };
+
+/** The sums with whole squares. They remain those of the distances from the middles. */
+const withSquares = (ranges: readonly Interval[], sums: readonly number[]): readonly number[] => {
+  const [ofY = 0, ofX] = ranges.map((range) => centringOf(range).middleOfSquares);
+  const offsets = ofX === undefined ? [0, 0, ofY] : [0, 0, 0, 0, ofX, ofY];
+  return sums.map((sum, i) => sum + (offsets[i] ?? 0) * sums[0]!);
+};
+
+/** Only a mean and an intercept depend on where the values are counted from. */
+const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number, sums: readonly number[]): number => {
+  const [y, x] = ranges;
+  if (!y) return value;
+  const { middle } = centringOf(y);
+  if (kind === 'mean' || kind === 'sampleMean') return Math.min(y.high, Math.max(y.low, value + middle));
+  return x && kind === 'intercept' ? value + middle - compute({ kind: 'slope' }, sums) * centringOf(x).middle : value;
+};
+
+/** Noise can make a spread negative. Draws around that would all be zero, and seem certain. */
+const missingSpread = ({ kind }: OfSums, [n = 0, sum = 0, squares = 0]: readonly number[]): number =>
+  (kind === 'variance' || kind === 'deviation') && n > 0 ? Math.max(0, sum ** 2 / n - squares) : 0;
 
 /** The standard error of a sample's mean. Values of zero and one need no sum of their squares. */
 const standardError = ([n = 0, sum = 0, squares = sum]: readonly number[]): number =>
@@ -79,7 +99,7 @@ const quantileValue = (
 
 /** `sums` are those of the measure's grouping. The cell must not be suppressed. */
 export const noisedValue = (
-  { statistic, sums: indices }: PrintableMeasure,
+  { statistic, sums: indices, ranges = [] }: PrintableMeasure,
   sums: readonly EstimatedSum[],
   cell: number,
   seed: number,
@@ -87,15 +107,23 @@ export const noisedValue = (
   const inputs = indices.map((index) => sums[index]!);
   const normal = normalsOf(seed, cell);
   if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
+  const values = withSquares(
+    ranges,
+    inputs.map((input) => input.value(cell)),
+  );
+  const value = uncentred(statistic, ranges, compute(statistic, values), values);
+  const missing = ranges.length > 0 ? missingSpread(statistic, values) : 0;
   const draws = once(() => {
     const ofInputs = inputs.map((input) => input.draws(cell));
     return ofInputs[0]!.map((_, run) => {
-      const drawn = ofInputs.map((ofInput) => ofInput[run]!);
-      return compute(statistic, drawn) + (statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0);
+      const drawn = withSquares(
+        ranges,
+        ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0)),
+      );
+      const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
+      return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn);
     });
   });
-  const values = inputs.map((input) => input.value(cell));
-  const value = compute(statistic, values);
   const interval = (): Interval => {
     if (inputs.length === 1) return inputs[0]!.interval(cell);
     const { low, high } = intervalOfDraws(draws());

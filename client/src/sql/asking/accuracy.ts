@@ -82,7 +82,13 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
     const { sum, source, bound, choice } = budget;
     if (source === 'guessed') return Infinity;
     const size = expectedCellSize(aggregate, index, knowledge);
-    if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram')
+    if (
+      size === undefined ||
+      source === 'unknown' ||
+      source === 'squared' ||
+      sum.of.fn === 'histogram' ||
+      sum.isCentred
+    )
       return undefined;
     const halfWidth = halfWidthAt({ bound, choice }, unitNoise(budget.rho, setting.draws) * sum.sensitivity);
     // Sums that are scaled together, as those of a mean, may lose more than their histograms show.
@@ -119,8 +125,8 @@ export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answ
  * as large as was expected then, if it turned out smaller.
  */
 export const storedErrors = (aggregate: PrivateAggregate, answer: ReleasedAnswer, pricedBy?: Precedents): SumErrors =>
-  aggregate.sums.map(({ of }, index) => {
-    if (of.fn === 'histogram') return undefined;
+  aggregate.sums.map(({ of, isCentred }, index) => {
+    if (of.fn === 'histogram' || isCentred) return undefined;
     const own = answer.histograms?.[index] ?? undefined;
     const expected = pricedBy && cellSizeFrom(cellsIn(aggregate), own, pricedBy.get(aggregate.sumKeys[index]!));
     const size = answer.rollUp ? derivedSum(aggregate, index, answer).size : typicalCell(answer, index);

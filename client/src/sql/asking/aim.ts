@@ -10,7 +10,7 @@ import { UsageError } from '../../errors.ts';
 import { total } from '../answer/scaling/histogram.ts';
 import { statementKey } from '../planner/assemble/assemble.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, Report } from '../planner/model.ts';
+import { isOfPlainSums, type PrivateAggregate, type Report } from '../planner/model.ts';
 import {
   expectedCellSize,
   expectedErrors,
@@ -78,7 +78,7 @@ export const pricedAmong = ({ statements }: Report, { isRequired }: Aim): Set<st
       const isCombined = columns.some(
         ({ direct, measures }) => !direct && measures.length > 1 && measures.some((one) => one.block === block),
       );
-      const isPlain = block.measures.every(({ statistic }) => ['count', 'sum', 'mean'].includes(statistic.kind));
+      const isPlain = block.measures.every(isOfPlainSums);
       return { key, isPriced: isPlain && block.measures.length > 0 && (isRequired || !isCombined) };
     }),
   );
@@ -90,7 +90,7 @@ export const pricedAmong = ({ statements }: Report, { isRequired }: Aim): Set<st
 export const checkAim = (aim: Aim, report: Report): void => {
   if (aim.isRequired && pricedAmong(report, aim).size === 0)
     throw new UsageError(
-      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
+      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them, and no mean over a declared range. Use --budget.',
     );
 };
 

@@ -18,7 +18,14 @@ export const presentedStatement = (
     title,
     blocks: blocks.map(({ keyCount, measures }) => ({
       keyCount,
-      measures: measures.map(({ statistic, sums, type, unit, whole }) => ({ statistic, sums, type, unit, whole })),
+      measures: measures.map(({ statistic, sums, type, unit, whole, ranges }) => ({
+        statistic,
+        sums,
+        type,
+        unit,
+        whole,
+        ...(ranges && { ranges }),
+      })),
     })),
     aggregates: statement.aggregates.map((aggregate, i) => {
       const guessed = guessedAmong(aggregate, bounds[i] ?? []);

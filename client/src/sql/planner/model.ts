@@ -2,6 +2,7 @@
 import type { Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
+import type { Interval } from '../answer/gaussian.ts';
 import type { SqlSource } from './refusal.ts';
 import type { RelationTree } from './algebra/relation.ts';
 import type { SqlType } from './algebra/value.ts';
@@ -22,6 +23,8 @@ export interface PrivateSum {
   readonly sensitivity: number;
   /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
   readonly squaresOf?: number;
+  /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
+  readonly isCentred?: boolean;
 }
 
 export type Statistic =
@@ -49,6 +52,8 @@ export interface Measure {
   readonly unit: string | undefined;
   /** Whether the true value is a whole number. */
   readonly whole: boolean;
+  /** Set if its sums are centred: the range of each argument. */
+  readonly ranges?: readonly Interval[];
 }
 
 /** Sums over people into public cells. It becomes one statement of a plan. */
@@ -161,3 +166,7 @@ export interface Report {
   readonly vaults?: VaultChoice | undefined;
   readonly statements: readonly PlannedStatement[];
 }
+
+/** Whether the measure's error in percent follows from those of its sums. */
+export const isOfPlainSums = ({ statistic, ranges }: Measure): boolean =>
+  ['count', 'sum', 'mean'].includes(statistic.kind) && !ranges;

@@ -20,7 +20,7 @@ import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../
 import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, Report } from '../../planner/model.ts';
+import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
 import { openIfAtHand } from '../precedents.ts';
 import { answersByIndex, type ReleasedAnswer } from '../reuse.ts';
 import type { StoredTask } from '../runner.ts';
@@ -137,7 +137,7 @@ const meets = ({ values, halfWidths }: DerivedSum, accuracy: Accuracy): boolean 
     : Math.hypot(...halfWidths) <= accuracy.error * Math.hypot(...values);
 
 const canBeDerived = ({ isJoined, clipped, block }: PrivateAggregate): boolean =>
-  !isJoined && !clipped && block.measures.every(({ statistic }) => ['count', 'sum', 'mean'].includes(statistic.kind));
+  !isJoined && !clipped && block.measures.every(isOfPlainSums);
 
 const newestDerived = async (
   tasks: readonly StoredTask[],

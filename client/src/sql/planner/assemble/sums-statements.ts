@@ -15,7 +15,8 @@ import { withOrigin } from '../algebra/value.ts';
 /** Finding a bound below this would cost more than it saves. */
 const MAX_KNOWN_BOUND = 1.5;
 
-export const hasKnownBound = ({ maxNorm }: PrivateSum): boolean => maxNorm <= MAX_KNOWN_BOUND;
+export const hasKnownBound = ({ maxNorm, isCentred = false }: PrivateSum): boolean =>
+  isCentred || maxNorm <= MAX_KNOWN_BOUND;
 
 /**
  * For each sum, the number of the sums that it is scaled with. A sum with a known bound is never

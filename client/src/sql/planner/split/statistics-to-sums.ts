@@ -7,11 +7,13 @@ import { as, functionName, rewrite } from '../../syntax-tree.ts';
 import { assuming, valuesOf } from '../algebra/facts.ts';
 import type { Measure, PrivateSum, Statistic } from '../model.ts';
 import { aggregateInput, meanType, numberInput, sumType, type AggregateInput } from '../lower/per-person-aggregates.ts';
+import { centred, isDeclaredRange, minus, minusText, type CentredFactor, type Factor } from './declared-ranges.ts';
+import { percentileGrid } from './percentile-grid.ts';
 import { Refusal } from '../refusal.ts';
 import { isPerPerson } from '../algebra/relation.ts';
 import { asUnique } from '../algebra/window.ts';
 import { translate, type Scope } from '../bind/scope.ts';
-import { pointsOf, type ValueSet } from '../algebra/value-set.ts';
+import type { ValueSet } from '../algebra/value-set.ts';
 import {
   and,
   call,
@@ -25,41 +27,6 @@ import {
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
-
-/** Percentiles use finer bins as long as all their numbers stay below this. */
-const MAX_HISTOGRAM_VALUES = 2500;
-const LARGEST_OCTAVE = 32;
-
-/** The boundaries of a percentile's bins, with both outer ends. */
-const percentileGrid = (set: ValueSet, grid: readonly number[] | undefined, cells: number): number[] => {
-  const isWhole = set.type === 'integer';
-  const end = isWhole ? set.high + 1 : set.high;
-  const within = (edges: readonly number[]): number[] => {
-    const inner = [...new Set(edges)].filter((edge) => edge > set.low && edge <= set.high);
-    return [set.low, ...(inner.length > 0 ? inner : [Number.isFinite(end) ? end : 0]), end];
-  };
-  const exact = isWhole ? pointsOf(set, Math.min(128, MAX_HISTOGRAM_VALUES / cells)) : undefined;
-  if (grid ?? exact) return within(grid ?? exact!.map(Number));
-  const logarithmic = (perOctave: number): number[] => {
-    const first = isWhole ? 0 : -7;
-    const steps = Array.from(
-      { length: Math.ceil((LARGEST_OCTAVE - first) * perOctave) + 1 },
-      (_, i) => 2 ** (first + i / perOctave),
-    );
-    return steps.map((step) => (isWhole ? Math.round(step) : Number(step.toPrecision(3))));
-  };
-  // Most amounts are positive, and every bin adds noise, so the negative side is coarser.
-  const grids = [4, 2, 1, 0.5, 0.25].map((perOctave) =>
-    within([
-      ...logarithmic(perOctave / 4)
-        .map((edge) => -edge)
-        .toReversed(),
-      0,
-      ...logarithmic(perOctave),
-    ]),
-  );
-  return grids.find(({ length }) => length * cells <= MAX_HISTOGRAM_VALUES) ?? grids.at(-1)!;
-};
 
 const SPREADS: Readonly<Record<string, Statistic>> = {
   stddev: { kind: 'deviation', sample: true },
@@ -85,6 +52,8 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/^mode$/, 'has no noised form. GROUP BY the column, and add ORDER BY count(*) DESC LIMIT 1'],
   [/_agg$|^any_value$/, 'would show rows. GROUP BY the column in a subquery, and aggregate its result'],
 ];
+
+const isShare = ({ type, low, high }: ValueSet): boolean => type === 'integer' && low >= 0 && high <= 1;
 
 /** Collects the measures of one SELECT, which share equal sums. */
 export class Measures {
@@ -162,13 +131,34 @@ export class Measures {
     );
   }
 
-  #product(a: Value, b: Value, filter: Expression, label: string): number {
-    return this.#total(
-      { expression: call('multiply', a.expression, b.expression), type: 'numeric' },
-      filter,
-      label,
-      true,
-    );
+  /**
+   * The ranges of the values, if their sums are centred. A join would pay for the negative entries
+   * with as much noise as centring saves.
+   */
+  #rangesOf(values: readonly Value[], filter: Expression): Pick<Measure, 'ranges'> {
+    const { relation, context } = this.#scope;
+    const sets = values.map((value) => this.#values(value, filter));
+    const isCentred =
+      this.#isPerPerson && !context.report.matching && sets.every((set) => isDeclaredRange(set, relation));
+    return isCentred ? { ranges: sets.map(({ low, high }) => ({ low, high })) } : {};
+  }
+
+  /** The sum of one factor, or of the product of two. */
+  #moment(functionCall: FuncCall, filter: Expression, factors: readonly [Factor, Factor?]): number {
+    const [a, b] = factors.map((factor) => factor && centred(factor)) as [CentredFactor, CentredFactor?];
+    const isSquare = factors[0] === factors[1];
+    const offset = isSquare ? (a.centring?.middleOfSquares ?? 0) : 0;
+    const product = b && (isSquare ? `${a.operand}^2` : `${a.operand} * ${b.operand}`);
+    const label = this.#label('sum', product ? minusText(product, offset) : a.text, functionCall);
+    const value: Value = b
+      ? { expression: minus(call('multiply', a.value.expression, b.value.expression), offset), type: 'numeric' }
+      : a.value;
+    const index = this.#total(value, filter, label, b !== undefined);
+    if (a.centring) {
+      const maxNorm = offset || a.centring.reach * (b?.centring?.reach ?? 1);
+      this.sums[index] = { ...this.sums[index]!, maxNorm, isCentred: true };
+    }
+    return index;
   }
 
   #countMeasure(functionCall: FuncCall, { value, isSubject, isPerSubject, filter }: AggregateInput): Measure {
@@ -209,7 +199,7 @@ export class Measures {
     const input = aggregateInput(functionCall, order.node, this.#scope);
     const value = numberInput(input, functionCall);
     const set = this.#values(value, input.filter);
-    const edges = percentileGrid(set, value.source?.grid, this.#cells);
+    const edges = percentileGrid(set, value.source?.grid, this.#cells, isDeclaredRange(set, this.#scope.relation));
     const of: Contribution = {
       fn: 'histogram',
       value: value.expression,
@@ -237,19 +227,27 @@ export class Measures {
    */
   #ofTwo(functionCall: FuncCall, statistic: Statistic): Measure {
     const inputs = functionCall.args!.map((argument) => aggregateInput(functionCall, argument, this.#scope));
-    const [y, x] = inputs.map((input) => numberInput(input, functionCall)) as [Value, Value];
-    const [yText, xText] = functionCall.args!.map((argument) => this.#text(argument));
-    const filter = and(...inputs.map((input) => input.filter), isNotNull(y.expression), isNotNull(x.expression));
-    const label = (text: string): string => this.#label('sum', text, functionCall);
+    const values = inputs.map((input) => numberInput(input, functionCall));
+    const filter = and(
+      ...inputs.map((input) => input.filter),
+      ...values.map(({ expression }) => isNotNull(expression)),
+    );
+    const centring = this.#rangesOf(values, filter);
+    const [y, x] = values.map((value, i): Factor => ({
+      value,
+      text: this.#text(functionCall.args![i]),
+      range: centring.ranges?.[i],
+    })) as [Factor, Factor];
+    const moment = (...factors: [Factor, Factor?]): number => this.#moment(functionCall, filter, factors);
     const sums = [
-      this.#count(undefined, filter, this.#label('count', `${yText}, ${xText}`, functionCall)),
-      this.#total(y, filter, label(yText!)),
-      this.#total(x, filter, label(xText!)),
-      this.#product(y, x, filter, label(`${yText} * ${xText}`)),
-      ...(statistic.kind === 'covariance' ? [] : [this.#product(x, x, filter, label(`${xText}^2`))]),
-      ...(statistic.kind === 'correlation' ? [this.#product(y, y, filter, label(`${yText}^2`))] : []),
+      this.#count(undefined, filter, this.#label('count', `${y.text}, ${x.text}`, functionCall)),
+      moment(y),
+      moment(x),
+      moment(y, x),
+      ...(statistic.kind === 'covariance' ? [] : [moment(x, x)]),
+      ...(statistic.kind === 'correlation' ? [moment(y, y)] : []),
     ];
-    return { statistic, sums, type: 'float8', unit: undefined, whole: false };
+    return { statistic, sums, type: 'float8', unit: undefined, whole: false, ...centring };
   }
 
   /** The sums are those of 1, x and xx. Zero and one are their own squares, and need no third. */
@@ -259,21 +257,22 @@ export class Measures {
         "People are the units of a sample, so sample_avg() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY subject.";
       throw new Refusal('SqlUnsupported', message, functionCall);
     }
-    const { type, low, high, nullable } = this.#values(value, filter);
-    const isShare = type === 'integer' && low >= 0 && high <= 1;
+    const set = this.#values(value, filter);
+    const centring = isShare(set) ? {} : this.#rangesOf([value], filter);
+    const factor = { value, text, range: centring.ranges?.[0] };
     const sums = [
       this.#people(
-        and(filter, nullable ? isNotNull(value.expression) : TRUE),
+        and(filter, set.nullable ? isNotNull(value.expression) : TRUE),
         this.#label('count', text, functionCall),
       ),
-      this.#total(value, filter, this.#label('sum', text, functionCall)),
+      this.#moment(functionCall, filter, [factor]),
     ];
-    if (!isShare) {
-      const squares = this.#product(value, value, filter, this.#label('sum', `${text}^2`, functionCall));
+    if (!isShare(set)) {
+      const squares = this.#moment(functionCall, filter, [factor, factor]);
       this.sums[squares] = { ...this.sums[squares]!, squaresOf: sums[1]! };
       sums.push(squares);
     }
-    return { statistic: { kind: 'sampleMean' }, sums, type: 'numeric', unit: value.unit, whole: false };
+    return { statistic: { kind: 'sampleMean' }, sums, type: 'numeric', unit: value.unit, whole: false, ...centring };
   }
 
   #measure(functionCall: FuncCall): Measure {
@@ -297,7 +296,10 @@ export class Measures {
     const [value, { filter }, text] = [numberInput(input, functionCall), input, this.#text(functionCall.args![0])];
     if (name === 'sample_avg') return this.#sampleMean(functionCall, value, filter, text);
     const { type, unit } = value;
-    const total = this.#total(value, filter, this.#label('sum', text, functionCall));
+    const isPlain = name === 'sum' || (name === 'avg' && isShare(this.#values(value, filter)));
+    const centring = isPlain ? {} : this.#rangesOf([value], filter);
+    const factor = { value, text, range: centring.ranges?.[0] };
+    const total = this.#moment(functionCall, filter, [factor]);
     if (name === 'sum')
       return {
         statistic: { kind: 'sum' },
@@ -308,14 +310,14 @@ export class Measures {
       };
     const sums = [this.#count(value, filter, this.#label('count', text, functionCall)), total];
     const statistic = SPREADS[name] ?? { kind: 'mean' };
-    if (statistic.kind !== 'mean')
-      sums.push(this.#product(value, value, filter, this.#label('sum', `${text}^2`, functionCall)));
+    if (statistic.kind !== 'mean') sums.push(this.#moment(functionCall, filter, [factor, factor]));
     return {
       statistic,
       sums,
       type: meanType(type),
       unit: statistic.kind === 'variance' ? undefined : unit,
       whole: false,
+      ...centring,
     };
   }
 }

@@ -1,0 +1,47 @@
+/** The ranges that a catalogue declares, around whose middle values are added up (ADR 0114). */
+import type { Expression } from '@scs/protocol/sql';
+import type { Interval } from '../../answer/gaussian.ts';
+import { centringOf, type Centring } from '../../centring.ts';
+import type { PersonRelation } from '../algebra/relation.ts';
+import type { ValueSet } from '../algebra/value-set.ts';
+import { call, decimalText, literal, type Value } from '../algebra/value.ts';
+
+/** The square of half of it is the largest number of a plan. */
+const MAX_WIDTH = 2e9;
+
+const hasRange = ({ type, low, high }: ValueSet): boolean =>
+  (type === 'integer' || type === 'decimal') && low < high && high - low <= MAX_WIDTH;
+
+const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
+  inputs.length === 0 ? [...facts.values()].some(hasRange) : inputs.some(declaresRanges);
+
+/** A table that declares no range keeps the sums that it had, so that its stored answers count. */
+export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
+  hasRange(set) && declaresRanges(relation);
+
+export const minus = (expression: Expression, number: number): Expression =>
+  number === 0 ? expression : call('subtract', expression, literal(decimalText(number), 'numeric', {}).expression);
+
+export const minusText = (text: string, number: number): string =>
+  number === 0 ? text : `${text} ${number < 0 ? '+' : '-'} ${decimalText(Math.abs(number))}`;
+
+/** An argument of a statistic. It has a range if it is to be centred. */
+export interface Factor {
+  readonly value: Value;
+  readonly text: string;
+  readonly range: Interval | undefined;
+}
+
+export interface CentredFactor extends Omit<Factor, 'range'> {
+  /** The text as it stands in a product. */
+  readonly operand: string;
+  readonly centring?: Centring;
+}
+
+export const centred = ({ value, text, range }: Factor): CentredFactor => {
+  if (!range) return { value, text, operand: text };
+  const centring = centringOf(range);
+  const moved = minusText(text, centring.middle);
+  const expression = minus(value.expression, centring.middle);
+  return { value: { ...value, expression }, text: moved, operand: `(${moved})`, centring };
+};

@@ -1,0 +1,66 @@
+/** The bins of the histogram from which a percentile is read. */
+import { pointsOf, type ValueSet } from '../algebra/value-set.ts';
+import { decimalText } from '../algebra/value.ts';
+
+/** Percentiles use finer bins as long as all their numbers stay below this. */
+const MAX_HISTOGRAM_VALUES = 2500;
+const LARGEST_OCTAVE = 32;
+
+const MAX_EVEN_BINS = 128;
+/** Near zero, each edge is this part of the next one. */
+const RATIO = 2 ** -0.25;
+/** The part of all bins that may lie near zero. */
+const NEAR_ZERO = 0.25;
+
+/**
+ * At most so many edges at round numbers. A range from zero is often far wider than its values, so
+ * its bins get finer toward zero.
+ */
+const edgesWithin = ({ type, low, high, points }: ValueSet, most: number): readonly number[] => {
+  if (points && points.length <= most) return points.map(Number);
+  const least = Math.max((high - low) / Math.min(MAX_EVEN_BINS, (1 - NEAR_ZERO) * most), type === 'integer' ? 1 : 1e-6);
+  const power = 10 ** Math.floor(Math.log10(least));
+  const step = [1, 2, 5].map((digit) => digit * power).find((size) => size >= least) ?? 10 * power;
+  const even = Array.from({ length: (high - low) / step + 1 }, (_, i) => (Math.ceil(low / step) + i) * step);
+  const count = low >= 0 ? Math.min(MAX_EVEN_BINS, most) * NEAR_ZERO : 0;
+  const finer = Array.from({ length: count }, (_, i) => Number((5 * step * RATIO ** (i + 1)).toPrecision(2)));
+  const edges = [...finer, ...even].map((edge) => (type === 'integer' ? Math.round(edge) : Number(decimalText(edge))));
+  return edges.toSorted((a, b) => a - b);
+};
+
+/** The boundaries of a percentile's bins, with both outer ends. */
+export const percentileGrid = (
+  set: ValueSet,
+  grid: readonly number[] | undefined,
+  cells: number,
+  isDeclared: boolean,
+): number[] => {
+  const isWhole = set.type === 'integer';
+  const end = isWhole ? set.high + 1 : set.high;
+  const within = (edges: readonly number[]): number[] => {
+    const inner = [...new Set(edges)].filter((edge) => edge > set.low && edge <= set.high);
+    return [set.low, ...(inner.length > 0 ? inner : [Number.isFinite(end) ? end : 0]), end];
+  };
+  const exact = isWhole ? pointsOf(set, Math.min(128, MAX_HISTOGRAM_VALUES / cells)) : undefined;
+  if (grid ?? exact) return within(grid ?? exact!.map(Number));
+  if (isDeclared) return within(edgesWithin(set, Math.max(4, MAX_HISTOGRAM_VALUES / cells)));
+  const logarithmic = (perOctave: number): number[] => {
+    const first = isWhole ? 0 : -7;
+    const steps = Array.from(
+      { length: Math.ceil((LARGEST_OCTAVE - first) * perOctave) + 1 },
+      (_, i) => 2 ** (first + i / perOctave),
+    );
+    return steps.map((step) => (isWhole ? Math.round(step) : Number(step.toPrecision(3))));
+  };
+  // Most amounts are positive, and every bin adds noise, so the negative side is coarser.
+  const grids = [4, 2, 1, 0.5, 0.25].map((perOctave) =>
+    within([
+      ...logarithmic(perOctave / 4)
+        .map((edge) => -edge)
+        .toReversed(),
+      0,
+      ...logarithmic(perOctave),
+    ]),
+  );
+  return grids.find(({ length }) => length * cells <= MAX_HISTOGRAM_VALUES) ?? grids.at(-1)!;
+};
