@@ -3,6 +3,7 @@ import { askedOften, labCatalogue, labSnapshot } from '../../sql/types/lab-value
 
 const DRAWS = Number(process.argv[2] ?? 100);
 const BOTH = 'SELECT avg(creatinine), stddev(creatinine) FROM result';
+const PER_PERSON = '(SELECT avg(creatinine) AS creatinine FROM result GROUP BY subject) people';
 const CASES = [
   { name: 'one row, 0 to 12', sql: BOTH },
   { name: 'one row, 0 to 100', sql: BOTH, range: '[0, 100]' },
@@ -10,6 +11,7 @@ const CASES = [
   { name: 'one row, limited to 3', sql: BOTH.replaceAll('creatinine', 'least(creatinine, 3)') },
   { name: 'one row, age', sql: BOTH.replaceAll('creatinine', 'age') },
   { name: 'up to 5 rows, 0 to 12', sql: BOTH, rows: 'many' },
+  { name: "each person's mean of them", sql: BOTH.replace('result', PER_PERSON), rows: 'many' },
 ];
 
 for (const people of [2000, 10_000, 100_000]) {

@@ -97,6 +97,13 @@ test.each([
 ])('%s', (sql) => expectSame(sql));
 
 test.each([
+  'avg(c), stddev(c), var_pop(a), corr(c, a), covar_samp(c, a), regr_slope(c, a), regr_intercept(c, a)',
+  'avg(least(c, 2) - 5), stddev_pop(c) FILTER (WHERE a > 50), corr(a, a), sum(c)',
+])('centred on their ranges: %s', (aggregates) =>
+  expectSame(`SELECT ${aggregates} FROM (SELECT avg(creatinine) c, max(age) a FROM visit GROUP BY subject) people`),
+);
+
+test.each([
   `SELECT date_trunc('month', seen), count(*) FROM visit WHERE ${SPRING} GROUP BY 1`,
   counts("seen > '2020-02-22' AND seen <= '2020-02-29'", "seen::date BETWEEN '2020-02-23' AND '2020-02-29'"),
   counts("ended < seen + interval '1 hour'", "ended - seen > interval '1 minute'", 'started > seen'),

@@ -60,6 +60,8 @@ export const PresentedSum = z.strictObject({
   sensitivity: z.number(),
   /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
   squaresOf: index.optional(),
+  /** Set if its bound is that of the sum `count`, times the most that one row adds. */
+  perRow: z.strictObject({ count: index, most: z.number() }).optional(),
   /** Whether noise hid all people from the search for its bound. */
   isGuessed: z.boolean(),
 });

@@ -66,6 +66,7 @@ const printableAggregate = (
     keys.length === planned.dimensions.length &&
     keys.every((key) => key < block.keyCount) &&
     sums.length === planned.sums.length &&
+    sums.every(({ perRow }) => !perRow || perRow.count < sums.length) &&
     block.measures.every((measure) => measure.sums.length > 0 && measure.sums.every((index) => index < sums.length)) &&
     (aggregate.clipped === undefined) === (planned.clipped === undefined);
   if (!fits) throw misfit();

@@ -61,13 +61,13 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
     .filter(({ squaresOf }) => squaresOf === undefined);
   const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
     items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
-  const restored = all.flatMap(({ label, scale, of, released, losses }) => {
+  const restored = all.flatMap(({ label, scale, perRow, of, released, losses }) => {
     if (!losses || of.fn === 'histogram') return [];
     const shareAt = quantilesOf(lostShares(losses));
     const share = shareAt(estimateFraction(losses));
     const people = quantilesOf(losses.map((loss) => loss.people))(estimateFraction(losses));
     const cancelled = cancellation(released, losses);
-    return [{ label, isSquare: scale === 'square', share, shareAt, people, cancelled }];
+    return [{ label, isSquare: scale === 'square' && !perRow, share, shareAt, people, cancelled }];
   });
   const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE_SHARE && shareAt(0.1) >= NOTABLE_SHARE / 2);
   const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);

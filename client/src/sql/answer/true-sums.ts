@@ -9,7 +9,7 @@
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
 import { weightAt, type CellWeights } from '../cell-weights.ts';
 import type { PrintableAggregate } from './printable.ts';
-import type { NormHistogram } from './scaling/histogram.ts';
+import { total, type NormHistogram } from './scaling/histogram.ts';
 import { lossesOf, type BoundedSum, type Loss } from './scaling/loss.ts';
 import { populationOf, squaredPopulation, type Population } from './scaling/tail.ts';
 import { noisedSum, restoredSum, type TrueSum } from './scaling/true-sum.ts';
@@ -72,6 +72,24 @@ const populationAt = (
   return population && squaresOf !== undefined ? squaredPopulation(population) : population;
 };
 
+/** A stored answer to the same sums may have had a lower bound. */
+const followsCount = ({ sums }: PrintableAggregate, { bounds = [] }: AggregateAnswer, index: number): boolean => {
+  const { perRow } = sums[index]!;
+  return perRow !== undefined && bounds[index]! >= 0.999 * perRow.most * bounds[perRow.count]!;
+};
+
+/** People lose the share of a sum that they lose of their rows, and a row may hold the `most`. */
+const lossesWithRows = (ofRows: readonly Loss[], rows: Estimate, sum: Estimate, most: number): Loss[] => {
+  const sizeOf = ({ values }: Estimate): number => total(values.map((value) => Math.abs(value ?? 0))) || 1;
+  const usual = sizeOf(sum) / sizeOf(rows);
+  return ofRows.map((loss) => ({
+    ...loss,
+    lost: loss.lost * usual,
+    kept: loss.kept * usual,
+    squares: loss.squares * most ** 2,
+  }));
+};
+
 /** The bound and the loss are those of the weighted cells, so the weights go last. */
 const divided = (sum: EstimatedSum, weights: CellWeights | undefined): EstimatedSum => {
   if (!weights) return sum;
@@ -101,31 +119,38 @@ export const trueSumsOf = (
 ): EstimatedSum[] => {
   const seedOf = (index: number): number => seed * 1000 + index + 1;
   const estimated = answer.sums.map((noised, index): EstimatedSum => ({ ...noisedSum(noised, seedOf(index)), noised }));
-  const groups = scaledGroups(aggregate, answer).map((indices) => ({
-    indices,
-    bounded: indices.flatMap((index): BoundedSum[] => {
-      const population = populationAt(aggregate, answer, index);
-      return population ? [{ population, bound: answer.bounds![index]! }] : [];
-    }),
-  }));
+  const groups = scaledGroups(aggregate, answer).map((members) => {
+    const followers = members.filter((index) => followsCount(aggregate, answer, index));
+    const indices = members.filter((index) => !followers.includes(index));
+    return {
+      indices,
+      followers,
+      bounded: indices.flatMap((index): BoundedSum[] => {
+        const population = populationAt(aggregate, answer, index);
+        return population ? [{ population, bound: answer.bounds![index]! }] : [];
+      }),
+    };
+  });
   const isKnown = ({ indices, bounded }: (typeof groups)[number]): boolean => bounded.length === indices.length;
   // A count that also holds the people of an unknown group would say nothing about the others.
   const scaledDown = groups.every(isKnown) ? answer.scaledDown : answer.scaledDownUnderFound;
   for (const group of groups) {
-    const { indices, bounded } = group;
+    const { indices, followers, bounded } = group;
     const unrelated = groups.filter((other) => other !== group && isKnown(other)).flatMap((other) => other.bounded);
     const lossesBySum = isKnown(group) ? lossesOf(bounded, scaledDown, unrelated) : undefined;
     const isGuessed = indices.some((index) => aggregate.sums[index]!.isGuessed);
     const noEstimate = isKnown(group) ? 'outgrown' : isGuessed ? 'guessed' : 'noHistogram';
-    for (const [member, index] of indices.entries()) {
+    for (const [member, index] of [...indices, ...followers].entries()) {
       const noised = answer.sums[index]!;
-      const losses = lossesBySum?.[member];
+      const perRow = followers.includes(index) ? aggregate.sums[index]!.perRow : undefined;
+      const own = lossesBySum?.[perRow ? indices.indexOf(perRow.count) : member];
+      const losses = own && perRow ? lossesWithRows(own, answer.sums[perRow.count]!, noised, perRow.most) : own;
       const seeds = { sum: seedOf(index), group: lossSeed?.(indices) ?? seedOf(indices[0]!) };
       if (!losses) estimated[index] = { ...estimated[index]!, noEstimate };
       // A percentile reads its bins as they are, and only widens its interval by the loss.
       else if (aggregate.sums[index]!.of.fn === 'histogram') estimated[index] = { ...estimated[index]!, losses };
       else {
-        const scaled = { noised, people: answer.sums[0]!, losses, isShared: indices.length > 1 };
+        const scaled = { noised, people: answer.sums[0]!, losses, isShared: indices.length + followers.length > 1 };
         estimated[index] = { ...restoredSum(scaled, seeds), noised, losses };
       }
     }

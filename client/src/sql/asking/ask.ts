@@ -58,7 +58,7 @@ const givenBounds = ({ statements }: Report, bounds: ReadonlyMap<string, number>
   const candidates = statements.flatMap(({ aggregates, columns }) =>
     aggregates.flatMap((aggregate) =>
       aggregate.sums.flatMap((sum, i) => {
-        if (hasKnownBound(sum) || !isMeasured(aggregate, i)) return [];
+        if (hasKnownBound(sum) || sum.perRow || !isMeasured(aggregate, i)) return [];
         const showing = columns.filter(
           ({ direct, measures }) =>
             direct &&

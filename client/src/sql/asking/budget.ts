@@ -52,7 +52,7 @@ export interface SumBudget {
    * `unknown` is not found yet, and `guessed` could not be found. The bound is a stand-in for
    * both.
    */
-  readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'guessed' | 'squared';
+  readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'guessed' | 'squared' | 'perRow';
   /** Set if the bound was found: what the histogram says about the answer under it. */
   readonly choice?: BoundChoice | undefined;
   /** The weights of the histogram that the bound was found in. */
@@ -95,6 +95,9 @@ const isLimited = ({ sums, factors }: PrivateAggregate, index: number): boolean 
     .filter((_, other) => isScaledWith(factors, index, other))
     .every(({ of, maxNorm }) => of.fn === 'sum' && maxNorm <= MAX_BOUND);
 
+/** The index of the sum from whose bound this one's follows, if there is one. */
+export const leaderOf = ({ squaresOf, perRow }: PrivateSum): number | undefined => squaresOf ?? perRow?.count;
+
 /** The indices of the sums whose bound may scale people down. */
 export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
   [...sums.keys()].filter((index) => sums[index]!.source !== 'statement');
@@ -104,7 +107,7 @@ export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
  * histogram, a second is over the sums with one, and shows whether the data have outgrown that.
  */
 const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: AggregateBudget) => {
-  const hasHistogram = (index: number): boolean => sums[sums[index]!.sum.squaresOf ?? index]!.source === 'found';
+  const hasHistogram = (index: number): boolean => sums[leaderOf(sums[index]!.sum) ?? index]!.source === 'found';
   const all = scaledSums({ sums });
   const found = all.filter((index) =>
     [...sums.keys()].every((other) => !isScaledWith(factors, index, other) || hasHistogram(other)),
@@ -155,6 +158,10 @@ const sumBudget = (
     const bound = Math.max((norms && peopleBound(norms)) ?? 1, threshold / (SUPPRESSION_MARGIN * noise));
     return { sum, rho, bound: Math.min(sum.maxNorm, bound), source: 'statement' };
   }
+  if (sum.perRow) {
+    const { bound } = sumBudget(aggregate, sum.perRow.count, rho, known, { draws, threshold });
+    return { sum, rho, bound: Math.min(Number(boundText(bound)) * sum.perRow.most, MAX_BOUND), source: 'perRow' };
+  }
   const key = aggregate.sumKeys[index]!;
   const [given, histogram] = [known.given.get(key), known.histograms.get(key)];
   if (given !== undefined) return { sum, rho, bound: given, source: 'given' };
@@ -192,7 +199,7 @@ const aggregateBudget = (
   const rhoAt = (index: number): number =>
     isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * suppressionShare(aggregate);
   const sums = aggregate.sums.map((_, index) => sumBudget(aggregate, index, rhoAt(index), known, setting));
-  const hasSquares = aggregate.sums.some(({ scale, squaresOf }) => scale === 'square' && squaresOf === undefined);
+  const hasSquares = aggregate.sums.some((sum) => sum.scale === 'square' && leaderOf(sum) === undefined);
   const scaledDownShare = hasSquares ? SCALED_DOWN_SHARE_WITH_SQUARES : SCALED_DOWN_SHARE;
   return {
     aggregate,

@@ -12,6 +12,7 @@ import {
   halfWidthAt,
   isShownDirectly,
   rhoOf,
+  leaderOf,
   unitNoise,
   type AggregateBudget,
   type SumBudget,
@@ -110,7 +111,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
     const budget = budgets.get(aggregate.key);
     const errors = stored ? storedErrors(aggregate, stored) : expectedErrors(aggregate, rhoOf([budget!]), preparation);
     return measure.sums.map((index) => {
-      const { label, unit, sensitivity, squaresOf = index } = aggregate.sums[index]!;
+      const { label, unit, sensitivity } = aggregate.sums[index]!;
       if (stored) {
         const bound = stored.bounds[index]!;
         const halfWidth = storedHalfWidth(aggregate, index, stored);
@@ -124,7 +125,9 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       const error = promised === undefined ? errors[index] : size && (choice ? halfWidth : promised) / size;
       const percent = inPercent(error || undefined);
       const common = { label, unit, timesBound: halfWidth / bound };
-      return (source === 'squared' ? sums[squaresOf]!.source : source) === 'unknown'
+      return (source === 'squared' || source === 'perRow'
+        ? sums[leaderOf(aggregate.sums[index]!)!]!.source
+        : source) === 'unknown'
         ? { ...common, bound: undefined, halfWidth: promised, ...percent }
         : { ...common, bound, halfWidth: choice ? halfWidth : (promised ?? halfWidth), ...percent };
     });

@@ -32,13 +32,14 @@ export const presentedStatement = (
       return {
         block: blocks.indexOf(aggregate.block),
         keys: aggregate.keys,
-        sums: aggregate.sums.map(({ label, unit, scale, maxNorm, sensitivity, squaresOf }, index) => ({
+        sums: aggregate.sums.map(({ label, unit, scale, maxNorm, sensitivity, squaresOf, perRow }, index) => ({
           label,
           unit,
           scale,
           maxNorm,
           sensitivity,
           squaresOf,
+          ...(perRow && { perRow }),
           isGuessed: guessed.includes(index),
         })),
         clipped: aggregate.clipped && {

@@ -25,6 +25,8 @@ export interface PrivateSum {
   readonly squaresOf?: number;
   /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
   readonly isCentred?: boolean;
+  /** Set if its bound is that of the sum `count`, times the most that one row adds. */
+  readonly perRow?: { readonly count: number; readonly most: number };
 }
 
 export type Statistic =

@@ -5,6 +5,7 @@ import type { Postgres } from '../../postgres.ts';
 import { as, binaryOperation, functionName, lastName, locationOf, walk } from '../../syntax-tree.ts';
 import { isAlwaysTrue } from '../algebra/facts.ts';
 import { condition } from './operators.ts';
+import { keptInRange } from '../algebra/declared-ranges.ts';
 import { Refusal } from '../refusal.ts';
 import { aggregate, join } from '../algebra/relation.ts';
 import { fingerprint, translate, type Scope } from '../bind/scope.ts';
@@ -156,13 +157,13 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
   }
   if (EXTREMES[name] && value && !identifies(value))
     return { parts: [part(EXTREMES[name])], combine: ([extreme]) => ({ ...value, expression: extreme! }) };
-  const { type, unit } = numberInput(input, functionCall);
+  const { expression, type, unit } = numberInput(input, functionCall);
   if (name === 'sum')
     return { parts: [part('sum')], combine: ([sum]) => ({ expression: sum!, type: sumType(type), unit }) };
   return {
     parts: [part('sum'), part('count')],
     combine: ([sum, count]) => ({
-      expression: call('divide', call('toDecimal', sum!), count!),
+      expression: keptInRange(call('divide', call('toDecimal', sum!), count!), expression, scope.relation),
       type: meanType(type),
       unit,
     }),

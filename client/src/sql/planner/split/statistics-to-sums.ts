@@ -7,7 +7,14 @@ import { as, functionName, rewrite } from '../../syntax-tree.ts';
 import { assuming, valuesOf } from '../algebra/facts.ts';
 import type { Measure, PrivateSum, Statistic } from '../model.ts';
 import { aggregateInput, meanType, numberInput, sumType, type AggregateInput } from '../lower/per-person-aggregates.ts';
-import { centred, isDeclaredRange, minus, minusText, type CentredFactor, type Factor } from './declared-ranges.ts';
+import {
+  centred,
+  isDeclaredRange,
+  minus,
+  minusText,
+  type CentredFactor,
+  type Factor,
+} from '../algebra/declared-ranges.ts';
 import { percentileGrid } from './percentile-grid.ts';
 import { Refusal } from '../refusal.ts';
 import { isPerPerson } from '../algebra/relation.ts';
@@ -74,6 +81,7 @@ export class Measures {
   /** Gives the index of the measure. */
   add(functionCall: FuncCall): number {
     const measure = this.#measure(functionCall);
+    this.#boundByRows(measure);
     for (const index of measure.sums) withOrigin(this.sums[index]!.of, functionCall.location);
     const known = this.measures.findIndex((other) => JSON.stringify(other) === JSON.stringify(measure));
     return known >= 0 ? known : this.measures.push(measure) - 1;
@@ -99,7 +107,7 @@ export class Measures {
     return known >= 0 ? known : this.sums.push({ of, sensitivity: 1, ...rest }) - 1;
   }
 
-  #values({ expression }: Value, filter: Expression): ValueSet {
+  #values({ expression }: Pick<Value, 'expression'>, filter: Expression): ValueSet {
     const { facts } = this.#scope.relation;
     return valuesOf(expression, isTrue(filter) ? facts : assuming(facts, filter));
   }
@@ -141,6 +149,19 @@ export class Measures {
     const isCentred =
       this.#isPerPerson && !context.report.matching && sets.every((set) => isDeclaredRange(set, relation));
     return isCentred ? { ranges: sets.map(({ low, high }) => ({ low, high })) } : {};
+  }
+
+  /** With many rows of a declared range, only their number scales a person down, never a value. */
+  #boundByRows({ statistic, sums: [count = 0, ...moments] }: Measure): void {
+    const { relation, context } = this.#scope;
+    if (this.#isPerPerson || context.report.matching || statistic.kind === 'sampleMean') return;
+    const sets = moments.map((index) => {
+      const { value, filter = TRUE } = this.sums[index]!.of as Extract<Contribution, { fn: 'sum' }>;
+      return this.#values({ expression: value }, filter);
+    });
+    if (!sets.every((set) => isDeclaredRange(set, relation))) return;
+    for (const [i, { low, high }] of sets.entries())
+      this.sums[moments[i]!] = { perRow: { count, most: Math.max(-low, high) }, ...this.sums[moments[i]!]! };
   }
 
   /** The sum of one factor, or of the product of two. */

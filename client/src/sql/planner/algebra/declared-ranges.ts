@@ -2,9 +2,10 @@
 import type { Expression } from '@scs/protocol/sql';
 import type { Interval } from '../../answer/gaussian.ts';
 import { centringOf, type Centring } from '../../centring.ts';
-import type { PersonRelation } from '../algebra/relation.ts';
-import type { ValueSet } from '../algebra/value-set.ts';
-import { call, decimalText, literal, type Value } from '../algebra/value.ts';
+import { valuesOf } from './facts.ts';
+import type { PersonRelation } from './relation.ts';
+import type { ValueSet } from './value-set.ts';
+import { call, constant, decimalText, literal, type Value } from './value.ts';
 
 /** The square of half of it is the largest number of a plan. */
 const MAX_WIDTH = 2e9;
@@ -19,8 +20,18 @@ const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
 export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
   hasRange(set) && declaresRanges(relation);
 
+const numberOf = (number: number): Expression => literal(decimalText(number), 'numeric', {}).expression;
+
+/** A person's mean of some values, written so that it is known to lie in their declared range. */
+export const keptInRange = (mean: Expression, of: Expression, relation: PersonRelation): Expression => {
+  const set = valuesOf(of, relation.facts);
+  if (!isDeclaredRange(set, relation)) return mean;
+  const clamped = call('least', call('greatest', mean, numberOf(set.low)), numberOf(set.high));
+  return call('case', call('isNull', mean), constant('decimal', null), clamped);
+};
+
 export const minus = (expression: Expression, number: number): Expression =>
-  number === 0 ? expression : call('subtract', expression, literal(decimalText(number), 'numeric', {}).expression);
+  number === 0 ? expression : call('subtract', expression, numberOf(number));
 
 export const minusText = (text: string, number: number): string =>
   number === 0 ? text : `${text} ${number < 0 ? '+' : '-'} ${decimalText(Math.abs(number))}`;
