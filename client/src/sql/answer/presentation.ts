@@ -46,6 +46,8 @@ export const PresentedMeasure = z.strictObject({
   whole: z.boolean(),
   /** Set if its sums are centred, as centring.ts says: the range of each argument. */
   ranges: list(z.strictObject({ low: z.number(), high: z.number() })).optional(),
+  /** Set if the statistic of its sums is so many times the measure. */
+  divisor: z.number().positive().optional(),
 });
 export type PresentedMeasure = z.infer<typeof PresentedMeasure>;
 

@@ -99,7 +99,7 @@ const quantileValue = (
 
 /** `sums` are those of the measure's grouping. The cell must not be suppressed. */
 export const noisedValue = (
-  { statistic, sums: indices, ranges = [] }: PrintableMeasure,
+  { statistic, sums: indices, ranges = [], divisor = 1 }: PrintableMeasure,
   sums: readonly EstimatedSum[],
   cell: number,
   seed: number,
@@ -111,7 +111,7 @@ export const noisedValue = (
     ranges,
     inputs.map((input) => input.value(cell)),
   );
-  const value = uncentred(statistic, ranges, compute(statistic, values), values);
+  const value = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
   const missing = ranges.length > 0 ? missingSpread(statistic, values) : 0;
   const draws = once(() => {
     const ofInputs = inputs.map((input) => input.draws(cell));
@@ -121,11 +121,14 @@ export const noisedValue = (
         ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0)),
       );
       const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
-      return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn);
+      return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor;
     });
   });
   const interval = (): Interval => {
-    if (inputs.length === 1) return inputs[0]!.interval(cell);
+    if (inputs.length === 1) {
+      const { low, high } = inputs[0]!.interval(cell);
+      return { low: low / divisor, high: high / divisor };
+    }
     const { low, high } = intervalOfDraws(draws());
     return Number.isNaN(value) ? { low, high } : { low: Math.min(low, value), high: Math.max(high, value) };
   };

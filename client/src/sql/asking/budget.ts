@@ -235,6 +235,9 @@ export const evenBudget = (
 export const isShownDirectly = ({ block }: PrivateAggregate, index: number): boolean =>
   block.measures.some(({ statistic: { kind }, sums }) => (kind === 'sum' || kind === 'count') && sums[0] === index);
 
+/** An accuracy of the shown number, in the unit that its sum counts. */
+export const inUnitOf = ({ divisor = 1 }: PrivateSum, within: number): number => within * divisor;
+
 /**
  * Gives each count and sum the rho for a 95 % interval of `within` on each side. Other sums, as
  * those of a mean, keep their part of the even budget. The bounds stay as they were chosen for
@@ -250,7 +253,7 @@ export const budgetForAccuracy = (
     const { rho, bound, sum, choice } = sums[index]!;
     const restored = 1 + (choice?.addedShare ?? 0);
     return isShownDirectly(aggregate, index)
-      ? (setting.draws * ((Z95 * bound * restored * sum.sensitivity) / within) ** 2) / 2
+      ? (setting.draws * ((Z95 * bound * restored * sum.sensitivity) / inUnitOf(sum, within)) ** 2) / 2
       : rho;
   };
   const budget = aggregateBudget(aggregate, needed, known, setting);

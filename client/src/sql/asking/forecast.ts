@@ -10,6 +10,7 @@ import type { Preparation } from './preparation.ts';
 import {
   cellsIn,
   halfWidthAt,
+  inUnitOf,
   isShownDirectly,
   rhoOf,
   leaderOf,
@@ -120,7 +121,9 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       const { sums } = budget!;
       const { rho, bound, source, choice } = sums[index]!;
       const halfWidth = halfWidthAt({ bound, choice }, unitNoise(rho, setting.draws) * sensitivity);
-      const promised = isShownDirectly(aggregate, index) ? budgetRequest.within : undefined;
+      const promised = isShownDirectly(aggregate, index)
+        ? budgetRequest.within && inUnitOf(aggregate.sums[index]!, budgetRequest.within)
+        : undefined;
       const size = expectedCellSize(aggregate, index, preparation);
       const error = promised === undefined ? errors[index] : size && (choice ? halfWidth : promised) / size;
       const percent = inPercent(error || undefined);

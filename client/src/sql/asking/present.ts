@@ -18,13 +18,14 @@ export const presentedStatement = (
     title,
     blocks: blocks.map(({ keyCount, measures }) => ({
       keyCount,
-      measures: measures.map(({ statistic, sums, type, unit, whole, ranges }) => ({
+      measures: measures.map(({ statistic, sums, type, unit, whole, ranges, divisor }) => ({
         statistic,
         sums,
         type,
         unit,
         whole,
         ...(ranges && { ranges }),
+        ...(divisor && { divisor }),
       })),
     })),
     aggregates: statement.aggregates.map((aggregate, i) => {

@@ -8,7 +8,7 @@ import type { AggregateSource } from '../answer/printable.ts';
 import { withoutWeights } from '../cell-weights.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
-import { BOUNDS_SHARE, isShownDirectly, scaledSums, unitNoise, type AggregateBudget } from './budget.ts';
+import { BOUNDS_SHARE, inUnitOf, isShownDirectly, scaledSums, unitNoise, type AggregateBudget } from './budget.ts';
 import type { ReleasedTask, StoredTask } from './runner.ts';
 
 export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
@@ -105,7 +105,8 @@ const isAccurateEnough = (
         stored.sums[i]!.length !== boundText(bound)
       )
         return false;
-      if (within !== undefined && isShownDirectly(aggregate, i)) return Z95 * deviations[i]! <= within * 1.001;
+      if (within !== undefined && isShownDirectly(aggregate, i))
+        return Z95 * deviations[i]! <= inUnitOf(aggregate.sums[i]!, within) * 1.001;
       return deviations[i]! / Number(stored.sums[i]!.length) <= unitNoise(rho * SAME_BUDGET, draws) * sum.sensitivity;
     })
   );

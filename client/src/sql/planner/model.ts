@@ -25,6 +25,8 @@ export interface PrivateSum {
   readonly squaresOf?: number;
   /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
   readonly isCentred?: boolean;
+  /** Set if it counts parts of one: how many make one. */
+  readonly divisor?: number;
   /** Set if its bound is that of the sum `count`, times the most that one row adds. */
   readonly perRow?: { readonly count: number; readonly most: number };
 }
@@ -56,6 +58,8 @@ export interface Measure {
   readonly whole: boolean;
   /** Set if its sums are centred: the range of each argument. */
   readonly ranges?: readonly Interval[];
+  /** Set if the statistic of its sums is so many times the measure. */
+  readonly divisor?: number;
 }
 
 /** Sums over people into public cells. It becomes one statement of a plan. */

@@ -27,6 +27,7 @@ import {
   constantIn,
   decimalText,
   filterField,
+  integer,
   isNotNull,
   isNumber,
   isTrue,
@@ -315,6 +316,20 @@ export class Measures {
     const input = aggregateInput(functionCall, functionCall.args?.[0], this.#scope);
     if (name === 'count') return this.#countMeasure(functionCall, input);
     const [value, { filter }, text] = [numberInput(input, functionCall), input, this.#text(functionCall.args![0])];
+    const places = this.#scope.context.report.matching && value.source?.places;
+    if (!places) return this.#ofOne(functionCall, value, filter, text);
+    // A join adds whole numbers only, so a decimal column counts its last digits.
+    const divisor = 10 ** places;
+    const expression = call('round', call('multiply', value.expression, integer(divisor)));
+    const measure = this.#ofOne(functionCall, { expression, type: value.type }, filter, `${text} * ${divisor}`);
+    const { kind } = measure.statistic;
+    if (kind === 'sum') this.sums[measure.sums[0]!] = { ...this.sums[measure.sums[0]!]!, divisor };
+    const inUnit = kind === 'variance' ? { divisor: divisor ** 2 } : { divisor, unit: value.unit };
+    return { ...measure, ...inUnit, whole: false };
+  }
+
+  #ofOne(functionCall: FuncCall, value: Value, filter: Expression, text: string): Measure {
+    const name = functionName(functionCall);
     if (name === 'sample_avg') return this.#sampleMean(functionCall, value, filter, text);
     const { type, unit } = value;
     const isPlain = name === 'sum' || (name === 'avg' && isShare(this.#values(value, filter)));

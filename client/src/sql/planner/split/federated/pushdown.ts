@@ -81,11 +81,14 @@ export const partition = <T>(items: readonly T[], holds: (item: T) => boolean): 
 
 const TEXT_PARTS = new Set<string>(['lower', 'upper', 'trim', 'substring', 'right']);
 
+const isColumnOrItsDate = (expression: Expression): boolean =>
+  (expression.op === 'toDate' ? expression.args[0] : expression)?.op === 'column';
+
 /** Columns, their calendar periods and parts of their text are all that a slice can group by. */
 export const isLeaf = (expression: Expression): boolean =>
-  expression.op === 'column' ||
+  isColumnOrItsDate(expression) ||
   ('args' in expression && TEXT_PARTS.has(expression.op) && isLeaf(expression.args[0]!)) ||
-  ((expression.op === 'dateTrunc' || expression.op === 'datePart') && expression.value.op === 'column');
+  ((expression.op === 'dateTrunc' || expression.op === 'datePart') && isColumnOrItsDate(expression.value));
 
 /** The leaves from which the expressions can be computed. A day makes its periods needless. */
 export const leavesIn = (expressions: readonly Expression[]): Expression[] => {
