@@ -21,6 +21,7 @@ import { lyingEnclaves } from './scenes/lying-enclaves.ts';
 import { mainJob } from './scenes/main-job.ts';
 import { measures } from './scenes/measures.ts';
 import { ownQuestionScene, recipesScene } from './scenes/sql.ts';
+import { ownData } from './scenes/own-data.ts';
 import { podTroubles } from './scenes/pod-troubles.ts';
 import { receipts } from './scenes/receipts.ts';
 import { refusalsScene } from './scenes/refusals.ts';
@@ -36,7 +37,7 @@ const MINUTES = 60_000;
 beforeAll(install, 20 * MINUTES);
 afterAll(takeDown, 5 * MINUTES);
 
-together('before any task', club, completeJourney);
+together('before any task', club, ownData, completeJourney);
 // Most new scenes belong here. Their truth is that of the files, so none may change many records.
 together(
   'questions',

@@ -14,6 +14,7 @@ import type { EnclaveSession } from '@scs/enclave-sidecar';
 import { startEnclave, type AggregatorOptions, type SliceOptions } from '@scs/enclave-sidecar/testing/enclave.ts';
 import { realExecutor } from '@scs/executor/testing/real-executor.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
+import { Catalogues } from '@scs/vault/internal/tasks/catalogues.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { manifestOf } from '@scs/vault/testing/a-group.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
@@ -22,6 +23,8 @@ export interface ServingOptions
   extends Pick<VaultOffer, 'period' | 'matching' | 'labels' | 'sharedNoise'>, Pick<SliceOptions, 'measurement'> {
   /** For the second Vault of an enterprise, whose first one starts the aggregators. */
   readonly onlySlices?: boolean;
+  /** For a group whose catalogue changes. Otherwise the Vault knows only that of the genesis. */
+  readonly learnsCatalogues?: boolean;
   /** Runs in place of the sidecar's `runSlice`. */
   readonly slice?: SliceOptions['run'];
   /** May change what an enclave works with. `crash` ends it, and a new one takes its place. */
@@ -37,7 +40,14 @@ export const serveEnterprise = async (
   store: VaultStore,
   domains: VaultOffer['domains'],
   failed: (fault: unknown) => void,
-  { onlySlices = false, slice, measurement, tamper = (session) => session, ...stated }: ServingOptions = {},
+  {
+    onlySlices = false,
+    learnsCatalogues = false,
+    slice,
+    measurement,
+    tamper = (session) => session,
+    ...stated
+  }: ServingOptions = {},
 ): Promise<() => Promise<void>> => {
   const { genesis, genesisDigest } = group;
   const enterprise = enterpriseOf(store.vault);
@@ -55,6 +65,9 @@ export const serveEnterprise = async (
     log,
     manifest,
     policies: new PolicyCache(genesis, masters),
+    ...(learnsCatalogues && {
+      catalogues: new Catalogues(genesis, masters, (catalogue, isInForce) => store.learn(catalogue, isInForce)),
+    }),
   };
   const vault = await serveVault(group, context);
   const stop = new AbortController();

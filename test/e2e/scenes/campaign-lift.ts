@@ -4,7 +4,7 @@ import { askJoined, JOINED_QUESTIONS, openClub, type JoinedQuestion } from '../.
 import { releasedBy } from '../../demo/joining.ts';
 import { asRoastery, sqlAnswersOf } from '../../demo/report.ts';
 import { followToEnd } from '../../demo/scenario.ts';
-import { CLUB } from '../../demo/system.ts';
+import { CLUB, until } from '../../demo/system.ts';
 import { joinedTables } from '../../demo/truth.ts';
 import { expectNearTruth } from '../examples/sql.ts';
 import { scene } from '../installation/scene.ts';
@@ -17,6 +17,12 @@ const VAULTS = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers', `${CLUB}/m
 
 let opening: Promise<string> | undefined;
 const clubIsOpen = (): Promise<string> => (opening ??= openClub(system));
+
+/** Resolves once the club's votes have closed their epoch, while its Vault may still be opening. */
+export const clubHasItsTable = async (): Promise<void> => {
+  const hasTable = async () => (await system.kubectl.attempt('get', 'domain', 'brand.contact')).code === 0 || undefined;
+  await Promise.race([clubIsOpen(), until("the club's table", PATIENCE_MS, hasTable)]);
+};
 
 /** This changes the catalogue, so it comes before the tasks of other scenes are planned. */
 export const club = scene('the club', () => {

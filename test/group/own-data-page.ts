@@ -1,0 +1,34 @@
+/** Runs the `sh` blocks of docs/start/your-own-data.md, and holds the answer against the file. */
+import { copyFile, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { tryRun } from '../../scripts/host/run.ts';
+
+const inRepository = (path: string): string => join(import.meta.dirname, '../..', path);
+const RECORDS = inRepository('examples/try/north.csv');
+export const PAGE = inRepository('docs/start/your-own-data.md');
+
+const countOf = async (sex: string): Promise<number> => {
+  const [headings = [], ...rows] = (await readFile(RECORDS, 'utf8')).split('\n').map((line) => line.split(','));
+  return rows.filter((row) => row[headings.indexOf('sex')] === sex).length;
+};
+
+/** `folder` has the masters' `keys` and `roastery.kubeconfig`, as the demo's has. */
+export const expectOwnDataPageWorks = async (folder: string, env: Readonly<Record<string, string>>): Promise<void> => {
+  await copyFile(RECORDS, join(folder, 'north.csv'));
+  const blocks = [...(await readFile(PAGE, 'utf8')).matchAll(/^```sh\n(.*?)^```/gms)].map(([, block = '']) => block);
+  expect(blocks).toHaveLength(7);
+  const printed: string[] = [];
+  for (const block of blocks) {
+    const { code, stdout, stderr } = await tryRun('bash', ['-e', '-o', 'pipefail', '-c', block], { cwd: folder, env });
+    expect(code, `${block}${stdout}${stderr}`).toBe(0);
+    printed.push(stdout);
+  }
+  expect(printed.join('\n')).toMatch(/study\.patient makes public the listed values of: .*sex/);
+  const answer = printed.at(-1) ?? '';
+  // The question aims at an error of 5 %, so a quarter is ten standard deviations.
+  for (const sex of ['F', 'M']) {
+    const count = Number(new RegExp(`^${sex} +([\\d,]+)`, 'm').exec(answer)?.[1]?.replaceAll(',', ''));
+    expect(Math.abs(count / (await countOf(sex)) - 1), answer).toBeLessThan(0.25);
+  }
+};

@@ -1,0 +1,168 @@
+/**
+ * docs/start/your-own-data.md with the bundled plugin, an API server, three masters, the agent's
+ * reconciler and a Vault with its enclaves. A script stands in for kubectl's way into the pod.
+ */
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { withTableFile } from '@scs/client/tables';
+import { submitterFolder } from '@scs/client/testing/settled-task.ts';
+import { readConfig } from '@scs/operator/internal/agent/config.ts';
+import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
+import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
+import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
+import { generateSealKey } from '@scs/proto';
+import { encodeGenesis } from '@scs/protocol/governance';
+import type { Vault } from '@scs/protocol/resources';
+import { catalogueInForce } from '@scs/protocol/rules';
+import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
+import { anOffer } from '@scs/protocol/testing/statements.ts';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { socketPath, startAdmin, type AdminServices } from '@scs/vault/internal/admin/socket.ts';
+import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
+import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
+import { ensureKubectl } from '../cluster/cluster.ts';
+import { serveEnterprise } from '../group/enterprise.ts';
+import { expectOwnDataPageWorks, PAGE } from '../group/own-data-page.ts';
+import { InProcessGroup, until } from './masters/group.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const PATIENCE_MS = 120_000;
+const alder = actorKey('alder');
+
+const ending = new AsyncDisposableStack();
+let group: InProcessGroup;
+let folder: string;
+let environment: Record<string, string>;
+let reconcile: () => Promise<Vault | undefined>;
+const at = (name: string): string => join(folder, name);
+
+const writeKubectl = async (): Promise<void> => {
+  const plugin = await buildPlugin(at('bin/kubectl-symphony'));
+  linkDuckDb(at('bin'));
+  const script = `#!/bin/sh
+case "$1" in
+  symphony) shift; exec '${process.execPath}' '${plugin}' "$@";;
+  exec) while [ "$1" != /app/main.mjs ]; do shift; done; shift
+    SCS_DATA='${at('data')}' exec '${process.execPath}' '${join(ROOT, 'vault/src/main.ts')}' "$@";;
+  *) exec '${await ensureKubectl()}' "$@";;
+esac`;
+  await writeFile(at('bin/kubectl'), script, { mode: 0o755 });
+};
+
+const writeKeys = async (): Promise<void> => {
+  const result = await generateSealKey();
+  await mkdir(at('keys'));
+  await submitterFolder(at('keys/roastery'), 'roastery', { publicKey: result.publicKey, seed: result.privateKey });
+  for (const master of [0, 1]) {
+    await mkdir(at(`keys/master-${master}`));
+    await writeFile(at(`keys/master-${master}/durable.key`), masterKey(master).seed);
+  }
+  await writeFile(at('genesis.bin'), encodeGenesis(group.genesis));
+};
+
+beforeAll(async () => {
+  ({ folder } = ending.adopt(await aFolder(), ({ remove }) => remove()));
+  const demo = await readFile(join(ROOT, 'examples/demo/catalogue.yaml'), 'utf8');
+  const catalogue = withTableFile(demo, 'demo', 'CatalogueInvalid');
+  group = ending.adopt(await InProcessGroup.start('own-data', undefined, undefined, { catalogue }), (it) => it.stop());
+  await Promise.all([...[0, 1, 2].map((i) => group.startMaster(i)), writeKubectl(), writeKeys()]);
+  await group.admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'alder' } });
+  await copyFile(group.plane.user('roastery', ['system:masters']), at('roastery.kubeconfig'));
+  environment = {
+    HOME: folder,
+    PATH: `${at('bin')}:/usr/bin:/bin`,
+    KUBECONFIG: group.plane.kubeconfig,
+    SCS_GENESIS: at('genesis.bin'),
+    SCS_KEYS: at('keys/roastery'),
+  };
+});
+afterAll(() => ending.disposeAsync());
+
+const vaultObject = () =>
+  group.admin.get<Vault & KubeObject>({ kind: scpKind('Vault'), namespace: 'alder', name: 'patients' });
+
+/** Does what the agent and the kubelet do once the manifest is there. */
+const runVault = async (): Promise<void> => {
+  const { spec } = await until('the manifest is applied', vaultObject, PATIENCE_MS);
+  const catalogue = await until('the table is in force', () => {
+    const inForce = catalogueInForce(group.masters[0]!.log.state());
+    return inForce.domains.some(({ name }) => name === 'study.patient') ? inForce : undefined;
+  });
+  const options = { vault: 'alder/patients', catalogue, domains: ['study.patient'], enterprise: alder.address };
+  const store = ending.adopt(await openStore(folder, options), (open) => open.close());
+  ending.adopt(await startAdmin({ store } as AdminServices, socketPath(at('data')), silent), (admin) => admin.close());
+  ending.defer(await serveEnterprise(group, store, spec.domains, console.error, { learnsCatalogues: true }));
+  const { publicKey, noiseKeyCommitment } = store.keys;
+  const health = { ready: true, reason: 'Serving', message: '', publicKey, noiseKeyCommitment };
+  const context: VaultContext = {
+    cluster: group.admin,
+    masters: ending.adopt(group.mastersFor('alder'), (masters) => masters.close()),
+    founders: group.genesis.actors,
+    genesisDigest: group.genesisDigest,
+    genesisFileDigest: group.genesisDigest,
+    sizeBands: 4,
+    now: Date.now,
+    config: readConfig({
+      SCS_NAMESPACE: 'alder',
+      SCS_GENESIS: '/g',
+      SCS_KEYS: '/k',
+      SCS_TLS: '/t',
+      SCS_MASTERS: 'a:1,b:1,c:1',
+      SCS_IMAGE_VAULT: 'v',
+      SCS_IMAGE_SIDECAR: 's',
+      SCS_IMAGE_EXECUTOR: 'e',
+    }),
+    events: { record: () => undefined },
+    enterprise: alder,
+    healthOf: async () => ({ ...health, journal: anOffer(store.vault).journal }),
+  };
+  reconcile = async () => {
+    await reconcileVault(context, (await vaultObject())!, new Map(), new AbortController().signal);
+    return vaultObject();
+  };
+  await until('the Vault is ready', async () => (await reconcile())?.status?.state === 'Ready', PATIENCE_MS);
+};
+
+const plugin = async (...args: string[]): Promise<string> => {
+  const { code, out, err } = await symphony(args, { environment, now: new Date() });
+  expect(code, err).toBe(0);
+  return out;
+};
+
+test('G5, C5: the commands of the page lead from a file to an answer', async () => {
+  await Promise.all([expectOwnDataPageWorks(folder, environment), runVault()]);
+  const [, shown = ''] = /^```yaml\n(.*?)^```/ms.exec(await readFile(PAGE, 'utf8')) ?? [];
+  const { spec, status } = (await vaultObject())!;
+  expect(spec).toMatchObject((parse(shown) as Vault).spec);
+  expect(status?.actors).toContainEqual({ name: 'roastery', address: actorKey('roastery').address });
+});
+
+test('C5: describe leaves out the columns that the Vault does not name', async () => {
+  const vault = (await vaultObject())!;
+  const domains = vault.spec.domains.map((domain) => ({ ...domain, fields: ['sex'] }));
+  await group.admin.replace({ ...vault, spec: { ...vault.spec, domains } });
+  const columns = await until('the offer is shown', async () => {
+    await reconcile();
+    const table = JSON.parse(await plugin('describe', 'study.patient', '-o', 'json'));
+    return table.absent && table.columns;
+  });
+  expect(columns).toMatchObject([{ name: 'subject' }, { name: 'sex' }]);
+});
+
+test('S1, S4: the API server keeps every kind of column, also under a name that another table has', async () => {
+  const page = await readFile(join(ROOT, 'docs/concepts/semantics.md'), 'utf8');
+  const [, tables = ''] = /^```yaml\n(.*?)^```/ms.exec(page) ?? [];
+  const loyalty = await readFile(join(ROOT, 'examples/governance/add-domain.yaml'), 'utf8');
+  await writeFile(at('more.yaml'), `${tables}---\n${loyalty}`);
+  const proposal = ['more', '--reason', 'More', '-f', at('more.yaml'), '--close-epoch'];
+  await plugin('propose', ...proposal, '--keys', at('keys/master-0'));
+  await plugin('vote', 'more', 'yes', '--keys', at('keys/master-1'));
+  // The plugin takes the cluster's objects only if together they have the certified digest.
+  const described = await until('the tables are in force', () => plugin('describe', 'retail.loyalty'));
+  expect(described).toMatch(/goes together with retail.purchase[^]*^spend +numeric \(2 places, 0 to 200, dollars\)/m);
+  expect(await plugin('describe', 'retail.purchase')).toMatch(/^spend +bigint \(cents\)/m);
+  expect(await plugin('describe', 'study.diagnosis')).toMatch(/study.patient, study.prescription[^]*^seen +timestamp/m);
+});
