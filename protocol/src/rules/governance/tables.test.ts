@@ -4,7 +4,8 @@ import type { ColumnDefinition } from '../../catalogue/tables/definition.ts';
 import { Genesis } from '../../governance/genesis.ts';
 import { aCatalogueChange } from '../../testing/catalogue-change.ts';
 import { aGenesis } from '../../testing/genesis.ts';
-import { enact } from '../../testing/proposals.ts';
+import { aProposal, aVote, enact } from '../../testing/proposals.ts';
+import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { World } from '../../testing/world.ts';
 import { predicateOf } from '../resolution/derivation.ts';
 import { derive, semanticsOf } from '../resolution/query-plan.ts';
@@ -88,4 +89,19 @@ test('X4: neither a block nor a genesis of version 4 holds what came with tables
   const { catalogue } = world.genesis;
   const genesis = { ...world.genesis, catalogue: { ...catalogue, domains: [...catalogue.domains, domain] } };
   expect(Genesis.safeParse(genesis).error?.message).toContain('table files');
+});
+
+test.each([
+  [4, 'OfferInvalid', 'ChangeInvalid'],
+  [5, undefined, undefined],
+])("X4: an offer's fields and a change that closes the epoch, under version %i", (protocolVersion, ...faults) => {
+  const world = new World(aGenesis({ protocolVersion }));
+  const offer = anOffer('alder/shoppers');
+  const domains = offer.domains.map((domain) => ({ ...domain, fields: ['purchase.day'] }));
+  const changes: CatalogueChange[] = [{ kind: 'raiseBound', domain: 'retail.purchase', overlapBound: 4 }];
+  const commands = [
+    registerCommand(world, { ...offer, domains }),
+    aVote(world, aProposal({ kind: 'catalogue', changes, closeEpoch: true }), 0),
+  ];
+  expect(commands.map((command) => world.faultOf(command))).toEqual(faults);
 });
