@@ -1,5 +1,6 @@
 /** Waits for a Vault that was applied a moment ago. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { VaultStatus } from '@scs/protocol/resources';
 import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 
@@ -35,4 +36,29 @@ export const awaitContainer = async (invocation: Invocation, name: string, failu
     });
   }
   throw failure;
+};
+
+const REGISTRATION_POLL_MS = 500;
+const MAX_REGISTRATION_POLLS = 240;
+
+/** A Vault that loads its sources may take hours, and a degraded one needs its owner. */
+export const isAboutToRegister = (status: VaultStatus | undefined): boolean =>
+  status?.registeredAtHeight === undefined &&
+  (status?.state === 'Provisioning' ||
+    status?.state === 'Registering' ||
+    (status?.state === 'Importing' && status.sources === undefined));
+
+/**
+ * Returns once the masters know a new Vault, so that a question can follow its first import. It
+ * throws nothing, because the import is stored whatever happens here.
+ */
+export const awaitRegistration = async (invocation: Invocation, name: string): Promise<void> => {
+  const { vaultObjects } = await import('./objects.ts');
+  const look = async () => (await vaultObjects(invocation, name).vault()).status;
+  for (let polls = 0; polls < MAX_REGISTRATION_POLLS && !invocation.signal.aborted; polls++) {
+    if (!isAboutToRegister(await look().catch(() => undefined))) return;
+    if (polls === 0) invocation.err(`Waiting for the masters to register Vault ${name}.`);
+    await sleep(REGISTRATION_POLL_MS);
+  }
+  invocation.err(`The file is stored, but Vault ${name} answers nothing yet. See kubectl describe vault ${name}.`);
 };

@@ -5,6 +5,7 @@ import type { CliCommand } from '../../shell/command.ts';
 import { formatOf } from '../../shell/options.ts';
 import { forwardedArguments } from '../../vault/exec.ts';
 import { importLines } from '../../vault/import-lines.ts';
+import { awaitRegistration } from '../../vault/starting.ts';
 import { sendImport } from '../../vault/upload.ts';
 import { eachLine, vaultCommand } from '../../vault/verb.ts';
 
@@ -68,6 +69,7 @@ export const vaultImport = vaultCommand({
       ...(mapping?.isOfConsents ? ['--consents'] : []),
       ...(mapping?.domain === undefined ? [] : [`--domain=${domain}`]),
     ]);
+    if (!invocation.flag('check')) await awaitRegistration(invocation, vault.name);
   },
 });
 
