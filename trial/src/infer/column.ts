@@ -5,7 +5,7 @@ import { isKeyHeading } from './headings.ts';
 import { mayBeListed, personalByContent, personalByHeading, type Personal } from './personal.ts';
 import { numberText, roundedRange } from './range.ts';
 import { dateReading, MAX_PLACES, numberReading, type NumberReading, type Spelling } from './readings.ts';
-import type { CountedValue, Profile, TableColumn } from './sample.ts';
+import type { CountedValue, Profile, Sample, TableColumn } from './sample.ts';
 
 export interface InferredColumn {
   /** A column without a rule is left out. */
@@ -106,7 +106,7 @@ const asNumber = (column: Evidence): InferredColumn | undefined => {
   const rule = readings.length === column.inFiles.length ? numberRule(column, readings) : undefined;
   if (!rule) return undefined;
   if (rule.kind === 'key') return { rule, notes: [] };
-  const isRounded = readings.some(({ spelling }) => spelling.round);
+  const isRounded = readings.some((reading) => reading.isRounded);
   return {
     rule,
     spellings: readings.map(({ spelling }) => spelling),
@@ -127,10 +127,14 @@ const strayNotes = ({ shapes }: Evidence): readonly string[] => {
   });
 };
 
-const asPersonal = ({ name, longest }: Evidence, { holds, isLeftOut }: Personal): InferredColumn =>
-  isLeftOut || longest > MAX_TEXT_LENGTH
-    ? { notes: [`is left out: it seems to hold ${holds}`] }
-    : { rule: { kind: 'text', from: name }, notes: [`is open text, without a list: it seems to hold ${holds}`] };
+const leftOut = ({ holds }: Personal): InferredColumn => ({ notes: [`is left out: it seems to hold ${holds}`] });
+const asPersonal = ({ name, longest }: Evidence, personal: Personal): InferredColumn =>
+  personal.isLeftOut || longest > MAX_TEXT_LENGTH
+    ? leftOut(personal)
+    : {
+        rule: { kind: 'text', from: name },
+        notes: [`is open text, without a list: it seems to hold ${personal.holds}`],
+      };
 
 const asText = (column: Evidence): InferredColumn => {
   const { name: from, minimumPeople } = column;
@@ -156,12 +160,23 @@ const asText = (column: Evidence): InferredColumn => {
   };
 };
 
-export const inferColumn = (column: Evidence): InferredColumn => {
-  const present = column.values.filter(({ value }) => isPresent(value));
+/** A column `email` of yes and no says whether somebody gets mail, and holds no address. */
+const isFlag = (cells: readonly string[]): boolean => cells.every((cell) => !isPresent(cell) || FLAG.test(cell));
+
+/** `name` is the column's name in the description. */
+export const inferColumn = async (
+  sample: Sample,
+  of: TableColumn,
+  name: string,
+  minimumPeople: number,
+): Promise<InferredColumn> => {
+  const personal = personalByHeading(of.heading);
+  // Such a column has many values, which makes its profile slow.
+  if (personal?.isLeftOut && !isFlag(await sample.firstCells(of))) return leftOut(personal);
+  const column = { ...of, ...(await sample.profile(of)), name, minimumPeople };
+  const present = column.values.map(({ value }) => value).filter(isPresent);
   if (present.length === 0) return { notes: ['is left out: it is empty'] };
-  if (column.name === 'producer' && present.every(({ value }) => /^0x[0-9a-f]{64}$/.test(value))) return { notes: [] };
-  // A column `email` of yes and no says whether somebody gets mail.
-  const personal = present.every(({ value }) => FLAG.test(value)) ? undefined : personalByHeading(column.heading);
-  if (personal) return asPersonal(column, personal);
+  if (name === 'producer' && present.every((value) => /^0x[0-9a-f]{64}$/.test(value))) return { notes: [] };
+  if (personal && !isFlag(present)) return asPersonal(column, personal);
   return asBoolean(column) ?? asNumber(column) ?? asDate(column) ?? asText(column);
 };

@@ -47,15 +47,11 @@ const asIdentifier = async (sample: Sample, column: TableColumn): Promise<Descri
   return { ...column, identifier: { name: column.name, form: { kind } }, spellings, notes };
 };
 
-/** Every table has a column `subject` already, so one with another meaning needs another name. */
-const renamed = (column: TableColumn): TableColumn =>
-  column.name === 'subject' ? { ...column, name: 'subject_value' } : column;
-
 const mappingOf = (file: number, subject: TableColumn, columns: readonly Described[]): Mapping => {
   const attributes = columns.flatMap(({ name, inFiles, spellings }) => {
     const { name: column = '', type } = inFiles[file] ?? {};
-    const { round, hashed, ...ofText } = spellings?.[file] ?? {};
-    const spelling = { ...(type === 'VARCHAR' && ofText), ...(round && { round }), ...(hashed && { hashed }) };
+    const { hashed, ...ofText } = spellings?.[file] ?? {};
+    const spelling = { ...(type === 'VARCHAR' && ofText), ...(hashed && { hashed }) };
     const isMatched = sqlNameOf(column) === name && !columns.some((other) => other.name === `${name}_2`);
     return isMatched && Object.keys(spelling).length === 0 ? [] : { attribute: name, column, ...spelling };
   });
@@ -107,8 +103,9 @@ const inferTable = async (
     if (problem) described.push({ ...column, notes: [`is left out: it ${problem}`] });
     else if (column === matched) described.push(await asIdentifier(sample, column));
     else if (column !== subject) {
-      const own = renamed(column);
-      described.push({ ...own, ...inferColumn({ ...own, ...(await sample.profile(column)), minimumPeople }) });
+      // Every table has a column `subject`, so one with another meaning needs another name.
+      const own = column.name === 'subject' ? 'subject_value' : column.name;
+      described.push({ ...column, name: own, ...(await inferColumn(sample, column, own, minimumPeople)) });
     }
   }
 
@@ -119,7 +116,7 @@ const inferTable = async (
     ...described.flatMap(notesOf),
     ...(sample.isWhole
       ? []
-      : [`Types, lists and ranges follow a sample of ${Math.max(...sample.rows)} rows of each file.`]),
+      : [`Types, lists and ranges follow a sample of ${sample.rows.reduce((a, b) => a + b)} rows.`]),
   ];
   if (kept.length === 0)
     throw new ScsError('NoRecords', [`Beside the person, ${paths} has no column to ask about.`, ...notes].join(' '));

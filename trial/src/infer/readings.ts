@@ -3,13 +3,11 @@ import { AMBIGUOUS, cellReader, DATE_FORMATS, fullMatchRegex, type ImportField }
 import type { Mapping } from '@scs/protocol/resources';
 
 /** The settings that a mapping needs for the column. They are empty for the usual spelling. */
-export type Spelling = Pick<
-  Mapping['attributes'][number],
-  'dateFormat' | 'decimal' | 'round' | 'hashed' | 'countryCode'
->;
+export type Spelling = Pick<Mapping['attributes'][number], 'dateFormat' | 'decimal' | 'hashed' | 'countryCode'>;
 export interface NumberReading {
   readonly spelling: Spelling;
   readonly places: number;
+  readonly isRounded: boolean;
   readonly read: (cell: string) => number | undefined;
   /** Says what had to be guessed. */
   readonly doubt?: string;
@@ -51,7 +49,8 @@ const readingWith = (cells: readonly string[], decimal: 'point' | 'comma'): Numb
   if (!cells.every((cell) => parse(cell) !== undefined)) return undefined;
   const isPlain = decimal === 'point' && cells.every((cell) => PLAIN_NUMBER.test(cell));
   return {
-    spelling: { ...(!isPlain && { decimal }), ...(round && { round }) },
+    spelling: isPlain ? {} : { decimal },
+    isRounded: round,
     places,
     read: (cell) => {
       const scaled = parse(cell);
@@ -69,7 +68,6 @@ export const numberReading = (cells: readonly string[]): NumberReading | undefin
   if (example === undefined || !readingWith(cells, 'comma')) return point;
   return {
     ...point,
-    spelling: { ...point.spelling, decimal: 'point' },
     doubt: `${example} is read as ${point.read(example)}`,
   };
 };

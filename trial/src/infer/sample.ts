@@ -52,7 +52,8 @@ const MAX_SHAPES = 300;
 /** Twenty dates all but surely include a day above 12, which tells days from months. */
 const EXAMPLES = 20;
 const SAMPLE = 'inference_sample';
-const COUNTS = 'inference_counts';
+/** Every digit becomes a nine. DuckDB's `translate` takes several times as long. */
+const SHAPE = [0, 1, 2, 3, 4, 5, 6, 7, 8].reduce((text, digit) => `replace(${text}, '${digit}', '9')`, 'value');
 const MISSING = ['', ...MARKERS].map((marker) => `'${marker}'`).join(', ');
 
 const textSql = ({ sql, type }: SourceColumn): string => {
@@ -73,7 +74,7 @@ export class Sample implements AsyncDisposable {
     this.#columns = columns;
   }
 
-  /** A long file gives the rows with the least hashes, so its order does not matter. */
+  /** The rows of a long file are chosen by their hashes, so its order does not matter. */
   static async of(sql: RowSource, files: readonly SourceFile[], columns: readonly TableColumn[]): Promise<Sample> {
     const sample = new Sample(sql, columns);
     const limit = Math.min(MAX_ROWS, Math.ceil(MAX_CELLS / columns.length));
@@ -83,13 +84,13 @@ export class Sample implements AsyncDisposable {
     for (const [file, { table }] of files.entries()) {
       const own = columns.flatMap(({ inFiles }) => inFiles[file] ?? []);
       const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, ${own.map(textSql).join()} FROM ${table.source}`;
-      const rows = await sample.#count(`${insert} LIMIT ${limit + 1}`);
-      if (rows > limit) {
-        await sql.rows(`DELETE FROM ${SAMPLE} WHERE file = ${file}`);
-        await sql.rows(`${insert} ORDER BY hash(${own.map((column) => column.sql).join()}) LIMIT ${limit}`);
-        sample.isWhole = false;
-      }
-      sample.rows.push(Math.min(rows, limit));
+      const all = await sample.#count(`SELECT count(*) FROM ${table.source}`);
+      const every = Math.ceil(all / limit);
+      const chosen = `WHERE hash(${own.map((column) => column.sql).join()}) % ${every} = 0 LIMIT ${2 * limit}`;
+      const rows = every > 1 ? await sample.#count(`${insert} ${chosen}`) : await sample.#count(insert);
+      // A long file that repeats a few rows may have none among the chosen.
+      sample.rows.push(rows > 0 ? rows : await sample.#count(`${insert} LIMIT ${limit}`));
+      sample.isWhole &&= every <= 1;
     }
     return sample;
   }
@@ -103,11 +104,12 @@ export class Sample implements AsyncDisposable {
     return `v${this.#columns.indexOf(column)}`;
   }
 
+  /** It is an estimate. */
   distinct(column: TableColumn): Promise<number> {
-    return this.#count(`SELECT count(DISTINCT ${this.#cell(column)}) FROM ${SAMPLE}`);
+    return this.#count(`SELECT approx_count_distinct(${this.#cell(column)}) FROM ${SAMPLE}`);
   }
 
-  async firstCells(column: TableColumn, file: number): Promise<readonly string[]> {
+  async firstCells(column: TableColumn, file = 0): Promise<readonly string[]> {
     const cell = this.#cell(column);
     const rows = await this.#sql.rows(
       `SELECT ${cell} AS value FROM ${SAMPLE} WHERE file = ${file} AND ${cell} NOT IN (${MISSING}) LIMIT 100`,
@@ -136,32 +138,27 @@ export class Sample implements AsyncDisposable {
 
   async profile(column: TableColumn): Promise<Profile> {
     const cell = this.#cell(column);
-    await this.#sql.rows(
-      `CREATE OR REPLACE TEMP TABLE ${COUNTS} AS
-       SELECT ${cell} AS value, count(*)::INT AS rows, ${this.#people}::INT AS people, list(DISTINCT file) AS files
-       FROM ${SAMPLE} WHERE ${cell} NOT IN (${MISSING}) GROUP BY 1`,
-    );
+    const present = `FROM ${SAMPLE} WHERE ${cell} NOT IN (${MISSING})`;
     const values = (await this.#sql.rows(
-      `SELECT value, rows, people, files[1] AS file FROM ${COUNTS}
-       ORDER BY people DESC, hash(value) LIMIT ${MAX_LISTED_VALUES + 1}`,
+      `SELECT ${cell} AS value, count(*)::INT AS rows, ${this.#people}::INT AS people, min(file) AS file ${present}
+       GROUP BY 1 ORDER BY people DESC, hash(value) LIMIT ${MAX_LISTED_VALUES + 1}`,
     )) as unknown as readonly CountedValue[];
     const shapes = (await this.#sql.rows(
-      `SELECT file, sum(rows / len(files))::INT AS rows,
-         list_distinct([min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES})) AS examples
-       FROM (SELECT *, unnest(files) AS file FROM ${COUNTS})
-       GROUP BY file, translate(value, '012345678', '999999999') ORDER BY 2 DESC, min(value) LIMIT ${MAX_SHAPES}`,
-    )) as unknown as readonly Shape[];
-    const [totals] = await this.#sql.rows(`SELECT sum(rows) AS rows, max(length(value)) AS longest FROM ${COUNTS}`);
+      `SELECT file, sum(n)::INT AS rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples,
+         (sum(sum(n)) OVER ())::INT AS total, (max(max(length(value))) OVER ())::INT AS longest
+       FROM (SELECT file, ${cell} AS value, count(*) AS n ${present} GROUP BY ALL)
+       GROUP BY file, ${SHAPE} ORDER BY rows DESC, min(value) LIMIT ${MAX_SHAPES}`,
+    )) as unknown as readonly (Shape & { readonly total: number; readonly longest: number })[];
+    const { total = 0, longest = 0 } = shapes[0] ?? {};
     return {
       values: values.map((counted) => ({ ...counted, value: normalizeName(counted.value) })),
       shapes: shapes.map((shape) => ({ ...shape, examples: shape.examples.map(normalizeName) })),
-      rows: Number(totals?.['rows']),
-      longest: Number(totals?.['longest']),
+      rows: total,
+      longest,
     };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#sql.rows(`DROP TABLE IF EXISTS ${SAMPLE}`);
-    await this.#sql.rows(`DROP TABLE IF EXISTS ${COUNTS}`);
   }
 }
