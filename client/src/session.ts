@@ -291,7 +291,7 @@ export class Session {
     if (spec.sql === undefined)
       return queryAnswer(proof.task, record, result, result.measures && (await findCatalogue()));
     const release = releaseOf(proof.task, opened);
-    if (foundBoundsOnly(release)) throw noTable('only the bounds for another Task');
+    if (foundBoundsOnly(release)) throw noTable('only the bounds or keys for another Task');
     const presentation = await presentationOfTask(proof.task, async () => {
       const catalogue = await findCatalogue();
       if (catalogue) return catalogue;

@@ -15,6 +15,7 @@ import { StartedDatabase, type LockedDatabase, type QueryLimits } from './locked
 import { evaluate, executionOf, readFault } from './run-plan.ts';
 import type { Input } from './sql/records.ts';
 import { unboundedReport } from './sql/report.ts';
+import { peopleByKey } from './sql/true-keys.ts';
 
 type Limits = Omit<QueryLimits, 'timeoutMs'>;
 type Given = Omit<ExecutionContext, 'columns'>;
@@ -84,6 +85,15 @@ export class LocalSnapshot implements Disposable {
       if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report that matches nobody has such sums.');
       const execution = await executionOf(given);
       return execution.ok ? done(await unboundedReport(execution.value, plan.sql)) : execution;
+    });
+  }
+
+  /** For each statement of a plan that searches keys, the people who have each text. */
+  peopleByKey(plan: Plan): Promise<ExecutorOutcome<Map<string, number>[]>> {
+    return this.#inTurn(plan, async (given) => {
+      if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report that matches nobody has keys.');
+      const execution = await executionOf(given);
+      return execution.ok ? done(await peopleByKey(execution.value, plan.sql)) : execution;
     });
   }
 

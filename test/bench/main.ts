@@ -29,6 +29,7 @@ import { sources } from './sources.ts';
 import { sqlAccuracy } from './sql/accuracy.ts';
 import { sqlBreakdowns } from './sql/breakdowns.ts';
 import { sqlCoverage } from './sql/coverage/benchmark.ts';
+import { sqlKeys } from './sql/keys.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
 import { sqlTables } from './sql/tables.ts';
@@ -64,6 +65,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
   sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
   sql-breakdowns whether the top three departments of each age are found or called uncertain
+  sql-keys     how many of the ten commonest values of an open text are found
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
   sql-tables   joins of two tables of 10 M rows in one Vault, beside bare DuckDB
@@ -149,6 +151,7 @@ const main = async (): Promise<void> => {
     'sql-accuracy': () => sqlAccuracy(values.quick),
     'sql-coverage': () =>
       values.quick ? sqlCoverage(4, 2) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!),
+    'sql-keys': () => sqlKeys(values.quick ? 3 : 20),
     'sql-breakdowns': () => sqlBreakdowns(values.quick ? 10 : 100),
     'sql-year': () => sqlYear(values.quick ? 1 : 4),
     'sql-speed': () =>
@@ -187,7 +190,7 @@ const main = async (): Promise<void> => {
     throw new Error(`there is no benchmark ${unknown}; there are ${Object.keys(benchmarks).join(', ')}`);
   const writes = !values.quick && !values['no-write'] && values.questions === undefined;
   for (const name of names) {
-    const write = ['sql-accuracy', 'sql-coverage', 'sql-breakdowns', 'sql-year', 'noise'].includes(name)
+    const write = ['sql-accuracy', 'sql-coverage', 'sql-breakdowns', 'sql-keys', 'sql-year', 'noise'].includes(name)
       ? recordUntimed
       : record;
     await (writes ? write : printOnly)(benchmarks[name]!);

@@ -22,12 +22,13 @@ import { createHash, hash, randomUUID } from 'node:crypto';
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import { noiseDraws, noiseSharesOf, roundedSums } from '@scs/protocol/plan';
 import { noisedVectors } from '@scs/protocol/sql';
-import type { ReleasedTask, Setting, StatementResult, TaskRequest, TaskRunner } from '@scs/client/sql';
+import type { ReleasedTask, ReportAnswer, Setting, StatementResult, TaskRequest, TaskRunner } from '@scs/client/sql';
 import type { Report } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
 import { addNumbers, combine, minShownCount, noisedOutput } from '@scs/enclave-sidecar';
 import { exactKey, exactNumbers, zerosOf } from './exact.ts';
 import { resolveTask, type LocalTask, type LocalTerms } from './resolve.ts';
+import { withTrueKeys } from './true-keys.ts';
 import { taskFor, truthOf } from './truth.ts';
 
 export interface RunnerOptions {
@@ -103,10 +104,11 @@ export class LocalGroup {
 
   /**
    * Each statement's result as plain SQL gives it. A join still reads only the events that its rows
-   * carry, and the result's `clipped` counts the people who had more. Throws ScsError.
+   * carry, and the result's `clipped` counts the people who had more. Give the noised `answer`
+   * to compare with, so that both have the same keys of an open text. Throws ScsError.
    */
-  truth(report: Report, postgres: Postgres): Promise<StatementResult[]> {
-    return truthOf(report, this.#terms, postgres);
+  async truth(report: Report, postgres: Postgres, answer?: ReportAnswer): Promise<StatementResult[]> {
+    return truthOf(await withTrueKeys(report, this.#terms, answer), this.#terms, postgres);
   }
 
   /** A submitter without earlier Tasks. It remembers its own, so asking again is free. */

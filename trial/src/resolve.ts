@@ -18,7 +18,8 @@ export interface LocalVault {
   /** Its further tables. The snapshot is then opened with the file of each table. */
   readonly tables?: readonly string[] | undefined;
   /** A Vault without records still adds its noise. */
-  readonly snapshot?: Pick<LocalSnapshot, 'run' | 'unboundedSums'> | undefined;
+  readonly snapshot?:
+    (Pick<LocalSnapshot, 'run' | 'unboundedSums'> & Partial<Pick<LocalSnapshot, 'peopleByKey'>>) | undefined;
   /** As in a Vault's manifest. */
   readonly sharedNoise?: { readonly minimumColluding: number } | undefined;
 }

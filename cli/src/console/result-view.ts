@@ -56,7 +56,7 @@ export const resultFile = async (
   return sources.commandOutput(result, named, { output });
 };
 
-const FOUND_BOUNDS = 'This task only found the bounds for a question in SQL. Another task has the answer.';
+const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';
 export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
   const { session, invocation } = sources;
   const [{ train, sqlPlan, query }, { catalogue }] = await Promise.all([ownSpec(sources, named), session.rules()]);

@@ -117,7 +117,7 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
   return {
     price: priceText(cost.price),
     stored: isStored,
-    findsBounds: preparation.bounds !== undefined,
+    findsBounds: (preparation.bounds ?? preparation.search) !== undefined,
     quorum: quoteContext.quorum,
     budget: { takes: percentOfEpoch(cost.rho, quoteContext), left: percentOfEpoch(quoteContext.leftRho, quoteContext) },
     privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),

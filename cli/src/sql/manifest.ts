@@ -28,7 +28,7 @@ import {
   type TaskRunner,
   type Terms,
 } from '@scs/client/sql';
-import { planMismatch, planReport } from '@scs/client/planner';
+import { planMismatch, planReport, withKeysOf } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import type { CompletedSpec } from '@scs/client/tasks';
 import { rulesWithOverride } from '../genesis/catalogue-file.ts';
@@ -76,8 +76,16 @@ const withBoundsFound = async (
   runner: TaskRunner | undefined,
   missingBounds: MissingBounds,
 ): Promise<CompletedSpec> => {
-  const { price } = costOf([preparation.bounds!], quoteContext);
+  const { price } = costOf(
+    plannedRequests(preparation).filter(({ purpose }) => purpose !== 'answer'),
+    quoteContext,
+  );
   if (!runner || missingBounds === 'refuse') {
+    if (preparation.search)
+      throw new ScsError(
+        'BoundsUnknown',
+        `The common values of the open text are not known. Add --find-bounds to pay ${formatSym(price)} SYM and a part of the budget for Tasks that find them, or name the values with WHERE ... IN (...).`,
+      );
     const labels = preparation.budgets.flatMap(({ sums }) =>
       sums.filter(({ source }) => source === 'unknown').map(({ sum }) => sum.label),
     );
@@ -97,7 +105,9 @@ const withBoundsFound = async (
   const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
   if (obstacle) throw obstacle;
   invocation.err(
-    `A Task of ${formatSym(price)} SYM finds the bounds first. Its fee and its budget are taken from the manifest's.`,
+    preparation.search
+      ? `Tasks of ${formatSym(price)} SYM find the keys first. Their fees and their budget are taken from the manifest's.`
+      : `A Task of ${formatSym(price)} SYM finds the bounds first. Its fee and its budget are taken from the manifest's.`,
   );
   const { bounded } = await findBounds(preparation, runner);
   for (const warning of guessedWarning(guessedSums(bounded))) invocation.err(warning);
@@ -161,10 +171,10 @@ export const planManifest = async (
   if (!report.table)
     throw new ScsError('ManifestInvalid', `spec.sql of ${file} reads no table. See kubectl symphony tables.`);
   const isPlanned = chosen.sqlPlan !== undefined && !planMismatch(chosen.sqlPlan, report, tablesOf(catalogue));
-  const presented = (spec: TaskSpec): CompletedSpec => ({
-    spec,
-    presentation: presentationOf(report.statements, decodeReportPlan(spec.sqlPlan ?? '')),
-  });
+  const presented = (spec: TaskSpec): CompletedSpec => {
+    const plan = decodeReportPlan(spec.sqlPlan ?? '');
+    return { spec, presentation: presentationOf(withKeysOf(report, plan).statements, plan) };
+  };
   const { within, questions } = accuracyOf(given);
   if (isPlanned && (!report.join || chosen.join) && (within ?? questions) !== undefined)
     throw new UsageError(
@@ -216,7 +226,7 @@ export const planManifest = async (
     runner ?? { stored: () => Promise.resolve([]) },
   );
   const planned =
-    signs && preparation.bounds
+    signs && (preparation.bounds ?? preparation.search)
       ? await withBoundsFound(invocation, spec, preparation, quoteContext, runner, missingBounds)
       : withBoundsKnown(spec, preparation);
   return { ...presented(planned.spec), histograms: planned.histograms, sql: { preparation, quoteContext } };

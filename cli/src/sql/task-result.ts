@@ -1,9 +1,11 @@
 /** Prints the result of a SQL Task that has run. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task } from '@scs/protocol/resources';
+import { searchesKeys } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '@scs/client/core';
 import {
   answerOfTask,
+  findingsIn,
   formatNumber,
   formatRoughly,
   foundBoundsOnly,
@@ -42,6 +44,19 @@ const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, 
   }
 };
 
+const printKeys = ({ out }: Invocation, format: string, release: ReleasedTask): void => {
+  const searches = findingsIn(release).map(({ fingerprints, keys }) => (keys ? { keys } : { fingerprints }));
+  if (format === 'json') return out(JSON.stringify({ searches }, null, 2));
+  if (format === 'csv') throw new UsageError('This Task searched for the keys of another. Use -o text or json.');
+  out('This Task searched for the common values of open text. Another Task has the answer.');
+  for (const { fingerprints, keys } of searches)
+    out(
+      keys
+        ? `Found: ${keys.map((key) => JSON.stringify(key)).join(', ') || 'none'}`
+        : `Found the fingerprints of ${fingerprints.length}, which the next Task spells.`,
+    );
+};
+
 /** `findCatalogue` gives the one that the Task was resolved by. Throws ScsError. */
 export const printSqlResult = async (
   invocation: Invocation,
@@ -63,6 +78,7 @@ export const printSqlResult = async (
   const warning = await uncheckedWarning(task, keysOf(invocation), findCatalogue);
   if (foundBoundsOnly(release)) {
     if (warning) invocation.err(warning);
+    if (release.plan.statements.some(searchesKeys)) return printKeys(invocation, format, release);
     return printNorms(invocation, format, release, presentation.histogramLabels);
   }
   const answer = await answerOfTask(presentation, release);

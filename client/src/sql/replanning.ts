@@ -4,6 +4,7 @@ import { vaultChoiceText, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, tablesOf } from '@scs/protocol/sql';
 import type { Presentation } from './answer/presentation.ts';
 import { presentationOf } from './asking/present.ts';
+import { withKeysOf } from './planner/assemble/key-searches.ts';
 import { planMismatch } from './planner/assemble/plan-mismatch.ts';
 import { planReport } from './planner/plan-report.ts';
 import { SqlError } from './planner/refusal.ts';
@@ -24,7 +25,9 @@ export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Repl
       ? report.join.namedVaults.every((name) => spec.join?.vaults.some(({ vault }) => vault === name))
       : !report.vaults || vaultChoiceText(report.vaults) === vaultChoiceText(spec.coordination.vaults);
     const problem = isChosen ? planMismatch(sqlPlan, report, tablesOf(catalogue)) : 'the SQL text chooses other Vaults';
-    return problem ? { problem } : { presentation: presentationOf(report.statements, decodeReportPlan(sqlPlan)) };
+    if (problem) return { problem };
+    const plan = decodeReportPlan(sqlPlan);
+    return { presentation: presentationOf(withKeysOf(report, plan).statements, plan) };
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
     return { problem: `the SQL text can't be planned: ${error.reason}` };

@@ -2,6 +2,7 @@
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import type { Genesis } from '@scs/protocol/governance';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
+import { searchesKeys } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import type { ProofBundle } from '../result/bundle.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
@@ -22,8 +23,9 @@ export const catalogueOf = (bundle: ProofBundle, genesis: Genesis): Catalogue | 
   return [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
 };
 
+/** Whether the Task found bounds or keys for another, and so holds no answer. */
 export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>
-  plan.statements.every(({ kind }) => kind === 'lengths');
+  plan.statements.every((statement) => statement.kind === 'lengths' || searchesKeys(statement));
 
 /** A Task without a presentation is one of release 4, or else it has lost its annotation. */
 export const replanWithoutPresentation = async (spec: TaskSpec, catalogue: Catalogue): Promise<Replanned> => {

@@ -7,7 +7,9 @@ import {
   commonType,
   constantNumber,
   DECIMAL_ONE,
+  isKeyBits,
   parseDecimal,
+  runsOf,
   type Constant,
   type Contribution,
   type Dimension,
@@ -15,10 +17,11 @@ import {
 } from '@scs/protocol/sql';
 import { folded, isWorthFolding, type RowColumn } from './folding.ts';
 import { Grouping, onceForEach, tellGroupsApart } from './grouping.ts';
+import { compileBits, type BitColumns } from './key-bits.ts';
 import { named } from './open-text.ts';
 import { WORDS } from './person-rows.ts';
 import type { Compiler } from './relations.ts';
-import { codesOf, flag, literal, packed, times, widthOf, type Value, type Whole, type Width } from './values.ts';
+import { all, codesOf, flag, literal, packed, times, widthOf, type Value, type Whole, type Width } from './values.ts';
 
 /** How to read one dimension from the rows. */
 export interface CellColumn {
@@ -35,6 +38,8 @@ export interface EntryColumn {
   /** A person's entry in a cell is at most this. */
   readonly most: number;
   readonly bins?: { readonly column: number; readonly edges: readonly bigint[] };
+  /** Set if the bins are runs, and the output has the bits of their texts. */
+  readonly bits?: BitColumns;
 }
 
 export interface CompiledStatement {
@@ -80,7 +85,7 @@ export const compileStatement = (compiler: Compiler, statement: PlanStatement): 
     of.fn !== 'people' && of.value ? compiler.value(input, of.value) : undefined,
   );
   const keyValues = values.flatMap((value, i) =>
-    value && ['histogram', 'countDistinct'].includes(contributions[i]!.fn) ? [value] : [],
+    value && ['histogram', 'countDistinct', 'sketch', 'spelling'].includes(contributions[i]!.fn) ? [value] : [],
   );
   const grouping = new Grouping(terms, [...cellValues, ...keyValues]);
   const isGrouped = input.uniqueBy?.every(({ attribute }) => grouping.keys.includes(attribute!)) ?? false;
@@ -113,6 +118,16 @@ export const compileStatement = (compiler: Compiler, statement: PlanStatement): 
         ...plain,
         column: select(onceForEach(terms, some(counts), [...cellValues, value], grouping.keys), 'INTEGER'),
       };
+    if (isKeyBits(of)) {
+      const { run, hasRun, words, wordBytes } = compileBits(terms, of, value);
+      const runs = runsOf(of);
+      return {
+        ...plain,
+        column: select(all(terms, [onceForEach(terms, some(counts), [value], grouping.keys), hasRun]), 'INTEGER'),
+        bins: { column: select(run.sql, 'INTEGER', run), edges: runs.slice(1).map((_, bin) => BigInt(bin + 1)) },
+        bits: { runs, wordBytes, columns: words.map((word) => select(word.sql, 'BIGINT', word)) },
+      };
+    }
     if (of.fn === 'histogram') {
       const bins = { column: select(value.sql, widthOf(value), value), edges: edgeNumbers(value, of.edges) };
       return { ...plain, column: select(total(literal(1n), counts), 'BIGINT'), bins };

@@ -40,9 +40,10 @@ const scaledSums = ({ sums, scaledDown }: SumsStatement, { vectors, each }: Peop
       factors[leaders[s]!] = Math.min(factors[leaders[s]!]!, factors[s]!);
     }
     for (let s = 0; s < vectors.length; s++) {
-      const { entries, slots } = vectors[s]!;
+      const { entries, slots, bits } = vectors[s]!;
       const total = totals[s]!;
       const factor = factors[leaders[s]!]! / FULL_FACTOR;
+      bits?.add(first, count, multipliers[s]! * factor);
       for (let i = 0; i < count; i++) total[slots[first + i]!]! += Math.trunc(entries[i]! * factor);
     }
     for (let c = 0; c < counts.length; c++) {
@@ -52,7 +53,7 @@ const scaledSums = ({ sums, scaledDown }: SumsStatement, { vectors, each }: Peop
     }
   });
   return [
-    ...totals.flatMap((total) => Array.from(total.subarray(0, -1), BigInt)),
+    ...totals.flatMap((total, s) => vectors[s]!.bits?.output ?? Array.from(total.subarray(0, -1), BigInt)),
     ...Array.from(counts, (count) => BigInt(count) * PERSON),
   ];
 };

@@ -4,6 +4,7 @@
  * X3).
  */
 import type { CellColumn, CompiledStatement, EntryColumn } from './contributions.ts';
+import { BitTotals } from './key-bits.ts';
 import { bigintAt, numberAt, type PersonRows, type WordColumn } from './person-rows.ts';
 
 /** Counts how many of the ascending numbers are at most a given one, always in the same steps. */
@@ -72,6 +73,8 @@ export class PersonVector {
   readonly slots: Int32Array;
   /** An entry for each of the person's rows. All rows of a slot but one have 0. */
   readonly entries: Float64Array;
+  /** Set for a sum of bits. The entries then only decide the person's factor. */
+  readonly bits: BitTotals | undefined;
   readonly #column: WordColumn;
   readonly #sums: WordColumn;
   readonly #most: number;
@@ -80,12 +83,13 @@ export class PersonVector {
     rows: PersonRows,
     cells: Int32Array,
     cellCount: number,
-    { column, unit, most, bins }: EntryColumn,
+    { column, unit, most, bins, bits }: EntryColumn,
     maxRows: number,
   ) {
     this.size = cellCount * ((bins?.edges.length ?? 0) + 1);
     this.unit = unit;
     this.slots = bins ? slotsOfRows(rows, cells, cellCount, bins) : cells;
+    this.bits = bits && new BitTotals(rows, bits, column, this.slots);
     this.entries = new Float64Array(maxRows);
     this.#column = rows.columns[column]!;
     const { width } = this.#column;

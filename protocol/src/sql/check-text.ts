@@ -1,6 +1,15 @@
-/** Checks a function of open text (rules S2, B4, ADR 0115). */
+/** Checks the functions and the sums of open text (rules S2, B4, ADR 0115). */
+import { bitCount, type KeyBits } from './key-search.ts';
 import type { Traced } from './lineage.ts';
-import { isOpenText, MAX_TEXT_CHARACTERS, patternParts, type TextFunction } from './open-text.ts';
+import {
+  floatingPlaces,
+  isOpenText,
+  MAX_FLOATING_PLACES,
+  MAX_TEXT_CHARACTERS,
+  patternParts,
+  type TextFunction,
+} from './open-text.ts';
+import type { Statement } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import type { TableColumn } from './tables.ts';
 
@@ -13,8 +22,35 @@ interface Text extends Traced {
 
 export const isOpen = ({ shows }: Text): boolean => [...shows].some(isOpenText);
 
+const isPattern = (text: string): boolean => {
+  const parts = patternParts(text);
+  return parts !== undefined && floatingPlaces(parts) <= MAX_FLOATING_PLACES;
+};
+
 const isCount = (number: number | undefined, least: number): boolean =>
   number !== undefined && number >= least && number <= MAX_TEXT_CHARACTERS + 1;
+
+/** `value` is that of the sum. The joiner has no open text, and a norm of bits tells nothing new. */
+export const checkKeyBits = (
+  of: KeyBits,
+  value: Text,
+  statement: Statement,
+  inJoiner: boolean,
+  path: PlanPath,
+): void => {
+  const refuse = (problem: string): never => {
+    throw new PlanError('Malformed', `a ${of.fn} ${problem}`, path);
+  };
+  if (inJoiner || statement.kind !== 'sums' || statement.dimensions.length > 0)
+    refuse('is a sum of one cell, and no part of a join');
+  if (value.type !== 'text' || !isOpen(value) || value.traces.length > 0) refuse('takes open text alone');
+  if (of.fn === 'spelling' && of.fingerprints.some((one, i) => one <= (of.fingerprints[i - 1] ?? -1)))
+    refuse('takes fingerprints in ascending order');
+  if (bitCount(of) === 0) refuse('has one byte at least');
+  const hidden = [...value.shows].find(({ groupable }) => !groupable);
+  if (hidden)
+    throw new PlanError('NotGroupable', `${hidden.name} can't be grouped by; use it in WHERE or FILTER`, path);
+};
 
 /** `result` is the value as any function of these arguments gives it. The types fit already. */
 export const checkTextCall = <Checked extends Text>(
@@ -28,7 +64,7 @@ export const checkTextCall = <Checked extends Text>(
     throw new PlanError('Malformed', `${op} takes open text alone`, path);
   const fits = parameters.every(({ constant }, i) =>
     op === 'like'
-      ? typeof constant?.value === 'string' && patternParts(constant.value) !== undefined
+      ? typeof constant?.value === 'string' && isPattern(constant.value)
       : isCount(constant?.number, op === 'substring' && i === 0 ? 1 : 0),
   );
   if (!fits) throw new PlanError('Malformed', `${op} does not take these constants`, path);

@@ -26,8 +26,10 @@ import {
   type CheckedRelation,
 } from './check-relation.ts';
 import { checkWindow } from './check-window.ts';
+import { checkKeyBits } from './check-text.ts';
 import { constantNumber, DECIMAL_ONE, parseDecimal } from './constants.ts';
 import { checkCuts, checkSources, type Cut } from './granularity.ts';
+import { isKeyBits } from './key-search.ts';
 import { binCount, cellCount, clippedCounts, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
 import { cutsOf, equalityTest } from './lineage.ts';
 import { checkTables, tableNamed, type KnownTables, type Scanning } from './plan-tables.ts';
@@ -149,10 +151,16 @@ const binCuts = (value: Checked, edges: readonly string[], path: PlanPath): read
 };
 
 /** Returns the contribution's filter and value. */
-const checkContribution = (of: Contribution, input: CheckedRelation, path: PlanPath): readonly Checked[] => {
+const checkContribution = (
+  of: Contribution,
+  statement: Statement,
+  input: CheckedRelation,
+  path: PlanPath,
+): readonly Checked[] => {
   const filters = of.filter ? [checkCondition(of.filter, input, [...path, 'filter'])] : [];
   if (of.fn === 'people' || !of.value) return filters;
   const value = checkExpression(of.value, input, [...path, 'value']);
+  if (isKeyBits(of)) checkKeyBits(of, value, statement, input.hasFixedWork === true, path);
   if (of.fn === 'countDistinct') checkGroupKey(value, input, [...path, 'value']);
   if (of.fn === 'sum' || of.fn === 'histogram') {
     refuseKeys([value], [...path, 'value']);
@@ -179,7 +187,7 @@ export const checkStatement = (statement: Statement, input: CheckedRelation, pat
     checkDimension(dimension, input, [...path, 'dimensions', i]),
   );
   const [list, vectors] = statement.kind === 'sums' ? ['sums', statement.sums] : ['histograms', statement.histograms];
-  const contributions = vectors.map(({ of }, i) => checkContribution(of, input, [...path, list, i, 'of']));
+  const contributions = vectors.map(({ of }, i) => checkContribution(of, statement, input, [...path, list, i, 'of']));
   for (const [i, contribution] of contributions.entries()) {
     const conditions = [...input.conditions, ...dimensions, ...contribution];
     for (const condition of conditions) countSteps(input, condition, path);

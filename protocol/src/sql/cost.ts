@@ -6,6 +6,7 @@
 import { MAX_DAY, MIN_DAY, parseDay } from './constants.ts';
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
 import { isJoin, type PartialAggregate, type ResolvedJoin } from './join/plan.ts';
+import { bitCount, isKeyBits } from './key-search.ts';
 import { clippedCounts } from './layout.ts';
 import {
   MAX_LIST_LENGTH,
@@ -16,7 +17,7 @@ import {
   type Statement,
 } from './plan.ts';
 import type { ColumnSource, ResolvedSql } from './sources.ts';
-import { groupedTexts, searchCost, TEXT_COSTS } from './text-cost.ts';
+import { BIT_OUTPUT_COST, groupedTexts, keyBitsCost, searchCost, TEXT_COSTS } from './text-cost.ts';
 import { windowCost } from './window-cost.ts';
 
 /** The span of records whose period nobody has declared. */
@@ -56,6 +57,8 @@ export interface Fetched {
   readonly filters?: readonly Expression[];
   /** The further cost of each row once it has left. */
   readonly perRow?: number;
+  /** The further cost of the output. */
+  readonly once?: number;
 }
 
 /** They are fitted to records whose attributes are spread as widely as they can be. */
@@ -333,6 +336,7 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
   const perRow = COSTS.fetchCell * cells.length + COSTS.fetchCount * counts.length + COSTS.fetchSum * sums.length;
   return (
     costOfTables(tables) +
+    (fetched.once ?? 0) +
     joined +
     COSTS.table +
     COSTS.column * (cells.length + entries.length) +
@@ -365,15 +369,21 @@ const fetchedBy = (statement: Statement): Fetched => {
   const valuesOf = (fn: Contribution['fn']): readonly Expression[] =>
     contributions.flatMap((of) => (of.fn === fn && 'value' in of ? [of.value] : []));
   const entryOf = (of: Contribution): Expression => (of.fn === 'sum' || of.fn === 'count' ? (of.value ?? ONE) : ONE);
+  const bits = contributions.filter(isKeyBits);
   const edges = statement.kind === 'lengths' ? sumOf(statement.histograms.map((of) => of.edges.length)) : 0;
   return {
     input: statement.input,
-    cells: [...statement.dimensions.map(({ value }) => value), ...valuesOf('histogram')],
+    cells: [
+      ...statement.dimensions.map(({ value }) => value),
+      ...valuesOf('histogram'),
+      ...bits.map(({ value }) => value),
+    ],
     distinct: valuesOf('countDistinct'),
     counts: contributions.filter(({ fn }) => fn !== 'sum').map(entryOf),
     sums: contributions.filter(({ fn }) => fn === 'sum').map(entryOf),
     filters: contributions.flatMap(({ filter }) => filter ?? []),
-    perRow: 2 * edges,
+    perRow: 2 * edges + sumOf(bits.map(keyBitsCost)),
+    once: BIT_OUTPUT_COST * sumOf(bits.map(bitCount)),
   };
 };
 

@@ -50,10 +50,20 @@ export {
   outputSize,
   outputVectors,
 } from './layout.ts';
+export {
+  FINGERPRINT_BYTES,
+  fingerprintOf,
+  isKeyBits,
+  lengthInFingerprint,
+  runsOf,
+  searchesKeys,
+  type KeyBits,
+} from './key-search.ts';
 export { addSqlNoise, noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
 export {
-  isOpenText,
+  floatingPlaces,
   isTextFunction,
+  MAX_FLOATING_PLACES,
   MAX_TEXT_CHARACTERS,
   patternParts,
   prefixOf,

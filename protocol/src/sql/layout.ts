@@ -5,6 +5,7 @@
  * histogram's bins inside each cell. Cells are in row-major order: the last dimension changes
  * fastest.
  */
+import { bitCount, isKeyBits } from './key-search.ts';
 import type { Contribution, SqlPlan, Statement, SumsStatement } from './plan.ts';
 
 /** A sealed result with its proof must fit into a ConfigMap. */
@@ -29,12 +30,16 @@ export const cellCount = ({ dimensions }: Pick<Statement, 'dimensions'>): number
   dimensions.reduce((product, { cells }) => product * cells.length, 1);
 
 /** How many numbers a sum has in each cell. */
-export const binCount = (of: Contribution): number => (of.fn === 'histogram' ? of.edges.length + 1 : 1);
+export const binCount = (of: Contribution): number => {
+  if (isKeyBits(of)) return bitCount(of);
+  return of.fn === 'histogram' ? of.edges.length + 1 : 1;
+};
 
 /** Only the form greatest(x, 0) shows that a sum has no negative entry. */
 export const isSigned = (of: Contribution): boolean =>
-  of.fn === 'sum' &&
-  !(of.value.op === 'greatest' && of.value.args.some((arg) => arg.op === 'constant' && arg.value === '0'));
+  isKeyBits(of) ||
+  (of.fn === 'sum' &&
+    !(of.value.op === 'greatest' && of.value.args.some((arg) => arg.op === 'constant' && arg.value === '0')));
 
 /** Each statement's `clipped` as a statement of its own, whose output is that one number. */
 export const clippedCounts = ({ statements }: Pick<SqlPlan, 'statements'>): SumsStatement[] =>

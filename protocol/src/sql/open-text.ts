@@ -48,6 +48,12 @@ export const patternParts = (pattern: string): readonly PatternPart[] | undefine
   return tokens.map((token) => (token === '%' || token === '_' ? token : { character: token.replace(/^\\/, '') }));
 };
 
+/** Each `_` behind a `%` doubles the states that a matcher needs. */
+export const MAX_FLOATING_PLACES = 3;
+
+export const floatingPlaces = (parts: readonly PatternPart[]): number =>
+  parts.filter((part, i) => part === '_' && parts.lastIndexOf('%', i) >= 0).length;
+
 /** The text with which all matches begin, if the pattern asks for nothing else. */
 export const prefixOf = (parts: readonly PatternPart[]): string | undefined => {
   const characters = parts.flatMap((part) => (typeof part === 'string' ? [] : [part.character]));

@@ -2,7 +2,8 @@
  * The worst-case cost of steps over open text (rule B4, ADR 0115). Each is measured on texts that
  * all differ, share a long prefix, and have as many characters of four bytes as a plan sees.
  */
-import { patternParts, prefixOf, type TextFunction } from './open-text.ts';
+import { runsOf, type KeyBits } from './key-search.ts';
+import { floatingPlaces, patternParts, prefixOf, type TextFunction } from './open-text.ts';
 import type { Expression } from './plan.ts';
 
 export const TEXT_COSTS = {
@@ -12,7 +13,7 @@ export const TEXT_COSTS = {
   copy: 100,
   compare: 60,
   /** To hash a text for each row, and to keep it for each group. */
-  group: 500,
+  group: 700,
 };
 
 const OF_FUNCTION: Readonly<Record<TextFunction, number>> = {
@@ -26,8 +27,8 @@ const OF_FUNCTION: Readonly<Record<TextFunction, number>> = {
 };
 /** To pass one character on the way to a part of the text. */
 const CHARACTER = 6;
-/** Each `_` behind a `%` can double the states of the automaton, which then tries all ways. */
-const OPEN_PLACE = 2500;
+/** For each `_` behind a `%`. */
+const FLOATING_PLACE = 1000;
 
 /** The cost of finding a text among so many, by halving the list. */
 export const searchCost = (texts: number): number => TEXT_COSTS.compare * (2 + Math.log2(texts + 1));
@@ -35,8 +36,7 @@ export const searchCost = (texts: number): number => TEXT_COSTS.compare * (2 + M
 const patternCost = (pattern: string): number => {
   const parts = patternParts(pattern) ?? [];
   if (prefixOf(parts) !== undefined) return TEXT_COSTS.compare;
-  const floating = parts.includes('%') ? parts.slice(parts.indexOf('%')) : [];
-  return OF_FUNCTION.like + (floating.includes('_') ? OPEN_PLACE * floating.length : 0);
+  return OF_FUNCTION.like + FLOATING_PLACE * floatingPlaces(parts);
 };
 
 export const textFunctionCost = (op: TextFunction, args: readonly Expression[]): number => {
@@ -45,6 +45,14 @@ export const textFunctionCost = (op: TextFunction, args: readonly Expression[]):
   const passed = op === 'substring' ? constants.reduce((sum, count) => sum + Number(count), 0) : 0;
   return OF_FUNCTION[op] + CHARACTER * passed;
 };
+
+/** For each text of a person: its fingerprint, and each byte that is fetched and added up. */
+const BITS = { fingerprint: 2500, byte: 70 };
+
+export const keyBitsCost = (of: KeyBits): number => BITS.fingerprint + BITS.byte * Math.max(...runsOf(of));
+
+/** To turn the totals of each byte into those of its bits, once in each pass. */
+export const BIT_OUTPUT_COST = 5000;
 
 interface Step {
   readonly type?: string | undefined;

@@ -113,6 +113,7 @@ test.each`
   ${"SELECT count(*) FROM diagnosis WHERE code ~ '^E'"}                                    | ${"~ can't be computed on open text"}
   ${'SELECT count(*) FROM diagnosis WHERE code LIKE cause'}                                | ${'each with constants'}
   ${"SELECT count(*) FROM diagnosis WHERE code LIKE 'E\\'"}                                | ${'ends with a backslash'}
+  ${"SELECT count(*) FROM diagnosis WHERE code LIKE '%a____'"}                             | ${'at most 3 _ behind a %'}
   ${'SELECT count(*) FROM diagnosis WHERE code > 9'}                                       | ${'Write a text in single quotes'}
   ${'SELECT count(*) FROM diagnosis JOIN member USING (email) WHERE code = plan'}          | ${'Open text stays in its Vault'}
   ${"SELECT code LIKE 'E%', count(*) FROM diagnosis JOIN member USING (email) GROUP BY 1"} | ${'Open text stays in its Vault'}

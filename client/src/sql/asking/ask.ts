@@ -1,13 +1,11 @@
 /**
- * Asks a planned report, in at most two Tasks, and prints nothing.
+ * Asks a planned report, and prints nothing. It takes two Tasks at most, and two more to find keys.
  *
- *   prepare        splits the budget and looks for stored answers and bounds; it is free
- *   findBounds     runs the Task that finds the missing bounds
+ *   prepare        splits the budget and looks for stored answers, keys and bounds; it is free
+ *   findBounds     runs the Tasks that find the missing keys and bounds
  *   requestFor     builds the Task that answers
  *   ask            does both, runs that Task, and computes each statement's result
  */
-import { rhoOfEpsilon } from '@scs/protocol/core';
-import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '../../errors.ts';
 import { mayHaveWeights } from '../answer/breakdowns/dominant-cell.ts';
 import { histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
@@ -15,9 +13,9 @@ import { populationOf } from '../answer/scaling/tail.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
 import { statementResult, type StatementResult } from '../answer/result.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
+import { searchesOf, withKeys } from '../planner/assemble/key-searches.ts';
 import type { Report } from '../planner/model.ts';
 import type { Postgres } from '../postgres.ts';
-import { checkPresentation } from '../presentation-annotation.ts';
 import { aimedBudgets, aimingAt, checkAim, pricedAmong, storedForAim } from './aim.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import {
@@ -36,22 +34,22 @@ import {
   type Setting,
 } from './budget.ts';
 import { guessedHistograms, weightsFrom } from './earlier-breakdowns.ts';
+import { findKeys, searchRequests, storedKeys } from './keys/search.ts';
 import { notWorthAsking } from './not-worth-asking.ts';
 import { precedentsIn } from './precedents.ts';
 import type { BudgetRequest, Preparation } from './preparation.ts';
-import { presentationOf, printableWith } from './present.ts';
+import { printableWith } from './present.ts';
+import { epsilonFor, requestOf, rhoFor } from './request.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import { derivedAnswers, type Accuracy } from './derive/derived-answers.ts';
 import { answersIn, histogramsIn, storedAnswers, storedHistograms, type ReleasedAnswer } from './reuse.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 
+export { epsilonFor, rhoFor };
+
 const MILLION = 1_000_000;
 /** A stored histogram is used unless a new one would have less than half its noise. */
 const STALE_NOISE = 2;
-
-export const epsilonFor = (rho: number): bigint =>
-  BigInt(Math.floor(Math.sqrt(2 * Math.floor(rho * MILLION + 1e-3) * MILLION)));
-export const rhoFor = (epsilon: bigint): number => Number(rhoOfEpsilon(epsilon)) / MILLION;
 
 const givenBounds = ({ statements }: Report, bounds: ReadonlyMap<string, number> = new Map()): Map<string, number> => {
   const plain = (name: string): string => name.toLowerCase().replaceAll(/\s/g, '');
@@ -84,32 +82,6 @@ const givenBounds = ({ statements }: Report, bounds: ReadonlyMap<string, number>
       );
     }),
   );
-};
-
-const requestOf = (
-  purpose: TaskRequest['purpose'],
-  { report, reused }: Pick<Preparation, 'report' | 'reused'>,
-  plan: ReportPlan,
-  rho: number,
-): TaskRequest => {
-  const epsilon = epsilonFor(rho);
-  try {
-    checkBudget(plan, rhoOfEpsilon(epsilon));
-  } catch (error) {
-    if (!(error instanceof PlanError)) throw error;
-    throw new ScsError(
-      'BudgetTooSmall',
-      'The budget is too small to be split among all sums. Raise it, or ask fewer statements.',
-    );
-  }
-  const asked = report.statements.filter(({ aggregates }) => aggregates.some(({ key }) => !reused.has(key)));
-  const text =
-    asked.length === report.statements.length
-      ? report.source.text
-      : asked.map((statement) => statement.text).join(';\n');
-  const presentation = presentationOf(asked, plan);
-  checkPresentation(presentation);
-  return { purpose, text, plan, presentation, epsilon };
 };
 
 /**
@@ -175,8 +147,7 @@ const accuracyOfDerived = ({ fresh, bounds, within, aim }: BudgetRequest): Accur
   return within === undefined ? undefined : { within };
 };
 
-/** Throws ScsError. */
-export const prepare = async (
+const prepareSums = async (
   report: Report,
   budgetRequest: BudgetRequest,
   setting: Setting,
@@ -224,6 +195,25 @@ export const prepare = async (
     aim?.ration && !aim.isRequired ? budgets.flatMap(unknownSums).filter((key) => !precedents.has(key)) : [];
   const guesses = await guessedHistograms(tasks, report, new Set(unseen));
   return { report, budgetRequest, setting, reused, known, precedents, guesses, aiming, budgets, bounds };
+};
+
+/** Throws ScsError. */
+export const prepare = async (
+  report: Report,
+  budgetRequest: BudgetRequest,
+  setting: Setting,
+  runner: Pick<TaskRunner, 'stored'>,
+): Promise<Preparation> => {
+  if (searchesOf(report).length === 0) return prepareSums(report, budgetRequest, setting, runner);
+  const { rho, maxRho, fresh, keepsBounds } = budgetRequest;
+  const tasks = await runner.stored();
+  const search = await storedKeys(report, rho, fresh && !keepsBounds ? [] : tasks);
+  const within = (request: BudgetRequest): Promise<Preparation> =>
+    prepareSums(withKeys(report, search.keys), request, setting, { stored: () => Promise.resolve(tasks) });
+  const afterSearch = await within({ ...budgetRequest, rho: rho - search.rho.all, maxRho: maxRho - search.rho.all });
+  if (search.open.length > 0) return { ...afterSearch, search };
+  // The first answer had only what its search left, and must be good enough for the same question.
+  return afterSearch.budgets.length === 0 ? afterSearch : within(budgetRequest);
 };
 
 /**
@@ -277,11 +267,7 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
   return histograms.flat().some(Boolean) ? { ...request, histograms } : request;
 };
 
-/**
- * The Tasks that asking would run. Where the accuracy's cost depends on a missing bound, it is the
- * most.
- */
-export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
+const requestsForSums = (preparation: Preparation): TaskRequest[] => {
   const { bounds, budgetRequest } = preparation;
   const answer = requestFor(
     bounds
@@ -297,14 +283,33 @@ export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
   ];
 };
 
-/** Runs the Task that finds the missing bounds, if one is needed. Throws ScsError. */
+/**
+ * The Tasks that asking would run. Where the accuracy's cost depends on a missing bound or on
+ * missing keys, it is the most.
+ */
+export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
+  const { report, search, budgetRequest } = preparation;
+  if (!search) return requestsForSums(preparation);
+  const rho = budgetRequest.within === undefined ? budgetRequest.rho : budgetRequest.maxRho;
+  const first = preparation.bounds ? [preparation.bounds] : [];
+  const left = epsilonFor(rho - first.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0));
+  const answers = requestsForSums(preparation).slice(first.length);
+  return [...searchRequests(report, search), ...first, ...answers.map((answer) => ({ ...answer, epsilon: left }))];
+};
+
+/** Runs the Tasks that find the missing keys and bounds, if any is needed. Throws ScsError. */
 export const findBounds = async (
   preparation: Preparation,
-  runner: Pick<TaskRunner, 'run'>,
+  runner: TaskRunner,
 ): Promise<{ bounded: Preparation; paid: ReleasedTask[] }> => {
-  const { bounds, known } = preparation;
+  const { report, budgetRequest, setting, bounds, known, search } = preparation;
   const refusal = notWorthAsking(preparation);
   if (refusal) throw refusal;
+  if (search) {
+    const { keys, paid } = await findKeys(report, search, runner);
+    const next = await findBounds(await prepareSums(withKeys(report, keys), budgetRequest, setting, runner), runner);
+    return { ...next, paid: [...paid, ...next.paid] };
+  }
   if (!bounds) return { bounded: preparation, paid: [] };
   const release = await runner.run(bounds);
   const histograms = new Map([...known.histograms, ...histogramsIn(release)]);
@@ -334,8 +339,8 @@ export const ask = async (
   runner: TaskRunner,
   engine: Postgres | PostProcessor,
 ): Promise<ReportAnswer> => {
-  const { report, reused } = preparation;
   const { bounded, paid } = await findBounds(preparation, runner);
+  const { report, reused } = bounded;
   const request = requestFor(bounded);
   const release = request && (await runner.run(request));
   const released = new Map([...reused, ...(release ? answersIn(release) : [])]);

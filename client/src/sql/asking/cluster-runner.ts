@@ -208,13 +208,18 @@ const storedTasks = async (
     });
 };
 
-/** The answering Task gets `name`. Without one, and for bounds, names end in random letters. */
+/** The answering Task gets `name`. Without one, and for keys and bounds, names end in random letters. */
 export const clusterRunner = (connection: Connection, quoteContext: QuoteContext, name?: string): TaskRunner => {
   const { kube, creator = kube, genesis, keys, now, signal, onCreate } = connection;
   const { terms, quorum, policy } = quoteContext;
   const suffix = randomBytes(4).toString('hex');
-  const nameOf = ({ purpose }: TaskRequest): string =>
-    purpose === 'answer' ? (name ?? `sql-${suffix}`) : `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${suffix}-bounds`;
+  const nameOf = ({ purpose, plan }: TaskRequest): string => {
+    if (purpose === 'answer') return name ?? `sql-${suffix}`;
+    const isSketch = plan.statements.some(
+      (one) => one.kind === 'sums' && one.sums.some(({ of }) => of.fn === 'sketch'),
+    );
+    return `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${suffix}-${isSketch ? 'sketch' : purpose}`;
+  };
   const manifestOf = (request: TaskRequest): object => ({
     apiVersion: API_VERSION,
     kind: 'Task',

@@ -168,7 +168,12 @@ export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext)
  */
 export const likelyRho = (preparation: Preparation): number | undefined => {
   const { aiming, bounds, budgets } = preparation;
-  if (!aiming || !bounds || budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined))
+  if (
+    !aiming ||
+    !bounds ||
+    preparation.search ||
+    budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined)
+  )
     return undefined;
   return [rhoFor(bounds.epsilon), rhoOf(finalBudgets(preparation))].reduce(
     (sum, rho) => sum + Math.max(rho, aiming.leastCharge),

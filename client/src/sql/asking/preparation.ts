@@ -3,6 +3,7 @@ import type { NormHistogram } from '../answer/scaling/histogram.ts';
 import type { Report } from '../planner/model.ts';
 import type { Aim, Aiming } from './aim.ts';
 import type { AggregateBudget, KnownBounds, Setting } from './budget.ts';
+import type { KeyFindings } from './keys/search.ts';
 import type { Precedents } from './precedents.ts';
 import type { ReleasedAnswer } from './reuse.ts';
 import type { TaskRequest } from './runner.ts';
@@ -43,4 +44,6 @@ export interface Preparation {
   readonly budgets: readonly AggregateBudget[];
   /** The Task that must come first, if any bound is missing. */
   readonly bounds: TaskRequest | undefined;
+  /** Set while keys are missing. The report has stand-ins for them, and its budget lacks the search's. */
+  readonly search?: KeyFindings;
 }

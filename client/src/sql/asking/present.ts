@@ -1,5 +1,5 @@
 /** Writes down what printing needs of planned statements, as the presentation of their Task. */
-import type { ReportPlan } from '@scs/protocol/sql';
+import { searchesKeys, type ReportPlan } from '@scs/protocol/sql';
 import type { Presentation, PresentedStatement } from '../answer/presentation.ts';
 import { printableStatement, type PrintableStatement } from '../answer/printable.ts';
 import { statementKey } from '../planner/assemble/assemble.ts';
@@ -82,7 +82,7 @@ export const presentationOf = (statements: readonly PlannedStatement[], plan: Re
       .flatMap(({ aggregates }) => aggregates)
       .flatMap(({ sums, sumKeys }) => sums.map(({ label }, i) => [sumKeys[i], label])),
   );
-  const answered = keys.some((key) => key !== undefined) ? statements : [];
+  const answered = keys.some((key) => key !== undefined) && !plan.statements.some(searchesKeys) ? statements : [];
   return {
     statements: answered.map((statement) => {
       const answeredBy = statement.aggregates.map(({ key }) => keys.lastIndexOf(key));

@@ -1,5 +1,5 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
-import { isJoin, tablesIn } from '@scs/protocol/sql';
+import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
@@ -14,12 +14,17 @@ export interface ReportAnswer extends PrintableAnswer {
 const isAmong = ({ task }: ReleasedTask, releases: readonly ReleasedTask[]): boolean =>
   releases.some((release) => release.task === task);
 
+const purposeOf = ({ statements }: ReleasedTask['plan']): PrintableTask['purpose'] => {
+  if (statements.some(searchesKeys)) return 'keys';
+  return statements[0]?.kind === 'lengths' ? 'bounds' : 'answer';
+};
+
 const printableTask = (release: ReleasedTask, paid: readonly ReleasedTask[]): PrintableTask => {
   const { plan, joined } = release;
   const identifier = matchedBy(release);
   return {
     ...release,
-    purpose: plan.statements[0]?.kind === 'lengths' ? 'bounds' : 'answer',
+    purpose: purposeOf(plan),
     stored: !isAmong(release, paid),
     domains: (isJoin(plan) ? plan.sides : [plan]).flatMap(tablesIn),
     join: identifier === undefined ? undefined : { identifier, vaults: joined },

@@ -8,7 +8,7 @@ import type { Presentation } from '../answer/presentation.ts';
 import type { PlanHistograms } from '../sealed-histograms.ts';
 
 export interface TaskRequest {
-  readonly purpose: 'bounds' | 'answer';
+  readonly purpose: 'keys' | 'bounds' | 'answer';
   /** The statements that the plan follows from. */
   readonly text: string;
   readonly plan: ReportPlan;

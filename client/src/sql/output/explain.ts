@@ -46,7 +46,13 @@ const line = (name: string, value: string): string => `${name.padEnd(18)}${value
 const forecastLines = (preparation: Preparation, quoteContext: QuoteContext): string[] =>
   forecastIn(preparation, quoteContext).flatMap(statementLines);
 
-const tasksText = ({ bounds, budgets }: Preparation): string => {
+const tasksText = (preparation: Preparation): string => {
+  const { bounds, budgets, search } = preparation;
+  if (search) {
+    const requests = plannedRequests(preparation);
+    const searching = requests.filter(({ purpose }) => purpose === 'keys').length > 1 ? 'two find' : 'one finds';
+    return `${requests.length}: ${searching} the common values of open text${bounds ? ', a small one finds the bounds,' : ''} and one answers`;
+  }
   if (budgets.length === 0) return 'none: every answer is stored';
   if (!bounds) return '1';
   const findsBounds = budgets.some(({ sums }) => sums.some(({ source }) => source === 'unknown'));
@@ -67,7 +73,8 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
   const { availability, vaults, quorum, noiseShares, setting, leftRho } = quoteContext;
   const isOpen =
-    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined && preparation.bounds !== undefined;
+    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined &&
+    (preparation.bounds ?? preparation.search) !== undefined;
   const names = availability
     ? listed(vaults.map(({ vault }) => vault))
     : `no cluster shows them, so ${vaults.length} of the largest size are assumed`;
@@ -96,9 +103,10 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
 /** For `resolve`, whose own lines are about one Task. */
 export const manifestLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
   const { price } = costOf(plannedRequests(preparation), quoteContext);
-  const both = preparation.bounds
-    ? `; both cost ${quoteContext.availability ? '' : 'at most '}${formatSym(price)} SYM and share the epsilon`
-    : '';
+  const both =
+    (preparation.bounds ?? preparation.search)
+      ? `; ${preparation.search ? 'all' : 'both'} cost ${quoteContext.availability ? '' : 'at most '}${formatSym(price)} SYM and share the epsilon`
+      : '';
   return [line('Tasks', `${tasksText(preparation)}${both}`), ...forecastLines(preparation, quoteContext)];
 };
 

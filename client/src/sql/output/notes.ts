@@ -8,6 +8,7 @@ import type { StatementResult } from '../answer/result.ts';
 import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
+import { foundKeysIn, OTHER_KEY } from '../planner/algebra/found-keys.ts';
 import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';
@@ -91,10 +92,22 @@ const derivationNote = ({ answers }: AnsweredStatement): string[] =>
     ? ['The numbers follow from a finer table that is stored. --fresh asks for them directly.']
     : [];
 
+const foundKeysNotes = ({ statement: { aggregates } }: AnsweredStatement): string[] => {
+  const counts = aggregates.flatMap(({ dimensions }) =>
+    dimensions.flatMap((one) => foundKeysIn(one)?.keys.length ?? []),
+  );
+  return [...new Set(counts)].map((count) =>
+    count === 0
+      ? `No value of the open text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`
+      : `A private search found ${count} common ${count === 1 ? 'value' : 'values'} of the open text. All others are in the row ${OTHER_KEY}, which ORDER BY puts last. The search can miss a value, above all a long one.`,
+  );
+};
+
 /** The gravest note comes first. */
 export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...noiseOnlyNotes(answered.result),
   ...clippingNote(answered),
+  ...foundKeysNotes(answered),
   ...rankingNotes(answered.result),
   ...suppressionNote(answered),
   ...dominanceNote(answered),
@@ -139,6 +152,8 @@ const ageText = (seconds: number): string => {
   return `${Math.floor(seconds / size)} ${unit}${seconds === 1 ? '' : 's'}`;
 };
 
+const DEEDS = { keys: 'searched for the keys in', bounds: 'found the bounds in', answer: 'was answered by' };
+
 const taskNote = (printable: PrintableTask, now: Date): string => {
   const { task, purpose, stored, vaults, chosen, coverage, privacyLoss, price } = printable;
   const covered = `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
@@ -148,7 +163,7 @@ const taskNote = (printable: PrintableTask, now: Date): string => {
     ...(price === undefined ? [] : [`${price} SYM`]),
     ...(privacyLoss ? [personLossText(privacyLoss, privacyLoss.vaults)] : []),
   ];
-  return `task/${task} ${purpose === 'bounds' ? 'found the bounds in' : 'was answered by'} ${[covered, ...costs].join(', ')}.`;
+  return `task/${task} ${DEEDS[purpose]} ${[covered, ...costs].join(', ')}.`;
 };
 
 export const PROVISIONAL = 'Provisional: the challenge window is still open.';

@@ -48,7 +48,13 @@ export const expressionText = (expression: Expression): string => {
 export const aggregateText = (of: Aggregate | Contribution): string => {
   const value = 'value' in of && of.value ? expressionText(of.value) : '';
   const edges = of.fn === 'histogram' ? `, edges (${constantsText(of.edges)})` : '';
-  return `${of.fn}(${value}${edges})${of.filter ? ` where ${expressionText(of.filter)}` : ''}`;
+  const bits =
+    of.fn === 'sketch'
+      ? `, ${of.buckets} buckets`
+      : of.fn === 'spelling'
+        ? `, ${of.fingerprints.length} fingerprints`
+        : '';
+  return `${of.fn}(${value}${edges}${bits})${of.filter ? ` where ${expressionText(of.filter)}` : ''}`;
 };
 
 type WithoutInputs<Of> = Of extends unknown ? Omit<Of, 'input' | 'left' | 'right'> : never;

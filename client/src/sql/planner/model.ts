@@ -66,6 +66,8 @@ export interface Measure {
 export interface Grouping {
   readonly relation: RelationTree;
   readonly dimensions: readonly Dimension[];
+  /** The indices of the dimensions whose cells are stand-ins for keys that a search must find. */
+  readonly searched?: readonly number[];
   /** For each dimension, its index among the block's keys. */
   readonly keys: readonly number[];
   /** The first counts people, for suppression. */

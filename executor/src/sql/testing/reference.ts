@@ -346,6 +346,7 @@ const asNumber = (type: ColumnType | undefined, value: bigint): number =>
 const entriesOf = (of: Contribution, rows: readonly Row[]): number[] => {
   const cells = valuesOf(of, rows);
   if (of.fn === 'sum') return [asNumber(cells[0]?.type, total(cells))];
+  if (of.fn === 'sketch' || of.fn === 'spelling') throw new Error('a search for keys has a reference of its own');
   if (of.fn !== 'histogram')
     return [{ people: Math.min(1, cells.length), count: cells.length, countDistinct: distinct(cells) }[of.fn]];
   const bins = cells.map(

@@ -1,18 +1,24 @@
 /**
- * Whether a signed plan follows from the SQL text beside it. Bounds and shares of the budget are
+ * Whether a signed plan follows from the SQL text beside it. Bounds, keys and shares of the budget are
  * the submitter's choice.
  */
-import { decodeReportPlan, PlanError, type ReportPlan, type Table } from '@scs/protocol/sql';
+import { decodeReportPlan, PlanError, searchesKeys, type ReportPlan, type Table } from '@scs/protocol/sql';
 import { statementKey, sumKey } from './assemble.ts';
 import { resolvedPlan } from './check-plan.ts';
+import { searchesOf, searchKeyOf, withKeysOf } from './key-searches.ts';
 import type { Report } from '../model.ts';
 
 /**
- * A plan that finds bounds asks only for those that are missing. Any other must answer all of the
+ * A plan that finds bounds or keys asks only for those that are missing. Any other must answer all of the
  * text.
  */
-const mismatchOf = (plan: ReportPlan, { statements }: Report): string | undefined => {
-  const aggregates = statements.flatMap((statement) => statement.aggregates);
+const mismatchOf = (plan: ReportPlan, report: Report): string | undefined => {
+  if (plan.statements.some(searchesKeys)) {
+    const wanted = new Set<string | undefined>(searchesOf(report).map(({ key }) => key));
+    const isWanted = plan.statements.every((statement) => wanted.has(searchKeyOf(plan, statement)));
+    return isWanted ? undefined : 'the plan searches for keys that the SQL text does not need';
+  }
+  const aggregates = withKeysOf(report, plan).statements.flatMap((statement) => statement.aggregates);
   const [keys, sumKeys] = [
     new Set(aggregates.map(({ key }) => key)),
     new Set(aggregates.flatMap((aggregate) => aggregate.sumKeys)),

@@ -62,20 +62,22 @@ export const overOf = ({ tables, join }: Pick<Report, 'tables' | 'join'>): Over 
   return { identifier: join.identifier.column, domains: [...further.keys()], further };
 };
 
+export const aggregateOf = (over: Over, block: Block, grouping: Grouping): PrivateAggregate => {
+  const factors = sharedFactors(grouping, block);
+  const plan = assemble(over, [sumsStatement({ ...grouping, factors })]);
+  const statement = plan.statements[0]!;
+  return {
+    ...grouping,
+    block,
+    isJoined: isOverJoin(over),
+    factors,
+    key: statementKey(plan, statement),
+    sumKeys: grouping.sums.map(({ of }) => sumKey(plan, statement, of)),
+  };
+};
+
 export const aggregatesOf = (over: Over, block: Block): PrivateAggregate[] =>
-  block.groupings.map((grouping) => {
-    const factors = sharedFactors(grouping, block);
-    const plan = assemble(over, [sumsStatement({ ...grouping, factors })]);
-    const statement = plan.statements[0]!;
-    return {
-      ...grouping,
-      block,
-      isJoined: isOverJoin(over),
-      factors,
-      key: statementKey(plan, statement),
-      sumKeys: grouping.sums.map(({ of }) => sumKey(plan, statement, of)),
-    };
-  });
+  block.groupings.map((grouping) => aggregateOf(over, block, grouping));
 
 /** Each different aggregate once, in the order of the text. */
 export const distinctAggregates = (

@@ -3,7 +3,14 @@
  * list or under WHERE code IN (...), `evaluate` takes any function instead.
  */
 import type { A_Expr, Node } from 'libpg-query';
-import { MAX_TEXT_CHARACTERS, patternParts, type Expression, type TextFunction } from '@scs/protocol/sql';
+import {
+  floatingPlaces,
+  MAX_FLOATING_PLACES,
+  MAX_TEXT_CHARACTERS,
+  patternParts,
+  type Expression,
+  type TextFunction,
+} from '@scs/protocol/sql';
 import { as, functionName, lastName } from '../../syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { booleanValue, call, constant, constantIn, integer, isWhole, not, or, type Value } from '../algebra/value.ts';
@@ -101,8 +108,12 @@ export const openTextPattern = ({ kind, name, lexpr, rexpr }: A_Expr, scope: Sco
   const tests = nodes.map((node) => {
     const pattern = textIn(translate(node, scope));
     if (pattern === undefined) throw notForOpenText('LIKE', node);
-    if (!patternParts(pattern))
-      throw new Refusal('SqlInvalid', 'The pattern ends with a backslash. Write two for one.', node);
+    const parts = patternParts(pattern);
+    if (!parts) throw new Refusal('SqlInvalid', 'The pattern ends with a backslash. Write two for one.', node);
+    if (floatingPlaces(parts) > MAX_FLOATING_PLACES) {
+      const message = `A pattern has at most ${MAX_FLOATING_PLACES} _ behind a %. Write \\_ for the character itself, or test length() too.`;
+      throw new Refusal('SqlTooLarge', message, node);
+    }
     const matches = operator.endsWith('*')
       ? call('like', call('lower', text.expression), constant('text', lowered(pattern)))
       : call('like', text.expression, constant('text', pattern));

@@ -20,10 +20,9 @@ import {
 import { splitFederatedJoin } from './federated/split-join.ts';
 import { as, columnNode, locationOf, rewrite } from '../../syntax-tree.ts';
 import { missingRange } from '../lower/evaluate.ts';
-import { isOpenValue } from '../lower/open-text.ts';
-import { VAULT } from '../algebra/relation.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { anyOverflow, overflowsIn } from '../algebra/product.ts';
+import { isSearched, othersLast, withStandIns } from './searched-dimensions.ts';
 import { Measures } from './statistics-to-sums.ts';
 import type { Block, Grouping, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
@@ -91,8 +90,6 @@ const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
       `This has more than ${MAX_LIST_LENGTH} possible values. Narrow WHERE, or group more coarsely.`,
       node,
     );
-  if (isOpenValue(value, scope) && !keyOf(value.expression).includes(VAULT))
-    throw new Refusal('SqlCellsUnknown', 'Name the values of this open text with WHERE ... IN (...).', node);
   if (!points && set.type === 'text') {
     const message = `Cells are fixed before any Vault is asked. Name the Vaults, as in FROM ${scope.context.report.table!.name}(vaults => 'alder/main, birch/main'), or with WHERE vault IN (...).`;
     throw new Refusal('SqlCellsUnknown', message, node);
@@ -210,17 +207,20 @@ export const planBlock = (
   { targets, keys, sets, calls }: Aggregation,
 ): PublicQuery => {
   const { context } = scope;
-  const dimensions = keys.map((key) => dimensionOf(key, scope));
+  const listed = keys.map((key) => (isSearched(key, scope) ? undefined : dimensionOf(key, scope)));
+  const searched = [...keys.keys()].filter((index) => !listed[index]);
+  const dimensions = withStandIns(keys, listed);
   const measures = new Measures(
     scope,
     Math.max(...sets.map((set) => cellCount({ dimensions: set.map((index) => dimensions[index]!) }))),
-    keys.filter((_, index) => sets.every((set) => set.includes(index))).map(({ value }) => value.expression),
+    dimensions.filter((_, index) => sets.every((set) => set.includes(index))).map(({ value }) => value),
   );
   const measureOf = new Map(calls.map((functionCall) => [functionCall, measures.add(functionCall)]));
   const block: Block = {
-    groupings: sets.map((set) =>
-      groupingOf(set, dimensions, measures, scope, select.groupClause ?? select.targetList!),
-    ),
+    groupings: sets.map((set) => ({
+      ...groupingOf(set, dimensions, measures, scope, select.groupClause ?? select.targetList!),
+      ...(searched.length > 0 && { searched: [...set.keys()].filter((i) => searched.includes(set[i]!)) }),
+    })),
     keyCount: keys.length,
     measures: measures.measures,
     // In a sample each person keeps their weight, and only a value above the bound is cut to it.
@@ -258,9 +258,10 @@ export const planBlock = (
       distinctClause: distinctClause.map((node) => (Object.keys(node).length > 0 ? ordering(node) : node)),
     }),
     ...(sortClause && {
-      sortClause: sortClause.map((item) => ({
-        SortBy: { ...as('SortBy', item), node: ordering(as('SortBy', item)!.node!) },
-      })),
+      sortClause: [
+        ...othersLast(distinctClause ? [] : searched.map((index) => `${CELLS}.key${index}`), scope),
+        ...sortClause.map((item) => ({ SortBy: { ...as('SortBy', item), node: ordering(as('SortBy', item)!.node!) } })),
+      ],
     }),
   };
   return finishPublic(overTable, [{ table: CELLS, columns: cellColumns(block, keys) }], context);

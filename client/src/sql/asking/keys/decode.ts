@@ -1,0 +1,109 @@
+/** Reads fingerprints and texts from the noised sums of their bits (ADR 0115). */
+import { isUtf8 } from 'node:buffer';
+import {
+  FINGERPRINT_BYTES,
+  fingerprintOf,
+  lengthInFingerprint,
+  MAX_TEXT_CHARACTERS,
+  type Estimate,
+} from '@scs/protocol/sql';
+
+const BITS = 8 * FINGERPRINT_BYTES;
+/** A fingerprint is taken if each of its bits stands out by so many deviations on average. */
+const LEAST_STRENGTH = 1.5;
+/** So many of the weakest bits are also tried the other way round. */
+const DOUBTED = { fingerprint: 3, text: 8 };
+const MAX_PASSES = 12;
+
+/** The bytes that the numbers' signs spell, and then those with some of the weakest bits turned. */
+function* readings(numbers: readonly number[], doubted: number): Generator<Buffer, void> {
+  const turn = (bytes: Buffer, bit: number): void => void (bytes[bit >> 3]! ^= 128 >> (bit & 7));
+  const likeliest = Buffer.alloc(numbers.length / 8);
+  for (const [bit, number] of numbers.entries()) if (number > 0) turn(likeliest, bit);
+  const weakest = [...numbers.keys()]
+    .toSorted((a, b) => Math.abs(numbers[a]!) - Math.abs(numbers[b]!))
+    .slice(0, doubted);
+  for (let turned = 0; turned < 2 ** weakest.length; turned++) {
+    const bytes = Buffer.from(likeliest);
+    for (const [i, bit] of weakest.entries()) if (turned & (1 << i)) turn(bytes, bit);
+    yield bytes;
+  }
+}
+
+const signsOf = (bytes: Uint8Array): number[] =>
+  [...bytes].flatMap((byte) => Array.from({ length: 8 }, (_, bit) => (byte & (128 >> bit) ? 1 : -1)));
+
+/** The amount that a text with these signs adds to each number. */
+const amountIn = (numbers: readonly number[], signs: readonly number[]): number =>
+  signs.reduce((sum, sign, bit) => sum + sign * numbers[bit]!, 0) / signs.length;
+
+interface Candidate {
+  readonly signs: readonly number[];
+  /** Its bucket in each sketch. */
+  readonly buckets: readonly number[][];
+  amount: number;
+}
+
+/** Takes out of the buckets what is still left there of the candidate. */
+const takeOut = (candidate: Candidate): void => {
+  const { signs, buckets } = candidate;
+  const left = buckets.reduce((sum, bucket) => sum + amountIn(bucket, signs), 0) / buckets.length;
+  for (const bucket of buckets) for (const [bit, sign] of signs.entries()) bucket[bit]! -= sign * left;
+  candidate.amount += left;
+};
+
+/**
+ * The fingerprints of the common texts, with the commonest first. A bucket spells the fingerprint of
+ * its commonest text. Taking that out of both sketches lays the next ones bare, also where two
+ * equally common texts share a bucket. Texts of fewer than `threshold` people are left out.
+ */
+export const commonFingerprints = (sketches: readonly Estimate[], threshold: number): number[] => {
+  const tables = sketches.map(({ values }) =>
+    Array.from({ length: values.length / BITS }, (_, i) => values.slice(i * BITS, (i + 1) * BITS).map(Number)),
+  );
+  const least = Math.max(threshold / Math.sqrt(BITS), ...sketches.map(({ deviation }) => LEAST_STRENGTH * deviation));
+  const found = new Map<number, Candidate>();
+  const tryBucket = (bucket: number[]): void => {
+    for (const bytes of readings(bucket, DOUBTED.fingerprint)) {
+      const fingerprint = bytes.readUIntBE(0, FINGERPRINT_BYTES);
+      const buckets = tables.map((table) => table[fingerprint % table.length]!);
+      if (!buckets.includes(bucket) || found.has(fingerprint)) continue;
+      const signs = signsOf(bytes);
+      const amount = amountIn(bucket, signs);
+      if (amount < least || buckets.some((other) => amountIn(other, signs) < amount / 2)) continue;
+      const candidate = { signs, buckets, amount: 0 };
+      found.set(fingerprint, candidate);
+      return takeOut(candidate);
+    }
+  };
+  for (let pass = 0, before = -1; pass < MAX_PASSES && found.size > before; pass++) {
+    before = found.size;
+    for (const bucket of tables.flat()) tryBucket(bucket);
+    // An amount was measured beside texts that are out by now, so it is measured again.
+    for (const candidate of [...found.values(), ...found.values()]) takeOut(candidate);
+  }
+  return [...found]
+    .filter(([, { amount }]) => amount >= least)
+    .toSorted(([, a], [, b]) => b.amount - a.amount)
+    .map(([fingerprint]) => fingerprint);
+};
+
+/** A plan's constants and PostgreSQL must be able to hold it. */
+const isUsable = (bytes: Buffer): boolean =>
+  isUtf8(bytes) && !bytes.includes(0) && bytes.toString().length <= MAX_TEXT_CHARACTERS;
+
+/**
+ * The texts that have these fingerprints, with the commonest first. A reading counts only if it has
+ * its fingerprint, so noise makes up a text about once in 2^24 fingerprints.
+ */
+export const spelledTexts = (fingerprints: readonly number[], { values }: Estimate): string[] => {
+  if (values.includes(null)) return [];
+  const rest = values.map(Number);
+  const spelled = fingerprints.flatMap((fingerprint) => {
+    const numbers = rest.splice(0, 8 * lengthInFingerprint(fingerprint));
+    const bytes = readings(numbers, DOUBTED.text).find((reading) => fingerprintOf(reading) === fingerprint);
+    if (!bytes || !isUsable(bytes)) return [];
+    return [{ text: bytes.toString(), people: amountIn(numbers, signsOf(bytes)) * Math.sqrt(numbers.length) || 0 }];
+  });
+  return spelled.toSorted((a, b) => b.people - a.people).map(({ text }) => text);
+};

@@ -1,0 +1,41 @@
+/** Makes the request for one Task from a plan and its budget. */
+import { rhoOfEpsilon } from '@scs/protocol/core';
+import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
+import { ScsError } from '../../errors.ts';
+import type { Report } from '../planner/model.ts';
+import { checkPresentation } from '../presentation-annotation.ts';
+import { presentationOf } from './present.ts';
+import type { TaskRequest } from './runner.ts';
+
+const MILLION = 1_000_000;
+
+export const epsilonFor = (rho: number): bigint =>
+  BigInt(Math.floor(Math.sqrt(2 * Math.floor(rho * MILLION + 1e-3) * MILLION)));
+export const rhoFor = (epsilon: bigint): number => Number(rhoOfEpsilon(epsilon)) / MILLION;
+
+/** The text leaves out the statements whose answers are `reused`. Throws ScsError. */
+export const requestOf = (
+  purpose: TaskRequest['purpose'],
+  { report, reused = new Map() }: { readonly report: Report; readonly reused?: ReadonlyMap<string, unknown> },
+  plan: ReportPlan,
+  rho: number,
+): TaskRequest => {
+  const epsilon = epsilonFor(rho);
+  try {
+    checkBudget(plan, rhoOfEpsilon(epsilon));
+  } catch (error) {
+    if (!(error instanceof PlanError)) throw error;
+    throw new ScsError(
+      'BudgetTooSmall',
+      'The budget is too small to be split among all sums. Raise it, or ask fewer statements.',
+    );
+  }
+  const asked = report.statements.filter(({ aggregates }) => aggregates.some(({ key }) => !reused.has(key)));
+  const text =
+    asked.length === report.statements.length
+      ? report.source.text
+      : asked.map((statement) => statement.text).join(';\n');
+  const presentation = presentationOf(asked, plan);
+  checkPresentation(presentation);
+  return { purpose, text, plan, presentation, epsilon };
+};

@@ -1,0 +1,35 @@
+/** The cells of an open text whose values the statement does not name (ADR 0115). */
+import { isDeepStrictEqual } from 'node:util';
+import type { Dimension, Expression } from '@scs/protocol/sql';
+import { call, constant } from './value.ts';
+
+/** The cell of all values that were not found. */
+export const OTHER_KEY = '(other)';
+export const MAX_FOUND_KEYS = 100;
+
+export interface FoundKeys {
+  readonly text: Expression;
+  /** The commonest comes first. */
+  readonly keys: readonly string[];
+}
+
+export const dimensionWith = ({ text, keys }: FoundKeys): Dimension => {
+  const found: Expression = { op: 'lookup', value: text, from: keys, to: keys, type: 'text' };
+  const known = call('coalesce', found, constant('text', OTHER_KEY));
+  return {
+    value: call('case', call('isNull', text), constant('text', null), known),
+    cells: [...keys, OTHER_KEY, null],
+  };
+};
+
+/** The inverse of `dimensionWith`. Undefined for any other dimension. */
+export const foundKeysIn = (dimension: Dimension): FoundKeys | undefined => {
+  const { value, cells } = dimension;
+  const [test] = value.op === 'case' ? value.args : [];
+  const [text] = test?.op === 'isNull' ? test.args : [];
+  const found = text && { text, keys: cells.slice(0, -2).map(String) };
+  return found && isDeepStrictEqual(dimensionWith(found), dimension) ? found : undefined;
+};
+
+/** They hold the places of so many keys, until the keys are found. */
+export const standInKeys = (count: number): string[] => Array.from({ length: count }, (_, i) => `(key ${i + 1})`);

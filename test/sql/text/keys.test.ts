@@ -1,0 +1,97 @@
+/** Keys that nobody listed are found by `ask`, over the real executor and noise (ADR 0115). */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
+import { ask, plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { presentationOf } from '@scs/client/internal/sql/asking/present.ts';
+import { withKeysOf } from '@scs/client/internal/sql/planner/assemble/key-searches.ts';
+import { planMismatch } from '@scs/client/internal/sql/planner/assemble/plan-mismatch.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
+import type { StatementResult } from '@scs/client/sql';
+import type { LocalGroup, LocalRunner } from '@scs/trial';
+import { catalogue, groupOf, snapshotOf } from './diagnoses.ts';
+import { diagnosesOf } from './people.ts';
+
+const RHO = 0.5;
+const TOP = 'SELECT code, count(DISTINCT subject) FROM diagnosis GROUP BY 1 ORDER BY 2 DESC LIMIT 5';
+const ending = new DisposableStack();
+let postgres: Postgres;
+let names: LocalGroup;
+beforeAll(async () => {
+  postgres = await loadPostgres();
+  names = groupOf(ending.use(await diagnosesOf({ people: 6000, codes: 200, spelling: 'names' })));
+});
+afterAll(() => ending.dispose());
+
+const reportOf = (text: string) => planReport({ text, name: 'statement' }, catalogue, postgres);
+const prepared = (text: string, group: LocalGroup, runner: LocalRunner, fresh = false) =>
+  prepare(reportOf(text), { rho: RHO, maxRho: RHO, fresh }, group.settingOf(reportOf(text)), runner);
+const asked = async (text: string, group = names, runner = group.runner({ seed: 1, noise: 'normal' })) =>
+  ask(await prepared(text, group, runner), runner, postgres);
+const keysOf = ({ rows }: StatementResult) => rows.map(([key]) => key!.text);
+const totalOf = (requests: readonly { epsilon: bigint }[]) =>
+  requests.reduce((sum, one) => sum + rhoFor(one.epsilon), 0);
+
+test('the commonest long and non-ASCII keys are found within the quote, are kept, and verify', async () => {
+  const runner = names.runner({ seed: 1, noise: 'normal' });
+  const quoted = plannedRequests(await prepared(TOP, names, runner));
+  const answer = await asked(TOP, names, runner);
+  const [truth] = await names.truth(reportOf(TOP), postgres);
+  expect(keysOf(truth!)).toContain('急性気管支炎 2 (disorder)');
+  expect(keysOf(answer.statements[0]!.result)).toEqual(keysOf(truth!));
+  expect(answer.tables[0]!.notes.join()).toContain('A private search found');
+  for (const requests of [quoted, runner.requests, answer.tasks])
+    expect(requests.map(({ purpose }) => purpose)).toEqual(['keys', 'keys', 'bounds', 'answer']);
+  expect(totalOf(runner.requests)).toBeLessThanOrEqual(totalOf(quoted) + 1e-5);
+  expect(totalOf(quoted)).toBeLessThanOrEqual(RHO);
+
+  for (const { plan, text, presentation } of runner.requests) {
+    expect(planMismatch(encodeSqlPlan(plan), reportOf(text), tablesOf(catalogue))).toBeUndefined();
+    expect(presentationOf(withKeysOf(reportOf(text), plan).statements, plan)).toEqual(presentation);
+    expect(
+      planMismatch(encodeSqlPlan(plan), reportOf(TOP.replace('code', 'cause')), tablesOf(catalogue)),
+    ).toBeDefined();
+  }
+  const later = await answerOfTask(runner.requests.at(-1)!.presentation, answer.paid.at(-1)!);
+  expect(later.statements[0]!.result.rows).toEqual(answer.statements[0]!.result.rows);
+
+  expect((await asked(TOP, names, runner)).paid).toEqual([]);
+  const byWard = await asked('SELECT code, ward, count(*) FROM diagnosis GROUP BY 1, 2', names, runner);
+  expect(byWard.tasks.map(({ purpose }) => purpose)).toEqual(['bounds', 'answer']);
+  expect(keysOf(byWard.statements[0]!.result).filter((key) => key === '(other)')).toHaveLength(2);
+  expect(plannedRequests(await prepared(TOP, names, runner, true))).toHaveLength(4);
+});
+
+test('the row of all others comes last, and makes the total whole', async () => {
+  const sql = `SELECT code, count(*) FROM diagnosis GROUP BY 1 ORDER BY 2 DESC;
+    SELECT left(code, 2), count(*) FROM diagnosis GROUP BY 1 ORDER BY 1`;
+  const answer = await asked(sql);
+  const truths = await names.truth(reportOf(sql), postgres, answer);
+  const [codes, initials] = answer.statements.map(({ result }) => keysOf(result));
+  expect(codes!.at(-1)).toBe('(other)');
+  expect(new Set(keysOf(truths[0]!))).toEqual(new Set(codes));
+  expect(truths[0]!.rows.reduce((sum, [, count]) => sum + Number(count!.text), 0)).toBe(23_997);
+  expect(initials).toEqual(['Ch', 'Di', 'Es', '急性']);
+});
+
+test('equally common keys are all found, though some share a bucket', async () => {
+  using snapshot = await diagnosesOf({ people: 6000, codes: 40, spelling: 'codes', isEven: true });
+  const { statements } = await asked('SELECT code, count(*) FROM diagnosis GROUP BY 1', groupOf(snapshot));
+  expect(keysOf(statements[0]!.result)).toHaveLength(40);
+});
+
+test('the empty text is a key, and neither one person nor noise makes one', async () => {
+  const ann = Array.from({ length: 2000 }, () => ({ subject: 'ann', code: 'Ann has this' }));
+  using alone = await snapshotOf([
+    ...ann,
+    ...Array.from({ length: 300 }, (_, i) => ({ subject: `s${i}`, code: `c${i}`, cause: '' })),
+  ]);
+  const group = groupOf(alone);
+  for (const seed of [1, 2, 3]) {
+    const answer = await asked(TOP, group, group.runner({ seed, noise: 'normal' }));
+    expect(keysOf(answer.statements[0]!.result)).toEqual(['(other)']);
+    expect(answer.tasks.filter(({ purpose }) => purpose === 'keys')).toHaveLength(1);
+  }
+  expect(keysOf((await asked(TOP.replace('code', 'cause'), group)).statements[0]!.result)).toEqual(['']);
+});

@@ -1,0 +1,41 @@
+/** The keys of open texts for a true answer (ADR 0115). */
+import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
+import { OTHER_KEY, searchesOf, withKeys, withKeysOf, type Report } from '@scs/client/planner';
+import { sketchPlan, type ReportAnswer } from '@scs/client/sql';
+import { valueOf } from './exact.ts';
+import { resolveTask, type LocalTerms } from './resolve.ts';
+
+/** Resolving needs a budget, and nothing here depends on it. */
+const EPSILON = 1_000_000n;
+
+/** The values that most people have in all Vaults together, with the commonest first. */
+const withCommonestKeys = async (report: Report, terms: LocalTerms): Promise<Report> => {
+  const found = new Map<string, string[]>();
+  for (const search of searchesOf(report)) {
+    const task = resolveTask({ text: report.source.text, plan: sketchPlan(report, [search]), epsilon: EPSILON }, terms);
+    const people = new Map<string, number>();
+    for (const { vault, snapshot } of task.vaults) {
+      const [own = []] = snapshot?.peopleByKey ? valueOf(await snapshot.peopleByKey(task.plan), vault) : [];
+      for (const [key, count] of own) people.set(key, (people.get(key) ?? 0) + count);
+    }
+    const keys = [...people].toSorted(([, a], [, b]) => b - a).map(([key]) => key);
+    found.set(
+      search.key,
+      keys.filter((key) => key !== OTHER_KEY && key.length <= MAX_TEXT_CHARACTERS),
+    );
+  }
+  return withKeys(report, found);
+};
+
+/**
+ * A statement with a LIMIT gets the true commonest keys, so that a missed one shows. Any other gets
+ * those of the noised `answer`, so that the row of all others means the same in both.
+ */
+export const withTrueKeys = async (report: Report, terms: LocalTerms, answer?: ReportAnswer): Promise<Report> => {
+  const statements = report.statements.map((statement, i) => {
+    const isLimited = statement.postProcessing.sql !== statement.unlimitedPostProcessing.sql;
+    const plans = isLimited ? [] : (answer?.statements[i]?.answers ?? []).map(({ release }) => release.plan);
+    return withKeysOf({ ...report, statements: [statement] }, ...plans).statements[0]!;
+  });
+  return withCommonestKeys({ ...report, statements }, terms);
+};
