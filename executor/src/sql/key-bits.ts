@@ -1,7 +1,7 @@
 /**
- * The sums that find keys (protocol/src/sql/key-search.ts). A person's distinct texts are counted in
- * each run, and that vector of counts gets the person's factor. The bits of a run have the norm 1,
- * so the vector of bits is no longer than the vector of counts (rule B7).
+ * The sums that find keys (protocol/src/sql/key-search.ts). A person's distinct texts are counted
+ * in each run, and that vector of counts gets the person's factor. The bits of a run have the norm
+ * 1, so the vector of bits is no longer than the vector of counts (rule B7).
  */
 import { FINGERPRINT_BYTES, runsOf, type KeyBits } from '@scs/protocol/sql';
 import { opened } from './open-text.ts';
@@ -64,7 +64,9 @@ export interface BitColumns {
   readonly wordBytes: number;
 }
 
-/** Adds the rows up by the value of each byte, which takes an eighth of the steps that bits would. */
+/**
+ * Adds the rows up by the value of each byte, which takes an eighth of the steps that bits would.
+ */
 export class BitTotals {
   readonly #rows: PersonRows;
   readonly #bits: BitColumns;

@@ -30,7 +30,9 @@ const isPattern = (text: string): boolean => {
 const isCount = (number: number | undefined, least: number): boolean =>
   number !== undefined && number >= least && number <= MAX_TEXT_CHARACTERS + 1;
 
-/** `value` is that of the sum. The joiner has no open text, and a norm of bits tells nothing new. */
+/**
+ * `value` is that of the sum. The joiner has no open text, and a norm of bits tells nothing new.
+ */
 export const checkKeyBits = (
   of: KeyBits,
   value: Text,

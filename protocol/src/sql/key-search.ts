@@ -21,8 +21,8 @@ export const searchesKeys = (statement: Statement): boolean =>
   statement.kind === 'sums' && statement.sums.some(({ of }) => isKeyBits(of));
 
 /**
- * Four bytes of a digest, and one with the length. The digest masks the length, so that texts of one
- * length agree in no bit. MD5 only guards against noise here, and privacy does not rest on it.
+ * Four bytes of a digest, and one with the length. The digest masks the length, so that texts of
+ * one length agree in no bit. MD5 only guards against noise here, and privacy does not rest on it.
  */
 export const fingerprintOf = (bytes: Uint8Array): number => {
   const digest = hash('md5', bytes, 'buffer').readUInt32BE();

@@ -318,7 +318,9 @@ export const Contribution = z.discriminatedUnion('fn', [
    * holds the numbers from `edges[i - 1]` up to, but without, `edges[i]`. NULL is in no bin.
    */
   z.strictObject({ fn: z.literal('histogram'), value: Expression, edges, filter }),
-  /** These two find the common values of an open text, in a statement of one cell (key-search.ts). */
+  /**
+   * These two find the common values of an open text, in a statement of one cell (key-search.ts).
+   */
   z.strictObject({ fn: z.literal('sketch'), value: Expression, buckets: z.int().min(1).max(MAX_EDGES), filter }),
   z.strictObject({
     fn: z.literal('spelling'),

@@ -208,7 +208,10 @@ const storedTasks = async (
     });
 };
 
-/** The answering Task gets `name`. Without one, and for keys and bounds, names end in random letters. */
+/**
+ * The answering Task gets `name`. Without one, and for keys and bounds, names end in random
+ * letters.
+ */
 export const clusterRunner = (connection: Connection, quoteContext: QuoteContext, name?: string): TaskRunner => {
   const { kube, creator = kube, genesis, keys, now, signal, onCreate } = connection;
   const { terms, quorum, policy } = quoteContext;

@@ -44,6 +44,9 @@ export interface Preparation {
   readonly budgets: readonly AggregateBudget[];
   /** The Task that must come first, if any bound is missing. */
   readonly bounds: TaskRequest | undefined;
-  /** Set while keys are missing. The report has stand-ins for them, and its budget lacks the search's. */
+  /**
+   * Set while keys are missing. The report has stand-ins for them, and its budget lacks the
+   * search's.
+   */
   readonly search?: KeyFindings;
 }

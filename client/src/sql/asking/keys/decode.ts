@@ -53,8 +53,8 @@ const takeOut = (candidate: Candidate): void => {
 };
 
 /**
- * The fingerprints of the common texts, with the commonest first. A bucket spells the fingerprint of
- * its commonest text. Taking that out of both sketches lays the next ones bare, also where two
+ * The fingerprints of the common texts, with the commonest first. A bucket spells the fingerprint
+ * of its commonest text. Taking that out of both sketches lays the next ones bare, also where two
  * equally common texts share a bucket. Texts of fewer than `threshold` people are left out.
  */
 export const commonFingerprints = (sketches: readonly Estimate[], threshold: number): number[] => {

@@ -1,6 +1,6 @@
 /**
- * Finds the common values of open texts in two Tasks (ADR 0115). The first finds their fingerprints,
- * and the second spells them. Both are kept like bounds, so asking again is free.
+ * Finds the common values of open texts in two Tasks (ADR 0115). The first finds their
+ * fingerprints, and the second spells them. Both are kept like bounds, so asking again is free.
  */
 import { noiseDraws } from '@scs/protocol/plan';
 import {
@@ -100,7 +100,9 @@ const spellingRequest = (report: Report, { open, fingerprints, rho }: KeyFinding
   return requestOf('keys', { report }, assemble(overOf(report), drafts), SHARES.spelling * rho.each * open.length);
 };
 
-/** The Tasks that would find the missing keys. The second is left out if the first finds nothing. */
+/**
+ * The Tasks that would find the missing keys. The second is left out if the first finds nothing.
+ */
 export const searchRequests = (report: Report, findings: KeyFindings): TaskRequest[] =>
   [sketchRequest(report, findings), spellingRequest(report, findings)].filter((request) => request !== undefined);
 

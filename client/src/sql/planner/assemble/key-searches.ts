@@ -1,6 +1,6 @@
 /**
- * A report is planned with stand-ins for the keys that nobody listed (ADR 0115). This file lists the
- * searches that it needs, and puts the keys in their places.
+ * A report is planned with stand-ins for the keys that nobody listed (ADR 0115). This file lists
+ * the searches that it needs, and puts the keys in their places.
  */
 import {
   cellCount,
@@ -94,7 +94,10 @@ export const withKeys = (report: Report, found: KeysBySearch): Report =>
         })),
       };
 
-/** The report with the keys that these plans have as cells. Like bounds, they are the submitter's choice. */
+/**
+ * The report with the keys that these plans have as cells. Like bounds, they are the submitter's
+ * choice.
+ */
 export const withKeysOf = (report: Report, ...plans: readonly ReportPlan[]): Report => {
   const found = plans.flatMap((plan) =>
     plan.statements.flatMap((statement) =>

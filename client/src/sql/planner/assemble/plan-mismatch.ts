@@ -1,6 +1,6 @@
 /**
- * Whether a signed plan follows from the SQL text beside it. Bounds, keys and shares of the budget are
- * the submitter's choice.
+ * Whether a signed plan follows from the SQL text beside it. Bounds, keys and shares of the budget
+ * are the submitter's choice.
  */
 import { decodeReportPlan, PlanError, searchesKeys, type ReportPlan, type Table } from '@scs/protocol/sql';
 import { statementKey, sumKey } from './assemble.ts';
@@ -9,8 +9,8 @@ import { searchesOf, searchKeyOf, withKeysOf } from './key-searches.ts';
 import type { Report } from '../model.ts';
 
 /**
- * A plan that finds bounds or keys asks only for those that are missing. Any other must answer all of the
- * text.
+ * A plan that finds bounds or keys asks only for those that are missing. Any other must answer all
+ * of the text.
  */
 const mismatchOf = (plan: ReportPlan, report: Report): string | undefined => {
   if (plan.statements.some(searchesKeys)) {

@@ -39,7 +39,10 @@ export const withStandIns = (keys: readonly Key[], listed: readonly (Dimension |
   );
 };
 
-/** Items of ORDER BY that put the row of all other values last, so that it takes no place of a LIMIT. */
+/**
+ * Items of ORDER BY that put the row of all other values last, so that it takes no place of a
+ * LIMIT.
+ */
 export const othersLast = (columns: readonly string[], { context }: Scope): Node[] => {
   if (columns.length === 0) return [];
   const isOther = columns.map((name) => `${name} IS NOT DISTINCT FROM ${quoteLiteral(OTHER_KEY)}`).join(' OR ');
