@@ -1006,7 +1006,7 @@ spec:
                             maxLength: 200
                             description: Column of the subject's name.
                           producer:
-                            description: Producer of all records; without it, `producerColumn` says.
+                            description: Producer of all records; without it, `producerColumn` says, or else it is the enterprise.
                             type: string
                             maxLength: 66
                             pattern: ^0x[0-9a-f]{64}$
@@ -1106,7 +1106,7 @@ spec:
                               maxLength: 254
                               description: A marker.
                           timeZone:
-                            description: Where instants (timestamps and texts in UTC, Unix times) have their day, such as Europe/Berlin.
+                            description: Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.
                             type: string
                             maxLength: 64
                             pattern: ^[A-Za-z][A-Za-z0-9/_+-]*$
@@ -1186,7 +1186,7 @@ spec:
                                   type: string
                                   minLength: 1
                                   maxLength: 100
-                                  description: Canonical attribute.
+                                  description: Canonical attribute, or its short name in the table file.
                                 column:
                                   type: string
                                   minLength: 1
