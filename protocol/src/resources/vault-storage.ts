@@ -145,7 +145,9 @@ const RowFilter = z.object({
 });
 export const Mapping = z.object({
   subject: column("Column of the subject's name.").default('subject'),
-  producer: Address.optional().describe('Producer of all records; without it, `producerColumn` says, or else it is the enterprise.'),
+  producer: Address.optional().describe(
+    'Producer of all records; without it, `producerColumn` says, or else it is the enterprise.',
+  ),
   producerColumn: column("Column of the producer's address.").default('producer'),
   key: column(
     'Column that names a record among those of its subject; a row that repeats a record is left out.',
@@ -170,7 +172,9 @@ export const Mapping = z.object({
     .regex(/^[A-Za-z][A-Za-z0-9/_+-]*$/)
     .max(64)
     .optional()
-    .describe('Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.'),
+    .describe(
+      'Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.',
+    ),
   where: z.array(RowFilter).max(8).optional().describe('Conditions that a row must all meet to be read.'),
   sheet: z
     .string()

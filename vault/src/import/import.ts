@@ -105,6 +105,8 @@ export const importRecords = (
   // The first part of a delivery replaces all parts of the one before.
   const isGuarded = origin && !isConfirmed && replaces?.delivery !== 'folder';
   const guard = isGuarded ? { source: origin.name, doubt } : undefined;
+  // A file that replaces records counts again once its table has gained a field.
+  const described = rules.expected.flatMap(({ of }) => (of?.field === undefined ? [] : of.name));
   const request: ImportRequest = {
     kind: 'records',
     domain,
@@ -117,7 +119,7 @@ export const importRecords = (
     notes,
     tellOwner,
     readAs: version,
-    reading: hash('sha256', JSON.stringify([mapping, replaces])),
+    reading: hash('sha256', JSON.stringify([mapping, replaces, ...described])),
     corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
     stage: (sql, table) => stage(sql, table, rules),
     load: (step) =>

@@ -13,7 +13,7 @@ import { importReports } from './report.ts';
 import type { ImportFile } from './table.ts';
 
 const column = (derivation: DerivationRule, name = derivation.from) => ({ name, derivation });
-const withTables = (base: Catalogue, causes: string[]): Catalogue => {
+const withTables = (base: Catalogue, causes: string[], ...more: ReturnType<typeof column>[]): Catalogue => {
   const patient = [
     column({ kind: 'values', from: 'cause', values: causes }),
     column({ kind: 'listedNumbers', from: 'grade', values: ['8', '9', '10'] }),
@@ -21,6 +21,7 @@ const withTables = (base: Catalogue, causes: string[]): Catalogue => {
     column({ kind: 'number', from: 'serum_level', places: 2, range: { low: '0', high: '12' } }),
     column({ kind: 'nullableBoolean', from: 'died' }),
     column({ kind: 'boolean', from: 'smoker', values: ['yes'] }, 'smokes'),
+    ...more,
   ];
   const visit = [column({ kind: 'timestamp', from: 'seen' }), column({ kind: 'text', from: 'code' })];
   return tryChanges(base, [
@@ -133,6 +134,14 @@ test('a longer list counts once it is in force, and an older catalogue does not 
   await store.learn(longer, true);
   await store.learn(catalogue);
   expect(await load(PATIENT, 'subject,cause\ng1,rare\n')).not.toHaveProperty('findings');
+});
+
+test('the same file fills a column that its table has gained', async () => {
+  const text = 'subject,age,ward\nh1,30,east\n';
+  await load(PATIENT, text);
+  await store.learn(withTables(store.catalogue, ['rare'], column({ kind: 'text', from: 'ward' })), true);
+  await load(PATIENT, text);
+  expect(await held('h1', PATIENT, 'age', 'ward')).toEqual([['30', 'east']]);
 });
 
 test('C4, B8: a stated ground undoes no revocation and no erasure, and outlives a restore', async () => {
