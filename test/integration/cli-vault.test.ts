@@ -2,7 +2,7 @@
  * `kubectl symphony vault` against the Vault's own program and store. A script stands in for the
  * way that kubectl exec takes into the pod.
  */
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -247,6 +247,22 @@ test.each([
 
 test('without kubectl', async () => {
   expect((await vault('backups', [], { environment: { PATH: '/no/folder' } })).err).toContain('(KubectlMissing)');
+});
+
+test('an import waits for a Vault that is starting, and not for one that is not there', async () => {
+  const refuseOnce = `mkdir '${at('asked')}' 2>/dev/null && { echo 'Error from server (NotFound): pods' >&2; exit 1; }; cat`;
+  await writeKubectl(refuseOnce);
+  const running = { status: { containerStatuses: [{ name: 'vault', state: { running: {} } }] } };
+  const pods = [notFound('pods', 'vault-shoppers-0'), { body: running }];
+  let vaultAnswer: ReturnType<typeof notFound> | { body: object } = { body: {} };
+  await using server = await testApiServer((path) => (path.includes('/pods/') ? pods.shift()! : vaultAnswer));
+  await writeFile(at('kubeconfig'), server.kubeconfig);
+  const check = () => vault('import', ['--check', '-f', at('sales.csv'), '--kubeconfig', at('kubeconfig')]);
+  expect(await check()).toMatchObject({ code: 0, err: 'Waiting for Vault shoppers to start.' });
+
+  await rm(at('asked'), { recursive: true });
+  vaultAnswer = notFound('vaults', 'shoppers');
+  expect((await check()).err).toContain('No Vault shoppers runs in this namespace.');
 });
 
 const POD = { name: 'pods', singularName: 'pod', kind: 'Pod', namespaced: true, verbs: ['get'] };

@@ -30,6 +30,27 @@ const readerOf =
       mapping,
     });
 
+const expectTypesRead = async (system: () => Sources): Promise<void> => {
+  const { sql, held, store } = system();
+  const { catalogue } = store();
+  const cents = catalogue.canonicalAttributes.find(({ name }) => name === 'purchase.cents')!;
+  const added = [
+    { ...cents, name: 'purchase.weight_kg', field: 'weight_kg', type: 'decimal', places: 2 },
+    { ...cents, name: 'purchase.paid', field: 'paid', type: 'boolean' },
+    { ...cents, name: 'purchase.sold', field: 'sold', type: 'timestamp' },
+  ] as const;
+  await store().learn({ ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, ...added] });
+  await sql(
+    `ALTER TABLE sales ADD "Weight (kg)" numeric DEFAULT 1.255, ADD paid boolean, ADD sold timestamptz DEFAULT '2024-03-01 20:30Z';
+       UPDATE sales SET paid = true WHERE customer = 'ann'`,
+  );
+  expect(await readerOf(system)({}, { key: 'id', timeZone: 'Europe/Berlin' })).toContain('done: 2 rows');
+  expect(await held('"purchase.weight_kg", "purchase.paid", make_timestamp("purchase.sold")')).toEqual([
+    'ann:126:1:2024-03-01 21:30:00',
+    'bob:126:2024-03-01 21:30:00',
+  ]);
+};
+
 export const databaseScenes = (system: () => Sources): void => {
   const read = readerOf(system);
   beforeEach(async () => {
@@ -54,26 +75,7 @@ export const databaseScenes = (system: () => Sources): void => {
     expect(await readdir(store().folders.incoming)).toEqual([]);
   });
 
-  test('decimals, booleans and timestamps come by their short names', async () => {
-    const { sql, held, store } = system();
-    const { catalogue } = store();
-    const cents = catalogue.canonicalAttributes.find(({ name }) => name === 'purchase.cents')!;
-    const added = [
-      { ...cents, name: 'purchase.weight_kg', field: 'weight_kg', type: 'decimal', places: 2 },
-      { ...cents, name: 'purchase.paid', field: 'paid', type: 'boolean' },
-      { ...cents, name: 'purchase.sold', field: 'sold', type: 'timestamp' },
-    ] as const;
-    await store().learn({ ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, ...added] });
-    await sql(
-      `ALTER TABLE sales ADD "Weight (kg)" numeric DEFAULT 1.255, ADD paid boolean, ADD sold timestamptz DEFAULT '2024-03-01 20:30Z';
-       UPDATE sales SET paid = true WHERE customer = 'ann'`,
-    );
-    expect(await read({}, { key: 'id', timeZone: 'Europe/Berlin' })).toContain('done: 2 rows');
-    expect(await held('"purchase.weight_kg", "purchase.paid", make_timestamp("purchase.sold")')).toEqual([
-      'ann:126:1:2024-03-01 21:30:00',
-      'bob:126:2024-03-01 21:30:00',
-    ]);
-  });
+  test('decimals, booleans and timestamps come by their short names', () => expectTypesRead(system));
 
   test.each(['changed', 'id'])('a row that commits behind the cursor %s comes, and once', async (cursor) => {
     const { sql, held, postgres } = system();
