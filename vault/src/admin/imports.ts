@@ -102,6 +102,7 @@ export interface ImportServices {
   readonly store: VaultStore;
   readonly catalogues?: Pick<Catalogues, 'learnInForce'> | undefined;
 }
+const MASTERS_WAIT_MS = 2000;
 const TABLE_POLL_MS = 5000;
 const MAX_TABLE_POLLS = 120;
 /**
@@ -111,7 +112,8 @@ const MAX_TABLE_POLLS = 120;
 const awaitTable = async ({ store, catalogues }: ImportServices, domain: string, say: Progress): Promise<void> => {
   if (!catalogues || !store.domains.includes(domain)) return;
   for (let polls = 0; polls < MAX_TABLE_POLLS; polls++) {
-    await catalogues.learnInForce().catch(() => undefined);
+    const learnt = catalogues.learnInForce().catch(() => undefined);
+    await Promise.race([learnt, sleep(MASTERS_WAIT_MS, undefined, { ref: false })]);
     if (knowsTable(store, domain)) return;
     say(`waiting for table ${domain} to come into force, which a vote does at the end of its epoch`);
     await sleep(TABLE_POLL_MS, undefined, { ref: false });
