@@ -23,8 +23,9 @@ export type Trace = { readonly origin: Origin } & (
   | { readonly form: 'period'; readonly period: Stride; readonly shift: number }
   /**
    * It depends on the single day in any other way. It can be added up, but it can't decide a cell.
+   * With `isOwn` it is the day moved by months, which may still meet the subject's other days.
    */
-  | { readonly form: 'opaque' }
+  | { readonly form: 'opaque'; readonly isOwn?: true }
 );
 type Linear = Extract<Trace, { form: 'linear' }>;
 
@@ -54,11 +55,15 @@ const distinct = (traces: readonly Trace[]): readonly Trace[] =>
     return different.length > 4 ? [{ origin: ofOrigin[0]!.origin, form: 'opaque' as const }] : different;
   });
 
+const disowned = (trace: Trace): Trace => (trace.form === 'opaque' ? { origin: trace.origin, form: 'opaque' } : trace);
+
 /** The traces of any function of these values. */
 export const obscured = (args: readonly Traced[]): readonly Trace[] =>
   distinct(
     args.flatMap(({ traces }) =>
-      traces.map((trace): Trace => (trace.form === 'linear' ? { origin: trace.origin, form: 'opaque' } : trace)),
+      traces.map((trace): Trace =>
+        trace.form === 'linear' ? { origin: trace.origin, form: 'opaque' } : disowned(trace),
+      ),
     ),
   );
 
@@ -76,10 +81,28 @@ const areOwnDays = (a: Linear | undefined, b: Linear | undefined): boolean => {
   return a.origin !== b.origin || a.hasTime === b.hasTime;
 };
 
+/** Release 4 refuses every comparison of a limited date that is moved by months. */
+const monthTraces = (args: readonly Traced[]): readonly Trace[] => {
+  const day = linearOf(args[0]!);
+  const isNear = Math.abs(args[1]?.constant?.number ?? Infinity) <= MAX_OFFSET_DAYS / 31;
+  const isOwn = day && isNear && !day.orFixed && (day.origin.column.type === 'timestamp' || isFree(day));
+  return isOwn ? [{ origin: day.origin, form: 'opaque', isOwn }] : obscured(args);
+};
+
+/** A day and the same day moved by months would tell the length of its month. */
+const areOwnMonths = (a: Traced, b: Traced): boolean => {
+  const traces = [a, b].flatMap((value) => (value.traces.length === 1 ? value.traces : []));
+  const isOwn = (trace: Trace): boolean =>
+    trace.form === 'linear' ? trace.sign === 1 && !trace.orFixed : trace.form === 'opaque' && trace.isOwn === true;
+  const isMoved = traces.some(({ form }) => form === 'opaque');
+  return isMoved && traces.length === 2 && traces.every(isOwn) && traces[0]!.origin !== traces[1]!.origin;
+};
+
 /** The traces of a function that takes or gives timestamps. Its integers count microseconds. */
 export const timestampTraces = (op: FunctionName, type: ValueType, args: readonly Traced[]): readonly Trace[] => {
   const [first, second] = args.map(linearOf);
   const micros = args[1]?.constant?.number;
+  if (op === 'addMonths') return monthTraces(args);
   if (op === 'toTimestamp') return args[0]!.traces;
   if (op === 'toDate')
     return args[0]!.traces.flatMap((trace) =>
@@ -88,7 +111,7 @@ export const timestampTraces = (op: FunctionName, type: ValueType, args: readonl
         : obscured([{ traces: [trace] }]),
     );
   if (op === 'subtract' && type === 'integer' && areOwnDays(first, second)) return [];
-  if (!first || micros === undefined || type !== 'timestamp' || op === 'addMonths') return obscured(args);
+  if (!first || micros === undefined || type !== 'timestamp') return obscured(args);
   return moved(first, 1, (op === 'add' ? micros : -micros) / Number(DAY_MICROS));
 };
 
@@ -111,6 +134,7 @@ export const arithmeticTraces = (op: FunctionName, type: ValueType, args: readon
   if (op === 'monthsBetween' || op === 'yearsBetween') return ageTraces(op === 'yearsBetween' ? 'year' : 'month', args);
   const [first, second] = args.map(linearOf);
   const [left, right] = args.map(({ constant }) => constant?.number);
+  if (op === 'addMonths') return monthTraces(args);
   if (first && op === 'toDecimal') return [first];
   if (first && op === 'negate') return moved(first, -1, 0);
   if (op === 'subtract' && areOwnDays(first, second)) return [];
@@ -127,7 +151,7 @@ export const arithmeticTraces = (op: FunctionName, type: ValueType, args: readon
 /** The traces of a function whose result is one of `args`. */
 export const selectionTraces = (args: readonly Traced[]): readonly Trace[] => {
   const orFixed = args.some((arg) => arg.traces.length === 0 && !isNullConstant(arg));
-  const traces = distinct(args.flatMap((arg) => arg.traces));
+  const traces = distinct(args.flatMap((arg) => arg.traces.map(disowned)));
   return traces.map((trace) => (trace.form === 'linear' && orFixed ? { ...trace, orFixed } : trace));
 };
 
@@ -210,7 +234,7 @@ export const comparisonCuts = (name: FunctionName, a: Traced, b: Traced, path: P
     const classOf = (text: string): boolean => compareTexts(text, String(constant.value)) < (cutsBelow ? 0 : 1);
     return cutsOf(value, { below: cutsBelow ? numbers : [], above: cutsBelow ? [] : numbers, classOf }, path);
   }
-  if (areOwnDays(linearOf(a), linearOf(b))) return [];
+  if (areOwnDays(linearOf(a), linearOf(b)) || areOwnMonths(a, b)) return [];
   // The other side could be a fixed value in disguise, so only periods and whole lists are safe.
   return cutsOf({ traces: obscured([a, b]) }, { below: [], above: [], classOf: (text) => text }, path);
 };

@@ -107,6 +107,7 @@ test.each([
   `SELECT date_trunc('month', seen), count(*) FROM visit WHERE ${SPRING} GROUP BY 1`,
   counts("seen > '2020-02-22' AND seen <= '2020-02-29'", "seen::date BETWEEN '2020-02-23' AND '2020-02-29'"),
   counts("ended < seen + interval '1 hour'", "ended - seen > interval '1 minute'", 'started > seen'),
+  counts("ended < seen + interval '1 month'", "seen > started - interval '1 month'"),
   counts('started - seen::date < 3', "seen < started + interval '1 day'"),
 ])('with weeks as the finest: %s', (sql) => expectSame(sql, weekly));
 
@@ -116,6 +117,8 @@ test.each([
   counts("seen >= '2020-02-23 12:00' AND seen < '2020-03-01'"),
   counts("seen + interval '3 days' >= '2020-03-01' AND seen < '2020-03-01'"),
   counts("seen::date = '2020-02-29'"),
+  counts("seen + interval '1 month' = '2020-02-29'"),
+  counts("seen < least(started + interval '1 month', '2020-02-29')"),
   counts("seen - '2020-02-29' < interval '1 hour'"),
   counts("seen < least(greatest(started, '2020-02-29'), '2020-02-29')"),
   counts("seen - seen::date < interval '1 hour'"),

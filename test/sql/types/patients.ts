@@ -1,7 +1,7 @@
 /** A table with every type of column, and seeded rows for it. */
 import { withTableFile } from '@scs/client/tables';
 import { formatDay, formatTimestamp, parseTimestamp } from '@scs/protocol/sql';
-import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { snapshotOfRows, type TestRecord, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { seededRandom } from '../purchases.ts';
 
 export const studyCatalogue = ({ finest = '', rows = 'many' } = {}) =>
@@ -75,15 +75,13 @@ const stored = (name: string, value: Visit[string]): string | number | bigint | 
   return name in PLACES ? Math.round(Number(value) * 10 ** PLACES[name]!) : String(value);
 };
 
-export const snapshotOfVisits = (visits: readonly Visit[]): Promise<TestSnapshot> =>
-  snapshotOfRows(
-    studyCatalogue(),
-    visits.map((visit) =>
-      Object.fromEntries(
-        Object.entries(visit).map(([name, value]) => [
-          name === 'subject' ? name : `study.visit.${name}`,
-          stored(name, value),
-        ]),
-      ),
-    ),
+export const recordOf = (visit: Visit): TestRecord =>
+  Object.fromEntries(
+    Object.entries(visit).map(([name, value]) => [
+      name === 'subject' ? name : `study.visit.${name}`,
+      stored(name, value),
+    ]),
   );
+
+export const snapshotOfVisits = (visits: readonly Visit[]): Promise<TestSnapshot> =>
+  snapshotOfRows(studyCatalogue(), visits.map(recordOf));

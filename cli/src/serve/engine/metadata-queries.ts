@@ -65,9 +65,13 @@ const possibleValues = (
         source: `These are the days that the Vaults say they cover, ${period.first} to ${period.last}.`,
       }
     );
-  const values = column.type === 'boolean' ? ['false', 'true'] : column.values?.map(quoteLiteral);
+  const values =
+    column.type === 'boolean' ? ['false', 'true'] : column.values?.map(column.type === 'text' ? quoteLiteral : String);
   if (!values) return undefined;
-  return { sql: `unnest(ARRAY[${values.join()}])`, source: `These are the catalogue's values of ${column.name}.` };
+  return {
+    sql: `unnest(ARRAY[${values.join()}]${column.type === 'integer' ? '::bigint[]' : ''})`,
+    source: `These are the catalogue's values of ${column.name}.`,
+  };
 };
 
 /** Whether the layer gives the column's name to nothing but that column. */

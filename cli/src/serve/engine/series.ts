@@ -4,7 +4,7 @@
  * series that can be asked, and says what differs.
  */
 import type { A_Const, Node, SelectStmt } from 'libpg-query';
-import { formatDay, parseDay, type Table, type TableColumn } from '@scs/protocol/sql';
+import { formatDay, isTime, parseDay, type Table, type TableColumn } from '@scs/protocol/sql';
 import { as, columnNode, conjuncts, findAll, functionName, rewrite, walk } from '@scs/client/syntax-tree';
 import type { Postgres } from '@scs/client/postgres';
 import { notice, warning, type Notice } from '../wire/errors.ts';
@@ -132,8 +132,9 @@ export const adaptSeries = (
     const staysWithPerson = columnsNamedIn(grouping.groupClause).some((name) => people.includes(name));
     if (!readsTable || staysWithPerson || layers.slice(1).some(groups)) return [];
     return table.columns
-      .filter(({ type }) => type === 'date')
-      .flatMap((column) => [...coarsen({ layers, column, postgres }), ...bound({ layers, column, postgres }, stated)]);
+      .filter(({ type }) => isTime(type))
+      .map((column) => ({ layers, column, postgres }))
+      .flatMap((series) => [...coarsen(series), ...(series.column.type === 'date' ? bound(series, stated) : [])]);
   });
   return [...new Map(notices.map((one) => [one.message, one])).values()];
 };
