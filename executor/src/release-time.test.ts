@@ -196,3 +196,23 @@ test.each([
 ])('B4: %i records of %i subjects count as %i of %i', (records, subjects, ...padded) => {
   expect(paddedSizes(records, subjects)).toMatchObject({ records: padded[0], subjects: padded[1] });
 });
+
+test("B4: a text's length changes no time, until the column's bytes double", async () => {
+  const like = call('like', column('code'), constant('text', '%x'));
+  const plan = aReportPlan({
+    ...planOf([scan('code')], [], [sum({ fn: 'count', filter: like })]),
+    sources: [{ name: 'code', derivation: { kind: 'text', from: 'purchase.commodity' } }],
+  });
+  const timeWith = async (name: string, length: string): Promise<number> => {
+    const query = `SELECT i // 10 AS subject, repeat('x', ${length}) || i AS "purchase.commodity" FROM range(500) t(i)`;
+    const snapshot = await writeQuery(join(folder.path, `${name}.parquet`), query);
+    const { atMs, code } = await released(plan, { ...plain, snapshot });
+    expect(code).toBe('done');
+    return atMs;
+  };
+  const short = await timeWith('short', '1');
+  expect(await timeWith('long-of-one', 'CASE WHEN i // 10 = 7 THEN 4000 ELSE 1 END')).toBe(short);
+  const long = await timeWith('long', '3000');
+  expect(long).toBeGreaterThan(short);
+  expect(await timeWith('longer', '4000')).toBe(long);
+});

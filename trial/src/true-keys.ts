@@ -32,9 +32,10 @@ const withCommonestKeys = async (report: Report, terms: LocalTerms): Promise<Rep
  * those of the noised `answer`, so that the row of all others means the same in both.
  */
 export const withTrueKeys = async (report: Report, terms: LocalTerms, answer?: ReportAnswer): Promise<Report> => {
-  const statements = report.statements.map((statement, i) => {
+  const statements = report.statements.map((statement) => {
     const isLimited = statement.postProcessing.sql !== statement.unlimitedPostProcessing.sql;
-    const plans = isLimited ? [] : (answer?.statements[i]?.answers ?? []).map(({ release }) => release.plan);
+    const noised = answer?.statements.find((one) => one.statement.text === statement.text);
+    const plans = isLimited ? [] : (noised?.answers ?? []).map(({ release }) => release.plan);
     return withKeysOf({ ...report, statements: [statement] }, ...plans).statements[0]!;
   });
   return withCommonestKeys({ ...report, statements }, terms);
