@@ -20,7 +20,7 @@ interface Text extends Traced {
   readonly shows: ReadonlySet<TableColumn>;
 }
 
-export const isOpen = ({ shows }: Text): boolean => [...shows].some(isOpenText);
+const isOpen = ({ shows }: Text): boolean => [...shows].some(isOpenText);
 
 const isPattern = (text: string): boolean => {
   const parts = patternParts(text);
