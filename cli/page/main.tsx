@@ -28,7 +28,7 @@ const usePath = (): readonly string[] => {
 };
 
 const Screen = ({ path: [screen, namespace, name], session, tasks }: Around & { readonly path: readonly string[] }) => {
-  if (screen === 'sql') return <SqlPage session={session} tasks={tasks} />;
+  if (screen === 'sql' || session.trial) return <SqlPage session={session} tasks={tasks} />;
   if (screen === 'ask') return <FormPage session={session} tasks={tasks} />;
   if (screen === 'money') return <MoneyPage actor={session.actor} />;
   if (screen === 'health') return <HealthPage />;
@@ -56,6 +56,7 @@ const Console = () => {
         <nav>
           {Object.entries(SCREENS).map(
             ([screen, label]) =>
+              !session?.trial &&
               (screen !== 'health' || seesHealth) && (
                 <a href={`#/${screen}`} aria-current={screen === (path[0] ?? 'tasks') && 'page'}>
                   {label}

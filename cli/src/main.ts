@@ -6,9 +6,10 @@ import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { UsageError } from '@scs/client/errors';
 import { run } from './shell/run.ts';
+import { terminalLines } from './shell/terminal.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets back.
-if (['sql', 'console'].includes(process.argv[2] ?? ''))
+if (['sql', 'try', 'console'].includes(process.argv[2] ?? ''))
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
 
 // Scripts parse standard output, so anything that libraries log goes to standard error.
@@ -49,7 +50,7 @@ void run(process.argv.slice(2), {
   now: () => new Date(),
   signal: abort.signal,
   input: async () => (await import('./shell/standard-input.ts')).readStandardInput(),
-  ...(isatty(0) ? { ask } : { piped: () => process.stdin }),
+  ...(isatty(0) ? { ask, terminal: (prompt) => terminalLines(prompt, abort) } : { piped: () => process.stdin }),
 }).then((exitCode) => {
   // An aborted or unanswered call may still hold its socket. So the process waits only for its
   // output, and not even for that if it was interrupted.

@@ -95,8 +95,18 @@ export interface AskOptions extends WaitOptions {
   readonly name?: string | undefined;
 }
 
+/** The facts about a noised number that only `kubectl symphony try` knows. */
+export interface TrialFacts {
+  /** The number that plain SQL gives. Null if that is NULL, or has no such row. */
+  readonly truth: number | null;
+  /** The root of the mean squared error over the runs. */
+  readonly typicalError?: number;
+  /** The share of the runs whose interval held the truth, from 0 to 1. */
+  readonly coverage?: number;
+}
+
 /** A number with the 95 % interval of its true value. An open end is infinite. */
-export interface Estimate {
+export interface Estimate extends Partial<TrialFacts> {
   readonly value: number;
   readonly low: number;
   readonly high: number;

@@ -18,20 +18,16 @@ import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
-import { ask, plannedRequests, prepare, type PostProcessor } from './sql/asking/ask.ts';
-import type { Preparation } from './sql/asking/preparation.ts';
+import { ask, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
-import { forecastIn, likelyRho } from './sql/asking/forecast.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
-import { notWorthAsking } from './sql/asking/not-worth-asking.ts';
-import { paceWarning } from './sql/asking/pace-warning.ts';
-import { costOf, domainObject, leftOutWarnings, obstacleTo } from './sql/asking/quote-context.ts';
-import type { Cost, QuoteContext } from './sql/asking/quote-context.ts';
+import { domainObject } from './sql/asking/quote-context.ts';
+import { quoteOf, type Quote } from './sql/asking/quote.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
 import { Turns } from './sql/asking/turns.ts';
-import { termsOf, budgetRequestOf } from './sql/asking/budget-request.ts';
+import { termsOf } from './sql/asking/budget-request.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
@@ -71,19 +67,6 @@ export interface QuoteOptions extends AskOptions, Scope {
 
 /** A text, or a report that was planned under the session's rules. */
 export type Question = SqlSource | Report;
-
-export interface Quote {
-  readonly preparation: Preparation;
-  readonly quoteContext: QuoteContext;
-  readonly cost: Cost;
-  /** The reason why asking would fail. */
-  readonly obstacle: ScsError | undefined;
-  /** These say why the answer may be of little use, and which Vaults a join lacks. */
-  readonly warnings: readonly string[];
-  /** The one of them that says how long the budget lasts. */
-  readonly paceWarning?: string | undefined;
-  readonly isStored: boolean;
-}
 
 const RULES_MS = 60_000;
 /** A Task that is paid for under outdated rules would not be found again. */
@@ -209,30 +192,9 @@ export class Session {
             options.name,
           )
         : undefined;
-    const stored = runner ?? { stored: () => Promise.resolve([]) };
-    const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, stored);
-    const requests = plannedRequests(preparation);
-    const planned = spendingOn(requests, quoteContext);
-    const cost = costOf(requests, quoteContext);
-    const pace = paceWarning(
-      { most: cost.rho, likely: () => likelyRho(preparation) },
-      quoteContext,
-      options,
-      settings.now(),
-    );
-    const quote: Quote = {
-      preparation,
-      quoteContext,
-      cost,
-      obstacle: obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation) ?? this.#tally.obstacleTo(planned),
-      warnings: [
-        ...leftOutWarnings(quoteContext),
-        ...(pace ? [pace] : []),
-        ...forecastIn(preparation, quoteContext).flatMap(({ warnings }) => warnings),
-      ],
-      paceWarning: pace,
-      isStored: requests.length === 0,
-    };
+    const quoted = await quoteOf(report, options, quoteContext, settings.now(), runner);
+    const planned = spendingOn(plannedRequests(quoted.preparation), quoteContext);
+    const quote = { ...quoted, obstacle: quoted.obstacle ?? this.#tally.obstacleTo(planned) };
     return { quote, runner, planned, created };
   }
 

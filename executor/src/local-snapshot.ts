@@ -37,7 +37,7 @@ const writeRows = async (query: string, to: string, { memoryBytes }: Limits): Pr
 };
 
 /** The rows of all tables, as a Vault puts them into one snapshot. */
-const allRowsSql = (files: Readonly<Record<string, string>>): string =>
+export const allRowsSql = (files: Readonly<Record<string, string>>): string =>
   Object.entries(files)
     .map(([table, path]) => `SELECT *, ${quoted(table)} AS "${TABLE_COLUMN}" FROM read_parquet(${quoted(path)})`)
     .join(' UNION ALL BY NAME ');
@@ -69,9 +69,17 @@ export class LocalSnapshot implements Disposable {
       typeof files === 'string' ? files : await writeRows(allRowsSql(files), join(folder, 'tables.parquet'), limits);
     const subjects = `SELECT DISTINCT subject FROM read_parquet(${quoted(snapshot)}) WHERE subject IS NOT NULL`;
     const eligible = await writeRows(subjects, join(folder, 'eligible.parquet'), limits);
+    const opened = await LocalSnapshot.of({ snapshot, eligible }, limits);
+    opened.#closing.use(closing.move());
+    return opened;
+  }
+
+  /** Like `open` for a snapshot and a file of its subjects, which the caller owns. */
+  static async of(input: Pick<Input, 'snapshot' | 'eligible'>, limits: Limits): Promise<LocalSnapshot> {
     const started = await StartedDatabase.start();
-    const database = closing.use(await started.lock([snapshot, eligible], limits));
-    return new LocalSnapshot(database, { snapshot, eligible }, limits.memoryBytes, closing.move());
+    const closing = new DisposableStack();
+    const database = closing.use(await started.lock([input.snapshot, input.eligible], limits));
+    return new LocalSnapshot(database, input, limits.memoryBytes, closing);
   }
 
   /** Runs a plan as a slice's executor does, but without a time limit. */

@@ -124,7 +124,7 @@ export {
   sharedKeyMessage,
   type CellNote,
 } from './notes.ts';
-export { DATE_FORMATS, wordsOf, type MappingPreset, type Sample } from './propose.ts';
+export { DATE_FORMATS, propose, wordsOf, type MappingPreset, type Sample } from './propose.ts';
 export {
   currencyColumns,
   currencyIn,

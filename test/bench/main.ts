@@ -38,6 +38,7 @@ import { sums } from './sums/benchmark.ts';
 import { noise } from './sums/noise.ts';
 import { timing } from './timing/benchmark.ts';
 import { training } from './training/benchmark.ts';
+import { trial } from './trial.ts';
 import { delivery, vault } from './vault/benchmark.ts';
 import { wideGroup } from './wide/group.ts';
 import { wideRules } from './wide/rules.ts';
@@ -81,6 +82,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
   console      the console's page with 10,000 tasks and 4,096 numbers, beside bare Chromium
   start        the plugin's start, beside bare Node; takes OTHER_PLUGIN=FILE, another build to compare with
+  try          from a CSV file of 100,000 and of 10 M rows to its answer, beside bare DuckDB and Node
   serve        start, memory, stored and fresh results of the server for PostgreSQL's clients, beside the command sql
   devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
@@ -92,11 +94,11 @@ Without names: all, in this order. The figures go into docs/reference/benchmarks
   --quick      small sizes, to see that it works; writes nothing
   --attach     latency, review, sql-report: on the demo that runs already, instead of a cluster made anew
   --tasks N,M  throughput: these numbers of tasks instead of 100,1000; living, years: one number instead of 1000, 20000
-  --records N,M  vault, living, size: these numbers of records instead of 1000000,10000000; delivery, sql-speed, sql-tables, pods: one number
+  --records N,M  vault, living, size, try: these numbers of records instead of 1000000,10000000; delivery, sql-speed, sql-tables, pods: one number
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed: only these recipes; writes nothing
-  --runs N     sql-speed, sql-tables: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
+  --runs N     sql-speed, sql-tables, try: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
   --no-write   print only; this also works on a busy machine
 `;
 const options = {
@@ -177,6 +179,11 @@ const main = async (): Promise<void> => {
     receipts: () => receipts(values.quick),
     console: () => consolePage(values.quick),
     start: () => pluginStart(values.quick),
+    try: () =>
+      trial(
+        counts('--records', values.records ?? (values.quick ? '100000' : '100000,10000000'), 9),
+        counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!,
+      ),
     serve: () => serve(values.quick),
     devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),

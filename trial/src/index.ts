@@ -1,6 +1,14 @@
-/** SQL over local files, as a group would answer it. Start reading at `local-group.ts`. */
+/**
+ * SQL over local files, as a group would answer it. `trial.ts` asks and compares with the truth,
+ * `files/file-records.ts` reads the files, and `local-group.ts` is the group.
+ */
 export { LocalSnapshot } from '@scs/executor';
+export { dummyRecords } from './dummy/dummy-records.ts';
+export { fileRecords, type FileOptions, type FileRecords } from './files/file-records.ts';
 export { LocalGroup, type LocalRunner, type RunnerOptions } from './local-group.ts';
+export { productionPolicy } from './policy.ts';
+export type { TrialRecords } from './records.ts';
 export type { LocalTerms, LocalVault } from './resolve.ts';
 export { inferFromFiles } from './infer/from-files.ts';
 export type { InferredTable } from './infer/index.ts';
+export { Trial, type TrialOptions } from './trial.ts';

@@ -90,8 +90,11 @@ const withoutEmptyCells = (sums: readonly Estimate[]): Estimate[] =>
 
 export const truthOf = async (report: Report, terms: LocalTerms, postgres: Postgres): Promise<StatementResult[]> => {
   const results: StatementResult[] = [];
+  // Statements that differ only in their post-processing read the records once.
+  const known = new Map<PlannedStatement['aggregates'], readonly Totals[]>();
   for (const statement of report.statements) {
-    const totals = await totalsOf(report, statement, terms);
+    const totals = known.get(statement.aggregates) ?? (await totalsOf(report, statement, terms));
+    known.set(statement.aggregates, totals);
     const answers = totals.map(({ sums, clipped }) => ({
       sums: withoutEmptyCells(sums),
       scaledDown: undefined,

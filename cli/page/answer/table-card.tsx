@@ -39,6 +39,9 @@ const Chart = ({ figure, title }: { readonly figure: Figure; readonly title: str
 const useWriters = (table: AnswerTable) =>
   useMemo(() => table.columns.map((_, i) => ({ key: keyWriter(table, i), ...numberWriter(table, i) })), [table]);
 
+const hasTruth = ({ rows }: AnswerTable): boolean =>
+  rows.some(({ values }) => values.some((one) => isNoised(one) && one.truth !== undefined));
+
 const Rows = ({ table, title }: { readonly table: AnswerTable; readonly title: string }) => {
   const { columns } = table;
   const shown = table.rows.filter(({ suppressed }) => !suppressed);
@@ -51,6 +54,7 @@ const Rows = ({ table, title }: { readonly table: AnswerTable; readonly title: s
     () => columns.map((_, i) => table.rows.some(({ values: { [i]: one } }) => isNoised(one) && one.low !== undefined)),
     [table],
   );
+  const isTrial = useMemo(() => hasTruth(table), [table]);
   const align = (i: number) => (columns[i]!.type === 'number' ? 'number' : 'text');
   return (
     <>
@@ -62,6 +66,7 @@ const Rows = ({ table, title }: { readonly table: AnswerTable; readonly title: s
                 <>
                   <th class={align(i)}>{headingOf(column)}</th>
                   {hasInterval[i] && <th>95 % interval</th>}
+                  {hasInterval[i] && isTrial && <th class="number">truth</th>}
                 </>
               ))}
             </tr>
@@ -81,6 +86,7 @@ const Rows = ({ table, title }: { readonly table: AnswerTable; readonly title: s
                         {isNoise && ' *'}
                       </td>
                       {hasInterval[i] && <td class="faint">{isNoised(value) && write.interval(value)}</td>}
+                      {hasInterval[i] && isTrial && <td class="number">{isNoised(value) && write.truth(value)}</td>}
                     </>
                   );
                 })}
@@ -109,6 +115,7 @@ const SingleRow = ({ table }: { readonly table: AnswerTable }) => {
         return (
           <BigNumber name={headingOf(column)} value={`${write.value(value)}${value.mostlyNoise ? ' *' : ''}`}>
             {interval && `95 %: ${interval}`}
+            {value.truth !== undefined && `; truth: ${write.truth(value)}`}
           </BigNumber>
         );
       })}
@@ -127,7 +134,7 @@ interface TableCardProps {
 export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardProps) => {
   const measures = table.columns.flatMap((column, i) => (isMeasure(column) ? [i] : []));
   const [measure, setMeasure] = useState(measures[0] ?? 0);
-  const [chosen, setChosen] = useState<ChartKind | 'Table'>();
+  const [chosen, setChosen] = useState<ChartKind | 'Table' | undefined>(() => (hasTruth(table) ? 'Table' : undefined));
   const kinds = useMemo(() => kindsOf(table, measure), [table, measure]);
   const kind = chosen === 'Table' ? undefined : (kinds.find((one) => one === chosen) ?? kinds[0]);
   const figure = useMemo(() => kind && figureOf(table, measure, kind), [table, measure, kind]);

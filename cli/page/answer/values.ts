@@ -42,6 +42,7 @@ const WIDE_CENTS = 2000;
 export interface NumberWriter {
   readonly value: (number: NoisedNumber) => string;
   readonly interval: (number: NoisedNumber) => string;
+  readonly truth: (number: NoisedNumber) => string;
 }
 export const numberWriter = ({ columns, rows }: AnswerTable, index: number): NumberWriter => {
   const column = columns[index]!;
@@ -65,6 +66,7 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
   };
   return {
     value: (number) => write(number.value, number, 'halfExpand'),
+    truth: (number) => (typeof number.truth === 'number' ? write(number.truth, number, 'halfExpand') : 'none'),
     interval: (number) => (number.noiseOnly ? `${ends(number)}, noise only` : ends(number)),
   };
 };

@@ -85,7 +85,8 @@ const Answer = ({ asking, sql }: { readonly asking: NonNullable<ApiOutput<'askin
     <>
       <div class="spread screen-only">
         <p class="quiet" role="status">
-          {question.sql === sql ? 'Answered.' : 'This answers the text before your changes.'} Proof and challenge:{' '}
+          {question.sql === sql ? 'Answered.' : 'This answers the text before your changes.'}
+          {tasks.length > 0 && ' Proof and challenge: '}
           {tasks.map((name, i) => [i > 0 && ', ', link(name)])}
         </p>
         <PrintButton />
@@ -153,7 +154,7 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
                 <button class="primary" aria-disabled={!isReady} onClick={() => void ask()}>
                   {isUnderWay
                     ? 'Asking…'
-                    : !estimate
+                    : !estimate || around.session.trial
                       ? 'Ask'
                       : estimate.stored
                         ? 'Show the stored answer'
@@ -212,7 +213,9 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
 export const SqlPage = (around: Around) => (
   <>
     <div class="screen-only">
-      <Heading title="Ask in SQL">The Vaults answer together, and you alone can open the answer.</Heading>
+      <Heading title="Ask in SQL">
+        {around.session.trial ?? 'The Vaults answer together, and you alone can open the answer.'}
+      </Heading>
     </div>
     <LoadedView
       loaded={useApi('tables', undefined, { version: around.tasks.problem?.code })}

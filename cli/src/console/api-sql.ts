@@ -83,6 +83,8 @@ export interface NoisedNumber {
   readonly mostlyNoise?: boolean;
   /** Whether the interval leaves out a bias. */
   readonly noiseOnly?: boolean;
+  /** Only a trial knows it. */
+  readonly truth?: number | null | undefined;
 }
 export type AnswerValue = string | number | boolean | null | NoisedNumber;
 export interface AnswerColumn extends Unit {

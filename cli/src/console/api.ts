@@ -187,6 +187,8 @@ export interface ConsoleApi extends SqlApi {
     readonly namespace: string;
     readonly actor: ApiReply<{ name: string; kind: string }>;
     readonly usages: readonly string[];
+    /** Set by `try`: the line that says what its answers are worth. */
+    readonly trial?: string;
   };
   rights(): { readonly health: boolean };
   choices(): Choices;

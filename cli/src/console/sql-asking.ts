@@ -1,13 +1,28 @@
 /** Quotes and asks the editor's SQL. A question goes on when its page is left or reloaded. */
 import * as z from 'zod';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
 import { ScsError, UsageError } from '@scs/client/core';
-import type { QuoteOptions } from '@scs/client/sql';
-import { SqlError } from '@scs/client/planner';
+import type { PrintableAnswer, Quote, QuoteOptions, ShownTable } from '@scs/client/sql';
+import { SqlError, type SqlSource } from '@scs/client/planner';
+import type { Invocation } from '../shell/command.ts';
+import type { ApiReply } from './api.ts';
 import type { Asking, SqlApi, SqlQuestion } from './api-sql.ts';
 import { kubeName, request } from './requests.ts';
-import type { ConsoleSources } from './sources.ts';
 import { answerView, estimateView, withFieldNames } from './sql-view.ts';
+
+export interface SqlSources {
+  readonly invocation: Invocation;
+  /** A group's `Session`, or a `Trial`. */
+  readonly session: {
+    rules(): Promise<{ readonly catalogue: Catalogue }>;
+    tables(): Promise<ShownTable[]>;
+    quote(source: SqlSource, options: QuoteOptions): Promise<Quote>;
+    ask(source: SqlSource, options: QuoteOptions): Promise<PrintableAnswer>;
+  };
+  /** Returns errors that the user can fix as values. */
+  toReply<T>(work: () => T | Promise<T>): Promise<ApiReply<T>>;
+}
 
 const setting = z.string().max(100);
 const Question = z.object({
@@ -61,10 +76,10 @@ const optionsOf = ({
 const sourceOf = ({ sql }: SqlQuestion) => ({ text: sql, name: 'The statement' });
 
 /** A refusal needs no cluster, so it comes before any problem with one. */
-export const quoteOf = async ({ session }: ConsoleSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
+export const quoteOf = async ({ session }: SqlSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
   const question = request(Question, input);
   try {
-    const quote = await session.quote(await session.plan(sourceOf(question)), optionsOf(question));
+    const quote = await session.quote(sourceOf(question), optionsOf(question));
     return { estimate: estimateView(quote, (await session.rules()).catalogue) };
   } catch (error) {
     if (error instanceof SqlError)
@@ -74,11 +89,11 @@ export const quoteOf = async ({ session }: ConsoleSources, input: unknown): Prom
 };
 
 export class Askings {
-  readonly #sources: ConsoleSources;
+  readonly #sources: SqlSources;
   readonly #onDefect: (cause: unknown) => void;
   readonly #byId = new Map<string, Asking>();
 
-  constructor(sources: ConsoleSources, onDefect: (cause: unknown) => void) {
+  constructor(sources: SqlSources, onDefect: (cause: unknown) => void) {
     this.#sources = sources;
     this.#onDefect = onDefect;
   }

@@ -153,6 +153,7 @@ const valueOf = (column: ResultColumn, shown: ResultValue): AnswerValue => {
       high: end(high),
       mostlyNoise: isMarked(shown),
       noiseOnly: column.noiseOnly === true,
+      ...(shown.trial && { truth: shown.trial.truth }),
     };
   }
   const type = typeName(column);
@@ -212,6 +213,6 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
       };
     }),
     origin: taskNotes(answer, now).map((line) => line.replace('; --fresh asks anew', '')),
-    tasks: [...new Set(answering.map(({ task }) => task))],
+    tasks: answer.trial ? [] : [...new Set(answering.map(({ task }) => task))],
   };
 };

@@ -3,6 +3,8 @@ import { parseArgs, type ParseArgsConfig } from 'node:util';
 import { UsageError } from '@scs/client/errors';
 
 export type CommandOptions = NonNullable<ParseArgsConfig['options']>;
+/** Yields the lines that the user types. `prompt` gives the text before each. */
+export type Terminal = (prompt: () => string) => AsyncIterable<string>;
 /** A command's access to its process. Tests supply their own. */
 export interface ProcessIo {
   readonly out: (line: string) => void;
@@ -18,6 +20,8 @@ export interface ProcessIo {
   readonly piped?: () => AsyncIterable<Uint8Array>;
   /** Prompts the user. Absent without a terminal. */
   readonly ask?: (question: string) => Promise<string>;
+  /** Absent unless standard input is a terminal. */
+  readonly terminal?: Terminal;
 }
 export interface Invocation extends Omit<ProcessIo, 'environment'> {
   readonly positionals: readonly string[];

@@ -2,9 +2,9 @@
 import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import type { AskOptions, Progress } from '@scs/client';
-import { UsageError } from '@scs/client/core';
+import { readText, UsageError } from '@scs/client/core';
 import { vaultsOption } from '@scs/client/sql';
-import { todayOf } from '@scs/client/planner';
+import { todayOf, type SqlSource } from '@scs/client/planner';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 
 export const boundOptions = {
@@ -78,6 +78,19 @@ export const accuracyOf = (invocation: Given): Pick<AskOptions, 'within' | 'ques
   ),
   questions: option(invocation, 'questions', 'a whole number, such as 200', whole(1_000_000)),
 });
+
+/** The statement, or the statements of `-f`. Throws ScsError. */
+export const sourceOption = async (invocation: Invocation, command: string): Promise<SqlSource> => {
+  const [file, text] = [invocation.text('file'), invocation.positionals[0]];
+  if ((file === undefined) === (text === undefined))
+    throw new UsageError(`Give one statement in quotes, or -f FILE. See kubectl symphony ${command} --help.`);
+  if (text !== undefined) return { text, name: 'The statement' };
+  return file === '-'
+    ? { text: await invocation.input(), name: 'Standard input' }
+    : { text: await readText(file!, 'SQL'), name: file! };
+}; /** Throws UsageError. */
+export const runsOption = (invocation: Given): number | undefined =>
+  option(invocation, 'runs', 'a whole number up to 100000, such as 200', whole(100_000));
 
 /** The date for current_date. Throws UsageError. */
 export const todayOption = ({ text, now }: Given): string => todayOf(text('today'), now());

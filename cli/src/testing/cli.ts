@@ -19,6 +19,8 @@ export interface RunOptions {
   readonly input?: string;
   /** Makes standard input a terminal, with this function answering the prompts. */
   readonly ask?: (question: string) => Promise<string>;
+  /** Makes standard input a terminal, in which these lines are typed. */
+  readonly typed?: readonly string[];
   /** Called with each line as it is printed. */
   readonly onOut?: (line: string) => void;
 }
@@ -26,7 +28,7 @@ export const NOW = new Date('2026-01-01T12:00:00Z');
 
 export const symphony = async (
   args: readonly string[],
-  { environment = {}, now = NOW, signal, input = '', ask, onOut }: RunOptions = {},
+  { environment = {}, now = NOW, signal, input = '', ask, typed, onOut }: RunOptions = {},
 ): Promise<CliRun> => {
   const [out, err]: [string[], string[]] = [[], []];
   const code = await run(args, {
@@ -40,6 +42,7 @@ export const symphony = async (
     now: () => now,
     signal: signal ?? new AbortController().signal,
     input: () => Promise.resolve(input),
+    ...(typed && { terminal: () => Readable.from(typed) }),
     ...(ask ? { ask } : { piped: () => Readable.from([Buffer.from(input)]) }),
   });
   return { code, out: out.join('\n'), err: err.join('\n') };

@@ -1,5 +1,5 @@
 /** Quotes and asks a planned report, and prints its answer. */
-export { Session, type Quote, type QuoteOptions } from '../session.ts';
+export { Session, type QuoteOptions } from '../session.ts';
 export type { DerivableAnswer } from '../sql/answer/roll-up.ts';
 export { isMostlyNoise, Z95 } from '../sql/answer/gaussian.ts';
 export type { Presentation } from '../sql/answer/presentation.ts';
@@ -12,6 +12,7 @@ export {
   type StatementResult,
 } from '../sql/answer/result.ts';
 export {
+  ask,
   findBounds,
   guessedSums,
   plannedRequests,
@@ -42,9 +43,11 @@ export {
   leftOutWarnings,
   obstacleTo,
   percentOfEpoch,
+  type PublishedOffers,
   type QuoteContext,
   type Terms,
 } from '../sql/asking/quote-context.ts';
+export { quoteOf, type Quote } from '../sql/asking/quote.ts';
 export type { ReportAnswer } from '../sql/asking/report-answer.ts';
 export { histogramsByIndex } from '../sql/asking/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';

@@ -4,12 +4,18 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ScsError } from '@scs/client/errors';
+import { isSafePath } from '@scs/executor';
 
 export interface PrivateFolder extends Disposable {
   readonly path: string;
 }
 
 const make = (): string => {
+  if (!isSafePath(resolve(tmpdir())))
+    throw new ScsError(
+      'ScratchUnusable',
+      `The executor reads no path like ${tmpdir()}. Set TMPDIR to one of letters, digits and dashes.`,
+    );
   try {
     return mkdtempSync(join(resolve(tmpdir()), 'scs-try-'));
   } catch {

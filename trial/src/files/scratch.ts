@@ -1,12 +1,22 @@
 /** A database and a folder, in which files are read as a Vault reads them. Nothing of it lasts. */
+import { addAbortListener } from 'node:events';
 import { stat } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import type { Mapping } from '@scs/protocol/resources';
 import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
 import { formatOfFile, ImportError, isEmptyFile } from '@scs/ingest';
-import { openTable, sqlOn, type FileTable, type OpenTable, type Sql, type TableHost } from '@scs/vault/staging';
+import {
+  openTable,
+  sqlOn,
+  withStatementCallback,
+  type FileTable,
+  type OpenTable,
+  type Sql,
+  type TableHost,
+} from '@scs/vault/staging';
 import { privateFolder, type PrivateFolder } from './private-folder.ts';
 
 export interface ReadOptions {
@@ -15,8 +25,10 @@ export interface ReadOptions {
   readonly sheet?: Mapping['sheet'];
 }
 
-/** Beyond this, DuckDB writes to the folder. */
-const MEMORY_LIMIT = '320MiB';
+/** Each thread needs memory of its own. */
+export const THREADS = Math.min(4, availableParallelism());
+/** Beyond this, DuckDB writes to the folder. Each column of a file needs buffers. */
+const memoryLimit = (columns: number): string => `${THREADS * (128 + 4 * columns)}MiB`;
 
 /** Turns an error of reading into a ScsError that names the file. */
 export const fileError = (cause: unknown, path: string): unknown =>
@@ -28,38 +40,50 @@ export class Scratch implements TableHost, Disposable {
   readonly sql: Sql;
   readonly database: TableHost['database'] = { read: (work) => work(this.sql) };
   readonly folders: TableHost['folders'];
+  readonly signal: AbortSignal;
+  readonly #interrupting: Disposable;
   readonly #folder: PrivateFolder;
   readonly #instance: DuckDBInstance;
   readonly #connection: DuckDBConnection;
   #files = 0;
+  #widest = 0;
 
-  private constructor(folder: PrivateFolder, instance: DuckDBInstance, connection: DuckDBConnection) {
+  private constructor(
+    folder: PrivateFolder,
+    instance: DuckDBInstance,
+    connection: DuckDBConnection,
+    signal: AbortSignal,
+  ) {
+    this.signal = signal;
+    this.#interrupting = addAbortListener(signal, () => connection.interrupt());
     this.#folder = folder;
     this.#instance = instance;
     this.#connection = connection;
-    this.sql = sqlOn(connection, 'memory');
+    this.sql = withStatementCallback(sqlOn(connection, 'memory'), () => signal.throwIfAborted());
     this.folders = { incoming: folder.path };
   }
 
-  /** Throws ScsError. */
-  static async open(): Promise<Scratch> {
+  /** `signal` makes the work that is under way fail. Throws ScsError. */
+  static async open(signal = new AbortController().signal): Promise<Scratch> {
     using closing = new DisposableStack();
     const folder = closing.use(privateFolder());
     const instance = await DuckDBInstance.create(':memory:', {
       temp_directory: join(folder.path, 'spill'),
-      memory_limit: MEMORY_LIMIT,
+      memory_limit: memoryLimit(0),
+      threads: String(THREADS),
       autoinstall_known_extensions: 'false',
       autoload_known_extensions: 'false',
       // In DuckDB 1.5.5 this optimizer gives wrong rows when the arms of a UNION ALL share a join.
       disabled_optimizers: 'common_subplan',
     });
-    const scratch = new Scratch(folder, instance, await instance.connect());
+    const scratch = new Scratch(folder, instance, await instance.connect(), signal);
     closing.move();
     return scratch;
   }
 
   /** A trial keeps no reserve, so a full disk shows when a write fails. */
   hasFreeSpace(): Promise<boolean> {
+    this.signal.throwIfAborted();
     return Promise.resolve(true);
   }
 
@@ -77,7 +101,10 @@ export class Scratch implements TableHost, Disposable {
       if (await isEmptyFile(path))
         throw new ScsError('FormatInvalid', `${path} is empty. It needs a line of column names, and rows below it.`);
       const file = { path: resolve(path), format: await formatOfFile(path), encoding };
-      return await openTable(this, { file, name: '', rules: { sheet } }, () => undefined);
+      const opened = await openTable(this, { file, name: '', rules: { sheet } }, () => undefined);
+      this.#widest = Math.max(this.#widest, opened.table.columns.length);
+      await this.sql.run(`SET memory_limit = '${memoryLimit(this.#widest)}'`);
+      return opened;
     } catch (cause) {
       throw fileError(cause, path);
     }
@@ -88,14 +115,9 @@ export class Scratch implements TableHost, Disposable {
     return (await this.read(path, options)).table;
   }
 
-  /** Makes the running statement fail. */
-  interrupt(): void {
-    this.#connection.interrupt();
-  }
-
   [Symbol.dispose](): void {
     using _ = this.#folder;
-    this.interrupt();
+    this.#interrupting[Symbol.dispose]();
     this.#connection.closeSync();
     this.#instance.closeSync();
   }

@@ -1,6 +1,8 @@
 /** The part of an import that needs no Vault: it reads a file and checks its cells. */
 export { quoteIdentifier, quoteLiteral, sqlOn, type Sql } from '../store/database/database.ts';
-export { columnsOf, sqlType } from '../store/database/schema.ts';
+export { withStatementCallback } from '../store/database/sql.ts';
+export { sqlType } from '../store/database/schema.ts';
+export { secondRowIn } from './delivery/one-row.ts';
 export { stage } from './staging.ts';
 export {
   firstRows,

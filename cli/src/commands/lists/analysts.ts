@@ -3,6 +3,12 @@ import type { ListedCommand } from '../../shell/listed-command.ts';
 
 export const forAnalysts: readonly ListedCommand[] = [
   {
+    words: ['try'],
+    summary: 'ask your own files or dummy data, with no cluster',
+    common: true,
+    load: async () => (await import('../tasks/try.ts')).tryCommand,
+  },
+  {
     words: ['tables'],
     summary: 'list the tables that can be asked in SQL',
     common: true,

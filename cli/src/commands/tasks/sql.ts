@@ -1,5 +1,5 @@
 /** `sql`: asks statements and prints their answers. */
-import { readText, UsageError, withTexts } from '@scs/client/core';
+import { UsageError, withTexts } from '@scs/client/core';
 import { isOffline, tryCluster } from '@scs/client/cluster';
 import {
   checkCost,
@@ -35,19 +35,10 @@ import {
   boundOptions,
   progressPrinter,
   QUESTIONS_HELP,
+  sourceOption,
   todayOption,
 } from '../../sql/options.ts';
 import { FORMATS, printAnswer } from '../../sql/print.ts';
-
-const sourceOf = async (invocation: Invocation): Promise<SqlSource> => {
-  const [file, text] = [invocation.text('file'), invocation.positionals[0]];
-  if ((file === undefined) === (text === undefined))
-    throw new UsageError('Give one statement in quotes, or -f FILE. See kubectl symphony sql --help.');
-  if (text !== undefined) return { text, name: 'The statement' };
-  return file === '-'
-    ? { text: await invocation.input(), name: 'Standard input' }
-    : { text: await readText(file!, 'SQL'), name: file! };
-};
 
 const check = async (invocation: Invocation, source: SqlSource, format: string): Promise<void> => {
   const [{ catalogue, policy }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
@@ -94,7 +85,7 @@ const run = async (invocation: Invocation): Promise<void> => {
   if (format === 'csv' && (explains || checks)) throw new UsageError('--explain and --check take -o text or json.');
   if (invocation.text('out') !== undefined && (explains || checks))
     throw new UsageError('--out takes an answer, and does not go with --explain or --check.');
-  const source = { ...(await sourceOf(invocation)), lookups: await lookupsOption(invocation) };
+  const source = { ...(await sourceOption(invocation, 'sql')), lookups: await lookupsOption(invocation) };
   if (checks) return check(invocation, source, format);
   if (explains) return explain(invocation, source, format);
   if (invocation.text('catalogue') !== undefined) throw new UsageError('--catalogue goes with --check or --explain.');

@@ -4,6 +4,7 @@
  * computed from measures, it runs again and again with the noise drawn anew.
  */
 import type { Constant, Estimate } from '@scs/protocol/sql';
+import type { TrialFacts } from '../../api.ts';
 import { ScsError } from '../../errors.ts';
 import type { PrintableColumn, PrintableStatement } from './printable.ts';
 import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
@@ -35,6 +36,8 @@ export interface ResultValue {
   readonly interval?: Interval;
   /** Set where the interval alone would mislead, as one that was cut to the possible values. */
   readonly mostlyNoise?: boolean;
+  /** Only a trial knows the truth. */
+  readonly trial?: TrialFacts;
 }
 
 /** A noised number of people. */

@@ -4,12 +4,11 @@ import { largestVaults, matchingRefusal, matchingVaults, type VaultChoice } from
 import { MAX_JOINED_VAULTS, type JoinMember, type Table } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { ScsError, UsageError } from '../../errors.ts';
-import type { KubeAccess } from '../../kube/client.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { availabilityOf } from '../../task/vault-availability.ts';
 import type { Report, ReportJoin } from '../planner/model.ts';
 import { onlyNames } from '../planner/parse/vault-choice.ts';
-import { quoteContextOf, slotsOf, type QuoteContext, type Terms } from './quote-context.ts';
+import { quoteContextOf, slotsOf, type PublishedOffers, type QuoteContext, type Terms } from './quote-context.ts';
 
 interface ChosenTable {
   readonly table: Table;
@@ -114,7 +113,7 @@ const joinQuoteContext = async (
   join: ReportJoin,
   policy: Policy,
   terms: Terms,
-  kube: KubeAccess | undefined,
+  kube: PublishedOffers | undefined,
 ): Promise<QuoteContext> => {
   const sides = await Promise.all(
     sidesOf(join, terms).map(async (side) => {
@@ -175,6 +174,6 @@ export const reportQuoteContext = (
   { tables: [table, ...further], join }: Pick<Report, 'tables' | 'join'>,
   policy: Policy,
   terms: Terms,
-  kube: KubeAccess | undefined,
+  kube: PublishedOffers | undefined,
 ): Promise<QuoteContext> =>
   join ? joinQuoteContext(join, policy, terms, kube) : quoteContextOf(table!, policy, terms, kube, further);

@@ -33,6 +33,9 @@ import type { Setting } from './budget.ts';
 import type { StatedPeriod } from './period-warnings.ts';
 import type { TaskRequest } from './runner.ts';
 
+/** The Vaults of each table and their budgets, as the masters publish them. */
+export type PublishedOffers = Pick<KubeAccess, 'vaultSlots' | 'odometers'>;
+
 /** The terms of a report's Tasks, beside their plans. */
 export interface Terms {
   readonly usage: Usage;
@@ -77,12 +80,12 @@ export interface QuoteContext {
 const MILLION = 1_000_000;
 
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
-export const domainObject = ({ name }: Table): string => name.replaceAll('_', '-');
+export const domainObject = ({ name }: Pick<Table, 'name'>): string => name.replaceAll('_', '-');
 
 /** The slots of each table. Those of several begin with one list of all their Vaults. */
 export const slotsOf = async (
   tables: readonly Table[],
-  kube: KubeAccess | undefined,
+  kube: PublishedOffers | undefined,
 ): Promise<(readonly PublishedSlot[])[]> => {
   const slots = await Promise.all(tables.map(async (table) => (await kube?.vaultSlots(domainObject(table))) ?? []));
   if (slots.length === 1) return slots;
@@ -102,7 +105,7 @@ export const quoteContextOf = async (
   table: Table,
   policy: Policy,
   terms: Terms,
-  kube: KubeAccess | undefined,
+  kube: PublishedOffers | undefined,
   further: readonly Table[] = [],
 ): Promise<QuoteContext> => {
   const { usage, submitter, vaults: choice } = terms;

@@ -3,7 +3,7 @@
  * so wherever it goes. An empty line separates the statements of a report.
  */
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
-import type { PrintableAnswer, PrintableTable } from './printable-answer.ts';
+import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
 import { distinctNames, figuresOf, plainText, shownRows } from './values.ts';
 
 /** Texts come from other people, and a spreadsheet runs one that begins like a formula. */
@@ -30,7 +30,27 @@ const UNCERTAIN = 'row_uncertain';
 /** It names the columns whose intervals leave out a bias, with semicolons between them. */
 const NOISE_ONLY = 'noise_only';
 
-const tableCsv = (table: PrintableTable): string => {
+/** A trial's fields come last, so that all others are where a group's answer has them. */
+const trialFields = (columns: readonly ResultColumn[], trial: PrintableTrial | undefined) => {
+  if (!trial) return { heads: [], of: () => [] };
+  const facts = (
+    [
+      ['truth', 'truth'],
+      ['typical_error', 'typicalError'],
+      ['coverage', 'coverage'],
+    ] as const
+  ).slice(0, trial.runs === undefined ? 1 : undefined);
+  const noised = [...distinctNames(columns).entries()].filter(([i]) => hasInterval(columns[i]!));
+  return {
+    heads: [...noised.flatMap(([, name]) => facts.map(([ending]) => textField(`${name}_${ending}`))), 'dummy_data'],
+    of: (values: readonly ResultValue[]) => [
+      ...noised.flatMap(([i]) => facts.map(([, fact]) => values[i]?.trial?.[fact] ?? '')),
+      trial.dummyData,
+    ],
+  };
+};
+
+const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined): string => {
   const { columns, rows, suppressed: hidden, scaledDown, clipped, ranking } = table.result;
   const [fewest] = table.tasks.toSorted((a, b) => a.vaults - b.vaults);
   const heads = distinctNames(columns).flatMap((name, i) =>
@@ -44,6 +64,7 @@ const tableCsv = (table: PrintableTable): string => {
   const noiseOnly = distinctNames(columns).filter((_, i) => columns[i]!.noiseOnly);
   const last = noiseOnly.length > 0 ? textField(noiseOnly.join(';')) : '';
   const uncertain = ranking?.uncertainRows && new Set(ranking.uncertainRows.map((row) => rows[row]));
+  const ofTrial = trialFields(columns, trial);
   const lines = shownRows(table).map(({ values, suppressed }) =>
     [
       ...values.flatMap((value, i) => fieldsOf(columns[i]!, value)),
@@ -52,6 +73,7 @@ const tableCsv = (table: PrintableTable): string => {
       ...ofJoin,
       ...(uncertain ? [uncertain.has(values)] : []),
       last,
+      ...ofTrial.of(values),
     ].join(','),
   );
   return [
@@ -61,10 +83,11 @@ const tableCsv = (table: PrintableTable): string => {
       ...(identifier ? JOIN_FACTS : []),
       ...(uncertain ? [UNCERTAIN] : []),
       NOISE_ONLY,
+      ...ofTrial.heads,
     ].join(','),
     ...lines,
   ].join('\n');
 };
 
-export const answerCsv = ({ files, tables }: PrintableAnswer): string =>
-  files?.csv() ?? tables.map(tableCsv).join('\n\n');
+export const answerCsv = ({ files, tables, trial }: PrintableAnswer): string =>
+  files?.csv() ?? tables.map((table) => tableCsv(table, trial)).join('\n\n');

@@ -17,6 +17,7 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
       high,
       ...(isMarked(shown) && { mostlyNoise: true }),
       ...(column.noiseOnly && { noiseOnly: true }),
+      ...shown.trial,
     };
   }
   const type = typeName(column);
@@ -77,4 +78,4 @@ export const answerOf = ({ warnings, tables, tasks }: PrintableAnswer, now: Date
 });
 
 export const answerJson = (answer: PrintableAnswer, now: Date): string =>
-  answer.files?.json() ?? JSON.stringify(answerOf(answer, now), null, 2);
+  answer.files?.json() ?? JSON.stringify({ trial: answer.trial, ...answerOf(answer, now) }, null, 2);

@@ -9,7 +9,7 @@ import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
 import { foundKeysIn, OTHER_KEY } from '../planner/algebra/found-keys.ts';
-import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
+import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';
 
@@ -168,8 +168,11 @@ const taskNote = (printable: PrintableTask, now: Date): string => {
 
 export const PROVISIONAL = 'Provisional: the challenge window is still open.';
 
-/** One line for each Task behind the answer. */
-export const taskNotes = ({ tasks }: PrintableAnswer, now: Date): string[] => [
-  ...tasks.map((task) => taskNote(task, now)),
+const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): string =>
+  `A group would take ${budget} of your budget for this, at a privacy loss of ${personLossText(privacyLoss, vaults)}.`;
+
+/** One line for each Task behind the answer, or one for a trial. */
+export const taskNotes = ({ tasks, trial }: PrintableAnswer, now: Date): string[] => [
+  ...(trial ? [trialNote(trial)] : tasks.map((task) => taskNote(task, now))),
   ...(tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
 ];

@@ -2,6 +2,7 @@
  * The one form in which results reach the terminal, the console and the library. The answer to SQL
  * (`asking/report-answer.ts`) and the result of `spec.query` (`query/answer.ts`) both take it.
  */
+import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
 import type { TaskFacts } from '../../result/facts.ts';
 import type { StatementResult } from '../answer/result.ts';
@@ -35,7 +36,18 @@ export interface PrintableTable {
   readonly tasks: readonly PrintableTask[];
 }
 
+export interface PrintableTrial {
+  readonly dummyData: boolean;
+  readonly runs: number | undefined;
+  /** The share of a submitter's budget that a group would take, such as "10%". */
+  readonly budget: string;
+  readonly vaults: number;
+  readonly privacyLoss: PrivacyLoss;
+}
+
 export interface PrintableAnswer {
+  /** Set if no group gave the answer. */
+  readonly trial?: PrintableTrial;
   /** A reader must see these before any number. */
   readonly warnings: readonly string[];
   readonly tables: readonly PrintableTable[];

@@ -1,9 +1,19 @@
 /** An answer for the terminal. */
+import type { TrialFacts } from '../../api.ts';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
 import { chartLines } from './chart.ts';
 import { taskNotes } from './notes.ts';
-import type { PrintableAnswer, PrintableTable } from './printable-answer.ts';
-import { figuresOf, formatNumber, isMarked, plainText, shownRows, type Figures, type ShownRow } from './values.ts';
+import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
+import {
+  figuresOf,
+  formatNumber,
+  formatRoughly,
+  isMarked,
+  plainText,
+  shownRows,
+  type Figures,
+  type ShownRow,
+} from './values.ts';
 
 export interface TextColumn {
   readonly cells: readonly string[];
@@ -37,7 +47,32 @@ const valueText = (column: ResultColumn, { text, interval }: ResultValue): strin
   return formatNumber(value, decimals);
 };
 
-const textColumns = (column: ResultColumn, index: number, rows: readonly ShownRow[]): TextColumn[] => {
+/** The truth has the digits of the noised number, and the coverage is rounded down. */
+const trialColumns = (values: readonly ResultValue[], { runs }: PrintableTrial): TextColumn[] => {
+  const column = (heading: string, cell: (facts: TrialFacts, decimals: number) => string): TextColumn => ({
+    cells: [
+      heading,
+      ...values.map(({ text, interval, trial }) =>
+        text !== null && interval && trial ? cell(trial, figuresOf(text, interval).decimals) : '',
+      ),
+    ],
+    alignRight: true,
+  });
+  const truths = column('truth', ({ truth }, decimals) => (truth === null ? 'none' : formatNumber(truth, decimals)));
+  if (runs === undefined) return [truths];
+  return [
+    truths,
+    column('typical error', ({ typicalError }) => (typicalError === undefined ? '' : formatRoughly(typicalError))),
+    column('coverage', ({ coverage }) => (coverage === undefined ? '' : `${Math.floor(100 * coverage + 1e-9)} %`)),
+  ];
+};
+
+const textColumns = (
+  column: ResultColumn,
+  index: number,
+  rows: readonly ShownRow[],
+  trial: PrintableTrial | undefined,
+): TextColumn[] => {
   const { name, unit, noised, noiseOnly, key } = column;
   const values = rows.map(({ values: { [index]: value }, suppressed }) =>
     suppressed && key === undefined && value!.text === null ? (noised ? 'suppressed' : '') : valueText(column, value!),
@@ -52,7 +87,13 @@ const textColumns = (column: ResultColumn, index: number, rows: readonly ShownRo
       ? `${intervalText(figuresOf(value!.text!, value!.interval))}${noiseOnly ? ' noise only' : ''}${isMarked(value!) ? ' *' : ''}`
       : '',
   );
-  return [main, { cells: ['95 %', ...intervals] }];
+  const compared = trial
+    ? trialColumns(
+        rows.map((row) => row.values[index]!),
+        trial,
+      )
+    : [];
+  return [main, { cells: ['95 %', ...intervals] }, ...compared];
 };
 
 export const headingOf = ({ title, text }: { readonly title: string | undefined; readonly text: string }): string => {
@@ -61,7 +102,7 @@ export const headingOf = ({ title, text }: { readonly title: string | undefined;
   return `-- ${line.length > 100 ? `${line.slice(0, 97)}...` : line}`;
 };
 
-const linesOf = (table: PrintableTable): string[] => {
+const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined): string[] => {
   const { columns } = table.result;
   const rows = shownRows(table);
   const chart = chartLines(table);
@@ -75,7 +116,7 @@ const linesOf = (table: PrintableTable): string[] => {
     ...table.notes.map((note) => `- ${note}`),
   ];
   return [
-    ...tableLines(columns.flatMap((column, i) => textColumns(column, i, rows))),
+    ...tableLines(columns.flatMap((column, i) => textColumns(column, i, rows, trial))),
     ...(rows.length === 0 ? ['(no rows)'] : []),
     ...(chart.length > 0 ? ['', ...chart] : []),
     ...(notes.length > 0 ? ['', ...notes] : []),
@@ -88,7 +129,7 @@ export const answerLines = (answer: PrintableAnswer, now: Date): string[] => {
     warnings,
     ...tables.map((table) => [
       ...(tables.length > 1 ? [headingOf({ title: table.title, text: table.sql })] : []),
-      ...linesOf(table),
+      ...linesOf(table, answer.trial),
     ]),
     taskNotes(answer, now),
   ];

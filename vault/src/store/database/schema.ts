@@ -275,7 +275,8 @@ export interface LocalColumn extends RecordColumn {
   /** The column's name in the imported files. */
   readonly local: string;
 }
-export const sqlType = ({ type }: RecordColumn): (typeof SQL_TYPES)[keyof typeof SQL_TYPES] => SQL_TYPES[type];
+export const sqlType = ({ type }: Pick<RecordColumn, 'type'>): (typeof SQL_TYPES)[keyof typeof SQL_TYPES] =>
+  SQL_TYPES[type];
 /** Returns a domain's record columns, sorted by name (S4). */
 export const columnsOf = (catalogue: Catalogue, domain: string): readonly RecordColumn[] =>
   recordAttributesOf(catalogue, domain).map(({ name, type, identifier }) => ({

@@ -1,0 +1,168 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { parse } from 'yaml';
+import type { Estimate } from '@scs/client';
+import { productionPolicy } from '@scs/trial';
+import { privacyOf } from '../../genesis/build.ts';
+import { GenesisConfig } from '../../genesis/config.ts';
+import { symphony } from '../../testing/cli.ts';
+
+const root = join(import.meta.dirname, '../../../..');
+const folder = mkdtempSync(join(tmpdir(), 'scs-try-test-'));
+const scratch = join(folder, 'scratch');
+beforeAll(() => {
+  mkdirSync(scratch);
+  vi.stubEnv('TMPDIR', scratch);
+});
+afterEach(() => expect(readdirSync(scratch)).toEqual([]));
+afterAll(() => {
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true });
+});
+
+const file = (name: string, text: string): string => {
+  mkdirSync(dirname(join(folder, name)), { recursive: true });
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+};
+const csv = (name: string, header: string, count: number, row: (i: number) => readonly unknown[]): string =>
+  file(name, [header, ...Array.from({ length: count }, (_, i) => row(i).join())].join('\n'));
+const patients = (name: string, count = 1000, first = 0): string =>
+  csv(name, 'id,email,sex,age', count, (i) => [i, `p${first + i}@example.org`, i % 4 ? 'F' : 'M', 20 + (i % 60)]);
+const data = (...paths: string[]): string[] => paths.flatMap((path) => ['--data', path]);
+const north = patients('north.csv');
+const south = patients('south.csv', 1000, 400);
+const TABLE = `table: study.patient
+rows: one-per-subject
+columns: { sex: [F, M], age: { type: integer, range: [0, 50] }, code: text, seen: date, died: boolean }`;
+const table = file('patient.yaml', TABLE);
+
+const answerOf = async (...args: string[]) => {
+  const { code, out, err } = await symphony(['try', '--budget', '100%', '-o', 'json', ...args]);
+  expect(code, err).toBe(0);
+  const json = JSON.parse(out) as { trial: object; statements: { rows: Record<string, Estimate>[] }[] };
+  return { ...json, err, rows: json.statements[0]!.rows };
+};
+
+test('the policy is that of the example for production', () => {
+  const { policy } = GenesisConfig.parse(parse(readFileSync(join(root, 'examples/production/genesis.yaml'), 'utf8')));
+  expect(productionPolicy()).toMatchObject({ fees: policy.fees });
+  expect(productionPolicy().privacy).toEqual(privacyOf(policy.privacy));
+});
+
+describe('files', { timeout: 30_000 }, () => {
+  test("the README's trial answers within a tenth of the truth on the default budget", async () => {
+    const readme = readFileSync(join(root, 'README.md'), 'utf8');
+    const [, options = '', sql = ''] = /symphony try ([^"]+)"([^"]+)"/.exec(readme) ?? [];
+    const paths = options.match(/examples\S+/g)?.map((path) => join(root, path)) ?? [];
+    const { out } = await symphony(['try', ...data(...paths), '--runs', '20', '-o', 'csv', sql]);
+    const [head = [], ...rows] = out.split('\n').map((line) => line.split(','));
+    expect(rows).toHaveLength(2);
+    const field = (row: string[], name: string): number => Number(row[head.indexOf(name)]);
+    for (const row of rows) expect(field(row, 'avg_typical_error')).toBeLessThan(field(row, 'avg_truth') / 10);
+  });
+
+  test('each number has its truth and coverage, and the input stays as it was', async () => {
+    const before = readFileSync(north);
+    const sql = 'SELECT sex, count(*) FROM anything GROUP BY 1 ORDER BY 2';
+    const { rows, trial } = await answerOf(...data(north, south), '--runs', '60', sql);
+    expect(rows).toMatchObject([{ sex: 'M', count: { truth: 500 } }, { sex: 'F', count: { truth: 1500 } }]);
+    expect(rows[0]!['count']!.coverage).toBeGreaterThan(0.7);
+    expect(rows[0]!['count']!.typicalError).toBeGreaterThan(3);
+    expect(trial).toMatchObject({ dummyData: false, runs: 60, vaults: 2 });
+    expect(readFileSync(north)).toEqual(before);
+  });
+
+  test('files that the statement names are tables of their own, and join by an identifier', async () => {
+    const sql = 'SELECT count(DISTINCT email) FROM north JOIN south USING (email)';
+    expect((await answerOf(...data(north, south), '--identifier', 'email', sql)).rows).toMatchObject([{ count: { truth: 600 } }]);
+  });
+
+  test('a folder is one Vault, whose tables join by the subject', async () => {
+    patients('clinic/patient.csv');
+    file('clinic/visit.jsonl', Array.from({ length: 900 }, (_, i) => JSON.stringify({ id: i % 300, cost: i % 7 })).join('\n'));
+    const sql = "SELECT count(*) FROM patient JOIN visit USING (subject) WHERE sex = 'F'";
+    expect((await answerOf(...data(join(folder, 'clinic')), sql)).rows).toMatchObject([{ count: { truth: 675 } }]);
+  });
+
+  test('a table file takes the place of inference, and a note says what it clamps', async () => {
+    const { rows, err } = await answerOf(...data(north), '--table', table, 'SELECT count(*) FROM patient WHERE age = 50');
+    expect(rows).toMatchObject([{ count: { truth: 490 } }]);
+    expect(err).toMatch(/column age: 473 values/);
+  });
+
+  test('the prompt goes on after a refusal', async () => {
+    const typed = ['\\d', 'SELECT age FROM north;', 'SELECT count(*)', 'FROM north;', '\\q', 'SELECT;'];
+    const { code, out, err } = await symphony(['try', ...data(north)], { typed });
+    expect(code).toBe(0);
+    expect(err.match(/\(Sql\w+\)/g)).toEqual(['(SqlShowsRows)']);
+    expect(out).toMatch(/subject +key[^]+protects nothing[^]+truth\n.* 1,000\n/);
+  });
+
+  test('the console answers with the truth', async () => {
+    const stop = new AbortController();
+    const link = Promise.withResolvers<string>();
+    const running = symphony(['try', ...data(north), '--console', '--no-open'], { signal: stop.signal, onOut: link.resolve });
+    const { origin, hash } = new URL(await link.promise);
+    const headers = { origin, authorization: `Bearer ${hash.slice('#token='.length)}` };
+    const call = async (name: string, input: object): Promise<unknown> =>
+      (await fetch(`${origin}/api/${name}`, { method: 'POST', headers, body: JSON.stringify(input) })).json();
+    const settings = { namespace: 'trial', usage: 'analytics', budget: '', within: '', quorum: '', fresh: false };
+    const question = { ...settings, sql: 'SELECT count(*) FROM north' };
+    expect(await call('quote', question)).toMatchObject({ value: { estimate: { suppressedBelow: 60 } } });
+    await call('ask', { ...question, id: '1', maxFee: '100' });
+    await expect
+      .poll(() => call('asking', { id: '1' }), { timeout: 20_000 })
+      .toMatchObject({ value: { outcome: { value: { tables: [{ rows: [{ values: [{ truth: 1000 }] }] }] } } } });
+    stop.abort();
+    await running;
+  });
+
+  test.each([
+    ['no subject', () => data(csv('a.csv', 'sex,age', 99, (i) => ['F', i % 9])), /--subject/],
+    ['other columns', () => data(north, csv('b.csv', 'id,email,sex,years', 99, (i) => [i, '', 'F', 9])), /b\.csv.*(age|years)/s],
+    ['an empty file', () => data(file('c.csv', '')), /c\.csv is empty/],
+    ['no rows', () => data(file('d.csv', 'id,age\n')), /d\.csv.* no rows/],
+    ['no file', () => data(join(folder, 'none.csv')), /There is no .*none\.csv/],
+    ['few people', () => data(patients('e.csv', 40)), /40 people.*fewer than 60.*give files with more/],
+    ['a bad cell', () => [...data(file('f.csv', 'id,age\n1,5\n2,old\n')), '--table', table], /f\.csv: column age, row 2/],
+    ['a second row', () => [...data(file('g.csv', 'id,age\n1,5\n1,6\n')), '--table', table], /row 2.*KeyNotUnique/],
+  ])('%s: the message says what is wrong', async (_, args, message) => {
+    const { code, err } = await symphony(['try', ...args(), 'SELECT count(*) FROM patient']);
+    expect(err).toMatch(message);
+    expect(code).toBe(1);
+  });
+
+  test('a process that is killed leaves no folder', async () => {
+    const program = `import { privateFolder } from ${JSON.stringify(join(root, 'trial/src/files/private-folder.ts'))};
+      console.log(privateFolder().path); setInterval(() => {}, 1000);`;
+    const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
+    const path = String(await once(child.stdout, 'data')).trim();
+    expect(existsSync(path)).toBe(true);
+    child.kill('SIGKILL');
+    await expect.poll(() => existsSync(path), { timeout: 20_000 }).toBe(false);
+  });
+});
+
+describe('dummy data', { timeout: 30_000 }, () => {
+  const RARE = `SELECT count(*) FROM patient WHERE code LIKE 'E11%' AND age = 17 AND NOT died
+    AND (sex = 'F' OR age > 99) AND seen BETWEEN '1999-03-01' AND '1999-03-07'`;
+
+  test('meets rare conditions often, and is marked in JSON', async () => {
+    const { rows, trial } = await answerOf('--table', table, RARE);
+    expect(rows[0]!['count']!.truth).toBeGreaterThan(5000);
+    expect(rows[0]!['count']!.truth).toBeLessThan(15_000);
+    expect(trial).toMatchObject({ dummyData: true });
+  });
+
+  test.each([
+    ['text', /^This is dummy data/],
+    ['csv', /,dummy_data\n.*,true$/],
+  ])('is marked in %s', async (format, mark) =>
+    expect((await symphony(['try', '--table', table, '-o', format, RARE])).out).toMatch(mark),
+  );
+});

@@ -1,0 +1,61 @@
+/** `try` answers statements over local files or dummy data, beside the truth. */
+import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
+import type { CliCommand } from '../../shell/command.ts';
+import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { accuracyOptions, BOUND_HELP, boundOptions, QUESTIONS_HELP } from '../../sql/options.ts';
+
+export const tryCommand: CliCommand = {
+  help: `kubectl symphony try --data north.csv --data south.csv "SELECT ..." [--runs 200]
+kubectl symphony try --data FOLDER [--console]
+kubectl symphony try [--table FILE] "SELECT ..."
+
+Answers on this machine as a group would under the policy for production, and shows the truth beside each number. It needs no
+cluster and no keys, changes no file, keeps no copy, and protects nothing. Without a statement it opens a prompt.
+Without --data it makes up dummy rows, for the tables of --table or else of your group.
+A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of a quarter's budget.
+
+  --data PATH           one Vault: a file of CSV, Parquet, JSON Lines or Excel, or a folder with one for each table; repeatable
+  --subject COLUMN      the column that names the person (default: guessed)
+  --identifier COLUMN   the column by which a join finds a person in several Vaults, such as email
+  --table FILE          a description of the tables, in place of the inferred one
+  --encoding NAME       of a CSV file that is neither UTF-8 nor UTF-16, such as windows-1252
+  -f, --file FILE       statements, separated by semicolons; - reads standard input
+  --runs N              answer N times, and show each number's typical error and how often its interval held the truth
+  --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
+${QUESTIONS_HELP}
+  --budget PERCENT      spend this share of your budget
+  --epsilon E           in place of --budget: epsilon of the whole report in each Vault
+${BOUND_HELP}
+  --usage USAGE         whose budget is spent (default analytics)
+  --vaults CHOICE       ask only these Vaults, such as north/main
+  --minimum N           suppress cells of fewer people (default: the policy's minimum)
+  -o, --output FORMAT   text, csv or json
+  --console             ask in your browser
+  --no-open             with --console: print the link and start no browser
+${GENESIS_HELP}
+${KUBE_HELP}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    ...boundOptions,
+    ...accuracyOptions,
+    data: { type: 'string', multiple: true },
+    subject: { type: 'string' },
+    identifier: { type: 'string' },
+    table: { type: 'string' },
+    encoding: { type: 'string' },
+    file: { type: 'string', short: 'f' },
+    runs: { type: 'string' },
+    budget: { type: 'string' },
+    epsilon: { type: 'string' },
+    usage: { type: 'string', default: 'analytics' },
+    vaults: { type: 'string' },
+    minimum: { type: 'string' },
+    output: { type: 'string', short: 'o', default: 'text' },
+    console: { type: 'boolean' },
+    'no-open': { type: 'boolean' },
+  },
+  arguments: 1,
+  // Help and completion must work where DuckDB is not installed.
+  run: async (invocation) => (await import('../../try/run.ts')).runTry(invocation),
+};

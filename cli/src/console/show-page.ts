@@ -1,0 +1,41 @@
+/** Serves the console's page and routes, and opens it in the browser. */
+import { inspect } from 'node:util';
+import type { Invocation } from '../shell/command.ts';
+import { openInBrowser } from './browser.ts';
+import { serve } from './server.ts';
+import type { SqlSources } from './sql-asking.ts';
+
+export interface PageOptions {
+  readonly port: number;
+  readonly routes: Readonly<Record<string, (input: unknown) => Promise<unknown>>>;
+  /** Completes "The console runs at this link, which ...". */
+  readonly power: string;
+  /** The page is served until this ends. */
+  readonly run: () => Promise<unknown>;
+}
+
+export const defectPrinter =
+  ({ err }: Invocation) =>
+  (cause: unknown): void =>
+    err(inspect(cause));
+
+export const showPage = async (sources: SqlSources, { port, routes, power, run }: PageOptions): Promise<void> => {
+  const { invocation } = sources;
+  const replying = Object.entries(routes).map(
+    ([name, route]) => [`/api/${name}`, (input: unknown) => sources.toReply(() => route(input))] as const,
+  );
+  // Only the page is imported dynamically. esbuild wraps every module that a dynamic import
+  // reaches, which slows the start of every command.
+  const { pageFiles } = await import('../../page-files.ts');
+  const files = new Map(await pageFiles());
+  const { link, close } = await serve({ port, files, routes: new Map(replying), onDefect: defectPrinter(invocation) });
+  invocation.out(link);
+  invocation.err(`The console runs at this link, which ${power}: keep it to yourself. Ctrl-C ends it.`);
+  let removeLink: (() => Promise<void>) | undefined;
+  try {
+    if (!invocation.flag('no-open')) removeLink = await openInBrowser(link, invocation);
+    await run();
+  } finally {
+    await Promise.all([close(), removeLink?.()]);
+  }
+};

@@ -1,0 +1,40 @@
+/** The console of `try`. It has the SQL screen alone, and asks a trial. */
+import { once } from 'node:events';
+import { usages } from '@scs/protocol/governance';
+import { ScsError } from '@scs/client/core';
+import type { Trial } from '@scs/trial';
+import type { Invocation } from '../shell/command.ts';
+import type { ConsoleApi } from './api.ts';
+import { defectPrinter, showPage } from './show-page.ts';
+import type { SqlSources } from './sql-asking.ts';
+import { sqlRoutes, type RoutesOf } from './sql-routes.ts';
+
+/** Runs until the user interrupts. */
+export const runTrialConsole = (invocation: Invocation, trial: Trial): Promise<void> => {
+  const { signal } = invocation;
+  const sources: SqlSources = {
+    invocation,
+    session: trial,
+    toReply: async (work) => {
+      try {
+        return { value: await work() };
+      } catch (cause) {
+        if (cause instanceof ScsError) return { problem: { code: cause.code, message: cause.message } };
+        throw cause;
+      }
+    },
+  };
+  const actor = { value: { name: 'Trial', kind: 'submitter' } };
+  const around: RoutesOf<Pick<ConsoleApi, 'session' | 'rights' | 'tasks'>> = {
+    session: async () => ({ context: 'this machine', namespace: 'trial', actor, usages, trial: trial.warning }),
+    rights: async () => ({ health: false }),
+    tasks: async () => ({ revision: 0, changed: [], deleted: [], listed: true }),
+  };
+  invocation.err(trial.warning);
+  return showPage(sources, {
+    port: 0,
+    routes: { ...sqlRoutes(sources, defectPrinter(invocation)), ...around },
+    power: 'shows the truth about your files',
+    run: async () => signal.aborted || once(signal, 'abort'),
+  });
+};

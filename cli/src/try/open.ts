@@ -1,0 +1,61 @@
+/** Opens the records that the options of `try` name, and says what was read. */
+import type { Policy } from '@scs/protocol/governance';
+import { readText, ScsError, UsageError } from '@scs/client/core';
+import { formatNumber } from '@scs/client/sql';
+import { withTableFile } from '@scs/client/tables';
+import { dummyRecords, fileRecords, type FileRecords, type TrialRecords } from '@scs/trial';
+import type { Invocation } from '../shell/command.ts';
+
+interface OpenRecords {
+  readonly records: TrialRecords;
+  /** Set if the tables are a group's. */
+  readonly policy?: Policy | undefined;
+}
+
+const NO_GROUP = "Give your files with --data, or --table FILE for dummy data. No group's tables were found either:";
+
+const describedTables = async ({ text }: Invocation) => {
+  const file = text('table');
+  return file === undefined ? undefined : withTableFile(await readText(file, 'a table file'), file, 'CatalogueInvalid');
+};
+
+const groupRules = async (invocation: Invocation) => {
+  const { catalogueInUse } = await import('../sql/catalogue-in-use.ts');
+  return catalogueInUse(invocation).catch((cause: unknown) => {
+    throw cause instanceof ScsError ? new ScsError(cause.code, `${NO_GROUP} ${cause.message}`) : cause;
+  });
+};
+
+const counted = (count: number, one: string, many = `${one}s`): string =>
+  `${formatNumber(count)} ${count === 1 ? one : many}`;
+
+const fileLines = (records: FileRecords): string[] => [
+  ...records.vaults().map(({ vault, people }) => {
+    const files = records.files.filter((file) => file.vault === vault);
+    const subjects = [...new Set(files.map(({ subject }) => subject))].join(' and ');
+    const tables = files.map(({ table, rows }) => `${counted(rows, 'row')} in table ${table}`).join(', ');
+    return `Vault ${vault}: ${counted(people, 'person', 'people')} by ${subjects}, ${tables}.`;
+  }),
+  ...records.notes.map((note) => `Note: ${note}`),
+];
+
+/** The caller closes the records. Throws ScsError. */
+export const openRecords = async (invocation: Invocation, statement: string | undefined): Promise<OpenRecords> => {
+  const { text, texts, err, now, signal } = invocation;
+  const data = texts('data');
+  const catalogue = await describedTables(invocation);
+  if (catalogue && text('identifier') !== undefined)
+    throw new UsageError(
+      'With --table, the file names the identifier, as in email: { identifier: email }. Leave out --identifier.',
+    );
+  if (data.length === 0) {
+    const ofFiles = ['subject', 'identifier', 'encoding'].find((name) => text(name) !== undefined);
+    if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+    const rules = catalogue ? { catalogue, policy: undefined } : await groupRules(invocation);
+    return { records: dummyRecords(rules.catalogue, now, signal), policy: rules.policy };
+  }
+  const reading = { subject: text('subject'), identifier: text('identifier'), encoding: text('encoding') };
+  const records = await fileRecords({ ...reading, data, catalogue, statement, signal });
+  for (const line of fileLines(records)) err(line);
+  return { records };
+};

@@ -1,0 +1,54 @@
+/** Runs `try`: one report, the prompt or the console. */
+import { UsageError } from '@scs/client/core';
+import type { SqlSource } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
+import { Trial, type TrialOptions } from '@scs/trial';
+import type { Invocation } from '../shell/command.ts';
+import { formatOf } from '../shell/options.ts';
+import { askOptions, runsOption, sourceOption } from '../sql/options.ts';
+import { FORMATS, printAnswer } from '../sql/print.ts';
+import { openRecords } from './open.ts';
+import { runPrompt } from './prompt.ts';
+
+/** Undefined where the user will type. */
+const sourceOf = async (invocation: Invocation): Promise<SqlSource | undefined> => {
+  const { positionals, text, flag, terminal } = invocation;
+  const isGiven = positionals.length > 0 || text('file') !== undefined;
+  if (isGiven && flag('console')) throw new UsageError('Give a statement or --console, not both.');
+  if (/^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i.test(positionals[0] ?? ''))
+    throw new UsageError(`Give each file its own --data, as in --data ${positionals[0]}.`);
+  if (isGiven) return sourceOption(invocation, 'try');
+  return flag('console') || terminal ? undefined : { text: await invocation.input(), name: 'Standard input' };
+};
+
+const run = async (invocation: Invocation): Promise<void> => {
+  const { err, now, signal, terminal } = invocation;
+  const format = formatOf(invocation, FORMATS);
+  const options: TrialOptions = {
+    ...askOptions(invocation),
+    runs: runsOption(invocation),
+    signal,
+    onQuote: ({ preparation: { report }, warnings, paceWarning }) => {
+      if (report.today) err(`current_date is ${report.today}.`);
+      // A trial spends nothing, so it does not matter how long the budget would last.
+      for (const warning of warnings) if (warning !== paceWarning) err(`Warning: ${warning}`);
+    },
+  };
+  const source = await sourceOf(invocation);
+  // PostgreSQL starts here while DuckDB reads in its threads. A failure shows at its first use.
+  loadPostgres().catch(() => undefined);
+  const opened = await openRecords(invocation, source?.text);
+  using records = opened.records;
+  const trial = new Trial(records, opened.policy, now);
+  const answer = async (one: SqlSource) => printAnswer(invocation, format, await trial.ask(one, options));
+  if (source) await answer(source);
+  else if (invocation.flag('console') || !terminal)
+    await (await import('../console/trial-console.ts')).runTrialConsole(invocation, trial);
+  else await runPrompt(invocation, terminal, trial, (text) => answer({ text, name: 'The statement' }));
+};
+
+/** An interrupt makes the work fail in many ways, and none of them is news. */
+export const runTry = (invocation: Invocation): Promise<void> =>
+  run(invocation).catch((cause: unknown) => {
+    if (!invocation.signal.aborted) throw cause;
+  });

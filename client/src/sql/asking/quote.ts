@@ -1,0 +1,52 @@
+/** The price of a report, its expected errors, and the reason why asking it would fail. */
+import type { AskOptions } from '../../api.ts';
+import type { ScsError } from '../../errors.ts';
+import type { Report } from '../planner/model.ts';
+import { plannedRequests, prepare } from './ask.ts';
+import { budgetRequestOf } from './budget-request.ts';
+import { forecastIn, likelyRho } from './forecast.ts';
+import { notWorthAsking } from './not-worth-asking.ts';
+import { paceWarning } from './pace-warning.ts';
+import type { Preparation } from './preparation.ts';
+import { costOf, leftOutWarnings, obstacleTo, type Cost, type QuoteContext } from './quote-context.ts';
+import type { TaskRunner } from './runner.ts';
+
+export interface Quote {
+  readonly preparation: Preparation;
+  readonly quoteContext: QuoteContext;
+  readonly cost: Cost;
+  /** The reason why asking would fail. */
+  readonly obstacle: ScsError | undefined;
+  /** These say why the answer may be of little use, and which Vaults a join lacks. */
+  readonly warnings: readonly string[];
+  /** The one of them that says how long the budget lasts. */
+  readonly paceWarning?: string | undefined;
+  readonly isStored: boolean;
+}
+
+/** Without a runner, no answer is stored. Pays nothing. Throws ScsError. */
+export const quoteOf = async (
+  report: Report,
+  options: AskOptions,
+  quoteContext: QuoteContext,
+  now: Date,
+  runner: Pick<TaskRunner, 'stored'> = { stored: () => Promise.resolve([]) },
+): Promise<Quote> => {
+  const preparation = await prepare(report, budgetRequestOf(options, quoteContext), quoteContext.setting, runner);
+  const requests = plannedRequests(preparation);
+  const cost = costOf(requests, quoteContext);
+  const pace = paceWarning({ most: cost.rho, likely: () => likelyRho(preparation) }, quoteContext, options, now);
+  return {
+    preparation,
+    quoteContext,
+    cost,
+    obstacle: obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation),
+    warnings: [
+      ...leftOutWarnings(quoteContext),
+      ...(pace ? [pace] : []),
+      ...forecastIn(preparation, quoteContext).flatMap(({ warnings }) => warnings),
+    ],
+    paceWarning: pace,
+    isStored: requests.length === 0,
+  };
+};

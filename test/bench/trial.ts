@@ -1,0 +1,77 @@
+/** Measures `try` from a CSV file to its answer, beside bare Node and bare DuckDB. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempDisposableSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DuckDBInstance } from '@duckdb/node-api';
+import { buildPlugin } from '../../cli/build.ts';
+import { mebibytes, median, seconds, times } from './figures.ts';
+import type { BenchReport } from './report.ts';
+
+const QUESTION = 'SELECT sex, count(*), avg(creatinine) FROM patient GROUP BY 1';
+/** Release 4's `sql --check` took so many bare starts of Node. */
+const CHECK_IN_STARTS = 46;
+
+const ROWS_EACH = [20, 1];
+
+const BARE = `import { DuckDBInstance } from '@duckdb/node-api';
+const connection = await (await DuckDBInstance.create()).connect();
+await connection.run('CREATE TABLE patient AS FROM read_csv($1)', [process.argv[2]]);
+console.log((await connection.runAndReadAll(${JSON.stringify(QUESTION)})).getRowsJson());`;
+const PEAK = `process.on('exit', () => require('node:fs').writeFileSync(process.env.PEAK, String(process.resourceUsage().maxRSS)));`;
+
+const writePatients = async (path: string, rows: number, each: number): Promise<void> => {
+  const instance = await DuckDBInstance.create();
+  const drawn = (column: number, count: number): string => `(hash(i, ${column}) % ${count})::INTEGER`;
+  const patients = `SELECT i % ${Math.ceil(rows / each)} AS id, ['F', 'M'][1 + ${drawn(1, 2)}] AS sex, 20 + ${drawn(2, 70)} AS age,
+      ${drawn(3, 5)} = 0 AS smoker, ((50 + ${drawn(4, 150)}) / 100)::DECIMAL(3, 2) AS creatinine,
+      DATE '2025-01-01' + ${drawn(5, 365)} AS enrolled, 'diagnosis ' || ${drawn(6, 20)} AS diagnosis
+    FROM range(${rows}) t(i)`;
+  await (await instance.connect()).run(`COPY (${patients}) TO '${path}'`);
+  instance.closeSync();
+};
+
+/** The empty environment turns Node's compile cache off, as it is for users. */
+const measure = (folder: string, args: readonly string[]): { ms: number; peakBytes: number } => {
+  const env = { PEAK: join(folder, 'peak'), TMPDIR: folder };
+  const begun = performance.now();
+  const { status, stderr } = spawnSync(process.execPath, ['--require', join(folder, 'peak.cjs'), ...args], { env });
+  if (status !== 0) throw new Error(`${args.join(' ')} failed: ${stderr.toString()}`);
+  return { ms: performance.now() - begun, peakBytes: 1024 * Number(readFileSync(env.PEAK, 'utf8')) };
+};
+
+export const trial = async (sizes: readonly number[], runs: number): Promise<BenchReport> => {
+  using made = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
+  const at = (name: string): string => join(made.path, name);
+  symlinkSync(join(import.meta.dirname, '../../node_modules'), at('node_modules'));
+  for (const [name, code] of Object.entries({ 'empty.mjs': '', 'bare.mjs': BARE, 'peak.cjs': PEAK }))
+    writeFileSync(at(name), code);
+  const plugin = await buildPlugin(at('kubectl-symphony'));
+  const file = at('patient.csv');
+  const rows = [];
+  for (const { size, each } of sizes.flatMap((count) => ROWS_EACH.map((own) => ({ size: count, each: own })))) {
+    await writePatients(file, size, each);
+    const programs = [[at('empty.mjs')], [at('bare.mjs'), file], [plugin, 'try', '--data', file, QUESTION]];
+    const rounds = Array.from({ length: runs }, () => programs.map((args) => measure(made.path, args)));
+    const [start = 0, bare = 0, own = 0] = programs.map((_, i) => median(rounds.map((round) => round[i]!.ms)));
+    rows.push([
+      size.toLocaleString('en-US'),
+      String(each),
+      mebibytes(statSync(file).size),
+      seconds(own),
+      mebibytes(Math.max(...rounds.map((round) => round[2]!.peakBytes))),
+      seconds(bare),
+      times(own, bare),
+      times(own, CHECK_IN_STARTS * start),
+    ]);
+  }
+  return {
+    name: 'try',
+    work: [
+      `The bundled plugin reads a CSV file of seven columns, and answers \`${QUESTION}\` beside the truth. Bare DuckDB reads the file into a table and answers exactly. Release 4's \`sql --check\` stands for ${CHECK_IN_STARTS} bare starts of Node. Times are medians of ${runs} runs of the whole process.`,
+    ],
+    tables: [
+      { head: ['rows', 'of each person', 'file', 'try', 'peak memory', 'bare DuckDB', 'try / DuckDB', 'try / `sql --check`'], rows },
+    ],
+  };
+};

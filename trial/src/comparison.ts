@@ -1,0 +1,78 @@
+/** Puts the truth beside each noised number, and how far other draws of the noise are from it. */
+import { figuresOf, type ResultValue, type StatementResult } from '@scs/client/sql';
+
+type Row = StatementResult['rows'][number];
+
+/** A row is told by its values that have no noise. */
+const byKey = ({ columns, rows }: StatementResult): Map<string, Row[]> =>
+  Map.groupBy(rows, (row) => JSON.stringify(row.map(({ text }, i) => (columns[i]?.noised ? 0 : text))));
+
+/**
+ * Finds each row of `result` in the first of `others` that has as many rows with its key. Rows with
+ * equal keys go by their order, which holds only if none of them is missing.
+ */
+const counterparts = (result: StatementResult, ...others: readonly StatementResult[]): Map<Row, Row> => {
+  const groups = others.map(byKey);
+  return new Map(
+    [...byKey(result)].flatMap(([key, rows]) => {
+      const theirs = groups.map((group) => group.get(key)).find((found) => found?.length === rows.length) ?? [];
+      return theirs.map((row, i) => [rows[i]!, row] as const);
+    }),
+  );
+};
+
+interface Draws {
+  shown: number;
+  covered: number;
+  squares: number;
+}
+
+export class Comparison {
+  readonly #result: StatementResult;
+  readonly #truths = new Map<ResultValue, number>();
+  readonly #draws = new Map<ResultValue, Draws>();
+
+  /** A row may be missing from the true result by its LIMIT, so `truths` may have one without. */
+  constructor(result: StatementResult, truths: readonly StatementResult[]) {
+    this.#result = result;
+    for (const [row, trueRow] of counterparts(result, ...truths))
+      for (const [i, value] of row.entries()) {
+        const truth = Number(trueRow[i]?.text ?? NaN);
+        if (value.interval && Number.isFinite(truth)) this.#truths.set(value, truth);
+      }
+  }
+
+  /** Counts one draw. Its intervals count as they are printed. */
+  add(draw: StatementResult): void {
+    for (const [row, drawnRow] of counterparts(this.#result, draw))
+      for (const [i, value] of row.entries()) {
+        const truth = this.#truths.get(value);
+        const { text, interval } = drawnRow[i] ?? { text: null };
+        if (truth === undefined || text === null || !interval) continue;
+        const { low, high } = figuresOf(text, interval);
+        const draws = this.#draws.get(value) ?? { shown: 0, covered: 0, squares: 0 };
+        this.#draws.set(value, draws);
+        draws.shown++;
+        draws.covered += Number(low <= truth && truth <= high);
+        draws.squares += (Number(text) - truth) ** 2;
+      }
+  }
+
+  /** The fewest draws that showed one of the numbers. */
+  get leastShown(): number {
+    return [...this.#draws.values()].reduce((least, { shown }) => Math.min(least, shown), Infinity);
+  }
+
+  get result(): StatementResult {
+    const compared = (value: ResultValue): ResultValue => {
+      if (!value.interval) return value;
+      const draws = this.#draws.get(value);
+      const spread = draws && {
+        typicalError: Math.sqrt(draws.squares / draws.shown),
+        coverage: draws.covered / draws.shown,
+      };
+      return { ...value, trial: { truth: this.#truths.get(value) ?? null, ...spread } };
+    };
+    return { ...this.#result, rows: this.#result.rows.map((row) => row.map(compared)) };
+  }
+}

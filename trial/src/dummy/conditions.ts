@@ -1,0 +1,87 @@
+/**
+ * Finds the candidates that meet a statement's conditions. PostgreSQL itself tests each comparison
+ * on each candidate, so all its functions work. A comparison of several columns is left to chance.
+ */
+import type { Node } from 'libpg-query';
+import type { Table, TableColumn } from '@scs/protocol/sql';
+import { PostgresError, type Postgres } from '@scs/client/postgres';
+import { as, columnNode, findAll, findOwn, lastName, rewrite, walk } from '@scs/client/syntax-tree';
+import { candidatesFor, type Candidate, type Candidates } from './candidates.ts';
+
+export type Condition =
+  | { readonly kind: 'all' | 'any'; readonly parts: readonly Condition[] }
+  | { readonly kind: 'among'; readonly column: TableColumn; readonly fitting: readonly Candidate[] };
+
+export interface TableWishes {
+  readonly candidates: ReadonlyMap<TableColumn, Candidates>;
+  /** One for each clause of the statement that says something of the table. */
+  readonly conditions: readonly Condition[];
+}
+
+/** These hold WHERE, ON, FILTER and WHEN. */
+const clausesIn = (tree: unknown): Node[] => [
+  ...walk(tree).flatMap((node) => ('whereClause' in node ? [node.whereClause as Node] : [])),
+  ...findAll('JoinExpr', tree).flatMap(({ quals }) => quals ?? []),
+  ...findAll('FuncCall', tree).flatMap((call) => call.agg_filter ?? []),
+  ...findAll('CaseWhen', tree).flatMap(({ expr }) => expr ?? []),
+];
+
+const comparisonsIn = (node: Node): Node[] => as('BoolExpr', node)?.args?.flatMap(comparisonsIn) ?? [node];
+const columnsIn = (node: Node): Set<string> =>
+  new Set(findOwn('ColumnRef', node).map(({ fields }) => lastName(fields)));
+const constantsIn = (tree: unknown): string[] =>
+  findAll('A_Const', tree).flatMap(
+    ({ sval, fval, ival }) => sval?.sval ?? fval?.fval ?? (ival ? String(ival.ival ?? 0) : []),
+  );
+
+const fittingCandidates = (
+  comparison: Node,
+  wanted: boolean,
+  { type, all }: Candidates,
+  postgres: Postgres,
+): Candidate[] => {
+  const ofValue = rewrite(comparison, (node) => ('ColumnRef' in node ? columnNode('value') : undefined));
+  const select = postgres.deparse({ SelectStmt: { targetList: [{ ResTarget: { val: ofValue } }], op: 'SETOP_NONE' } });
+  const values = `SELECT text::${type} AS value, place FROM json_array_elements_text($1) WITH ORDINALITY v(text, place)`;
+  try {
+    const { rows } = postgres.query(`SELECT (${select}) = ${wanted} FROM (${values}) v ORDER BY place`, [
+      JSON.stringify(all.map(({ value }) => value)),
+    ]);
+    return all.filter((_, i) => rows[i]?.[0] === 't');
+  } catch (error) {
+    // It may read a subquery, or a namesake of the column.
+    if (error instanceof PostgresError) return [];
+    throw error;
+  }
+};
+
+/** `text` must parse. `today` is a date. */
+export const wishesFor = (table: Table, text: string, today: string, postgres: Postgres): TableWishes => {
+  const tree = postgres.parse(text);
+  const clauses = clausesIn(tree);
+  const comparisons = clauses.flatMap(comparisonsIn);
+  // A subquery may rename a column of days, so all days of the text count for it.
+  const days = constantsIn(tree).filter((constant) => /^\d{4}-/.test(constant));
+  const candidates = new Map(
+    table.columns.map((column) => {
+      const own = constantsIn(comparisons.filter((node) => columnsIn(node).has(column.name)));
+      return [
+        column,
+        candidatesFor(column, ['date', 'timestamp'].includes(column.type) ? [...own, ...days] : own, today),
+      ];
+    }),
+  );
+  const conditionOf = (node: Node, wanted: boolean): Condition[] => {
+    const { boolop, args = [] } = as('BoolExpr', node) ?? {};
+    if (boolop === 'NOT_EXPR') return args.flatMap((arg) => conditionOf(arg, !wanted));
+    if (boolop) {
+      const parts = args.flatMap((arg) => conditionOf(arg, wanted));
+      return parts.length > 0 ? [{ kind: (boolop === 'AND_EXPR') === wanted ? 'all' : 'any', parts }] : [];
+    }
+    const names = columnsIn(node);
+    const [column, own] = [...candidates].find(([{ name }]) => names.size === 1 && names.has(name)) ?? [];
+    const fitting = own ? fittingCandidates(node, wanted, own, postgres) : [];
+    return column && fitting.length > 0 ? [{ kind: 'among', column, fitting }] : [];
+  };
+  return { candidates, conditions: clauses.flatMap((clause) => conditionOf(clause, true)) };
+};

@@ -1,0 +1,114 @@
+/** Vaults of made-up people for a catalogue's tables. Each report gets rows that suit it. */
+import { writeFile } from 'node:fs/promises';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { VaultChoice } from '@scs/protocol/resources';
+import type { Table } from '@scs/protocol/sql';
+import { todayOf, type Report } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
+import type { LocalSnapshot } from '@scs/executor';
+import { quoteIdentifier, quoteLiteral, sqlType } from '@scs/vault/staging';
+import { Scratch } from '../files/scratch.ts';
+import { mergeTables, openSnapshot } from '../files/snapshot.ts';
+import type { Snapshots, TrialRecords, TrialVault } from '../records.ts';
+import { wishesFor, type TableWishes } from './conditions.ts';
+import { seededRandom, type Random } from './random.ts';
+import { rowMaker } from './rows.ts';
+
+const PEOPLE = 10_000;
+/** Each Vault begins so many people after the one before, so that a join finds some in both. */
+const OFFSET = 2000;
+const MOST_ROWS = 12;
+
+/** The Vaults have the names and the labels that the statement asks for. */
+const vaultsOf = (tables: readonly Table[], choice: VaultChoice | undefined, names: readonly string[]): TrialVault[] =>
+  (choice?.names ?? names).map((vault) => ({
+    vault,
+    tables: tables.map(({ name }) => name),
+    people: PEOPLE,
+    labels: choice?.labels,
+  }));
+
+const vaultsFor = ({ join, tables, vaults }: Report): TrialVault[] => {
+  if (!join) return vaultsOf(tables, vaults, ['dummy-1/main', 'dummy-2/main']);
+  const chosen = new Set(join.sides.flatMap((side) => side.vaults?.names ?? []));
+  const free = join.namedVaults.filter((name) => !chosen.has(name));
+  let made = 0;
+  const next = (): string => free.shift() ?? `dummy-${++made}/main`;
+  return join.sides.flatMap(({ table, further, vaults: choice }, side) => {
+    const isLast = side === join.sides.length - 1;
+    const count = choice?.names ? 0 : Math.max(join.sides.length === 1 ? 2 : 1, isLast ? free.length : 0);
+    return vaultsOf([table, ...further], choice, Array.from({ length: count }, next));
+  });
+};
+
+const csvCell = (text: string | null | undefined): string =>
+  typeof text === 'string' ? `"${text.replaceAll('"', '""')}"` : '';
+
+interface DummyTable {
+  readonly catalogue: Catalogue;
+  readonly table: Table;
+  readonly wishes: TableWishes;
+}
+
+/** Writes the records of the people from `first` on, as a Vault would store them. */
+const writeTable = async (
+  scratch: Scratch,
+  { catalogue, table, wishes }: DummyTable,
+  first: number,
+  random: Random,
+) => {
+  const read = new Set(table.columns.map(({ attribute }) => attribute.derivation.from));
+  const attributes = catalogue.canonicalAttributes.filter(({ name }) => read.has(name));
+  const makeRow = rowMaker(wishes, random);
+  const lines: string[] = [];
+  for (let person = first; person < first + PEOPLE; person++) {
+    const own = makeRow();
+    const count = table.onePerSubject ? 1 : Math.ceil(MOST_ROWS * random() ** 3);
+    for (let row = own, made = 0; made < count; made++, row = makeRow()) {
+      // An attribute of another table, such as a household's, is the same in all of its rows.
+      const cells = attributes.map(({ name, domain }) => csvCell((domain === table.name ? row : own).get(name)));
+      lines.push([person, ...cells].join(','));
+    }
+  }
+  const [csv, parquet] = [scratch.newPath('csv'), scratch.newPath('parquet')];
+  await writeFile(csv, lines.join('\n'));
+  const types = attributes.map((attribute) => `, ${quoteLiteral(attribute.name)}: '${sqlType(attribute)}'`);
+  const identifiers = (table.identifiers ?? []).map(
+    ({ column }) => `, md5(subject::VARCHAR)::UUID AS ${quoteIdentifier(column)}`,
+  );
+  await scratch.sql.run(
+    `COPY (SELECT * ${identifiers.join('')} FROM read_csv(${quoteLiteral(csv)}, header = false, auto_detect = false,
+       quote = '"', escape = '"', allow_quoted_nulls = false, columns = {subject: 'BIGINT' ${types.join('')}}))
+     TO ${quoteLiteral(parquet)} (FORMAT parquet)`,
+  );
+  return parquet;
+};
+
+/** `signal` makes the work that is under way fail. */
+export const dummyRecords = (catalogue: Catalogue, now = () => new Date(), signal?: AbortSignal): TrialRecords => ({
+  catalogue,
+  isDummy: true,
+  unnamed: [],
+  vaults: (report) => (report ? vaultsFor(report) : []),
+  async withSnapshots<T>(report: Report, use: (snapshots: Snapshots) => Promise<T>): Promise<T> {
+    using closing = new DisposableStack();
+    const scratch = closing.use(await Scratch.open(signal));
+    const postgres = await loadPostgres();
+    const today = report.today ?? todayOf(undefined, now());
+    const tables = report.tables.map((table) => ({
+      catalogue,
+      table,
+      wishes: wishesFor(table, report.source.text, today, postgres),
+    }));
+    const snapshots = new Map<string, LocalSnapshot>();
+    for (const [i, { vault, tables: own }] of vaultsFor(report).entries()) {
+      const random = seededRandom(i);
+      const files: Record<string, string> = {};
+      for (const one of tables.filter(({ table }) => own.includes(table.name)))
+        files[one.table.name] = await writeTable(scratch, one, i * OFFSET, random);
+      snapshots.set(vault, await openSnapshot(scratch, await mergeTables(scratch, files), closing));
+    }
+    return await use(snapshots);
+  },
+  [Symbol.dispose]: () => undefined,
+});

@@ -1,0 +1,50 @@
+/** Writes records as a Vault's snapshot has them, and opens it for the executor. */
+import { addAbortListener } from 'node:events';
+import { allRowsSql, LocalSnapshot } from '@scs/executor';
+import { quoteLiteral } from '@scs/vault/staging';
+import { THREADS, type Scratch } from './scratch.ts';
+
+export interface WrittenRecords {
+  /** A Parquet file with the column `subject` and canonical attributes. */
+  readonly path: string;
+  readonly people: number;
+}
+
+const LIMITS = { memoryBytes: 320 * 1024 ** 2, threads: THREADS };
+
+const write = async (scratch: Scratch, select: string): Promise<string> => {
+  const path = scratch.newPath('parquet');
+  await scratch.sql.run(`COPY (${select}) TO ${quoteLiteral(path)} (FORMAT parquet)`);
+  return path;
+};
+
+const counted = async ({ sql }: Scratch, path: string, people: string): Promise<WrittenRecords> => {
+  const [row] = await sql.rows(`SELECT ${people} AS people FROM read_parquet(${quoteLiteral(path)})`);
+  return { path, people: Number(row?.['people']) };
+};
+
+/** Numbers the subjects from 1, in the order of the rows. The executor then skips most of them. */
+export const writeSnapshot = async (scratch: Scratch, select: string): Promise<WrittenRecords> => {
+  const numbered = `SELECT * REPLACE (dense_rank() OVER (ORDER BY subject) AS subject) FROM (${select})`;
+  return counted(scratch, await write(scratch, numbered), 'max(subject)');
+};
+
+/** One of several tables keeps its subjects' names, so that `mergeTables` can tell them apart. */
+export const writeTable = async (scratch: Scratch, select: string): Promise<WrittenRecords> =>
+  counted(scratch, await write(scratch, select), 'count(DISTINCT subject)');
+
+/** `files` has the Parquet file of each table. */
+export const mergeTables = (scratch: Scratch, files: Readonly<Record<string, string>>): Promise<WrittenRecords> =>
+  writeSnapshot(scratch, allRowsSql(files));
+
+/** Takes what `writeSnapshot` or `mergeTables` wrote. The snapshot ends with `closing`. */
+export const openSnapshot = async (
+  scratch: Scratch,
+  { path, people }: WrittenRecords,
+  closing: DisposableStack,
+): Promise<LocalSnapshot> => {
+  const eligible = await write(scratch, `SELECT range AS subject FROM range(1, ${people + 1})`);
+  const snapshot = closing.use(await LocalSnapshot.of({ snapshot: path, eligible }, LIMITS));
+  closing.use(addAbortListener(scratch.signal, () => snapshot.database.interrupt()));
+  return snapshot;
+};

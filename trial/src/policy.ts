@@ -1,0 +1,43 @@
+/** The policy of examples/production/genesis.yaml, under which a trial answers. */
+import { parseEpsilon, parseSym } from '@scs/protocol/core';
+import { quarterlyLimits, type Policy } from '@scs/protocol/governance';
+
+const MINUTE_MS = 60_000;
+const DELTA_EXPONENT = 6;
+const yearlyLimit = { epsilon: parseEpsilon('5'), shares: { analytics: 6000, marketing: 4000 } };
+
+export const productionPolicy = (): Policy => ({
+  version: 1,
+  fees: {
+    query: {
+      base: parseSym('1'),
+      perVault: parseSym('0.5'),
+      perSizeBand: ['0.1', '0.25', '0.5', '1'].map((price) => parseSym(price)),
+      perEpsilon: parseSym('4'),
+    },
+    shares: { operators: 4000, executors: 2500, verifiers: 1500, dividends: 1500, treasury: 500 },
+  },
+  privacy: {
+    yearlyLimit,
+    deltaExponent: DELTA_EXPONENT,
+    subjectLimitMicroRho: quarterlyLimits(yearlyLimit, DELTA_EXPONENT),
+    vaultsPerPerson: 3,
+    actorShareBasisPoints: 5000,
+    maxEpsilonPerTask: parseEpsilon('0.15'),
+    leastMicroRhoPerTask: 10n,
+    minimumResultCardinality: 20,
+  },
+  windows: {
+    answerMs: 2 * MINUTE_MS,
+    executionMs: 10 * MINUTE_MS,
+    verificationMs: 2 * MINUTE_MS,
+    challengeMs: 60 * MINUTE_MS,
+    clockBoundMs: 400,
+    maxTaskMs: 120 * MINUTE_MS,
+    aggregatorReplaceMs: 2 * MINUTE_MS,
+  },
+  settlement: { maxTasks: 100, maxDelayMs: 10 * MINUTE_MS, maxEscrowAgeMs: 5 * MINUTE_MS },
+  epoch: { lengthMs: 24 * 60 * MINUTE_MS },
+  // A trial starts no enclave.
+  enclave: { measurements: [], minimumTcb: 0n },
+});

@@ -1,0 +1,25 @@
+/** The port through which a trial gets its tables and Vaults: from files, or as dummy data. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { Report } from '@scs/client/planner';
+import type { LocalSnapshot } from '@scs/executor';
+
+export interface TrialVault {
+  /** The enterprise and the name, such as north/main. */
+  readonly vault: string;
+  readonly tables: readonly string[];
+  readonly people: number;
+  readonly labels?: readonly string[] | undefined;
+}
+
+/** The snapshot of each Vault, by its name. */
+export type Snapshots = ReadonlyMap<string, LocalSnapshot>;
+
+export interface TrialRecords extends Disposable {
+  readonly catalogue: Catalogue;
+  readonly isDummy: boolean;
+  /** The tables that a statement may call by any name. */
+  readonly unnamed: readonly string[];
+  /** Dummy data has Vaults only for a report. */
+  vaults(report?: Report): readonly TrialVault[];
+  withSnapshots<T>(report: Report, use: (snapshots: Snapshots) => Promise<T>): Promise<T>;
+}

@@ -1,0 +1,61 @@
+/** Lets a statement call a table that came from files by a name of its own choice. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { PostgresError, type Postgres } from '@scs/client/postgres';
+import { findAll, functionName, tableName } from '@scs/client/syntax-tree';
+
+export interface Renaming {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** The planner says what is wrong with a text that does not parse. */
+const tablesReadBy = (text: string, postgres: Postgres): Set<string> => {
+  try {
+    const tree = postgres.parse(text);
+    // A table with a choice of Vaults is written as a call with named arguments.
+    const calls = findAll('FuncCall', findAll('RangeFunction', tree));
+    const chosen = calls.filter(({ args = [] }) => args.some((arg) => 'NamedArgExpr' in arg)).map(functionName);
+    const own = new Set(findAll('CommonTableExpr', tree).map(({ ctename }) => ctename));
+    return new Set([...findAll('RangeVar', tree).map(tableName), ...chosen]).difference(own);
+  } catch (error) {
+    if (error instanceof PostgresError) return new Set();
+    throw error;
+  }
+};
+
+/** Undefined unless the text reads one unknown table, and leaves one of `unnamed` unread. */
+export const renamingFor = (
+  text: string,
+  { domains }: Catalogue,
+  unnamed: readonly string[],
+  postgres: Postgres,
+): Renaming | undefined => {
+  if (unnamed.length === 0) return undefined;
+  const read = tablesReadBy(text, postgres);
+  const [to, ...moreUnknown] = read.difference(new Set(domains.map(({ name }) => name)));
+  const [from, ...moreUnread] = unnamed.filter((name) => !read.has(name));
+  if (from === undefined || to === undefined || moreUnknown.length + moreUnread.length > 0) return undefined;
+  return /^[a-z][a-z\d_.]{0,60}$/.test(to) ? { from, to } : undefined;
+};
+
+export const renamedBy =
+  (renaming: Renaming | undefined) =>
+  (name: string): string =>
+    name === renaming?.from ? renaming.to : name;
+
+/** The canonical attributes keep their names, because they name the columns of the snapshots. */
+export const renamedCatalogue = (catalogue: Catalogue, renamed: (name: string) => string): Catalogue => ({
+  ...catalogue,
+  domains: catalogue.domains.map((one) => ({
+    ...one,
+    name: renamed(one.name),
+    ...(one.joins && { joins: one.joins.map(renamed) }),
+  })),
+  canonicalAttributes: catalogue.canonicalAttributes.map((one) => ({
+    ...one,
+    domain: renamed(one.domain),
+    ...(one.tables && { tables: one.tables.map(renamed) }),
+    ...(one.joins && { joins: one.joins.map((join) => ({ ...join, domains: join.domains.map(renamed) })) }),
+  })),
+  queryAttributes: catalogue.queryAttributes.map((one) => ({ ...one, domain: renamed(one.domain) })),
+});

@@ -1,0 +1,206 @@
+/**
+ * Asks questions of a trial's records as a `Session` asks a group, and compares each answer with
+ * the truth (ADR 0117). Every question finds the whole budget, and gets new noise.
+ *
+ *   using records = await fileRecords({ data: ['north.csv', 'south.csv'] });
+ *   const answer = await new Trial(records).ask({ text, name: 'The statement' });
+ */
+import { setImmediate } from 'node:timers/promises';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { Policy } from '@scs/protocol/governance';
+import { tablesOf } from '@scs/protocol/sql';
+import { ScsError } from '@scs/client/errors';
+import { planReport, todayOf, type Report, type SqlSource } from '@scs/client/planner';
+import { loadPostgres, type Postgres } from '@scs/client/postgres';
+import {
+  ask,
+  costOf,
+  domainObject,
+  percentOfEpoch,
+  quoteOf,
+  reportQuoteContext,
+  shownTable,
+  termsOf,
+  type PrintableAnswer,
+  type Quote,
+  type QuoteOptions,
+  type ReportAnswer,
+  type ShownTable,
+} from '@scs/client/sql';
+import { Comparison } from './comparison.ts';
+import { LocalGroup, type RunnerOptions } from './local-group.ts';
+import { offersOf } from './offers.ts';
+import { productionPolicy } from './policy.ts';
+import type { Snapshots, TrialRecords, TrialVault } from './records.ts';
+import { renamedBy, renamedCatalogue, renamingFor } from './table-names.ts';
+
+export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
+  /** Answers so many times, for each number's typical error and coverage. */
+  readonly runs?: number | undefined;
+}
+
+const TRIAL_WARNING = 'This is a trial on this machine: it shows the truth, and protects nothing.';
+const DUMMY_WARNING = 'This is dummy data: the rows are made up, and no number says anything about real people.';
+const ALL_SUPPRESSED =
+  'Too few people are in each cell. Ask for coarser cells, loosen the conditions, or give files with more people.';
+
+interface Planned {
+  readonly report: Report;
+  readonly catalogue: Catalogue;
+  readonly vaults: readonly TrialVault[];
+}
+
+const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): ScsError | undefined => {
+  const { threshold } = quoteContext.setting;
+  const asked = vaults.filter(({ vault }) => quoteContext.vaults.some((one) => one.vault === vault));
+  const people = asked.reduce((sum, vault) => sum + vault.people, 0);
+  if (people >= threshold) return undefined;
+  return new ScsError(
+    'TooFewPeople',
+    `The files have ${people} ${people === 1 ? 'person' : 'people'}, and a group shows no number about fewer than ${threshold}. Check --subject, or give files with more people. To develop a statement without them, leave out --data and give --table.`,
+  );
+};
+
+/** A Vault of a join stands on one side, whatever other tables it has. */
+const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapshots: Snapshots) =>
+  quoteContext.vaults.map(({ vault }) => {
+    const side = quoteContext.terms.joined?.find((member) => member.vault === vault)?.domain;
+    const otherSides = report.join?.sides.map(({ table }) => table.name).filter((name) => name !== side) ?? [];
+    const own = vaults.find((one) => one.vault === vault)?.tables ?? [];
+    const [domain = '', ...tables] = own.filter((name) => !otherSides.includes(name));
+    return { vault, domain, tables, snapshot: snapshots.get(vault) };
+  });
+
+/** Compares each statement with its true result, and with that result without its LIMIT. */
+const comparisonsOf = async (answer: ReportAnswer, report: Report, group: LocalGroup, postgres: Postgres) => {
+  const { statements } = report;
+  const unlimited = statements.map((one) => ({ ...one, postProcessing: one.unlimitedPostProcessing }));
+  const truths = await group.truth({ ...report, statements: [...statements, ...unlimited] }, postgres);
+  return answer.tables.map(({ result }, i) => new Comparison(result, [truths[i]!, truths[statements.length + i]!]));
+};
+
+/** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
+const unlessRefused = (error: unknown): undefined => {
+  if (error instanceof ScsError && ['AccuracyUnreachable', 'SqlFailed'].includes(error.code)) return undefined;
+  throw error;
+};
+
+const runsNote = ({ leastShown }: Comparison, runs: number): string[] =>
+  leastShown < runs
+    ? [`Error and coverage are of the runs that showed a number. For one number, these were ${leastShown} of ${runs}.`]
+    : [];
+
+export class Trial {
+  readonly #records: TrialRecords;
+  readonly #policy: Policy;
+  readonly #now: () => Date;
+
+  /** The caller closes the records. */
+  constructor(records: TrialRecords, policy = productionPolicy(), now = () => new Date()) {
+    this.#records = records;
+    this.#policy = policy;
+    this.#now = now;
+  }
+
+  /** The line that says what an answer is worth. */
+  get warning(): string {
+    return this.#records.isDummy ? DUMMY_WARNING : TRIAL_WARNING;
+  }
+
+  rules(): Promise<{ readonly catalogue: Catalogue; readonly policy: Policy }> {
+    return Promise.resolve({ catalogue: this.#records.catalogue, policy: this.#policy });
+  }
+
+  tables(): Promise<ShownTable[]> {
+    const { catalogue, isDummy } = this.#records;
+    const offers = offersOf(this.#records.vaults(), catalogue, this.#policy);
+    return Promise.all(
+      tablesOf(catalogue).map(async (table) =>
+        shownTable(table, isDummy ? undefined : await offers.vaultSlots(domainObject(table)), {
+          catalogue,
+          policy: this.#policy,
+        }),
+      ),
+    );
+  }
+
+  async #planned(source: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
+    const postgres = await loadPostgres();
+    const { catalogue: own, unnamed } = this.#records;
+    const renamed = renamedBy(renamingFor(source.text, own, unnamed, postgres));
+    const catalogue = renamedCatalogue(own, renamed);
+    const report = planReport(source, catalogue, postgres, todayOf(options.today, this.#now()));
+    if (!report.table) {
+      const names = tablesOf(own).map(({ name }) => name);
+      throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
+    }
+    const vaults = this.#records.vaults(report).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
+    return { report, catalogue, vaults };
+  }
+
+  async #quoted({ report, catalogue, vaults }: Planned, options: QuoteOptions): Promise<Quote> {
+    const offers = offersOf(vaults, catalogue, this.#policy);
+    const context = await reportQuoteContext(report, this.#policy, termsOf(options, undefined, report), offers);
+    const quote = await quoteOf(report, options, context, this.#now());
+    return { ...quote, obstacle: quote.obstacle ?? tooFewPeople(vaults, quote) };
+  }
+
+  /** The price and the errors that a group would quote. Throws ScsError. */
+  async quote(source: SqlSource, options: QuoteOptions = {}): Promise<Quote> {
+    return this.#quoted(await this.#planned(source, options), options);
+  }
+
+  /** Throws ScsError, or the reason of `options.signal`. */
+  async ask(source: SqlSource, options: TrialOptions = {}): Promise<PrintableAnswer> {
+    const planned = await this.#planned(source, options);
+    const quote = await this.#quoted(planned, options);
+    if (quote.obstacle) throw quote.obstacle;
+    options.onQuote?.(quote);
+    return this.#records.withSnapshots(planned.report, async (snapshots) => {
+      const { usage, minimum } = quote.quoteContext.terms;
+      const vaults = membersOf(planned, quote, snapshots);
+      const group = new LocalGroup({ catalogue: planned.catalogue, policy: this.#policy, vaults, usage, minimum });
+      return this.#compared(group, quote, options);
+    });
+  }
+
+  async #compared(group: LocalGroup, quote: Quote, options: TrialOptions): Promise<PrintableAnswer> {
+    const { runs, seed, noise = true, signal } = options;
+    const { preparation, quoteContext } = quote;
+    const postgres = await loadPostgres();
+    const draw = (run: number): Promise<ReportAnswer> => {
+      const seeded = seed === undefined ? {} : { seed: `${seed} ${run}` };
+      return ask(preparation, group.runner({ ...seeded, noise, now: this.#now }), postgres);
+    };
+    const answer = await draw(0);
+    const comparisons = await comparisonsOf(answer, preparation.report, group, postgres);
+    for (let run = 0; run < (runs ?? 0); run++) {
+      // A run may never wait for anything, and a signal would then not arrive.
+      await setImmediate(undefined, signal && { signal });
+      const drawn = run === 0 ? answer : await draw(run).catch(unlessRefused);
+      for (const [i, { result }] of drawn?.tables.entries() ?? []) comparisons[i]?.add(result);
+    }
+    const cost = costOf(answer.paid, quoteContext);
+    return {
+      warnings: [this.warning, ...answer.warnings],
+      tasks: answer.tasks,
+      tables: answer.tables.map((table, i) => {
+        const comparison = comparisons[i]!;
+        const { cells, suppressed } = table.result;
+        const advice = cells > 0 && suppressed.length === cells ? [ALL_SUPPRESSED] : [];
+        return {
+          ...table,
+          result: comparison.result,
+          notes: [...table.notes, ...advice, ...runsNote(comparison, runs ?? 0)],
+        };
+      }),
+      trial: {
+        dummyData: this.#records.isDummy,
+        runs,
+        budget: percentOfEpoch(cost.rho, quoteContext),
+        vaults: quoteContext.vaults.length,
+        privacyLoss: cost.privacyLoss,
+      },
+    };
+  }
+}
