@@ -71,7 +71,19 @@ export const trial = async (sizes: readonly number[], runs: number): Promise<Ben
       `The bundled plugin reads a CSV file of seven columns, and answers \`${QUESTION}\` beside the truth. Bare DuckDB reads the file into a table and answers exactly. Release 4's \`sql --check\` stands for ${CHECK_IN_STARTS} bare starts of Node. Times are medians of ${runs} runs of the whole process.`,
     ],
     tables: [
-      { head: ['rows', 'of each person', 'file', 'try', 'peak memory', 'bare DuckDB', 'try / DuckDB', 'try / `sql --check`'], rows },
+      {
+        head: [
+          'rows',
+          'of each person',
+          'file',
+          'try',
+          'peak memory',
+          'bare DuckDB',
+          'try / DuckDB',
+          'try / `sql --check`',
+        ],
+        rows,
+      },
     ],
   };
 };

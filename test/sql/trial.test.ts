@@ -100,8 +100,8 @@ test('a trial answers as Vaults that imported the same files', { timeout: 60_000
       WHERE diagnosis = 'asthma' AND enrolled BETWEEN '2025-01-01' AND '2025-12-31' GROUP BY 1 ORDER BY 1`;
   const source = { text, name: 'report' };
   const trial = new Trial(records);
-  const { preparation } = await trial.quote(source, { budget: 100 });
+  const { preparation } = await trial.quote(source, { budget: 90 });
   const real = numbersOf(await ask(preparation, runner, await loadPostgres()));
   expect(real.map((rows) => rows.length)).toEqual([4, 4]);
-  expect(numbersOf(await trial.ask(source, { budget: 100, noise: false }))).toEqual(real);
+  expect(numbersOf(await trial.ask(source, { budget: 90, noise: false }))).toEqual(real);
 });

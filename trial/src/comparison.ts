@@ -1,4 +1,5 @@
 /** Puts the truth beside each noised number, and how far other draws of the noise are from it. */
+import { OTHER_KEY } from '@scs/client/planner';
 import { figuresOf, type ResultValue, type StatementResult } from '@scs/client/sql';
 
 type Row = StatementResult['rows'][number];
@@ -44,7 +45,11 @@ export class Comparison {
 
   /** Counts one draw. Its intervals count as they are printed. */
   add(draw: StatementResult): void {
-    for (const [row, drawnRow] of counterparts(this.#result, draw))
+    const pairs = counterparts(this.#result, draw);
+    // A draw that found other keys of an open text means other people by the rest.
+    const hasSameRows = pairs.size === draw.rows.length && pairs.size === this.#result.rows.length;
+    const comparable = [...pairs].filter(([row]) => hasSameRows || row.every(({ text }) => text !== OTHER_KEY));
+    for (const [row, drawnRow] of comparable)
       for (const [i, value] of row.entries()) {
         const truth = this.#truths.get(value);
         const { text, interval } = drawnRow[i] ?? { text: null };

@@ -75,7 +75,10 @@ const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapsho
 const comparisonsOf = async (answer: ReportAnswer, report: Report, group: LocalGroup, postgres: Postgres) => {
   const { statements } = report;
   const unlimited = statements.map((one) => ({ ...one, postProcessing: one.unlimitedPostProcessing }));
-  const truths = await group.truth({ ...report, statements: [...statements, ...unlimited] }, postgres);
+  const truths = await group.truth({ ...report, statements: [...statements, ...unlimited] }, postgres, {
+    ...answer,
+    statements: [...answer.statements, ...answer.statements],
+  });
   return answer.tables.map(({ result }, i) => new Comparison(result, [truths[i]!, truths[statements.length + i]!]));
 };
 

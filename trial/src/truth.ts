@@ -91,10 +91,11 @@ const withoutEmptyCells = (sums: readonly Estimate[]): Estimate[] =>
 export const truthOf = async (report: Report, terms: LocalTerms, postgres: Postgres): Promise<StatementResult[]> => {
   const results: StatementResult[] = [];
   // Statements that differ only in their post-processing read the records once.
-  const known = new Map<PlannedStatement['aggregates'], readonly Totals[]>();
+  const known = new Map<string, readonly Totals[]>();
   for (const statement of report.statements) {
-    const totals = known.get(statement.aggregates) ?? (await totalsOf(report, statement, terms));
-    known.set(statement.aggregates, totals);
+    const key = statement.aggregates.map((aggregate) => aggregate.key).join();
+    const totals = known.get(key) ?? (await totalsOf(report, statement, terms));
+    known.set(key, totals);
     const answers = totals.map(({ sums, clipped }) => ({
       sums: withoutEmptyCells(sums),
       scaledDown: undefined,

@@ -1,7 +1,14 @@
 /** Imports one file with a Vault's own staging, and writes its records as a Vault stores them. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
-import { assertLossesAllowed, fieldsOf, findingLine, importAttributesOf, ImportError, secondRowMessage } from '@scs/ingest';
+import {
+  assertLossesAllowed,
+  fieldsOf,
+  findingLine,
+  importAttributesOf,
+  ImportError,
+  secondRowMessage,
+} from '@scs/ingest';
 import { quoteIdentifier, secondRowIn, sqlType, stage, withFormatErrors, type FileTable } from '@scs/vault/staging';
 import type { DataFile } from './layout.ts';
 import { fileError, type Scratch } from './scratch.ts';
@@ -39,15 +46,22 @@ const imported = async (
   const { subject, unmatched } = mapping;
   const columns = importAttributesOf(catalogue, domain);
   const expected = fieldsOf(domain, columns, { ...mapping, producer: NO_PRODUCER });
-  const { losses, fields, notes, findings, ...staged } = await stage(sql, table, { expected, others: 'ignore', unmatched });
+  const { losses, fields, notes, findings, ...staged } = await stage(sql, table, {
+    expected,
+    others: 'ignore',
+    unmatched,
+  });
   const rows = Number(staged.rows);
   assertLossesAllowed(losses, rows, unmatched);
-  if (rows === 0) throw new ImportError('NothingMapped', 'it has headings and no rows; export it again, or leave it out');
+  if (rows === 0)
+    throw new ImportError('NothingMapped', 'it has headings and no rows; export it again, or leave it out');
   const values = columns.map((column) => {
     const name = quoteIdentifier(column.name);
     return `${fields.some((field) => field.name === column.name) ? name : 'NULL'}::${sqlType(column)} AS ${name}`;
   });
-  const written = await withFormatErrors(table, () => write(scratch, `SELECT subject, ${values.join(', ')} FROM staged`));
+  const written = await withFormatErrors(table, () =>
+    write(scratch, `SELECT subject, ${values.join(', ')} FROM staged`),
+  );
   const second = needsOneRow && written.people < rows ? await secondRowIn(sql, 'staged') : undefined;
   if (second !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(subject, second));
   await sql.run(`DROP VIEW staged; DROP ${table.format === 'parquet' ? 'VIEW' : 'TABLE'} checked`);

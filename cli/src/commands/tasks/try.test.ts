@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, assert, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Estimate } from '@scs/client';
 import { productionPolicy } from '@scs/trial';
@@ -18,7 +18,7 @@ beforeAll(() => {
   mkdirSync(scratch);
   vi.stubEnv('TMPDIR', scratch);
 });
-afterEach(() => expect(readdirSync(scratch)).toEqual([]));
+afterEach(() => assert.deepEqual(readdirSync(scratch), [], 'a trial left files behind'));
 afterAll(() => {
   vi.unstubAllEnvs();
   rmSync(folder, { recursive: true });
@@ -42,7 +42,7 @@ columns: { sex: [F, M], age: { type: integer, range: [0, 50] }, code: text, seen
 const table = file('patient.yaml', TABLE);
 
 const answerOf = async (...args: string[]) => {
-  const { code, out, err } = await symphony(['try', '--budget', '100%', '-o', 'json', ...args]);
+  const { code, out, err } = await symphony(['try', '--budget', '90%', '-o', 'json', ...args]);
   expect(code, err).toBe(0);
   const json = JSON.parse(out) as { trial: object; statements: { rows: Record<string, Estimate>[] }[] };
   return { ...json, err, rows: json.statements[0]!.rows };
@@ -60,7 +60,9 @@ describe('files', { timeout: 30_000 }, () => {
     const [, options = '', sql = ''] = /symphony try ([^"]+)"([^"]+)"/.exec(readme) ?? [];
     const paths = options.match(/examples\S+/g)?.map((path) => join(root, path)) ?? [];
     const { out } = await symphony(['try', ...data(...paths), '--runs', '20', '-o', 'csv', sql]);
-    const [head = [], ...rows] = out.split('\n').map((line) => line.split(','));
+    const [head = [], ...all] = out.split('\n').map((line) => line.split(','));
+    // Noise now and then lifts the empty cell of NULL into view.
+    const rows = all.filter(([sex]) => sex !== '');
     expect(rows).toHaveLength(2);
     const field = (row: string[], name: string): number => Number(row[head.indexOf(name)]);
     for (const row of rows) expect(field(row, 'avg_typical_error')).toBeLessThan(field(row, 'avg_truth') / 10);
@@ -70,7 +72,10 @@ describe('files', { timeout: 30_000 }, () => {
     const before = readFileSync(north);
     const sql = 'SELECT sex, count(*) FROM anything GROUP BY 1 ORDER BY 2';
     const { rows, trial } = await answerOf(...data(north, south), '--runs', '60', sql);
-    expect(rows).toMatchObject([{ sex: 'M', count: { truth: 500 } }, { sex: 'F', count: { truth: 1500 } }]);
+    expect(rows).toMatchObject([
+      { sex: 'M', count: { truth: 500 } },
+      { sex: 'F', count: { truth: 1500 } },
+    ]);
     expect(rows[0]!['count']!.coverage).toBeGreaterThan(0.7);
     expect(rows[0]!['count']!.typicalError).toBeGreaterThan(3);
     expect(trial).toMatchObject({ dummyData: false, runs: 60, vaults: 2 });
@@ -79,18 +84,28 @@ describe('files', { timeout: 30_000 }, () => {
 
   test('files that the statement names are tables of their own, and join by an identifier', async () => {
     const sql = 'SELECT count(DISTINCT email) FROM north JOIN south USING (email)';
-    expect((await answerOf(...data(north, south), '--identifier', 'email', sql)).rows).toMatchObject([{ count: { truth: 600 } }]);
+    expect((await answerOf(...data(north, south), '--identifier', 'email', sql)).rows).toMatchObject([
+      { count: { truth: 600 } },
+    ]);
   });
 
   test('a folder is one Vault, whose tables join by the subject', async () => {
     patients('clinic/patient.csv');
-    file('clinic/visit.jsonl', Array.from({ length: 900 }, (_, i) => JSON.stringify({ id: i % 300, cost: i % 7 })).join('\n'));
+    file(
+      'clinic/visit.jsonl',
+      Array.from({ length: 900 }, (_, i) => JSON.stringify({ id: i % 300, cost: i % 7 })).join('\n'),
+    );
     const sql = "SELECT count(*) FROM patient JOIN visit USING (subject) WHERE sex = 'F'";
     expect((await answerOf(...data(join(folder, 'clinic')), sql)).rows).toMatchObject([{ count: { truth: 675 } }]);
   });
 
   test('a table file takes the place of inference, and a note says what it clamps', async () => {
-    const { rows, err } = await answerOf(...data(north), '--table', table, 'SELECT count(*) FROM patient WHERE age = 50');
+    const { rows, err } = await answerOf(
+      ...data(north),
+      '--table',
+      table,
+      'SELECT count(*) FROM patient WHERE age = 50',
+    );
     expect(rows).toMatchObject([{ count: { truth: 490 } }]);
     expect(err).toMatch(/column age: 473 values/);
   });
@@ -106,7 +121,10 @@ describe('files', { timeout: 30_000 }, () => {
   test('the console answers with the truth', async () => {
     const stop = new AbortController();
     const link = Promise.withResolvers<string>();
-    const running = symphony(['try', ...data(north), '--console', '--no-open'], { signal: stop.signal, onOut: link.resolve });
+    const running = symphony(['try', ...data(north), '--console', '--no-open'], {
+      signal: stop.signal,
+      onOut: link.resolve,
+    });
     const { origin, hash } = new URL(await link.promise);
     const headers = { origin, authorization: `Bearer ${hash.slice('#token='.length)}` };
     const call = async (name: string, input: object): Promise<unknown> =>
@@ -124,12 +142,24 @@ describe('files', { timeout: 30_000 }, () => {
 
   test.each([
     ['no subject', () => data(csv('a.csv', 'sex,age', 99, (i) => ['F', i % 9])), /--subject/],
-    ['other columns', () => data(north, csv('b.csv', 'id,email,sex,years', 99, (i) => [i, '', 'F', 9])), /b\.csv.*(age|years)/s],
+    [
+      'other columns',
+      () =>
+        data(
+          north,
+          csv('b.csv', 'id,email,sex,years', 99, (i) => [i, '', 'F', 9]),
+        ),
+      /b\.csv.*(age|years)/s,
+    ],
     ['an empty file', () => data(file('c.csv', '')), /c\.csv is empty/],
     ['no rows', () => data(file('d.csv', 'id,age\n')), /d\.csv.* no rows/],
     ['no file', () => data(join(folder, 'none.csv')), /There is no .*none\.csv/],
     ['few people', () => data(patients('e.csv', 40)), /40 people.*fewer than 60.*give files with more/],
-    ['a bad cell', () => [...data(file('f.csv', 'id,age\n1,5\n2,old\n')), '--table', table], /f\.csv: column age, row 2/],
+    [
+      'a bad cell',
+      () => [...data(file('f.csv', 'id,age\n1,5\n2,old\n')), '--table', table],
+      /f\.csv: column age, row 2/,
+    ],
     ['a second row', () => [...data(file('g.csv', 'id,age\n1,5\n1,6\n')), '--table', table], /row 2.*KeyNotUnique/],
   ])('%s: the message says what is wrong', async (_, args, message) => {
     const { code, err } = await symphony(['try', ...args(), 'SELECT count(*) FROM patient']);
