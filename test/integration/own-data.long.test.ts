@@ -17,10 +17,11 @@ import { generateSealKey } from '@scs/proto';
 import { encodeGenesis } from '@scs/protocol/governance';
 import type { Vault } from '@scs/protocol/resources';
 import { catalogueInForce } from '@scs/protocol/rules';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
-import { anOffer } from '@scs/protocol/testing/statements.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { socketPath, startAdmin, type AdminServices } from '@scs/vault/internal/admin/socket.ts';
+import { peekNextJournalHead } from '@scs/vault/internal/tasks/rollback-check.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
 import { ensureKubectl } from '../cluster/cluster.ts';
@@ -31,6 +32,11 @@ import { InProcessGroup, until } from './masters/group.ts';
 const ROOT = join(import.meta.dirname, '../..');
 const PATIENCE_MS = 120_000;
 const alder = actorKey('alder');
+/** Only alder runs enclaves here, so a task must not wait for another enterprise's aggregator. */
+const actors = aGenesis().actors.map(({ enterprise, ...actor }) => ({
+  ...actor,
+  ...(enterprise && { enterprise: { ...enterprise, contributesCompute: actor.name === 'alder' } }),
+}));
 
 const ending = new AsyncDisposableStack();
 let group: InProcessGroup;
@@ -67,7 +73,9 @@ beforeAll(async () => {
   ({ folder } = ending.adopt(await aFolder(), ({ remove }) => remove()));
   const demo = await readFile(join(ROOT, 'examples/demo/catalogue.yaml'), 'utf8');
   const catalogue = withTableFile(demo, 'demo', 'CatalogueInvalid');
-  group = ending.adopt(await InProcessGroup.start('own-data', undefined, undefined, { catalogue }), (it) => it.stop());
+  group = ending.adopt(await InProcessGroup.start('own-data', undefined, undefined, { catalogue, actors }), (it) =>
+    it.stop(),
+  );
   await Promise.all([...[0, 1, 2].map((i) => group.startMaster(i)), writeKubectl(), writeKeys()]);
   await group.admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'alder' } });
   await copyFile(group.plane.user('roastery', ['system:masters']), at('roastery.kubeconfig'));
@@ -117,7 +125,7 @@ const runVault = async (): Promise<void> => {
     }),
     events: { record: () => undefined },
     enterprise: alder,
-    healthOf: async () => ({ ...health, journal: anOffer(store.vault).journal }),
+    healthOf: async () => ({ ...health, journal: await peekNextJournalHead(store) }),
   };
   reconcile = async () => {
     await reconcileVault(context, (await vaultObject())!, new Map(), new AbortController().signal);
