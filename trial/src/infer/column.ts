@@ -28,6 +28,7 @@ const MAX_LISTED_KEYS = 500;
 const MIN_LISTED_SHARE = 0.8;
 /** A number with more digits is a code, such as that of a card. */
 const MAX_DIGITS = 15;
+const MAX_STRETCH = 20;
 const FLAG = /^(true|false|yes|no|y|n|t|f|0|1)$/i;
 
 const isEmpty = (cell: string): boolean => cell === '' || MARKERS.includes(cell);
@@ -101,6 +102,25 @@ const numberRule = (column: Evidence, readings: readonly NumberReading[]): Deriv
   return { kind: 'number', ...typed, range: roundedRange({ least, most, places }, (value) => common.includes(value)) };
 };
 
+/** A range that a few rows stretch tells of them, and makes for much noise. */
+const outlierNotes = (
+  { values, minimumPeople }: Evidence,
+  readings: readonly NumberReading[],
+  rule: DerivationRule,
+): readonly string[] => {
+  if (rule.kind !== 'number' || !rule.range) return [];
+  const numbers = values
+    .flatMap(({ value, file, rows }) =>
+      Array<number | undefined>(Math.min(rows, minimumPeople)).fill(readings[file]?.read(value)),
+    )
+    .filter((number) => number !== undefined)
+    .toSorted((a, b) => a - b);
+  const usualSpan = (numbers.at(-minimumPeople) ?? 0) - (numbers[minimumPeople - 1] ?? 0);
+  return usualSpan > 0 && Number(rule.range.high) - Number(rule.range.low) > MAX_STRETCH * usualSpan
+    ? ['has a few values far from the rest, and its range shows how far; check them, or narrow the range']
+    : [];
+};
+
 const asNumber = (column: Evidence): InferredColumn | undefined => {
   const readings = cellsByFile(column).flatMap((cells) => numberReading(cells) ?? []);
   const rule = readings.length === column.inFiles.length ? numberRule(column, readings) : undefined;
@@ -111,7 +131,11 @@ const asNumber = (column: Evidence): InferredColumn | undefined => {
     rule,
     spellings: readings.map(({ spelling }) => spelling),
     markers: markersIn(column),
-    notes: [...doubtsOf(readings), ...(isRounded ? [`is rounded to ${MAX_PLACES} places`] : [])],
+    notes: [
+      ...doubtsOf(readings),
+      ...outlierNotes(column, readings, rule),
+      ...(isRounded ? [`is rounded to ${MAX_PLACES} places`] : []),
+    ],
   };
 };
 
@@ -151,7 +175,10 @@ const asText = (column: Evidence): InferredColumn => {
   if (listed.length > MAX_LISTED_VALUES || rowsOf(listed) < MIN_LISTED_SHARE * (rowsOf(listed) + unlisted))
     return {
       rule: { kind: 'text', from },
-      notes: [...notes, `is open text, without a list: too many of its values have fewer than ${minimumPeople} people`],
+      notes:
+        notes.length > 0
+          ? notes
+          : [`is open text, without a list: too many of its values have fewer than ${minimumPeople} people`],
     };
   const rare = `has values that are too rare or unfit to be listed, so it is NULL in ${unlisted} of ${column.rows} rows`;
   return {

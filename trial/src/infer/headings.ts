@@ -63,7 +63,7 @@ export const sharedColumns = (files: readonly SourceFile[]): readonly TableColum
   }
   return [...first.columns].map(([name, column]) => ({
     name,
-    heading: column.name,
+    heading: column.name.trim(),
     inFiles: named.flatMap(({ columns }) => columns.get(name) ?? []),
   }));
 };

@@ -168,6 +168,14 @@ describe('the description holds nothing of few people', () => {
     expect(table.notes.join()).toContain(`Column ${heading} is ${fate}`);
   });
 
+  test('an outlier that stretches a range is pointed out', async () => {
+    const { notes } = await infer(
+      { id, pay: (row) => (row === 3 ? 987_654 : row), age: (row) => row },
+      { subject: 'id' },
+    );
+    expect(notes).toEqual([expect.stringContaining('Column pay has a few values far from the rest')]);
+  });
+
   test('a range lies beyond the extremes, unless one is zero', () => {
     const whole = fc.integer({ min: -1e9, max: 1e9 });
     fc.assert(
