@@ -35,7 +35,7 @@ test-long: node_modules ## The same, with soak tests at full length, runbooks an
 	@SCS_TEST_LONG=1 node scripts/test.ts
 
 .PHONY: verify
-verify: node_modules ## The checks alone: format, types, lint, imports, generated files, rule map
+verify: node_modules ## The checks alone: format, types, lint, imports, Python, generated files, rule map
 	@node scripts/test.ts checks
 
 .PHONY: unit contracts integration e2e
@@ -59,7 +59,7 @@ plugin: $(wildcard node_modules) ## The kubectl plugin as one file, and the Type
 
 DIST ?= dist
 .PHONY: release images release-test
-release: node_modules ## Plugin, charts, images, bill of materials and provenance, into dist (docs/operate/releases.md)
+release: node_modules ## Plugin, wheels, charts, images, bill of materials and provenance, into dist (docs/operate/releases.md)
 	@node release/main.ts all --out "$(DIST)" $(if $(URL),--url "$(URL)") $(if $(KEY),--key "$(KEY)")
 images: node_modules ## The images alone, or those in IMAGES, into dist/images
 	@node release/main.ts images --out "$(DIST)" $(IMAGES)
@@ -74,6 +74,7 @@ devnet: node_modules ## The embedded Aptos-compatible devnet alone, on 127.0.0.1
 .PHONY: format
 format: node_modules ## Format the sources, and wrap the manual's long lines
 	@npm run --silent format
+	@npm run --silent python -- --write
 
 .PHONY: generate
 generate: node_modules ## Regenerate protobuf code, CRDs, the page of rules, references, chart docs, vectors

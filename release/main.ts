@@ -14,6 +14,7 @@ import { releaseImage } from './images.ts';
 import { releaseKit } from './kit.ts';
 import { releasePackage } from './plugin.ts';
 import { writeRecords } from './records.ts';
+import { releaseWheels } from './wheels.ts';
 
 const USAGE = `usage: node release/main.ts all [--out FOLDER] [--url URL] [--key FILE]
        node release/main.ts images [--out FOLDER] [NAME...]`;
@@ -42,6 +43,7 @@ const besideImages = async (out: string, images: readonly Artefact[], url: strin
     Promise.all([...chartNames.map((chart) => releaseChart(out, chart, images)), releaseKit(out), releasePackage(out)]),
   )),
   ...(await releaseExecutables(out, url)),
+  ...(await releaseWheels(out)),
 ];
 
 const main = async (): Promise<void> => {

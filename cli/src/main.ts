@@ -9,7 +9,7 @@ import { run } from './shell/run.ts';
 import { terminalLines } from './shell/terminal.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets back.
-if (['sql', 'try', 'console'].includes(process.argv[2] ?? ''))
+if (['sql', 'try', 'console', 'rpc'].includes(process.argv[2] ?? ''))
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
 
 // Scripts parse standard output, so anything that libraries log goes to standard error.

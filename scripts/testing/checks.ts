@@ -13,6 +13,7 @@ export const CHECKS: readonly Check[] = [
   'lint',
   'types',
   'imports',
+  'python',
   'generated:check',
   'format:check',
   'comments',

@@ -15,6 +15,7 @@ import { until } from './masters/group.ts';
 import { forJoins, joinScenes } from './sql/joins.ts';
 import { libraryScenes } from './sql/library.ts';
 import { manyVaultsScenes } from './sql/many-vaults.ts';
+import { pythonScene } from './sql/python.ts';
 import { serveScenes } from './sql/serve-scenes.ts';
 import { weeklyReportScene } from './sql/weekly-report.ts';
 
@@ -148,3 +149,4 @@ serveScenes(() => system);
 manyVaultsScenes(() => system);
 // These add people and a Vault, so they come last.
 joinScenes(() => system, ending);
+pythonScene(() => system);

@@ -12,3 +12,4 @@ export type { LocalTerms, LocalVault } from './resolve.ts';
 export { inferFromFiles } from './infer/from-files.ts';
 export type { InferredTable } from './infer/index.ts';
 export { Trial, type TrialOptions } from './trial.ts';
+export { privateFolder } from './files/private-folder.ts';

@@ -1,10 +1,6 @@
 /** psql, psycopg, SQLAlchemy, pandas and JDBC, each as its users run it. */
-import { mkdtempDisposableSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { repository } from '../../demo/folders.ts';
 import type { Purchase } from '../purchases.ts';
 import { jdbc, psql, python } from './clients/programs.ts';
 import { serveSimulated, type Served } from './served.ts';
@@ -49,11 +45,10 @@ LINE 1: SELECT count(*) FROM purchase WHERE brand = 'Privat';
   ]);
 });
 
-test('psycopg, SQLAlchemy, pandas and the notebook', { timeout: INSTALL_MS }, async () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-notebook-'));
-  const [before, picture] = [served.requests.length, join(process.env['SCS_PICTURES'] ?? folder.path, 'notebook.png')];
-  const printed = await python(served.url, 'drivers.py', join(repository, 'examples/notebook/coffee.ipynb'), picture);
-  const { psycopg, sqlalchemy, notebook } = JSON.parse(printed.trim().split('\n').at(-1)!);
+test('psycopg, SQLAlchemy and pandas', { timeout: INSTALL_MS }, async () => {
+  const before = served.requests.length;
+  const printed = await python(served.url, 'drivers.py');
+  const { psycopg, sqlalchemy } = JSON.parse(printed.trim().split('\n').at(-1)!);
   const rows: [string, number][] = psycopg.text;
   expect(rows.map(([brand]) => brand)).toEqual(['National', 'Private']);
   for (const [brand, people] of rows) {
@@ -72,23 +67,7 @@ test('psycopg, SQLAlchemy, pandas and the notebook', { timeout: INSTALL_MS }, as
     rows,
     wholeTable: '42501',
   });
-
-  type Ends = { low: number; high: number };
-  const isAround = ({ low, high }: Ends, truth: number): boolean => Math.abs((low + high) / 2 - truth) < high - low;
-  const isCoffee = ({ category }: Purchase): boolean => category === 'COFFEE';
-  const salesIn = (month: string): number =>
-    served.truth((one) => isCoffee(one) && isIn(one, month.slice(0, 7)) && one['spend']) / 100;
-  expect(notebook).toMatchObject({ sales: { length: 12 }, buyers: { length: 4 }, points: 12, bars: 4 });
-  expect(notebook.sales.filter((row: Ends & { month: string }) => !isAround(row, salesIn(row.month)))).toEqual([]);
-  for (const row of notebook.buyers)
-    expect(
-      isAround(
-        row,
-        peopleWho((one) => isCoffee(one) && one['age_band'] === row.age_band),
-      ),
-    ).toBe(true);
-  expect(printed).toMatch(/^price +at most [\d.]+ SYM$[^]+^NOTICE: Asking 3 Vaults/m);
-  expect(answersSince(before)).toBe(3);
+  expect(answersSince(before)).toBe(1);
 });
 
 // It fetches a JDK, Maven and the driver.

@@ -63,6 +63,11 @@ export const forEveryone: readonly ListedCommand[] = [
     load: async () => (await import('../group/explain-policy.ts')).explainPolicyCommand,
   },
   {
+    words: ['rpc'],
+    summary: 'answer the calls of the Python package',
+    load: async () => (await import('../rpc.ts')).rpc,
+  },
+  {
     words: ['version'],
     summary: 'show the version of the plugin',
     load: async () => (await import('../version.ts')).version,

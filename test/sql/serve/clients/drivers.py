@@ -1,12 +1,8 @@
-"""Uses the server through psycopg, SQLAlchemy and pandas, then runs a notebook. Prints JSON last.
-
-usage: drivers.py NOTEBOOK PICTURE
-"""
+"""Uses the server through psycopg, SQLAlchemy and pandas. Prints JSON last."""
 
 import datetime
 import json
 import os
-import sys
 
 import pandas as pd
 import psycopg
@@ -56,16 +52,4 @@ def through_sqlalchemy():
     }
 
 
-def through_notebook(path, picture):
-    names = {}
-    with open(path, encoding="utf-8") as notebook:
-        for cell in json.load(notebook)["cells"]:
-            if cell["cell_type"] == "code":
-                exec("".join(cell["source"]), names)
-    names["figure"].savefig(picture)
-    frames = {name: json.loads(names[name].reset_index().to_json(orient="records", date_format="iso")) for name in ("sales", "buyers")}
-    return {**frames, "bars": len(names["bars"].patches), "points": len(names["series"].lines[0].get_ydata())}
-
-
-found = {"psycopg": through_psycopg(), "sqlalchemy": through_sqlalchemy(), "notebook": through_notebook(*sys.argv[1:])}
-print(json.dumps(found))
+print(json.dumps({"psycopg": through_psycopg(), "sqlalchemy": through_sqlalchemy()}))

@@ -8,7 +8,6 @@ import { step } from '../../../../scripts/host/progress.ts';
 import { run, tryRun, type RunResult } from '../../../../scripts/host/run.ts';
 import { installPythonPackages } from '../../../bench/python.ts';
 import { ensureSystemPrograms } from '../../../cluster/tools/debian.ts';
-import { repository } from '../../../demo/folders.ts';
 
 const JDBC_VERSION = '42.7.8';
 const COPY_ARTIFACT = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy';
@@ -30,11 +29,13 @@ export const psql = async (url: string, script: string): Promise<RunResult> => {
   return tryRun('psql', ['--no-psqlrc', '--no-password', '--set=VERBOSITY=verbose', url], { input: script, env });
 };
 
-/** Runs a script of this folder with the notebook's packages. It prints JSON as its last line. */
+/** Runs a script of this folder with pandas and its drivers. It prints JSON as its last line. */
 export const python = async (url: string, script: string, ...args: readonly string[]): Promise<string> => {
-  const requirements = readFileSync(join(repository, 'examples/notebook/requirements.txt'), 'utf8').trim().split('\n');
+  const requirements = readFileSync(join(import.meta.dirname, 'requirements.txt'), 'utf8')
+    .trim()
+    .split('\n');
   const packages = await installPythonPackages(...requirements);
-  const env = { ...cleanEnvironment(), PYTHONPATH: packages, MPLBACKEND: 'agg', SCS_URL: url };
+  const env = { ...cleanEnvironment(), PYTHONPATH: packages, SCS_URL: url };
   return run('python3', [join(import.meta.dirname, script), ...args], { env });
 };
 

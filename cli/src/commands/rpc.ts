@@ -1,0 +1,120 @@
+/** `rpc` lets the Python package call the library and `try`, in lines of JSON (ADR 0118). */
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import * as z from 'zod';
+import { connect, type AskOptions, type Client, type CodedError, type ConnectOptions } from '@scs/client';
+import { ScsError, UsageError } from '@scs/client/errors';
+import { invoke, type CliCommand, type Invocation } from '../shell/command.ts';
+
+const Request = z.object({ id: z.int(), method: z.string(), params: z.array(z.unknown()) });
+type Request = z.infer<typeof Request>;
+
+const requestOf = (line: string): Request => {
+  try {
+    return Request.parse(JSON.parse(line));
+  } catch {
+    throw new UsageError('Each line is a call such as {"id":1,"method":"connect","params":[{}]}.');
+  }
+};
+
+const errorOf = (cause: unknown): object => {
+  if (cause instanceof ScsError)
+    return { code: cause.code, message: cause.message, position: (cause as CodedError).position };
+  return { code: 'PluginFailed', message: cause instanceof Error ? cause.stack : String(cause) };
+};
+
+class Calls implements Disposable {
+  readonly #invocation: Invocation;
+  readonly #folders = new DisposableStack();
+  /** The next reply takes them along. */
+  readonly #warnings: string[] = [];
+  #client: Client | undefined;
+
+  constructor(invocation: Invocation) {
+    this.#invocation = invocation;
+  }
+
+  get #connected(): Client {
+    if (this.#client) return this.#client;
+    throw new UsageError('Call connect first.');
+  }
+
+  readonly #warn = (line: string): void => {
+    if (line.trim() !== '') this.#warnings.push(line.replace(/^(Warning|Note): /, ''));
+  };
+
+  async #try(args: readonly string[], signal: AbortSignal): Promise<unknown> {
+    const { tryCommand } = await import('./tasks/try.ts');
+    const { outBytes, now } = this.#invocation;
+    const lines: string[] = [];
+    const io = { outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
+    const printing = { out: (line: string) => void lines.push(line), err: this.#warn };
+    await invoke({ words: ['try'], ...tryCommand }, ['--output=json', ...args], { ...io, ...printing });
+    return JSON.parse(lines.join('\n'));
+  }
+
+  /** The library checks its arguments. */
+  async #resultOf({ method, params }: Request, signal: AbortSignal): Promise<unknown> {
+    const [first, options] = params;
+    switch (method) {
+      case 'connect':
+        // A second client would count its spending from zero.
+        if (this.#client) throw new UsageError('This process is connected already.');
+        this.#client = await connect({ ...(first as ConnectOptions), onWarning: this.#warn });
+        return null;
+      case 'ask':
+      case 'explain':
+        return this.#connected[method](first as string, { ...(options as AskOptions), signal });
+      case 'verify':
+        return this.#connected.verify(String(first), { signal });
+      case 'tables':
+        return this.#connected.tables();
+      case 'spent':
+        return this.#connected.spent;
+      case 'folder':
+        return this.#folders.use((await import('@scs/trial')).privateFolder()).path;
+      case 'try':
+        return this.#try(params.map(String), signal);
+      default:
+        throw new UsageError(`There is no method ${method}.`);
+    }
+  }
+
+  /** Never throws. */
+  async answer(request: Request, signal: AbortSignal): Promise<void> {
+    const outcome = await this.#resultOf(request, signal).then(
+      (result) => ({ result }),
+      (cause: unknown) => ({ error: errorOf(cause) }),
+    );
+    this.#invocation.out(JSON.stringify({ id: request.id, ...outcome, warnings: this.#warnings.splice(0) }));
+  }
+
+  [Symbol.dispose](): void {
+    this.#folders.dispose();
+  }
+}
+
+export const rpc: CliCommand = {
+  help: `kubectl symphony rpc
+
+The Python package starts this command. It reads calls from standard input and prints their results, each as a line of
+JSON, until its input ends. The lines are private to the package of the same version.`,
+  options: {},
+  run: async (invocation) => {
+    const { piped, signal } = invocation;
+    if (!piped) throw new UsageError('This command is for programs. To ask a question, use kubectl symphony sql.');
+    using calls = new Calls(invocation);
+    using lines = createInterface({ input: Readable.from(piped()), signal });
+    const running = new Map<number, AbortController>();
+    for await (const line of lines) {
+      const request = requestOf(line);
+      if (request.method === 'cancel') running.get(request.id)?.abort();
+      else {
+        const call = new AbortController();
+        running.set(request.id, call);
+        void calls.answer(request, call.signal).then(() => running.delete(request.id));
+      }
+    }
+    for (const call of running.values()) call.abort();
+  },
+};

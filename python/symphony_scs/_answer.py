@@ -1,0 +1,149 @@
+"""Turns a statement of the plugin's JSON into a DataFrame."""
+
+import base64
+import html
+import io
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+import pandas as pd
+
+from ._errors import UsageError, warn
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+MAX_DRAWN_COLUMNS = 4
+MAX_DRAWN_BARS = 40
+MAX_DRAWN_LINES = 10
+PARTS = ("low", "high", "truth", "coverage")
+OPEN_ENDS = {"low": -math.inf, "high": math.inf}
+
+
+@dataclass(frozen=True)
+class NoisedColumn:
+    """`parts` has the names of the columns that belong to it, by low, high, truth and coverage."""
+
+    name: str
+    unit: str | None
+    parts: Mapping[str, str]
+
+
+class Answer(pd.DataFrame):
+    """A noised column NAME has the ends of its 95 % interval in NAME_low and NAME_high.
+
+    A suppressed cell has no row. A frame that is derived from an answer is a plain DataFrame.
+    """
+
+    _metadata = ["notes", "suppressed_cells", "task_names", "json", "_noised", "_keys"]  # noqa: RUF012
+
+    notes: tuple[str, ...]
+    """All that is missing or biased, which was also raised as warnings."""
+    suppressed_cells: tuple[tuple[object, ...], ...]
+    task_names: tuple[str, ...]
+    json: dict[str, Any]
+    """The statement as `sql -o json` prints it."""
+    _noised: tuple[NoisedColumn, ...]
+    _keys: tuple[str, ...]
+
+    def draw(self, column: str | None = None, ax: "Axes | None" = None) -> "Axes":
+        """Draws a noised column, by default the first: a series with a band, and others as bars."""
+        from matplotlib import pyplot
+
+        from ._chart import draw
+
+        drawn = next((one for one in self._noised if column in (None, one.name)), None)
+        if drawn is None:
+            names = ", ".join(one.name for one in self._noised) or "none"
+            raise UsageError("Usage", f"Only a noised column can be drawn. The answer has {names}.")
+        axes = ax or pyplot.subplots(layout="constrained")[1]
+        draw(axes, self, self._keys, drawn.name, drawn.unit, drawn.parts, self.suppressed_cells)
+        return axes
+
+    def _picture(self) -> str:
+        from matplotlib.figure import Figure
+
+        from ._chart import time_key
+
+        time = time_key(self, self._keys)
+        others = [key for key in self._keys if key != time]
+        lines = len(self[others].drop_duplicates()) if others else 1
+        if not self._noised or not self._keys or self.empty or lines > (MAX_DRAWN_LINES if time else MAX_DRAWN_BARS):
+            return ""
+        drawn = self._noised[:MAX_DRAWN_COLUMNS]
+        height = 3 if time else 1 + 0.3 * len(self)
+        figure = Figure(figsize=(7, height * len(drawn)), layout="constrained")
+        for i, column in enumerate(drawn):
+            self.draw(column.name, figure.add_subplot(len(drawn), 1, i + 1))
+        picture = io.BytesIO()
+        figure.savefig(picture, format="png")
+        source = f"data:image/png;base64,{base64.b64encode(picture.getvalue()).decode()}"
+        return f'<img alt="The numbers of the table, with their intervals" src="{source}">'
+
+    def _repr_html_(self) -> str | None:
+        table: str | None = super()._repr_html_()  # type: ignore[misc]
+        needed = {*self._keys, *(name for one in self._noised for name in (one.name, *one.parts.values()))}
+        # The user may have renamed or dropped columns in place.
+        picture = self._picture() if needed <= set(self.columns) else ""
+        notes = "".join(f"<li>{html.escape(note)}</li>" for note in self.notes)
+        return table and f"{table}{picture}<ul>{notes}</ul>"
+
+
+def _key_series(values: list[Any], kind: str) -> "pd.Series[Any]":
+    if kind in ("date", "timestamp"):
+        return pd.to_datetime(pd.Series(values, dtype=object), format="ISO8601")
+    return pd.Series(values, dtype="boolean" if kind == "boolean" else None)
+
+
+def _part_of(cell: Any, part: str) -> Any:
+    if not isinstance(cell, dict):
+        return cell
+    return OPEN_ENDS.get(part) if cell.get(part) is None else cell[part]
+
+
+def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
+    taken = {column["name"] for column in statement["columns"]}
+    series: dict[str, pd.Series[Any]] = {}
+    noised: list[NoisedColumn] = []
+    notes = [*warnings, *statement["notes"]]
+    for column in statement["columns"]:
+        name = column["name"]
+        cells = [row[name] for row in statement["rows"]]
+        estimates = [cell for cell in cells if isinstance(cell, dict)]
+        if not (estimates or (column["noised"] and column["type"] == "number" and not any(cells))):
+            series[name] = _key_series(cells, column["type"])
+            continue
+        series[name] = pd.Series([_part_of(cell, "value") for cell in cells], dtype=float)
+        parts: dict[str, str] = {}
+        for part in PARTS:
+            if part in OPEN_ENDS or any(part in estimate for estimate in estimates):
+                parts[part] = f"{name}_{part}"
+                while parts[part] in taken:
+                    parts[part] += "_"
+                series[parts[part]] = pd.Series([_part_of(cell, part) for cell in cells], dtype=float)
+        noised.append(NoisedColumn(name, column.get("unit"), parts))
+        if faint := sum("mostlyNoise" in estimate for estimate in estimates):
+            notes.append(f"{name} is mostly noise in {faint} of {len(cells)} rows: it can't be told from zero there.")
+    answer = Answer(series)
+    answer.notes = tuple(dict.fromkeys(notes))
+    answer.suppressed_cells = tuple(tuple(keys) for keys in statement["suppressed"])
+    answer.task_names = tuple(statement["tasks"])
+    answer.json = statement
+    answer._noised = tuple(noised)
+    answer._keys = tuple(column["name"] for column in statement["columns"] if not column["noised"])
+    return answer
+
+
+def answers_of(report: Mapping[str, Any], warnings: Sequence[str] = ()) -> list[Answer]:
+    """Raises each note as a warning."""
+    answers = [_answer_of(statement, [*warnings, *report["warnings"]]) for statement in report["statements"]]
+    warn(note for answer in answers for note in answer.notes)
+    return answers
+
+
+def only_answer(answers: Sequence[Answer]) -> Answer:
+    if len(answers) != 1:
+        raise UsageError("Usage", f"The text has {len(answers)} statements. report() returns the answers of all.")
+    return answers[0]

@@ -1,0 +1,55 @@
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pandas as pd
+import pytest
+from notebook import run_cells
+
+import symphony_scs as scs
+
+
+@pytest.fixture(autouse=True)
+def temporary(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    return tmp_path
+
+
+def test_the_notebook_tries_its_frames_and_leaves_no_copy(temporary: Path) -> None:
+    with pytest.warns(scs.ScsWarning, match="protects nothing"):
+        names = run_cells("trial")
+    purchases = pd.concat([names["north"], names["south"]])
+    truth = purchases.groupby(purchases.day.dt.month).dollars.sum()
+    sales = names["sales"]
+    assert sales.dollars_truth.tolist() == pytest.approx(truth.tolist(), abs=0.5)
+    assert ((sales.dollars - sales.dollars_truth).abs() < 2 * (sales.dollars_high - sales.dollars_low)).all()
+    assert not sales.dollars.equals(sales.dollars_truth)
+    assert any("people by customer" in note for note in sales.notes)
+    assert list(temporary.iterdir()) == []
+
+
+def test_an_error_has_the_code_and_the_advice_of_the_plugin(temporary: Path) -> None:
+    with pytest.raises(scs.ScsError, match="--subject COLUMN") as error:
+        scs.trial(pd.DataFrame({"age": [1, 2]})).ask("SELECT count(*) FROM people")
+    assert error.value.code == "NoSubjectColumn"
+    assert list(temporary.iterdir()) == []
+
+
+def test_the_folder_for_frames_goes_when_python_is_killed() -> None:
+    script = "import os, symphony_scs._plugin as p; q = p.Plugin(); print(q.call('folder')[0], flush=True); os._exit(9)"
+    folder = Path(subprocess.run([sys.executable, "-c", script], capture_output=True, text=True).stdout.strip())
+    assert folder.name.startswith("scs-try-")
+    deadline = time.monotonic() + 60
+    while folder.exists() and time.monotonic() < deadline:
+        time.sleep(0.02)
+    assert not folder.exists()
+
+
+@pytest.mark.parametrize(
+    ("command", "said"), [("/no/such/plugin", "can't be started"), ("sh -c 'echo no >&2'", "\nno")]
+)
+def test_a_plugin_that_does_not_run_is_named(command: str, said: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("SCS_PLUGIN", command)
+    with pytest.raises(scs.PluginError, match=said):
+        scs.connect()

@@ -1,0 +1,22 @@
+/** The Python package against a real group. */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { tryRun } from '../../../scripts/host/run.ts';
+import { repository } from '../../demo/folders.ts';
+import { pythonEnvironment } from '../../python/environment.ts';
+import type { ConsoleSystem } from '../console/system.ts';
+
+export const pythonScene = (system: () => ConsoleSystem): void => {
+  test("Python asks, explains and verifies under a cap, by the notebook's cells", async () => {
+    const { at, kubeconfig } = system();
+    const group = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
+    const env = { ...(await pythonEnvironment(at('kubectl-symphony'))), ...group };
+    const file = join(repository, 'python/tests/with_group.py');
+    const { code, stdout, stderr } = await tryRun('python3', ['-m', 'pytest', '--quiet', file], {
+      cwd: repository,
+      env,
+      timeoutMs: 300_000,
+    });
+    expect(code, stdout + stderr).toBe(0);
+  });
+};

@@ -1,0 +1,32 @@
+/** Runs pytest once, and counts each of its test functions as a test. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { tryRun } from '../../scripts/host/run.ts';
+import { repository } from '../demo/folders.ts';
+import { pythonEnvironment } from './environment.ts';
+
+const FOLDER = 'python/tests';
+const names = readdirSync(join(repository, FOLDER))
+  .filter((file) => /^test_\w+\.py$/.test(file))
+  .flatMap((file) =>
+    [...readFileSync(join(repository, FOLDER, file), 'utf8').matchAll(/^def (test_\w+)/gm)].map(
+      ([, name]) => `${file}::${name}`,
+    ),
+  );
+
+let printed: string;
+beforeAll(async () => {
+  const env = await pythonEnvironment(join(repository, 'cli/src/main.ts'));
+  const { stdout, stderr } = await tryRun('python3', ['-m', 'pytest', '--quiet', '--color=no', '-rA'], {
+    cwd: repository,
+    env,
+    timeoutMs: 500_000,
+  });
+  printed = stdout + stderr;
+});
+
+test.each(names)('%s', (name) => {
+  const outcomes = printed.matchAll(new RegExp(`^([A-Z]+) ${FOLDER}/${name}\\b`, 'gm'));
+  expect([...new Set([...outcomes].map(([, outcome]) => outcome))], printed).toEqual(['PASSED']);
+});
