@@ -135,7 +135,10 @@ const runVault = async (): Promise<void> => {
 };
 
 const plugin = async (...args: string[]): Promise<string> => {
-  const { code, out, err } = await symphony(args, { environment, now: new Date() });
+  const { code, out, err } = await symphony([...args, '--kubeconfig', group.plane.kubeconfig], {
+    environment,
+    now: new Date(),
+  });
   expect(code, err).toBe(0);
   return out;
 };
