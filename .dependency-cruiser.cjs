@@ -181,10 +181,13 @@ module.exports = {
     },
     {
       name: 'the-trial-borrows-computation',
-      comment: 'It runs the executor and the sidecar through their entry points, and no other program (docs/adr/0095).',
+      comment: 'It runs only the executor, the sidecar and the import, through their entry points (docs/adr/0117).',
       severity: 'error',
       from: { path: '^trial/', pathNot: tests },
-      to: { path: `^(${programs}|contracts|charts|test)/`, pathNot: '^(executor|enclave-sidecar)/src/index\\.ts$' },
+      to: {
+        path: `^(${programs}|contracts|charts|test)/`,
+        pathNot: '^((executor|enclave-sidecar)/src|vault/src/import)/index\\.ts$',
+      },
     },
     {
       name: 'only-the-plugin-imports-the-trial',
