@@ -355,6 +355,26 @@ spec:
                         items:
                           type: string
                           maxLength: 100
+                      rules:
+                        description: Submitters that have a rule here.
+                        maxItems: 32
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            actor:
+                              type: string
+                              maxLength: 66
+                              pattern: ^0x[0-9a-f]{64}$
+                              description: The submitter.
+                            sealed:
+                              type: string
+                              maxLength: 8192
+                              pattern: ^[A-Za-z0-9+/=]*$
+                              description: Its rule and its requests, sealed to the submitter's key. kubectl symphony describe opens them.
+                          required:
+                            - actor
+                            - sealed
                       period:
                         description: The days that it says its records cover.
                         type: object

@@ -161,6 +161,84 @@ spec:
                     maxLength: 66
                     pattern: ^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$
                   x-kubernetes-list-type: set
+                rules:
+                  description: Further submitters, each with limits of what it may ask.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      actor:
+                        type: string
+                        maxLength: 66
+                        pattern: ^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$
+                        description: Name or address of the submitter. The rule permits it, so leave it out of `actors`.
+                      tables:
+                        description: The tables that it may read; absent = all.
+                        minItems: 1
+                        maxItems: 32
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 100
+                              description: Full name of the table.
+                            columns:
+                              description: Columns and identifiers, as `describe` names them; absent = all.
+                              maxItems: 256
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 200
+                          required:
+                            - name
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - name
+                      usages:
+                        description: Its usages; absent = all that are offered.
+                        minItems: 1
+                        maxItems: 4
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - personal
+                            - marketing
+                            - analytics
+                            - training
+                      budgetPercent:
+                        description: Its share of the Vault's budget for each usage, until that budget comes back.
+                        type: integer
+                        minimum: 1
+                        maximum: 100
+                        format: int64
+                      until:
+                        description: The last day on which it may ask, as YYYY-MM-DD in UTC.
+                        type: string
+                        maxLength: 10
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                      statements:
+                        description: With `approved`, it may ask only what `vault approve` has approved; absent = any.
+                        type: string
+                        enum:
+                          - any
+                          - approved
+                      waitDays:
+                        description: How long a new statement waits for approval; absent = 7. With 0 it is refused.
+                        type: integer
+                        minimum: 0
+                        maximum: 90
+                        format: int64
+                    required:
+                      - actor
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - actor
                 programs:
                   description: Which of the submitters' own programs may run here; none if absent. Built-in programs need only their
                     class.
@@ -1874,6 +1952,12 @@ spec:
                     required:
                       - name
                       - state
+                waitingRequests:
+                  description: Statements that wait for approval; see `vault requests`.
+                  type: integer
+                  minimum: 0
+                  maximum: 9007199254740991
+                  format: int64
                 publicKey:
                   description: The Vault's Ed25519 key, made by itself.
                   type: string

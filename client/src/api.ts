@@ -48,6 +48,8 @@ export interface Progress {
 }
 
 export interface AskOptions extends WaitOptions {
+  /** Waits for owners who must approve the statement, in place of throwing `ApprovalPending`. */
+  readonly waitForApproval?: boolean | undefined;
   /**
    * In percent of your budget. Without it, a question spends what an error of 5 %
    * takes, and at most 10.
@@ -262,6 +264,10 @@ export interface Table {
   readonly joins?: readonly string[];
   /** The catalogue's columns that no Vault says it has. `columns` and `identifiers` lack them. */
   readonly absent?: readonly string[];
+  /** The columns that no Vault's rule allows you. `columns` and `identifiers` lack them too. */
+  readonly forbidden?: readonly string[];
+  /** Your own rule in each Vault that has one for you, in sentences. */
+  readonly rules?: readonly { readonly vault: string; readonly lines: readonly string[] }[];
   readonly columns: readonly {
     readonly name: string;
     readonly type: 'bigint' | 'numeric' | 'key' | 'date' | 'timestamp' | 'text' | 'boolean';

@@ -13,6 +13,9 @@ import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName } from './kube/client.ts';
 import { kubeConfig } from './kube/kubeconfig.ts';
 import { tryCluster } from './kube/optional-cluster.ts';
+import { ApprovalPending, waitForOwners } from './permissions/awaited-approval.ts';
+import { withOwnRules } from './permissions/ruled-quote.ts';
+import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './query/answer.ts';
 import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
@@ -22,7 +25,7 @@ import { ask, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
-import { domainObject } from './sql/asking/quote-context.ts';
+import { domainObject, slotsOf } from './sql/asking/quote-context.ts';
 import { quoteOf, type Quote } from './sql/asking/quote.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
@@ -68,6 +71,8 @@ export interface QuoteOptions extends AskOptions, Scope {
 /** A text, or a report that was planned under the session's rules. */
 export type Question = SqlSource | Report;
 
+/** An owner who could not check a text approves its Tasks one by one. */
+const MAX_APPROVALS = 4;
 const RULES_MS = 60_000;
 /** A Task that is paid for under outdated rules would not be found again. */
 const RULES_BEFORE_PAYING_MS = 5_000;
@@ -130,12 +135,11 @@ export class Session {
   async tables(): Promise<ShownTable[]> {
     const { catalogue, policy } = await this.rules();
     return Promise.all(
-      tablesOf(catalogue).map(async (table) =>
-        shownTable(table, await tryCluster(this.#settings, (kube) => kube.vaultSlots(domainObject(table))), {
-          catalogue,
-          policy,
-        }),
-      ),
+      tablesOf(catalogue).map(async (table) => {
+        const places = await tryCluster(this.#settings, (kube) => kube.vaultSlots(domainObject(table)));
+        const shown = shownTable(table, places, { catalogue, policy });
+        return withOwnColumns(shown, places, keysIfGiven(this.#settings), this.#settings.now());
+      }),
     );
   }
 
@@ -171,7 +175,8 @@ export class Session {
       ...termsOf(options, submitter, report),
       affiliation: affiliationInGenesis(rules.genesis, submitter),
     };
-    const quoteContext = await reportQuoteContext(report, rules.policy, terms, kube);
+    const offered = await reportQuoteContext(report, rules.policy, terms, kube);
+    const quoteContext = await withOwnRules(offered, report, { kube, keys, now: settings.now() });
     const created: TaskRequest[] = [];
     const runner =
       kube && keys !== undefined
@@ -207,8 +212,25 @@ export class Session {
       : undefined;
   }
 
-  /** Questions that share an aggregate take turns, so that the later one finds it stored. */
   async ask(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
+    for (let waits = 0; ; waits++) {
+      try {
+        return await this.#askInTurn(source, options);
+      } catch (error) {
+        if (!(error instanceof ApprovalPending) || !options.waitForApproval || waits === MAX_APPROVALS) throw error;
+        const settings = this.#settingsIn(options);
+        const kube = connect(settings);
+        const { tables } = (await this.#planned(source, options)).report;
+        const vaults = async () => (await slotsOf(tables, kube)).flat();
+        await waitForOwners(error, { ...settings, keys: keysOf(settings), vaults, onProgress: options.onProgress });
+        // The rejected Task holds the name that the answer is to have.
+        if (error.task.metadata.name === options.name) await kube.deleteTask(error.task);
+      }
+    }
+  }
+
+  /** Questions that share an aggregate take turns, so that the later one finds it stored. */
+  async #askInTurn(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
     keysOf(this.#settings);
     const { report, rules } = await this.#planned(source, options);
     const engine = options.answer ?? (await loadPostgres());
@@ -227,7 +249,7 @@ export class Session {
       const settle = this.#tally.reserve(planned);
       return ask(preparation, runner, engine).finally(() => settle(spendingOn(created, quoteContext)));
     });
-    return answer ?? this.ask(source, options);
+    return answer ?? this.#askInTurn(source, options);
   }
 
   async #proof(task: TaskReference, settings: Settings): Promise<TaskProof> {

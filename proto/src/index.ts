@@ -201,3 +201,4 @@ export {
   pagesIn,
   type Page,
 } from './result-pages.ts';
+export { openRuleNote, sealRuleNote } from './rule-notes.ts';

@@ -32,6 +32,7 @@ export type SealPurpose =
   | 'task-histograms'
   | 'parse-order'
   | 'parse-answer'
+  | 'rule-note'
   | 'disclosure';
 export interface SealKeyPair {
   /** Both keys are 32 bytes in hex. */

@@ -10,6 +10,7 @@ import { inTurn, long, together } from './installation/scene.ts';
 import { install, takeDown } from './installation/system.ts';
 import { activation } from './scenes/activation.ts';
 import { agreement } from './scenes/agreement.ts';
+import { approvals } from './scenes/approvals.ts';
 import { budget } from './scenes/budget.ts';
 import { campaignLift, club } from './scenes/campaign-lift.ts';
 import { challenge } from './scenes/challenge.ts';
@@ -50,8 +51,8 @@ together(
   refusalsScene,
   ...long(measures),
 );
-// Each of these counts what is spent for one usage, or adds records.
-together('people and their budgets', subjectRights, budget, receipts);
+// Each of these counts what is spent for one usage, adds records, or restarts the club's Vault.
+together('people and their budgets', subjectRights, budget, receipts, approvals);
 inTurn('with warm pods', secrecy, warmPods, challenge, agreement, ...long(joining));
 inTurn("with each task's own pods", killedPods, podTroubles, ...long(revocation), ...long(lyingEnclaves));
 together('after the last result', settlement, restore);

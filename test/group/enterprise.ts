@@ -3,6 +3,7 @@
  * starts enclaves as its agent would.
  */
 import { taskOfLeaf, type VaultOffer } from '@scs/protocol/log';
+import type { SubmitterRule } from '@scs/protocol/resources';
 import { reviewAt } from '@scs/protocol/task';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
@@ -13,11 +14,14 @@ import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import type { EnclaveSession } from '@scs/enclave-sidecar';
 import { startEnclave, type AggregatorOptions, type SliceOptions } from '@scs/enclave-sidecar/testing/enclave.ts';
 import { realExecutor } from '@scs/executor/testing/real-executor.ts';
+import { Approvals } from '@scs/vault/internal/permissions/approvals.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { Catalogues } from '@scs/vault/internal/tasks/catalogues.ts';
-import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
+import { TaskFollower, type TaskFollowerOptions } from '@scs/vault/internal/tasks/follower.ts';
 import { manifestOf } from '@scs/vault/testing/a-group.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
+
+export type VaultContext = TaskFollowerOptions & { readonly approvals: Approvals };
 
 export interface ServingOptions
   extends Pick<VaultOffer, 'period' | 'matching' | 'labels' | 'sharedNoise'>, Pick<SliceOptions, 'measurement'> {
@@ -25,6 +29,8 @@ export interface ServingOptions
   readonly onlySlices?: boolean;
   /** For a group whose catalogue changes. Otherwise the Vault knows only that of the genesis. */
   readonly learnsCatalogues?: boolean;
+  readonly rulesOf?: (vault: string) => readonly SubmitterRule[] | undefined;
+  readonly onContext?: (context: VaultContext) => void;
   /** Runs in place of the sidecar's `runSlice`. */
   readonly slice?: SliceOptions['run'];
   /** May change what an enclave works with. `crash` ends it, and a new one takes its place. */
@@ -46,6 +52,8 @@ export const serveEnterprise = async (
     slice,
     measurement,
     tamper = (session) => session,
+    rulesOf,
+    onContext,
     ...stated
   }: ServingOptions = {},
 ): Promise<() => Promise<void>> => {
@@ -56,7 +64,13 @@ export const serveEnterprise = async (
   const { publicKey, noiseKeyCommitment } = store.keys;
   const offer = anOffer(store.vault, { publicKey, noiseKeyCommitment, domains, ...stated });
   await masters.submit(registerCommand(group, offer));
-  const manifest = manifestOf({ enterprise: address, domains, programs: { allow: 'all' }, ...stated });
+  const manifest = manifestOf({
+    enterprise: address,
+    domains,
+    programs: { allow: 'all' },
+    rules: rulesOf?.(store.vault),
+    ...stated,
+  });
   const context = {
     store,
     masters,
@@ -68,7 +82,9 @@ export const serveEnterprise = async (
     ...(learnsCatalogues && {
       catalogues: new Catalogues(genesis, masters, (catalogue, isInForce) => store.learn(catalogue, isInForce)),
     }),
+    approvals: await Approvals.open(store, manifest, Date.now),
   };
+  onContext?.(context);
   const vault = await serveVault(group, context);
   const stop = new AbortController();
   const stopped = new Promise((resolve) => stop.signal.addEventListener('abort', resolve));

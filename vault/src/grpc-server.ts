@@ -41,7 +41,7 @@ import {
   type TlsFiles,
 } from '@scs/proto';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
-import type { SourcesReport } from '@scs/protocol/resources';
+import type { RulesReport, SourcesReport } from '@scs/protocol/resources';
 import { HelperEnclave } from '@scs/protocol/task';
 import { bindAddress, CodedError, errorCode, type Logger } from '@scs/runtime';
 import { localAttributes } from './import/local-attributes.ts';
@@ -73,6 +73,7 @@ export interface ServerOptions extends ReleaseContext {
   readonly log: Logger;
   readonly health: () => VaultHealthStatus;
   readonly sources?: () => SourcesReport | undefined;
+  readonly rules?: () => RulesReport | undefined;
   readonly backups?: () => Partial<Pick<HealthReply, 'lastBackupTime' | 'lastRestore'>>;
   /** Present if the Vault parses receipts. */
   readonly desk?: ReaderQueue | undefined;
@@ -194,6 +195,7 @@ class VaultService {
       journalHead: head,
       ...this.#options.backups?.(),
       sources: JSON.stringify(this.#options.sources?.()) ?? '',
+      rules: JSON.stringify(this.#options.rules?.()) ?? '',
       localAttributes: local.length === 0 ? new Uint8Array() : encodeCanonical(local),
     });
   }

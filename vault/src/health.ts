@@ -18,6 +18,7 @@ export interface HealthOptions extends ServerOptions {
   readonly health: () => VaultHealthStatus;
   readonly isAlive: () => boolean;
   readonly sources?: () => readonly SourceStatus[];
+  readonly waitingRequests?: () => number;
 }
 const STEP_SECONDS = [0.1, 1, 10, 60];
 /**
@@ -31,7 +32,8 @@ const UNREPORTED: ReadonlySet<string> = new Set(['consent', 'erase', 'key', 'act
 const roundUpToBucket = (seconds: number): number => STEP_SECONDS.find((limit) => seconds <= limit) ?? 600;
 
 /** Rejects if the address is taken. */
-export const startHealth = async ({ health, isAlive, sources, ...address }: HealthOptions): Promise<VaultProbes> => {
+export const startHealth = async (options: HealthOptions): Promise<VaultProbes> => {
+  const { health, isAlive, sources, waitingRequests, ...address } = options;
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   const calls = new Counter({
@@ -60,6 +62,11 @@ export const startHealth = async ({ health, isAlive, sources, ...address }: Heal
     registers: [registry],
   });
   const ready = new Gauge({ name: 'scs_vault_ready', help: '1 when the Vault serves.', registers: [registry] });
+  const waiting = new Gauge({
+    name: 'scs_vault_waiting_requests',
+    help: 'Statements that wait for approval.',
+    registers: [registry],
+  });
   const ofSource = (name: string, help: string) =>
     new Gauge({ name, help, labelNames: ['source'], registers: [registry] });
   const late = ofSource('scs_vault_source_late', '1 when a read is overdue, or nothing new has come in time.');
@@ -74,6 +81,7 @@ export const startHealth = async ({ health, isAlive, sources, ...address }: Heal
       },
       metrics: () => {
         ready.set(health().ready ? 1 : 0);
+        waiting.set(waitingRequests?.() ?? 0);
         for (const gauge of [late, differs, lastRead]) gauge.reset();
         for (const { name: source, late: why, differs: how, lastReadTime } of sources?.() ?? []) {
           late.set({ source }, Number(why !== undefined));

@@ -7,7 +7,8 @@
  *     [--changed <rule>] [--replace <period> [--as-source <name>]]
  *   import --consents [--check] [--mapping <JSON>] [--time-zone <zone of local times>] [file]
  *   import --undo <number of an import>
- *   backup | backups | rotate-key | imports | audiences
+ *   backup | backups | rotate-key | imports | audiences | requests
+ *   decide  < an owner's decision on a statement, as JSON
  *   consent --subject <s> --usage <u> --state granted|revoked
  *   erase | subject | documents --subject <s>
  *   document --subject <s> --name <file name> [--domain <d> --record <key>]  < file
@@ -33,6 +34,7 @@ import { errorCode, writeTerminationMessage } from '@scs/runtime';
 import {
   runSubjectCommand,
   activateFrom,
+  decideFrom,
   importFrom,
   readSourcesNow,
   runVaultCommand,
@@ -161,7 +163,10 @@ const run = async (args: readonly string[]): Promise<number> => {
     case 'imports':
     case 'receipts':
     case 'audiences':
+    case 'requests':
       return finish(await runVaultCommand(data, positionals[0] as 'backup', say));
+    case 'decide':
+      return finish(await decideFrom(data, input, say));
     case 'sources':
       return finish(await readSourcesNow(data, values, say));
     case 'activate':
@@ -194,7 +199,7 @@ const run = async (args: readonly string[]): Promise<number> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts`,
+        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide`,
       );
   }
 };

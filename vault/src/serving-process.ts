@@ -19,6 +19,8 @@ import type { SourceLocations } from './import/readers/reader.ts';
 import { Liveness } from './liveness.ts';
 import { hasImports, SourceLoader, type LoadingOptions } from './loading.ts';
 import { openVault } from './open-vault.ts';
+import { Approvals } from './permissions/approvals.ts';
+import { RuleNotes } from './permissions/rule-notes.ts';
 import { ReplyDelay } from './tasks/reply-timing.ts';
 import { backupStorageOf, bucketOf, segmentBucketOf } from './external-storage.ts';
 import { Dividends } from './dividends/dividends.ts';
@@ -42,6 +44,14 @@ const READINESS_POLL_MS = 10_000;
  */
 const STOP_GRACE_MS = 3_000;
 
+const checkedAuthorities = ({ genesis, tls, manifest }: VaultConfig): ReturnType<typeof authoritiesFor> => {
+  const authorities = authoritiesFor(genesis, tls);
+  if (authorities.has(enterpriseIdentity(manifest.enterprise))) return authorities;
+  throw new ConfigError(
+    'SCS_VAULT_SPEC: the enterprise is neither in the genesis nor the one whose certificate is in Secret scs-tls',
+  );
+};
+
 /** Serves until `signal` aborts. Throws ConfigError and StoreError when it can't start. */
 export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<void> => {
   const { environment: env, genesis, genesisDigest, manifest, tls } = given;
@@ -50,11 +60,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     ...given,
     onWait: (service: string) => log.warn({ service }, 'the service wants to be asked less often; waiting'),
   };
-  const authorities = authoritiesFor(genesis, tls);
-  if (!authorities.has(enterpriseIdentity(manifest.enterprise)))
-    throw new ConfigError(
-      'SCS_VAULT_SPEC: the enterprise is neither in the genesis nor the one whose certificate is in Secret scs-tls',
-    );
+  const authorities = checkedAuthorities(given);
   let readiness: VaultHealthStatus = { ready: false, reason: 'Opening', message: "the Vault's file is being opened" };
   let sources: SourceLoader | undefined;
   let hasServed = false;
@@ -69,6 +75,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   };
   let follower: TaskFollower | undefined;
   let serving: VaultStore | undefined;
+  let approvals: Approvals | undefined;
   const liveness = new Liveness({
     now: () => Date.now(),
     loopsAt: () => follower?.progressAt ?? Date.now(),
@@ -79,6 +86,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     health,
     isAlive: () => liveness.isAlive(),
     sources: () => sources?.report?.sources ?? [],
+    waitingRequests: () => approvals?.waiting ?? 0,
   });
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(() => probes.close());
@@ -93,16 +101,9 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   serving = store;
   cleanup.defer(() => store.close());
   const place = backupStorageOf(config);
-  maintenance = new Maintenance({
-    store,
-    keeper,
-    place,
-    manifest,
-    log,
-    now: () => Date.now(),
-    onDone: probes.countTask,
-  });
-  const activation = activationCommands({ store, manifest, keyFolder: env.SCS_ACTIVATION, log, now: () => Date.now() });
+  const now = (): number => Date.now();
+  maintenance = new Maintenance({ store, keeper, place, manifest, log, now, onDone: probes.countTask });
+  const activation = activationCommands({ store, manifest, keyFolder: env.SCS_ACTIVATION, log, now });
   const masters = createMasters({
     addresses: env.SCS_MASTERS,
     tls,
@@ -115,12 +116,14 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const catalogues = new Catalogues(genesis, masters, (catalogue, isInForce) => store.learn(catalogue, isInForce));
   const policies = new PolicyCache(genesis, masters);
   const pace = new ReplyDelay({ now: () => performance.now(), sleep: (ms) => sleep(ms) });
-  const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace };
+  approvals = await Approvals.open(store, manifest, now);
+  const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace, approvals };
+  const notes = new RuleNotes(context);
   const places = sourceLocations(config);
   sources = sourceLoader(config, { ...context, places, log, signal: ending });
   const { receipts, folders } = receiptServices({ ...context, log }, env.SCS_RECEIPTS, places);
   const admin = await startAdmin(
-    { store, upkeep: maintenance, activation, folders, sources, catalogues },
+    { store, upkeep: maintenance, activation, folders, sources, catalogues, approvals },
     socketPath(env.SCS_DATA),
     log,
   );
@@ -140,6 +143,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       lastRestore: lastRestore ? JSON.stringify(lastRestore) : '',
     }),
     sources: () => sources.report,
+    rules: () => notes.report,
     onCall: probes.countCall,
   });
   cleanup.defer(() => server.close());
@@ -177,6 +181,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       repeat(() => maintenance.runDueJobs(), MAINTENANCE_MS, ending),
       repeat(() => removeAbandonedUploads(store.folders.incoming, Date.now()), MAINTENANCE_MS, ending),
       repeat(() => maintenance.compact(), COMPACTION_MS, ending),
+      notes.run(log, ending),
       dividends.run(ending),
       bucket?.run(ending),
       receipts?.run(ending),

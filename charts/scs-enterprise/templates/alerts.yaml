@@ -58,6 +58,13 @@ spec:
           annotations:
             summary: A Vault's records differ from their source, and the Vault can't repair that by itself.
             runbook_url: "{{ $runbook }}#vaultsourcediffers"
+        - alert: VaultRequestWaiting
+          expr: scs_vault_waiting_requests{ {{- $here }}} > 0
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: A submitter's statement waits for approval.
+            runbook_url: "{{ $runbook }}#vaultrequestwaiting"
         - alert: VaultVolumeFilling
           expr: kubelet_volume_stats_available_bytes{ {{- $here }},persistentvolumeclaim=~"data-vault-.*"} / kubelet_volume_stats_capacity_bytes < 0.15
           for: 15m

@@ -19,6 +19,7 @@ import type { Row } from '@scs/client/postgres';
 import type { Invocation } from '../shell/command.ts';
 import { askOptions } from '../sql/options.ts';
 import { errorNotes, inSettings, priceNote, rowsOf, stateErrorOf, type Display } from './answers.ts';
+import { withRulesInComments } from './rule-comments.ts';
 import type { EnginePool } from './engine-pool.ts';
 import { JSON_TYPE, type Period, type Question, type Settings, type Shape } from './engine/calls.ts';
 import { Recent } from './recent.ts';
@@ -63,7 +64,8 @@ export class Answerer {
 
   /** Takes up the catalogue in force, and the periods that the Vaults state. Throws ScsError. */
   async refresh(): Promise<void> {
-    const [{ catalogue }, tables] = await Promise.all([this.#session.rules(), this.#session.tables()]);
+    const [rules, tables] = await Promise.all([this.#session.rules(), this.#session.tables()]);
+    const catalogue = withRulesInComments(rules.catalogue, tables);
     if (JSON.stringify(catalogue) !== JSON.stringify(this.#engines.catalogue)) this.#engines.catalogue = catalogue;
     for (const { table, vaults = [] } of tables) {
       const days = vaults.flatMap(({ period }) => (period ? [period.first, period.last] : [])).toSorted();

@@ -6,7 +6,8 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
 import type { Table } from '@scs/protocol/sql';
 import { connect, findGenesis, isOffline, rulesInForce, tryCluster } from '@scs/client/cluster';
-import { domainObject, shownTable, type ShownTable } from '@scs/client/sql';
+import { keysIfGiven } from '@scs/client/core';
+import { domainObject, shownTable, withOwnColumns, type ShownTable } from '@scs/client/sql';
 import { catalogueOption } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 
@@ -26,9 +27,6 @@ export const catalogueInUse = async (invocation: Invocation): Promise<CatalogueI
 
 export const withVaults = async (invocation: Invocation, table: Table, inUse: CatalogueInUse): Promise<ShownTable> => {
   const asks = inUse.policy !== undefined && !isOffline(invocation);
-  return shownTable(
-    table,
-    asks ? await tryCluster(invocation, (kube) => kube.vaultSlots(domainObject(table))) : undefined,
-    inUse,
-  );
+  const places = asks ? await tryCluster(invocation, (kube) => kube.vaultSlots(domainObject(table))) : undefined;
+  return withOwnColumns(shownTable(table, places, inUse), places, keysIfGiven(invocation), invocation.now());
 };

@@ -30,7 +30,7 @@ interface Verb {
 const OWN = new Set(['file', 'mapping', 'subject', 'output', 'yes']);
 const SHORT: Readonly<Record<string, string>> = { file: 'f', output: 'o' };
 
-const vaultName = (word: string | undefined): string => {
+export const vaultName = (word: string | undefined): string => {
   const name = word?.replace(/^vaults?\//, '');
   if (!name) throw new UsageError('Which Vault? Give its NAME, as kubectl get vaults -n NAMESPACE lists it.');
   if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name))

@@ -73,3 +73,6 @@ export { figuresOf, formatNumber, formatRoughly, isMarked, plainText, typeName }
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
 export { answerOfTask, foundBoundsOnly, presentationOfTask } from '../sql/task-answer.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
+export { inOneLine, parameterText } from '../permissions/own-rules.ts';
+export { withOwnColumns } from '../permissions/ruled-table.ts';
+export { reviewRequest, wholePlan, type ReviewedRequest } from '../permissions/whole-plan.ts';

@@ -14,7 +14,7 @@ import { ScsError } from '../errors.ts';
 import type { BudgetEstimate } from './budget-estimate.ts';
 import type { PublishedSlot } from '../kube/objects.ts';
 
-export interface AskedVault extends Pick<PublishedSlot, 'enterprise' | 'sharesNoise' | 'period'> {
+export interface AskedVault extends Pick<PublishedSlot, 'enterprise' | 'sharesNoise' | 'period' | 'rules'> {
   readonly vault: string;
   readonly sizeBand: number;
 }
@@ -122,11 +122,12 @@ export const availabilityOf = (
   // The largest are chosen among those that take the task, so a result lacks none of the others.
   const lacking = choice?.largest !== undefined && able.length > 0 ? [] : judged;
   const exhausted = new Set(budget?.vaults.filter(({ tasks }) => tasks === 0n).map(({ vault }) => vault));
-  const banded = ({ vault, sizeBand = 0, enterprise, sharesNoise, period }: PublishedSlot): AskedVault => ({
+  const banded = ({ vault, sizeBand = 0, enterprise, sharesNoise, period, rules }: PublishedSlot): AskedVault => ({
     vault,
     sizeBand,
     ...(sharesNoise !== undefined && { enterprise, sharesNoise }),
     ...(period && { period }),
+    ...(rules && { rules }),
   });
   return {
     able: able.map(banded),

@@ -94,6 +94,8 @@ export const INTRODUCED_IN = {
   submittersSide: 5,
   /** Each Vault of a join binds its noise to the rows of all sides (ADR 0103). */
   boundJoins: 5,
+  /** A Vault's offer shows each submitter its own rule (ADR 0119). */
+  sealedRules: 5,
   /** A change of the policy can also close the epoch. */
   closingProposals: 5,
   /** A policy can state one privacy limit for a year (ADR 0101). */

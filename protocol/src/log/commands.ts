@@ -17,6 +17,7 @@ import { Seat } from '../governance/seat.ts';
 import { SetReport } from '../task/masked-sums/statements.ts';
 import { Matching } from '../resources/matching.ts';
 import { TaskSpec } from '../resources/task.ts';
+import { MAX_RULES, SealedRule } from '../resources/vault-rules.ts';
 import { VaultLabel } from '../resources/vault-choice.ts';
 import { proofFindings, ReplayReport } from '../task/challenge.ts';
 import { ChallengeSpec } from '../resources/challenge.ts';
@@ -103,6 +104,8 @@ export const VaultOffer = z.strictObject({
   period: z.strictObject(CoveredPeriod.shape).exactOptional(),
   /** The joins that the Vault takes part in (C5). Absent means none. */
   matching: z.strictObject(Matching.shape).exactOptional(),
+  /** Only its submitter can read a rule. The Vault enforces it, and the masters only show it. */
+  rules: z.array(z.strictObject(SealedRule.shape)).min(1).max(MAX_RULES).exactOptional(),
   /** A task can choose Vaults by these. */
   labels: z.array(VaultLabel).min(1).max(8).exactOptional(),
   /** Absent means that the Vault always adds its whole noise (C5). */

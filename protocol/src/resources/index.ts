@@ -69,3 +69,12 @@ export {
 } from './vault-choice.ts';
 export { RESTORE_BACKUP, RESTORE_REQUEST, RestoreOutcome, VaultSpec, VaultStatus, type Vault } from './vault.ts';
 export { ActorReference } from '../core/schemas.ts';
+export {
+  DEFAULT_WAIT_DAYS,
+  MAX_SEALED_RULE_LENGTH,
+  permittedActors,
+  ruleFor,
+  RulesReport,
+  type SealedRule,
+  type SubmitterRule,
+} from './vault-rules.ts';

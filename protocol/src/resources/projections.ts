@@ -14,6 +14,7 @@ import {
 import { leafKinds } from '../core/leaf-kinds.ts';
 import { taskClasses, usages } from '../governance/policy.ts';
 import { Condition, Proof, type Resource } from './common.ts';
+import { MAX_RULES, SealedRule } from './vault-rules.ts';
 import { Matching } from './matching.ts';
 import { Address, CoveredPeriod, Decimal, DigestHex, Hex, PublicKey, Timestamp } from '../core/schemas.ts';
 
@@ -252,6 +253,7 @@ export const DomainStatus = z.object({
             'Digests of the submitters\' own programs that it allows, or "all"; absent where that is not known.',
           ),
         fields: z.array(z.string().max(100)).max(1000).optional().describe('Fields that it says it has; absent = all.'),
+        rules: z.array(SealedRule).max(MAX_RULES).optional().describe('Submitters that have a rule here.'),
         period: CoveredPeriod.optional().describe('The days that it says its records cover.'),
         matching: Matching.optional().describe('The joins that it takes part in.'),
         labels: z.array(z.string().max(63)).max(8).optional().describe('Labels by which a Task can choose it.'),

@@ -14,6 +14,7 @@ import { ReceiptsSpec } from './receipts.ts';
 import { RightsSpec } from './rights.ts';
 import { SourceStatus } from './source-reading.ts';
 import { VaultLabel } from './vault-choice.ts';
+import { MAX_RULES, SubmitterRule } from './vault-rules.ts';
 
 export const VaultSpec = z.object({
   enterprise: ActorReference.describe('Name or account address of the enterprise.'),
@@ -41,6 +42,11 @@ export const VaultSpec = z.object({
     .max(1000)
     .default([])
     .describe('Names or addresses of the actors that may use it; "deny by default".'),
+  rules: z
+    .array(SubmitterRule)
+    .max(MAX_RULES)
+    .optional()
+    .describe('Further submitters, each with limits of what it may ask.'),
   programs: z
     .object({
       allow: z.enum(['all', 'listed', 'none']).describe('Every module, those in `digests`, or none.'),
@@ -209,6 +215,7 @@ export const VaultStatus = z.object({
   lastBackupTime: z.string().max(32).optional().describe('When the newest backup was made, RFC 3339.'),
   lastRestore: RestoreOutcome.optional().describe('How the last request to restore ended.'),
   sources: z.array(SourceStatus).max(32).optional().describe('When each source was last read, and what came.'),
+  waitingRequests: z.int().min(0).optional().describe('Statements that wait for approval; see `vault requests`.'),
   publicKey: PublicKey.optional().describe("The Vault's Ed25519 key, made by itself."),
   records: z.string().max(32).optional().describe('Public size band as text, never a count.'),
   certified: Proof.optional().describe("The masters' certified entry of this Vault."),

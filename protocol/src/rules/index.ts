@@ -46,6 +46,22 @@ export { isActiveEnterprise } from './members/active-enterprise.ts';
 export { nameIndex, REGISTRATION_RATE } from './members/joining.ts';
 export { sameOffer } from './members/register-vault.ts';
 export {
+  comparedColumns,
+  Decision,
+  isCovered,
+  partsOf,
+  questionOf,
+  RuleNote,
+  standingOf,
+  stateAt,
+  StatementRequest,
+  type Parameter,
+  type Pattern,
+  type Question,
+  type Standing,
+} from './permissions/requests.ts';
+export { allowsColumn, allowsTable, hasEnded, ruleRefusal, type RuleTerms } from './permissions/submitter-rule.ts';
+export {
   afterHandover,
   encodeLogged,
   loggedHeight,
@@ -57,6 +73,7 @@ export {
 export { stateLines, stateProblem, withStateLine, type CertifiedState } from './replay-state.ts';
 export { asCertified, bandSubjects, costRejection, loadRejection, withPriceFactor } from './resolution/compute-load.ts';
 export { itemFeature } from './resolution/model-plan.ts';
+export type { ColumnRead } from './resolution/outcome.ts';
 export { resolveTerms } from './resolution/plan-of-terms.ts';
 export { resolveQuery } from './resolution/query-plan.ts';
 export { sharedNoiseProblem } from './resolution/shared-noise.ts';

@@ -106,7 +106,7 @@ export {
   type RealFunction,
   type ValueType,
 } from './plan.ts';
-export { TABLE_COLUMN, tablesIn } from './plan-tables.ts';
+export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { tableOf, tablesOf, type Table, type TableColumn } from './tables.ts';

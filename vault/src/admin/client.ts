@@ -19,7 +19,7 @@ import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import { readLimitedBody } from './documents.ts';
 import type { ImportKind } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
-import { socketPath } from './socket.ts';
+import { MAX_DECISION_BYTES, socketPath } from './socket.ts';
 import { receiveUpload, type Upload } from './uploads.ts';
 
 export interface ImportArguments {
@@ -147,9 +147,12 @@ export const readSourcesNow = (
 /** Runs a command that concerns the whole Vault, and passes its progress lines to `say`. */
 export const runVaultCommand = (
   data: string,
-  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'receipts' | 'audiences',
+  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'receipts' | 'audiences' | 'requests',
   say: (line: string) => void,
 ): Promise<AdminOutcome> => callAdminSocket(data, `/${what}`, undefined, say);
+/** Passes on an owner's decision, which the input holds as JSON. */
+export const decideFrom = async (data: string, input: Readable, say: (line: string) => void): Promise<AdminOutcome> =>
+  callAdminSocket(data, '/decide', await readLimitedBody(input as AsyncIterable<Buffer>, MAX_DECISION_BYTES), say);
 /** Adds the input as a document. */
 export const addDocumentFrom = async (
   data: string,

@@ -15,6 +15,7 @@
  *   POST /consent {subject, usage, state}
  *   POST /erase {subject}, /subject {subject}, /key {subject, publicKey, remove}
  *   POST /activate {task, message}
+ *   POST /requests, /decide {a Decision}
  *   PUT /documents?subject=<s>&name=<n>[&domain=<d>&record=<key>]   the body is the document
  *   GET /documents?subject=<s>
  *   GET or DELETE /document?subject=<s>&document=<d>
@@ -26,7 +27,7 @@ import http from 'node:http';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { consentKinds } from '@scs/protocol/resources';
-import { consentStates } from '@scs/protocol/rules';
+import { consentStates, Decision } from '@scs/protocol/rules';
 import { close, errorCode, listen, type Logger } from '@scs/runtime';
 import { MAX_MESSAGE } from '../activation/activate.ts';
 import { ActivationError, type ActivationCommands } from '../activation/commands.ts';
@@ -37,6 +38,7 @@ import { importReports } from '../import/report.ts';
 import { JournalError } from '../journal/copy.ts';
 import { KeyError } from '../keys/key-source.ts';
 import type { SourceLoader } from '../loading.ts';
+import { DecisionError, type Approvals } from '../permissions/approvals.ts';
 import type { ReceiptFolders } from '../receipts/folders.ts';
 import { RequestRefused } from '../rights/problem.ts';
 import { listDocuments } from '../store/subjects/documents.ts';
@@ -57,12 +59,14 @@ const Subject = z.strictObject({ subject });
 const Key = z.strictObject({ subject, publicKey: z.string().regex(/^[0-9a-f]{64}$/), remove: z.boolean() });
 const Activate = z.strictObject({ task: z.string().min(1).max(320), message: z.string().min(1).max(MAX_MESSAGE) });
 const MAX_BODY = 4096;
+/** A decision can hold a report's text and its plan. */
+export const MAX_DECISION_BYTES = 1024 * 1024;
 
 type Say = (line: string) => void;
 const failedOutcome = (code: string, message: string): AdminOutcome => ({ ok: false, code, message });
 
-const bodyOf = async (request: http.IncomingMessage): Promise<unknown> => {
-  return JSON.parse((await readLimitedBody(request, MAX_BODY)).toString('utf8')) as unknown;
+const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<unknown> => {
+  return JSON.parse((await readLimitedBody(request, limit)).toString('utf8')) as unknown;
 };
 
 /** A mistyped name would otherwise look like a revocation that has taken effect. */
@@ -114,10 +118,11 @@ export interface AdminServices extends ImportServices {
   readonly upkeep: Maintenance;
   readonly activation: ActivationCommands;
   readonly sources?: SourceLoader;
+  readonly approvals?: Approvals;
   readonly folders?: ReceiptFolders | undefined;
 }
 const answer = async (
-  { store, upkeep, activation, folders, sources, catalogues }: AdminServices,
+  { store, upkeep, activation, folders, sources, catalogues, approvals }: AdminServices,
   request: http.IncomingMessage,
   say: Say,
 ): Promise<AdminOutcome> => {
@@ -173,6 +178,15 @@ const answer = async (
       if (done.ok) say(`${done.activated} activated`);
       return done;
     }
+    case 'POST /requests':
+      for (const known of approvals?.requests ?? []) say(JSON.stringify(known));
+      return { ok: true };
+    case 'POST /decide': {
+      const decision = Decision.parse(await bodyOf(request, MAX_DECISION_BYTES));
+      if (!approvals) return failedOutcome('RequestUnknown', 'this Vault keeps no requests');
+      say(JSON.stringify(await approvals.decide(decision)));
+      return { ok: true };
+    }
     case 'POST /key':
       return changeKey(store, Key.parse(await bodyOf(request)));
     default:
@@ -183,7 +197,15 @@ const answer = async (
 };
 
 /** The messages of these errors never quote the Vault's data. */
-const SAFE_ERRORS = [ImportError, ActivationError, WebhookError, BackupError, KeyError, JournalError] as const;
+const SAFE_ERRORS = [
+  ImportError,
+  ActivationError,
+  WebhookError,
+  BackupError,
+  KeyError,
+  JournalError,
+  DecisionError,
+] as const;
 const failure = (error: unknown): AdminOutcome => {
   if (SAFE_ERRORS.some((kind) => error instanceof kind))
     return failedOutcome(errorCode(error), (error as Error).message);

@@ -34,6 +34,7 @@ export type JournalKind =
   | 'refresh'
   | 'output'
   | 'join'
+  | 'request'
   | 'commit'
   | 'release'
   | 'replenish'

@@ -34,6 +34,7 @@ import {
   type Reservation,
   type StoredOutput,
 } from './budget/reservations.ts';
+import { shareProblem } from './budget/submitter-share.ts';
 import { listKeptPart, storeKeptParts } from './kept-parts.ts';
 import type { DataSnapshot } from './snapshots/segment-rows.ts';
 import { Unprepared } from './unprepared.ts';
@@ -51,6 +52,8 @@ export interface ReserveRequest {
   /** The task's admission time in the masters' log, in milliseconds. Quotas use it. */
   readonly time?: number;
   readonly quotas?: readonly Quota[];
+  /** The part of `limit` that the submitter's rule gives it, in micro-rho (C5). */
+  readonly share?: bigint;
   readonly join?: JoinTerms;
   /** Says why a slice could not count a range of so many records in time, if it could not. */
   readonly timeProblem?: (records: number) => string | undefined;
@@ -58,8 +61,8 @@ export interface ReserveRequest {
 export type ReserveOutcome =
   | { readonly ok: true; readonly reservation: Reservation }
   | { readonly ok: false; readonly code: 'BudgetExhausted'; readonly left: bigint }
-  /** The request exceeds the manifest's quota for the actor (C5). */
-  | { readonly ok: false; readonly code: 'QuotaExceeded'; readonly message: string }
+  /** The request exceeds the manifest's quota or share for the actor (C5). */
+  | { readonly ok: false; readonly code: 'QuotaExceeded' | 'ShareExhausted'; readonly message: string }
   | { readonly ok: false; readonly code: 'ReportTooSlow'; readonly message: string }
   | { readonly ok: false; readonly code: 'NonceReused' };
 export interface OutputToStore {
@@ -116,6 +119,9 @@ const reservationRefusal = async (
   const uses = quotas.length === 0 ? [] : await cache.uses(flushed, request.submitter, time);
   const message = quotaProblem(quotas, { ...request, time }, uses);
   if (message !== undefined) return { ok: false, code: 'QuotaExceeded', message };
+  const beyondShare =
+    request.share === undefined ? undefined : await shareProblem(await flushed(), request, request.share);
+  if (beyondShare !== undefined) return { ok: false, code: 'ShareExhausted', message: beyondShare };
   const left = request.limit - cache.odometer(request.usage, request.domain);
   return request.ask > left ? { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n } : undefined;
 };

@@ -16,6 +16,7 @@ import type { RightsSpec } from '@scs/protocol/resources';
 import type { ConsentEntry } from '@scs/protocol/rules';
 import type { SubjectSet } from '@scs/protocol/task';
 import type { JournalCopy } from '../journal/copy.ts';
+import { recordRequest, type RequestEntry } from './statement-requests.ts';
 import { bindOnce, type JoinBinding } from './join-bindings.ts';
 import { syncAtStartup, moveCopy, assertNoCopyNeeded } from './journaling/sync.ts';
 import { appendAccessLog, type AccessKind } from './subjects/access-log.ts';
@@ -344,6 +345,14 @@ export class VaultStore {
   /** Returns the binding of that task's join, which is the given one unless it had one (J6). */
   bindJoin(given: JoinBinding): Promise<JoinBinding> {
     return this.#runStep('join', (step) => bindOnce(step, given));
+  }
+
+  /** Adds a request for approval, or replaces the one of its number (C5). */
+  saveRequest(entry: RequestEntry): Promise<void> {
+    return this.#runStep('request', async ({ sql, journal }) => {
+      await recordRequest(sql, entry);
+      journal('request', entry);
+    });
   }
 
   /** Returns the reserved budget (B2). Does nothing after a commit. */

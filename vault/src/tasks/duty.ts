@@ -56,3 +56,12 @@ export const dutyOf = (
 
 /** Checks whether the task's snapshot and stored output can be deleted. */
 export const isFinished = (record: TaskRecord): boolean => isTerminal(record.state);
+
+/**
+ * Checks whether another Vault's request for approval ended the task before this Vault answered.
+ * Its own owners are then asked too, so that all can decide at the same time (ADR 0119).
+ */
+export const endedForApproval = (record: TaskRecord, vault: string): boolean =>
+  record.state === 'rejected' &&
+  partOf(record, vault)?.state === 'absent' &&
+  record.parts.some(({ refusal }) => refusal?.code === 'ApprovalPending');

@@ -7,18 +7,21 @@
 import { setMaxListeners } from 'node:events';
 import { percentText, type CertifiedLeaf } from '@scs/protocol/core';
 import { taskOfLeaf } from '@scs/protocol/log';
+import { ruleFor } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
 import { replenishmentText } from '@scs/protocol/rules';
 import type { MastersPort } from '@scs/proto';
 import { errorCode, sleep, type Logger } from '@scs/runtime';
 import { withdrawAudience } from '../activation/activate.ts';
+import { NOT_APPROVED } from '../permissions/approvals.ts';
+import { newRequest } from '../permissions/new-request.ts';
 import { certifiedTask } from './certified.ts';
-import { dutyOf, isFinished, partOf } from './duty.ts';
+import { dutyOf, endedForApproval, isFinished, partOf } from './duty.ts';
 import { vaultBudgetLimit, nonceOf, localReplenishments, readingOf, taskPolicy, taskRefusal } from './task-checks.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
 import { rowsRefusal } from './ranges/join-rows.ts';
-import { refusal } from './refusal.ts';
+import { refusal, type Refusal } from './refusal.ts';
 import { cachedRollbackRefusal } from './rollback-check.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
 import { StoreError } from '../store/database/database.ts';
@@ -84,6 +87,7 @@ export class TaskFollower {
     const stored = reservation ? await store.output(record.uid) : undefined;
     const duty = dutyOf(record, store.vault, reservation, stored !== undefined);
     if (duty.kind === 'answer') await this.#answer(record);
+    if (endedForApproval(record, store.vault)) await this.#refusalOrRequest(record);
     if (duty.kind === 'commit') await store.commit(record.uid, duty.used, duty.height);
     if (duty.kind === 'give back') await store.release(record.uid);
     if (duty.kind === 'send receipt') await decideRelease(record, stored!, reservation!, this.#options);
@@ -121,7 +125,7 @@ export class TaskFollower {
       return undefined;
     }
     const refused =
-      taskRefusal(record, this.#options) ??
+      (await this.#refusalOrRequest(record)) ??
       (await versionRefusal(record.plan!, this.#options.masters)) ??
       rowsRefusal(record, store.vault, taskPolicy(record, this.#options)!, manifest.segments !== undefined) ??
       (await cachedRollbackRefusal(this.#options));
@@ -133,6 +137,7 @@ export class TaskFollower {
     if (replenished > 0) await store.replenish(plan.usage, replenished);
     const policy = taskPolicy(record, this.#options)!;
     const limit = vaultBudgetLimit(plan, { ...this.#options, policy }, record.vaultPart);
+    const percent = ruleFor(manifest, record.spec.submitter)?.budgetPercent;
     const reserved = await this.#reserve({
       task: record.uid,
       submitter: record.spec.submitter,
@@ -143,6 +148,7 @@ export class TaskFollower {
       limit,
       time: record.history[0]?.time ?? 0,
       quotas: this.#options.manifest.quotas,
+      ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
       timeProblem: (records) => timeProblem(record, this.#options, policy, records),
       ...(plan.join && { join: joinTermsOf(plan.join, store.vault) }),
     });
@@ -162,6 +168,16 @@ export class TaskFollower {
         ? 'the authorization’s nonce was used for another task: sign this task with a new one'
         : `the task takes ${percentText(plan.microRho, limit)} of this Vault's budget for ${plan.usage}, and ${percentText(reserved.left > 0n ? reserved.left : 0n, limit)} is left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`;
     return { kind: 'refused', code: reserved.code, message };
+  }
+
+  /** A task that lacks nothing but approval leaves a request for the owners (ADR 0119). */
+  async #refusalOrRequest(record: TaskRecord): Promise<Refusal | undefined> {
+    const { manifest, approvals } = this.#options;
+    const refused = taskRefusal(record, this.#options);
+    const rule = ruleFor(manifest, record.spec.submitter);
+    const policy = taskPolicy(record, this.#options);
+    if (refused !== NOT_APPROVED || !approvals || !rule || !policy || !record.plan) return refused;
+    return approvals.ask(newRequest(record, record.plan, policy, this.#options), rule);
   }
 
   /**

@@ -1,25 +1,29 @@
 /**
  * The Vault's own checks of a certified task (rules C1, C5, N5). The Vault trusts that the masters
- * decided the task, but still applies its own rules. The checks are pure and read only public state
- * (B4): the record, the genesis and the manifest.
+ * decided the task, but still applies its own rules. No check depends on a subject (B4). They read
+ * the record, the genesis, the manifest and the owners' approvals.
  */
 import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
 import { addressOf, equalBytes, instantMs, NEWEST_PROTOCOL, verifySignature } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { domainsRead, encodePlan, planOfVault, sharesNoise, tablesRead, type Plan } from '@scs/protocol/plan';
-import { matchingRefusal, TrainingRound, type VaultSpec } from '@scs/protocol/resources';
+import { matchingRefusal, permittedActors, ruleFor, TrainingRound, type VaultSpec } from '@scs/protocol/resources';
 import {
   asCertified,
   isServed,
   ownReplenishments,
+  questionOf,
   resolveTerms,
+  ruleRefusal,
   sharedNoiseProblem,
   subjectLimit,
   useRefusal,
   wholeMicroRho,
+  type ColumnRead,
 } from '@scs/protocol/rules';
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import type { PolicyCache } from '@scs/proto';
+import { NOT_APPROVED, type Approvals } from '../permissions/approvals.ts';
 import type { Catalogues } from './catalogues.ts';
 import { refusal, type Refusal } from './refusal.ts';
 
@@ -32,6 +36,8 @@ export interface TaskCheckContext {
   /** The catalogues that governance has adopted since the genesis. */
   readonly catalogues?: Pick<Catalogues, 'of' | 'learn'>;
   readonly policies?: PolicyCache;
+  /** Without them, no statement is approved. */
+  readonly approvals?: Approvals;
 }
 
 /**
@@ -150,6 +156,44 @@ const noiseRefusal = (
       );
 };
 
+/** Returns undefined if the Vault lacks the task's catalogue or policy. */
+const ownResolution = (record: TaskRecord, context: TaskCheckContext): ReturnType<typeof resolveTerms> | undefined => {
+  const { genesis, catalogues, manifest, store } = context;
+  const policy = taskPolicy(record, context);
+  const catalogue = catalogues ? catalogues.of(record.semanticVersion) : genesis.catalogue;
+  const attributes = ownOfManifest(manifest.attributes);
+  const ownOf = (vault: string) => (vault === store.vault ? attributes : undefined);
+  return policy && catalogue && resolveTerms(record.spec, catalogue, policy, record.epoch, ownOf);
+};
+
+/** Returns the columns that the task reads in this Vault, or undefined if it does not resolve. */
+export const readsOf = (record: TaskRecord, context: TaskCheckContext): readonly ColumnRead[] | undefined => {
+  const own = ownResolution(record, context);
+  if (!own?.ok) return undefined;
+  const tables = tablesRead(planOfVault(own.value.plan, context.store.vault));
+  return own.value.reads.filter(({ table }) => tables.includes(table));
+};
+
+/** The plan must be the Vault's own resolution. Masters can't turn the time back (C5). */
+const submitterRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
+  const { manifest, store, approvals } = context;
+  const { spec, history } = record;
+  const rule = ruleFor(manifest, spec.submitter);
+  if (!rule) return undefined;
+  const reads = readsOf(record, context);
+  if (!reads) return refusal('PlanMismatch', 'this Vault can’t tell which columns the task reads');
+  const refused = ruleRefusal(rule, {
+    usage: plan.usage,
+    tables: tablesRead(planOfVault(plan, store.vault)),
+    reads,
+    readsKeptFeatures: plan.compute?.kept !== undefined,
+    time: Math.max(history[0]?.time ?? 0, Date.now()),
+  });
+  if (refused) return { ...refused, message: `${refused.message}; its operator may change it, in spec.rules` };
+  if (rule.statements !== 'approved') return undefined;
+  return approvals ? approvals.refusalOf(spec.submitter, questionOf(spec, store.vault)) : NOT_APPROVED;
+};
+
 /**
  * The Vault resolves the plan itself from the terms, the catalogue and the policy, and compares it
  * with the certified one (S6).
@@ -175,17 +219,14 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
       'MatchingNotOffered',
       `the records of ${lacking} have no such identifier; see spec.matching.identifiersIn`,
     );
-  const attributes = ownOfManifest(manifest.attributes);
-  const own = resolveTerms(record.spec, catalogue, policy, record.epoch, (vault) =>
-    vault === store.vault ? attributes : undefined,
-  );
+  const own = ownResolution(record, context);
   // The Vault serves one of its own attributes only while the manifest lists it (S3, C5).
-  if (!own.ok && own.rejection.code === 'UnknownAttribute' && parseOwnName(own.rejection.attribute))
+  if (own?.ok === false && own.rejection.code === 'UnknownAttribute' && parseOwnName(own.rejection.attribute))
     return refusal(
       'AttributeNotOffered',
       `this Vault serves no attribute ${own.rejection.attribute}; its operator may, in spec.attributes`,
     );
-  return own.ok && equalBytes(encodePlan(asCertified(own.value.plan, plan)), encodePlan(plan))
+  return own?.ok && equalBytes(encodePlan(asCertified(own.value.plan, plan)), encodePlan(plan))
     ? noiseRefusal(record, policy, context)
     : refusal(
         'PlanMismatch',
@@ -203,17 +244,17 @@ export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refu
   if (!isServed(spec.class, NEWEST_PROTOCOL))
     return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}`);
   const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
+  const offer = { domains: context.manifest.domains, actors: permittedActors(context.manifest) };
   // The manifest must allow the use of every record (C1), and so of every domain that is read (S4).
-  const refusals = domainsRead(readingOf(plan, context)).map((domain) =>
-    useRefusal(context.manifest, { ...use, domain }),
-  );
+  const refusals = domainsRead(readingOf(plan, context)).map((domain) => useRefusal(offer, { ...use, domain }));
   return (
     refusals.find((refused) => refused !== undefined) ??
     authorizationRefusal(record, context) ??
     roundRefusal(record) ??
     programRefusal(plan, context.manifest) ??
     joinRefusal(record, context) ??
-    planRefusal(record, plan, context)
+    planRefusal(record, plan, context) ??
+    submitterRefusal(record, plan, context)
   );
 };
 

@@ -1,51 +1,17 @@
 /** `vault new` prints the manifest of a Vault. */
 import { Document } from 'yaml';
-import * as z from 'zod';
 import { tryChanges } from '@scs/protocol/catalogue';
 import { nearestName } from '@scs/protocol/core';
-import { usages, type Genesis, type Policy } from '@scs/protocol/governance';
-import { API_VERSION, ActorSpec, ActorReference, GROUP, VERSION } from '@scs/protocol/resources';
+import { usages, type Policy } from '@scs/protocol/governance';
+import { API_VERSION, ActorReference } from '@scs/protocol/resources';
 import { bandSubjects } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
-import {
-  connect,
-  findGenesis,
-  isOffline,
-  requestClusterObject,
-  rulesInForce,
-  tryCluster,
-  withShortTimeout,
-  type RulesInForce,
-} from '@scs/client/cluster';
+import { connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { membersOf, type Member, type Members } from '../../governance/members.ts';
 import { catalogueChangesIn, listProposals } from '../../governance/objects.ts';
-
-interface Member {
-  readonly name: string;
-  readonly address: string;
-  readonly role: string;
-  readonly enterprise?: { readonly namespace: string } | undefined;
-}
-interface Members {
-  readonly all: readonly Member[];
-  /** False if only the genesis is known, which lacks those who joined later. */
-  readonly isCurrent: boolean;
-}
-
-const ActorList = z.object({ items: z.array(z.object({ spec: ActorSpec })) });
-const membersOf = async (invocation: Invocation, { actors: founders }: Genesis): Promise<Members> => {
-  const list = () =>
-    requestClusterObject(withShortTimeout(invocation), 'the actors', ActorList, (api) =>
-      api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors' }),
-    );
-  const listed = isOffline(invocation) ? undefined : await tryCluster(invocation, list);
-  const later = (listed?.items ?? [])
-    .map(({ spec }) => ({ ...spec, name: spec.displayName }))
-    .filter(({ address }) => !founders.some((founder) => founder.address === address));
-  return { all: [...founders, ...later], isCurrent: (listed?.items.length ?? 0) > 0 };
-};
 
 /** A name that two founders share, or that a manifest can't hold, gives way to the address. */
 const referenceTo = ({ name, address }: Member, { all }: Members): string =>

@@ -32,6 +32,22 @@ export const forOwners: readonly ListedCommand[] = [
     load: async () => (await import('../enterprise/vault.ts')).vaultImport,
   },
   {
+    words: ['vault', 'requests'],
+    summary: 'show the statements that wait for your approval',
+    common: true,
+    load: async () => (await import('../enterprise/vault-requests.ts')).vaultRequests,
+  },
+  {
+    words: ['vault', 'approve'],
+    summary: 'let a submitter ask a statement, with parameters or without',
+    load: async () => (await import('../enterprise/vault-requests.ts')).vaultApprove,
+  },
+  {
+    words: ['vault', 'decline'],
+    summary: 'decline a statement, or withdraw its approval',
+    load: async () => (await import('../enterprise/vault-requests.ts')).vaultDecline,
+  },
+  {
     words: ['vault', 'imports'],
     summary: 'show what each file brought, and what was left out',
     load: async () => (await import('../enterprise/vault.ts')).vaultImports,

@@ -97,7 +97,13 @@ const run = async (invocation: Invocation): Promise<void> => {
     for (const warning of warnings) invocation.err(`Warning: ${warning}`);
   };
   const onProgress = progressPrinter(invocation);
-  const answer = await new Session(invocation).ask(source, { ...options, today, onQuote, onProgress });
+  const answer = await new Session(invocation).ask(source, {
+    ...options,
+    today,
+    onQuote,
+    onProgress,
+    waitForApproval: true,
+  });
   if (!destination) return printAnswer(invocation, format, answer);
   let text = '';
   printAnswer({ ...invocation, out: (line) => (text += `${printable(line)}\n`) }, format, answer);

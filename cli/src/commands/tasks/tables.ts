@@ -5,16 +5,18 @@ import { describeLines, tableJson, tablesLines } from '@scs/client/sql';
 import { findTable } from '@scs/client/planner';
 import { CATALOGUE_HELP } from '../../genesis/catalogue-file.ts';
 import type { CliCommand } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 import { catalogueInUse, withVaults } from '../../sql/catalogue-in-use.ts';
 
 const options = {
   ...kubeOptions,
   ...genesisOptions,
+  ...keysOptions,
   catalogue: { type: 'string' },
   output: { type: 'string', short: 'o', default: 'text' },
 } as const;
 const OPTIONS_HELP = `${CATALOGUE_HELP}
+  --keys FOLDER         your key folder (or $SCS_KEYS), to see what the Vaults' rules let you ask
   -o, --output FORMAT   text or json
 ${GENESIS_HELP}
 ${KUBE_HELP}`;

@@ -21,6 +21,7 @@ import type { WaitOptions } from '../../api.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube/api-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
+import { approvalError } from '../../permissions/awaited-approval.ts';
 import { taskFactsOf } from '../../result/facts.ts';
 import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
@@ -108,7 +109,8 @@ export const waitForResult = async (created: Task, { kube, signal, now, onProgre
   let [task, shown] = [created, ''];
   while (!task.status?.result || hasFailed(task)) {
     const { state = 'waiting for the masters', reason, message } = task.status ?? {};
-    if (hasFailed(task)) throw new ScsError(reason ?? state, `task/${name}: ${message ?? `It ended ${state}.`}`);
+    if (hasFailed(task))
+      throw approvalError(task) ?? new ScsError(reason ?? state, `task/${name}: ${message ?? `It ended ${state}.`}`);
     const why = task.status?.state
       ? undefined
       : task.status?.conditions?.find(({ type }) => type === 'Accepted')?.message;

@@ -75,6 +75,10 @@ export interface QuoteContext {
   readonly leftRho: number;
   /** The most rho that one Task may cost. */
   readonly taskRho: number;
+  /** Set if the Vaults' rules for this submitter leave no quorum. */
+  readonly ruleObstacle?: ScsError | undefined;
+  /** These say whose approval is needed, and which Vaults will refuse. */
+  readonly ruleWarnings?: readonly string[];
 }
 
 const MILLION = 1_000_000;
@@ -200,9 +204,14 @@ export const peopleOf = (quoteContext: QuoteContext): Aim['people'] => {
 export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string =>
   `${Number(((100 * rho) / epochRho).toPrecision(3))}%`;
 
-/** A join's result is complete without them, so only its quote can name the Vaults it lacks. */
-export const leftOutWarnings = ({ terms, availability }: QuoteContext): string[] =>
-  terms.joined && availability?.unable.length ? [`The answer will lack ${missingText(availability.unable)}.`] : [];
+/**
+ * Names the Vaults that will not answer, or not yet. A join's result is complete without them, so
+ * only its quote can name those that it lacks.
+ */
+export const leftOutWarnings = ({ terms, availability, ruleWarnings = [] }: QuoteContext): string[] => [
+  ...(terms.joined && availability?.unable.length ? [`The answer will lack ${missingText(availability.unable)}.`] : []),
+  ...ruleWarnings,
+];
 
 /** The joiner's work grows with the Vaults, which the planner did not know. */
 const joinerObstacle = ({ plan }: TaskRequest, { joinedTables = [], terms }: QuoteContext): ScsError | undefined => {
@@ -236,6 +245,7 @@ const quorumAdvice = (answering: number, hindered: readonly { readonly reason: s
 export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: QuoteContext): ScsError | undefined => {
   const { availability, quorum, vaults, leftRho, terms } = quoteContext;
   if (requests.length === 0) return undefined;
+  if (quoteContext.ruleObstacle) return quoteContext.ruleObstacle;
   const away = availability?.hindered ?? [];
   if (terms.joined && away.length > 0)
     return new ScsError(

@@ -128,7 +128,7 @@ export const explainJson = (preparation: Preparation, quoteContext: QuoteContext
     },
     privacyLoss,
     threshold: quoteContext.setting.threshold,
-    warnings: obstacle ? [obstacle.message] : [],
+    warnings: obstacle ? [obstacle.message] : [...(quoteContext.ruleWarnings ?? [])],
     statements: forecastIn(preparation, quoteContext).map(({ statement, ...rest }) => ({
       title: statement.title,
       sql: statement.text,
@@ -144,5 +144,5 @@ export const explanationOf = (quote: {
   obstacle: Error | undefined;
 }): Explanation => ({
   ...explainJson(quote.preparation, quote.quoteContext),
-  warnings: quote.obstacle ? [quote.obstacle.message] : [],
+  warnings: quote.obstacle ? [quote.obstacle.message] : [...(quote.quoteContext.ruleWarnings ?? [])],
 });

@@ -9,7 +9,7 @@ import { tableLines } from './text.ts';
 import { formatNumber } from './values.ts';
 import { quoteLiteral } from '../names.ts';
 
-export interface ShownTable {
+export interface ShownTable extends Pick<PlainTable, 'forbidden' | 'rules'> {
   /** It has only the columns that some Vault has, as far as the Vaults say. */
   readonly table: Table;
   /** The names of the other columns. */
@@ -169,7 +169,7 @@ const vaultLines = (vaults: readonly ShownVault[] | undefined): string[] => {
 
 const SUBJECT = 'The person or household.';
 
-export const describeLines = ({ table, vaults, absent, joins }: ShownTable): string[] => [
+export const describeLines = ({ table, vaults, absent, joins, rules = [] }: ShownTable): string[] => [
   table.description ? `${table.name}: ${table.description}` : table.name,
   ...(table.onePerSubject ? ['It has one row for each subject.'] : []),
   ...(joins ? [`Within a Vault it goes together with ${joins.join(', ')}.`] : []),
@@ -195,6 +195,7 @@ export const describeLines = ({ table, vaults, absent, joins }: ShownTable): str
   ...(absent ? ['', `No Vault says that it has ${absent.join(', ')}.`] : []),
   '',
   ...vaultLines(vaults),
+  ...rules.flatMap(({ vault, lines }) => ['', `Your rule in ${vault}:`, ...lines.map((line) => `  ${line}`)]),
   ...table.columns.flatMap(valueLines),
 ];
 
@@ -203,6 +204,8 @@ export const tableJson = ({
   vaults,
   absent,
   joins,
+  forbidden,
+  rules,
 }: ShownTable): PlainTable => ({
   name,
   description,
@@ -210,6 +213,8 @@ export const tableJson = ({
   ...(onePerSubject && { onePerSubject }),
   ...(joins && { joins }),
   ...(absent && { absent }),
+  ...(forbidden && { forbidden }),
+  ...(rules && { rules }),
   columns: [
     { name: 'subject', type: 'key', nullable: false, groupable: false, description: SUBJECT },
     ...columns.map((column) => {

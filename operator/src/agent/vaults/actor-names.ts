@@ -32,10 +32,11 @@ const lookUp = async (
 /** Keeps what the status says. A new name is left out while no master answers. */
 export const namedActors = async (
   directory: ActorDirectory,
-  { spec: { enterprise, actors, quotas }, status }: Vault,
+  { spec: { enterprise, actors, quotas, rules = [] }, status }: Vault,
   signal: AbortSignal,
 ): Promise<NamedActors> => {
-  const names = new Set([enterprise, ...actors, ...quotas.flatMap(({ actor }) => actor ?? [])].filter(isActorName));
+  const limited = [...quotas, ...rules].flatMap(({ actor }) => actor ?? []);
+  const names = new Set([enterprise, ...actors, ...limited].filter(isActorName));
   const entryOf = async (name: string): Promise<NamedActors> => {
     const known = status?.actors?.find((entry) => entry.name === name);
     if (known) return [known];
@@ -50,11 +51,11 @@ export const namedActors = async (
   return (await Promise.all([...names].map(entryOf))).flat();
 };
 
-/** Leaves out the actors and quotas whose names mean nobody. */
+/** Leaves out the actors, quotas and rules whose names mean nobody. */
 export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
   const addressOf = (actor: string): string | undefined =>
     isActorName(actor) ? named.find(({ name }) => name === actor)?.address : actor;
-  const { enterprise, actors, quotas } = vault.spec;
+  const { enterprise, actors, quotas, rules } = vault.spec;
   const spec = {
     ...vault.spec,
     enterprise: addressOf(enterprise) ?? enterprise,
@@ -63,6 +64,12 @@ export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
       if (quota.actor === undefined) return [quota];
       const actor = addressOf(quota.actor);
       return actor === undefined ? [] : [{ ...quota, actor }];
+    }),
+    ...(rules && {
+      rules: rules.flatMap((rule) => {
+        const actor = addressOf(rule.actor);
+        return actor === undefined ? [] : [{ ...rule, actor }];
+      }),
     }),
   };
   return { ...vault, spec };

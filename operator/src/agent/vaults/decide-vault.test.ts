@@ -312,3 +312,26 @@ test('a Vault that runs and is not heard leads to DNS', () => {
   const { status } = decide({ health: undefined, pod });
   expect(status.conditions?.find(({ type }) => type === 'Ready')?.message).toContain('networkPolicy.dns');
 });
+
+test('C5: a rule permits its actor, and news for it are offered while the Vault stays Ready', () => {
+  const actor = `0x${'b'.repeat(64)}`;
+  const rules = [{ actor, sealed: 'bmV3' }];
+  const input: VaultInput = {
+    vault: { ...vault, spec: { ...vault.spec, rules: [{ actor, statements: 'approved' }] } },
+    enterprise,
+    pod: undefined,
+    health: { ...health, rules: { waiting: 2, rules } },
+    certified: { ...certified, actors: [actor] },
+    mastersReachable: true,
+    protocolVersion: 5,
+    refusal: undefined,
+    subjectRights: false,
+    hasCertificate: false,
+  };
+  const { status, register } = decideVault(input, 0);
+  expect(register).toMatchObject({ actors: [actor], rules, revision: 3 });
+  expect(status).toMatchObject({ state: 'Ready', waitingRequests: 2 });
+  expect(status.conditions).toContainEqual(expect.objectContaining({ status: 'False', reason: 'ApprovalRequested' }));
+  expect(decideVault({ ...input, certified: { ...register!, registeredAt: 8n } }, 0).register).toBeUndefined();
+  expect(decideVault({ ...input, protocolVersion: 4 }, 0).register).toBeUndefined();
+});

@@ -2,8 +2,10 @@
 import { versionHas } from '@scs/protocol/core';
 import type { LocalAttribute, VaultOffer, VaultRecord } from '@scs/protocol/log';
 import {
+  permittedActors,
   VaultSpec,
   type RestoreOutcome,
+  type RulesReport,
   type SourcesReport,
   type Vault,
   type VaultStatus,
@@ -31,6 +33,7 @@ export interface VaultHealth {
   readonly lastBackupTime?: string | undefined;
   readonly lastRestore?: RestoreOutcome | undefined;
   readonly sources?: SourcesReport | undefined;
+  readonly rules?: RulesReport | undefined;
 }
 export interface VaultInput {
   readonly vault: Vault;
@@ -77,6 +80,7 @@ export const DEGRADED_REASONS: ReadonlySet<string> = new Set([
 ]);
 /** The status is written at least this often, so that its age shows an agent that is gone. */
 const HEARTBEAT_MS = 60_000;
+const MAX_OFFERED_ACTORS = 1000;
 /** A loading Vault serves its existing data. New sources are offered once they are loaded. */
 const isLoading = ({ reason }: VaultHealth): boolean => reason === 'Importing' || reason === 'SourceFailed';
 
@@ -89,8 +93,10 @@ const awaitingSources = ({ vault, health }: VaultInput): VaultHealth | undefined
 export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   const input = { ...given, health: awaitingSources(given) };
   const { vault, health, certified } = input;
-  const offer = health && offerOf(input, health);
-  const registered = offer !== undefined && offer.revision === certified?.revision;
+  const offer = health && offerOf(input, health, sealedRules(input));
+  // A Vault stays Ready while only the news for its submitters are on their way.
+  const registered = health !== undefined && offerOf(input, health, certified?.rules).revision === certified?.revision;
+  const waitingRequests = health ? health.rules?.waiting : vault.status?.waitingRequests;
   const { state, reason, message } = diagnoseVault(input, registered);
   const observedGeneration = vault.metadata.generation ?? 0;
   const ready: NewCondition = { type: 'Ready', status: state === 'Ready' ? 'True' : 'False', reason, message };
@@ -106,6 +112,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     ...joinsPrivate(input),
     ...manifestApplied(input),
     ...sourcesMatch(sources),
+    ...requestsAnswered(vault, waitingRequests),
   ];
   // Drop the conditions that do not apply any more.
   const before = (vault.status?.conditions as Condition[] | undefined)?.filter((c) =>
@@ -123,6 +130,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
       ...(backupTime !== undefined && { lastBackupTime: backupTime }),
       ...(lastRestore && { lastRestore }),
       ...(sources.length > 0 && { sources }),
+      ...(waitingRequests !== undefined && { waitingRequests }),
       ...(health?.publicKey && { publicKey: health.publicKey }),
       ...(certified && { registeredAtHeight: Number(certified.registeredAt) }),
       ...(health?.localAttributes?.length && { localAttributes: [...health.localAttributes] }),
@@ -132,7 +140,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
       offer &&
       health?.ready &&
       !isLoading(health) &&
-      !registered &&
+      offer.revision !== certified?.revision &&
       input.mastersReachable &&
       vault.spec.enterprise === input.enterprise
         ? offer
@@ -193,6 +201,18 @@ const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewConditio
   return message
     ? [{ type: 'SourcesMatch', status: 'False', reason: 'SourceDiffers', message: message.slice(0, 1024) }]
     : [];
+};
+
+/** This condition exists only while statements wait for approval (docs/adr/0119). */
+const requestsAnswered = ({ metadata: { name, namespace } }: Vault, waiting = 0): NewCondition[] => {
+  const count = waiting === 1 ? 'A statement waits' : `${waiting} statements wait`;
+  const message = `${count} for approval. See kubectl symphony vault requests ${name} -n ${namespace}.`;
+  return waiting > 0 ? [{ type: 'RequestsAnswered', status: 'False', reason: 'ApprovalRequested', message }] : [];
+};
+
+const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultOffer['rules'] => {
+  const rules = health?.rules?.rules.filter(({ actor }) => vault.spec.rules?.some((rule) => rule.actor === actor));
+  return versionHas(protocolVersion, 'sealedRules') && rules?.length ? rules : undefined;
 };
 
 /** Reports where the journal is stored, so that a missing copy is visible (B8). */
@@ -291,6 +311,7 @@ const diagnoseVault = (
 const offerOf = (
   { vault, enterprise, certified, protocolVersion = 1 }: VaultInput,
   health: VaultHealth,
+  rules: VaultOffer['rules'],
 ): VaultOffer => {
   const spec = VaultSpec.parse(vault.spec);
   const offer = {
@@ -300,7 +321,7 @@ const offerOf = (
     publicKey: health.publicKey,
     noiseKeyCommitment: health.noiseKeyCommitment,
     domains: versionHas(protocolVersion, 'offeredFields') ? withFields(spec) : withoutFields(spec),
-    actors: spec.actors,
+    actors: permittedActors(spec).slice(0, MAX_OFFERED_ACTORS),
     sizeBand: spec.sizeBand,
     revision: certified?.revision ?? 0,
     journal: health.journal,
@@ -311,6 +332,7 @@ const offerOf = (
     ...(versionHas(protocolVersion, 'joins') && spec.matching && { matching: spec.matching }),
     ...(versionHas(protocolVersion, 'chosenVaults') && spec.labels && { labels: spec.labels }),
     ...(versionHas(protocolVersion, 'sharedNoise') && spec.sharedNoise && { sharedNoise: spec.sharedNoise }),
+    ...(rules && { rules }),
     ...(health.localAttributes?.length && { localAttributes: [...health.localAttributes] }),
   };
   const isDecided = certified === undefined || (certified.removedAt === undefined && sameOffer(certified, offer));

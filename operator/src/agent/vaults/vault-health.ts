@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { decodeCanonical } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { LocalAttribute } from '@scs/protocol/log';
-import { RestoreOutcome, SourcesReport } from '@scs/protocol/resources';
+import { RestoreOutcome, RulesReport, SourcesReport } from '@scs/protocol/resources';
 import {
   authoritiesFor,
   clientCredentials,
@@ -52,6 +52,7 @@ export const vaultHealth = (
         lastBackupTime: reply.lastBackupTime?.slice(0, 32),
         lastRestore: reply.lastRestore ? RestoreOutcome.parse(JSON.parse(reply.lastRestore)) : undefined,
         sources: reply.sources ? SourcesReport.parse(JSON.parse(reply.sources)) : undefined,
+        rules: reply.rules ? RulesReport.parse(JSON.parse(reply.rules)) : undefined,
       };
     } catch (cause) {
       log.debug({ target, cause: cause instanceof Error ? cause.message : String(cause) }, 'the Vault does not answer');

@@ -55,6 +55,8 @@ export interface VaultContext {
 }
 const NOT_READY_MS = 2_000;
 const READY_MS = 30_000;
+/** Owners and submitters wait for each other's news. */
+const APPROVING_MS = 5_000;
 
 export const reconcileVault = async (
   context: VaultContext,
@@ -104,7 +106,9 @@ export const reconcileVault = async (
   );
   if (decision.register) await register(context, decision.register, refusals, signal);
   await writeStatus(context, vault, { ...decision.status, ...(actors.length > 0 && { actors }) });
-  return { requeueAfterMs: decision.status.state === 'Ready' ? READY_MS : NOT_READY_MS };
+  if (decision.status.state !== 'Ready') return { requeueAfterMs: NOT_READY_MS };
+  const approves = vault.spec.rules?.some(({ statements }) => statements === 'approved');
+  return { requeueAfterMs: approves ? APPROVING_MS : READY_MS };
 };
 
 /** Reads the answer from the pod or, if there is none, predicts it for the next pod. */
@@ -272,7 +276,8 @@ const certifiedVault = async (
   try {
     const leaf = await masters.getLeaf(`vault/${key}`, { signal, timeoutMs: 5_000 });
     const meta =
-      (spec.programs ??
+      (spec.rules ??
+        spec.programs ??
         spec.period ??
         spec.matching ??
         spec.labels ??
@@ -323,6 +328,11 @@ const writeStatus = async (
     metadata: { name: vault.metadata.name, namespace: vault.metadata.namespace! },
     status,
   });
+  const requested = status.conditions?.find(({ type }) => type === 'RequestsAnswered');
+  if (requested && (status.waitingRequests ?? 0) > (before?.waitingRequests ?? 0)) {
+    const { reason, message: note } = requested;
+    events.record({ regarding: regarding(vault), type: 'Normal', reason, action: 'Reconcile', note });
+  }
   const readyOf = (of: Vault['status']) => of?.conditions?.find(({ type }) => type === 'Ready');
   const ready = readyOf(status);
   if (!ready || (before?.state === status.state && readyOf(before)?.reason === ready.reason)) return;

@@ -1,7 +1,7 @@
 /** Lists the Vaults that hold a domain's slots, for `kubectl get domains` (rule B1). */
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
-import type { Matching } from '@scs/protocol/resources';
+import type { Matching, SealedRule } from '@scs/protocol/resources';
 import { sharesNoise } from '@scs/protocol/plan';
 import { has, isActiveEnterprise, isVaultAbsent, slotsIn, type DomainSlot } from '@scs/protocol/rules';
 
@@ -22,6 +22,7 @@ export interface DomainSlotRow {
   readonly programs?: readonly string[];
   readonly period?: { readonly first: string; readonly last: string };
   readonly matching?: Matching;
+  readonly rules?: readonly SealedRule[];
   readonly labels?: readonly string[];
   readonly enterprise?: string;
   readonly sharesNoise?: boolean;
@@ -43,6 +44,7 @@ const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lo
     ...(has(state, 'offeredPrograms') && { programs: [offer.programs ?? []].flat() }),
     ...(offer.period && { period: offer.period }),
     ...(offer.matching && { matching: offer.matching }),
+    ...(offer.rules && { rules: offer.rules }),
     ...(offer.labels && { labels: offer.labels }),
     ...(policy.privacy.colludingEnterprises !== undefined && {
       enterprise: offer.enterprise,
@@ -61,11 +63,20 @@ const withFewFields = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[]
   rows.flatMap(({ fields = [] }) => fields).length <= MAX_LISTED
     ? rows
     : rows.map(({ fields: _fields, ...row }) => row);
+/** The sealed rules of all slots have at most this many characters together. */
+const MAX_SEALED = 400_000;
+const withRulesThatFit = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
+  let length = 0;
+  return rows.map(({ rules, ...row }) => {
+    length += (rules ?? []).reduce((sum, { sealed }) => sum + sealed.length, 0);
+    return rules && length <= MAX_SEALED ? { ...row, rules } : row;
+  });
+};
 const named = ({ vault, state }: DomainSlotRow): string =>
   state === 'Serving' ? vault : `${vault} (${state.toLowerCase()})`;
 
 export const domainSlotStatus = (state: State, domain: string, policy: Policy) => {
-  const rows = slotsIn(state, domain).map((place) => rowOf(state, domain, policy, place));
+  const rows = withRulesThatFit(slotsIn(state, domain).map((place) => rowOf(state, domain, policy, place)));
   const places = withFewFields(withinSize(rows));
   const more = places.length - MAX_NAMES;
   return {

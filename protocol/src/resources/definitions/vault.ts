@@ -186,6 +186,8 @@ export const Vault: Definition = {
     'spec.domains[].classes': 'set',
     'spec.rights.auditorKeys': 'set',
     'spec.actors': 'set',
+    'spec.rules': { keys: ['actor'] },
+    'spec.rules[].tables': { keys: ['name'] },
     'spec.measurements': 'set',
     'spec.limits': { keys: ['usage'] },
     'spec.attributes': { keys: ['name'] },

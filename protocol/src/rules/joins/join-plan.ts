@@ -1,5 +1,6 @@
 /** Checks the Vaults that a task names against the sides of its join (rules J1, S4). */
 import type { Catalogue } from '../../catalogue/catalogue.ts';
+import { identifiersOf } from '../../catalogue/identifiers.ts';
 import { unapprovedSides } from '../../catalogue/joined-sides.ts';
 import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { JoinedVault } from '../../plan/join.ts';
@@ -62,8 +63,14 @@ export const withJoin = (
   if (unapproved) return refused({ code: 'JoinNotApproved', identifier, domains: unapproved });
   const bounds = catalogue.domains.filter(({ name }) => tables.flat().includes(name)).map((of) => of.overlapBound);
   const vaults = join.vaults.toSorted((a, b) => (a.vault < b.vault ? -1 : 1));
+  const matchedBy = tables.flat().flatMap((table) =>
+    identifiersOf(catalogue, table)
+      .filter(({ column }) => column === identifier)
+      .map(({ name }) => ({ table, column: name })),
+  );
   return resolved({
     ...resolution.value,
+    reads: [...resolution.value.reads, ...matchedBy],
     plan: { ...plan, overlapBound: overlapOf(policy, Math.max(...bounds)), join: { identifier, vaults } },
   });
 };

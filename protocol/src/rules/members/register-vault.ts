@@ -87,6 +87,8 @@ const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | 
     return fault('OfferInvalid', `${offer.vault} names its fields, which takes version 5 of the protocol`);
   if (fields.length > MAX_OFFERED_FIELDS)
     return fault('OfferInvalid', `${offer.vault} names more than ${MAX_OFFERED_FIELDS} fields`);
+  if (offer.rules && !has(draft, 'sealedRules'))
+    return fault('OfferInvalid', `${offer.vault} shows its rules, which takes version 5 of the protocol`);
   const limited = (offer.limits ?? []).map(({ usage }) => usage);
   if (new Set(limited).size !== limited.length) return fault('OfferInvalid', `${offer.vault} limits a usage twice`);
   const policy = policyInForce(ctx);

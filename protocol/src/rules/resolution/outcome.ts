@@ -22,10 +22,20 @@ export const all = <T>(results: readonly Resolved<T>[]): Resolved<readonly T[]> 
  * queried directly has no query attribute (rule S1).
  */
 export interface Derived {
+  /** The table in which the task names it. */
+  readonly table: string;
   readonly attribute: QueryAttribute | undefined;
   readonly canonical: CanonicalAttribute;
   /** The Vault that defines the attribute, if it is not in the catalogue (rule S3). */
   readonly vault?: string;
   /** True if its values come from another domain's records (rule S4). */
   readonly crosses: boolean;
+}
+
+/** A column or an identifier that a task reads, by the names that `describe` shows. */
+export interface ColumnRead {
+  readonly table: string;
+  readonly column: string;
+  /** The other table from which its values come, if any (rule S4). */
+  readonly from?: string;
 }

@@ -30,7 +30,7 @@ import { semanticHashKey } from '../../catalogue/semantic-hash.ts';
 import { directPredicateOf, groupOf, predicateOf, type HashKeyOf } from './derivation.ts';
 import { measureOf, measuresRejection } from './measures.ts';
 import { nearestName } from '../../core/nearest-name.ts';
-import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
+import { all, refused, resolved, type ColumnRead, type Derived, type Resolved } from './outcome.ts';
 
 /** The definitions against which a task is resolved (rule S6). */
 export interface Semantics {
@@ -44,6 +44,8 @@ export interface Resolution {
   readonly plan: Plan;
   /** One sentence for each deprecated attribute that the task uses (rule S7). */
   readonly warnings: readonly string[];
+  /** Each column that the plan reads, once. A Vault compares them with its rules (rule C5). */
+  readonly reads: readonly ColumnRead[];
 }
 
 const stateRejection = (
@@ -85,7 +87,7 @@ export const derive = (semantics: Semantics, wanted: string, name: string): Reso
   const crosses = foreign !== undefined && isApproved(attribute, lineage, canonical);
   if (foreign !== undefined && !crosses)
     return refused({ code: 'CrossDomainNotApproved', attribute: name, domain: foreign, wanted });
-  return resolved({ attribute, canonical, crosses });
+  return resolved({ table: wanted, attribute, canonical, crosses });
 };
 /** Looks up a Vault's own attribute as it was in the epoch of admission (rules S3, S6). */
 const deriveOwn = (
@@ -110,7 +112,7 @@ const deriveOwn = (
   if (retired) return refused(retired);
   if (attribute.domain !== wanted)
     return refused({ code: 'CrossDomainNotApproved', attribute: name, domain: attribute.domain, wanted });
-  return resolved({ attribute, canonical, crosses: false, vault });
+  return resolved({ table: wanted, attribute, canonical, crosses: false, vault });
 };
 /** Returns the Vault whose own attributes are used, if any. Only one is allowed (rule S3). */
 const scopeOf = (used: readonly Derived[]): Resolved<string | undefined> => {
@@ -255,6 +257,15 @@ const warningsOf = (used: readonly Derived[]): readonly string[] =>
     .map(({ name, successor }) => `Attribute ${name} is deprecated.${successor ? ` Use ${successor}.` : ''}`)
     .toSorted();
 
+const readsOf = (used: readonly Derived[]): readonly ColumnRead[] => {
+  const reads = used.map((derived) => ({
+    table: derived.table,
+    column: nameOf(derived),
+    ...(derived.crosses && { from: derived.canonical.domain }),
+  }));
+  return [...new Map(reads.map((read) => [`${read.table} ${read.column}`, read])).values()];
+};
+
 const unknownDomain = (catalogue: Catalogue, domain: string): Rejection => {
   const nearest = nearestName(
     domain,
@@ -295,7 +306,7 @@ export const resolutionOf = (
     minimumResultCardinality: Math.max(terms.privacy.minimumResultCardinality, privacy.minimumResultCardinality),
     overlapBound: overlapOf(policy, largestBound(catalogue, domainsRead({ ...asked, crossed }))),
   };
-  return resolved({ plan, warnings: warningsOf(used) });
+  return resolved({ plan, warnings: warningsOf(used), reads: readsOf(used) });
 };
 
 /**

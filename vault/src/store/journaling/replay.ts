@@ -24,6 +24,7 @@ import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
 import { recordOwnDecision } from '../subjects/own-revocations.ts';
 import { JoinBinding, recordBinding } from '../join-bindings.ts';
+import { recordRequest } from '../statement-requests.ts';
 import { listAllKeptParts } from '../kept-parts.ts';
 import { applyReplenishment } from '../budget/replenish.ts';
 import { quotaUseRow } from '../budget/quota-uses.ts';
@@ -136,6 +137,7 @@ const Entry = z.discriminatedUnion('kind', [
       .exactOptional(),
   }),
   JoinBinding.extend({ kind: z.literal('join') }),
+  z.object({ kind: z.literal('request'), number: z.int(), json: z.string() }),
   z.object({ kind: z.literal('batch'), task, key: z.string(), members: z.string() }),
   z.object({ kind: z.literal('activate'), task, time: amount, members: z.string() }),
   /** `height` is the release's height. It is absent if the task was charged without a release. */
@@ -313,6 +315,8 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
       ]);
     case 'join':
       return recordBinding(sql, e);
+    case 'request':
+      return recordRequest(sql, e);
     case 'commit':
       if (e.height !== undefined) await listAllKeptParts(sql, await requireReservation(sql, e.task));
       await settleReservation(sql, e.task, 'committed', e.used);

@@ -29,6 +29,7 @@ const UNRELATED: readonly JournalKind[] = [
   'refresh',
   'output',
   'join',
+  'request',
   'commit',
   'release',
   'replenish',

@@ -1,0 +1,212 @@
+/** The `vault` commands by which owners approve and decline statements (ADR 0119). */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { usages } from '@scs/protocol/governance';
+import { isCovered, partsOf, stateAt, type Parameter, type StatementRequest } from '@scs/protocol/rules';
+import { encodeSqlPlan } from '@scs/protocol/sql';
+import { connect, findGenesis, rulesInForce } from '@scs/client/cluster';
+import { readText, ScsError, UsageError } from '@scs/client/core';
+import { planReport, SqlError, type SqlSource } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
+import { inOneLine, wholePlan } from '@scs/client/sql';
+import { membersOf } from '../../governance/members.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { lookupsOption } from '../../sql/lookups.ts';
+import { todayOption } from '../../sql/options.ts';
+import { requestLines } from '../../vault/request-lines.ts';
+import {
+  approveRequest,
+  decide,
+  declineRequest,
+  listRequests,
+  reviewRequest,
+  type ReviewedRequest,
+} from '../../vault/requests.ts';
+import { vaultName } from '../../vault/verb.ts';
+
+const VAULT_HELP = KUBE_HELP.replace('the task', 'the Vault');
+
+const groupOf = async (invocation: Invocation) => {
+  const { genesis } = await findGenesis(invocation, () => connect(invocation));
+  const [{ catalogue, policy }, members] = await Promise.all([
+    rulesInForce(invocation, genesis),
+    membersOf(invocation, genesis),
+  ]);
+  const nameOf = (address: string): string => {
+    const name = members.all.find((member) => member.address === address)?.name;
+    return name === undefined ? address : `${name} (${address.slice(0, 10)})`;
+  };
+  const linesOf = (request: ReviewedRequest, showsPlan = false): string =>
+    requestLines(request, { now: invocation.now(), policy, nameOf, showsPlan }).join('\n');
+  return { catalogue, members: members.all, linesOf };
+};
+type Group = Awaited<ReturnType<typeof groupOf>>;
+
+const numberOf = (word: string | undefined): number => {
+  if (word !== undefined && /^[1-9]\d{0,8}$/.test(word)) return Number(word);
+  throw new UsageError('Which request? Give its NUMBER, as kubectl symphony vault requests lists it.');
+};
+
+const numbered = (requests: readonly StatementRequest[], number: number): StatementRequest => {
+  const request = requests.find((one) => one.number === number);
+  if (request) return request;
+  throw new ScsError('RequestUnknown', `There is no request ${number}. See kubectl symphony vault requests --all.`);
+};
+
+/** Reads `day`, `day=2026-01-01..2026-12-31` or `category=TEA,COFFEE`. */
+export const parseParameter = (text: string): Parameter => {
+  const [, column, limits] = /^([^=]+)(?:=(.+))?$/.exec(text) ?? [];
+  if (column === undefined) throw new UsageError('--parameter takes COLUMN, COLUMN=FROM..TO or COLUMN=A,B,C.');
+  if (limits === undefined) return { column };
+  const [from, to] = limits.split('..');
+  if (to === undefined) return { column, values: limits.split(',') };
+  return { column, ...(from && { from }), ...(to && { to }) };
+};
+
+const plannedText = async (source: SqlSource, catalogue: Catalogue, today?: string) => {
+  const report = planReport(source, catalogue, await loadPostgres(), today);
+  const plan = wholePlan(report);
+  if (!plan) throw new UsageError(`${source.name} reads no table, so there is nothing to approve.`);
+  return { sql: report.source.text, sqlPlan: encodeSqlPlan(plan) };
+};
+
+const approveFile = async (invocation: Invocation, vault: string, file: string, { catalogue, members }: Group) => {
+  const given = invocation.required('for');
+  const [member, namesake] = members.filter(({ name }) => name === given);
+  const submitter = given.startsWith('0x') ? given : member?.address;
+  if (submitter === undefined || namesake)
+    throw new ScsError('ActorUnknown', `No single actor is called ${given}. "kubectl get actors" lists them.`);
+  const usage = usages.find((name) => name === (invocation.text('usage') ?? 'analytics'));
+  if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
+  const text = file === '-' ? await invocation.input() : await readText(file, 'SQL');
+  const source = { text, name: file, lookups: await lookupsOption(invocation) };
+  const planned = await plannedText(source, catalogue, todayOption(invocation));
+  const parameters = invocation.texts('parameter').map(parseParameter);
+  return decide(invocation, vault, { kind: 'add', submitter, usage, parameters, planned });
+};
+
+/** Gives each approved text the plan of this release, where that has another normal form. */
+const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Group): Promise<void> => {
+  const approved = (await listRequests(invocation, vault)).filter(
+    (one) => one.state === 'approved' && one.isTextChecked,
+  );
+  for (const request of approved) {
+    const { number, sql: text = '' } = request;
+    try {
+      const { sqlPlan } = await plannedText({ text, name: `Request ${number}` }, catalogue);
+      const exact = { ...request, parameters: [] };
+      const isCurrent = isCovered({ ...exact, sqlPlan }, [{ ...exact, parts: partsOf(exact) }]);
+      if (!isCurrent) await decide(invocation, vault, { kind: 'renew', number, sqlPlan });
+      invocation.out(`Request ${number} ${isCurrent ? 'holds as it is' : "has this release's plan now"}.`);
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      invocation.err(inOneLine(`Warning: the text of request ${number} can't be planned any more: ${error.reason}`));
+    }
+  }
+  if (approved.length === 0) invocation.err(`Vault ${vault} has no approved text.`);
+};
+
+export const vaultRequests: CliCommand = {
+  help: `kubectl symphony vault requests NAME [NUMBER] -n NAMESPACE [--all]
+
+Shows the statements that wait for approval: what they read, the partners, the privacy loss and the earnings.
+A text is shown only if this machine's planner finds that it is what would run. With NUMBER, the plan is shown too.
+
+  --all                 also those that are approved, declined or expired
+  -o, --output FORMAT   text or json
+${GENESIS_HELP}
+${VAULT_HELP}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    all: { type: 'boolean' },
+    output: { type: 'string', short: 'o', default: 'text' },
+  },
+  arguments: 2,
+  run: async (invocation) => {
+    const format = formatOf(invocation, ['text', 'json']);
+    const [name, word] = invocation.positionals;
+    const vault = vaultName(name);
+    const [requests, { catalogue, linesOf }] = await Promise.all([
+      listRequests(invocation, vault),
+      groupOf(invocation),
+    ]);
+    const now = invocation.now().getTime();
+    const listed = requests.filter((request) => invocation.flag('all') || stateAt(request, now) === 'waiting');
+    const reviewed: ReviewedRequest[] = [];
+    for (const request of word === undefined ? listed : [numbered(requests, numberOf(word))])
+      reviewed.push(await reviewRequest(request, catalogue));
+    const plain = reviewed.map(({ sql: _claimed, sqlPlan: _asked, planned: _planned, ...request }) => ({
+      ...request,
+      state: stateAt(request, now),
+    }));
+    if (format === 'json') invocation.out(JSON.stringify(plain, null, 2));
+    else if (reviewed.length > 0) invocation.out(reviewed.map((one) => linesOf(one, word !== undefined)).join('\n\n'));
+    else invocation.err(`No request waits in Vault ${vault}.`);
+  },
+};
+
+export const vaultApprove: CliCommand = {
+  help: `kubectl symphony vault approve NAME NUMBER -n NAMESPACE [--parameter COLUMN]
+kubectl symphony vault approve NAME -n NAMESPACE -f report.sql --for SUBMITTER [--parameter COLUMN]
+kubectl symphony vault approve NAME -n NAMESPACE --renew
+
+Lets a submitter whose rule says "statements: approved" ask a statement, as often as its budget allows.
+
+  -f, --file FILE       approve these statements before they are asked; - reads standard input
+  --for SUBMITTER       name or address of the submitter who may ask them
+  --usage USAGE         the usage for which they may be asked (default analytics)
+  --lookup NAME=FILE    a CSV file that they read as the table NAME; repeatable
+  --parameter COLUMN    the constants that this column is compared with may change; repeatable.
+                        COLUMN=FROM..TO and COLUMN=A,B,C limit them
+  --renew               plan all approved texts again, if the notes of an upgrade say so
+${GENESIS_HELP}
+${VAULT_HELP}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    file: { type: 'string', short: 'f' },
+    for: { type: 'string' },
+    usage: { type: 'string' },
+    lookup: { type: 'string', multiple: true },
+    parameter: { type: 'string', multiple: true },
+    renew: { type: 'boolean' },
+  },
+  arguments: 2,
+  run: async (invocation) => {
+    const [name, word] = invocation.positionals;
+    const vault = vaultName(name);
+    const file = invocation.text('file');
+    if ([word !== undefined, file !== undefined, invocation.flag('renew')].filter(Boolean).length !== 1)
+      throw new UsageError("Give a request's NUMBER, or -f FILE, or --renew.");
+    if (file === undefined && (invocation.text('for') ?? invocation.text('usage')) !== undefined)
+      throw new UsageError('--for and --usage go with -f. A request has its own submitter and usage.');
+    const group = await groupOf(invocation);
+    if (invocation.flag('renew')) return renewAll(invocation, vault, group);
+    const approveNumber = async (): Promise<StatementRequest> => {
+      const reviewed = await reviewRequest(
+        numbered(await listRequests(invocation, vault), numberOf(word)),
+        group.catalogue,
+      );
+      return approveRequest(invocation, vault, reviewed, invocation.texts('parameter').map(parseParameter));
+    };
+    const approved = await (file === undefined ? approveNumber() : approveFile(invocation, vault, file, group));
+    invocation.out(group.linesOf(await reviewRequest(approved, group.catalogue)));
+  },
+};
+
+export const vaultDecline: CliCommand = {
+  help: `kubectl symphony vault decline NAME NUMBER -n NAMESPACE --reason TEXT
+
+Declines a request, or withdraws an approval. The Vault refuses that statement from the next Task on.
+
+  --reason TEXT         one line for the submitter; the masters and the Task's other Vaults can read it too
+${VAULT_HELP}`,
+  options: { ...kubeOptions, reason: { type: 'string' } },
+  arguments: 2,
+  run: async (invocation) => {
+    const [name, word] = invocation.positionals;
+    const { number } = await declineRequest(invocation, vaultName(name), numberOf(word), invocation.required('reason'));
+    invocation.out(`Request ${number} is declined.`);
+  },
+};

@@ -1,0 +1,13 @@
+/** Tells SQL clients what the Vaults' rules let this submitter ask (ADR 0119). */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { ShownTable } from '@scs/client/sql';
+
+/** A table's description becomes its comment. No plan depends on it. */
+export const withRulesInComments = (catalogue: Catalogue, tables: readonly ShownTable[]): Catalogue => ({
+  ...catalogue,
+  domains: catalogue.domains.map((domain) => {
+    const rules = tables.find(({ table }) => table.name === domain.name)?.rules ?? [];
+    const sentences = rules.map(({ vault, lines }) => `Your rule in ${vault}: ${lines.join(' ')}`);
+    return sentences.length > 0 ? { ...domain, description: [domain.description, ...sentences].join(' ') } : domain;
+  }),
+});

@@ -1,0 +1,62 @@
+/** Prints a request for approval. A submitter wrote parts of it, so each stays within its line. */
+import { percentText } from '@scs/protocol/core';
+import type { Policy } from '@scs/protocol/governance';
+import { personLossText, privacyLoss } from '@scs/protocol/privacy';
+import { stateAt } from '@scs/protocol/rules';
+import { inOneLine, parameterText, type ReviewedRequest } from '@scs/client/sql';
+
+export interface RequestView {
+  readonly now: Date;
+  readonly policy: Policy | undefined;
+  readonly nameOf: (address: string) => string;
+  /** Shows the plan even beside a text that was checked. */
+  readonly showsPlan: boolean;
+}
+
+const timeText = (time: number): string => `${new Date(time).toISOString().slice(0, 16)}Z`;
+const rows = (name: string, values: readonly string[]): string[] =>
+  values.map((value, i) => {
+    const indentation = /^ */.exec(value)?.[0];
+    return `  ${(i === 0 ? name : '').padEnd(14)}${indentation}${inOneLine(value).trim()}`;
+  });
+
+const stateText = (request: ReviewedRequest, now: Date): string => {
+  const { time, deadline = time, decidedAt = time } = request;
+  const state = stateAt(request, now.getTime());
+  if (state === 'waiting') return `waits until ${timeText(deadline)}`;
+  return `${state} on ${timeText(state === 'expired' ? deadline : decidedAt)}`;
+};
+
+/** The Task that asks often only finds bounds, so its loss stands beside the most there can be. */
+const costLines = ({ cost, share, usage }: ReviewedRequest, policy: Policy | undefined): string[] => {
+  if (!cost) return [];
+  const lossText = (amount: string): string => {
+    const microRho = BigInt(amount);
+    const loss = policy && personLossText(privacyLoss({ microRho, vaults: 1 }, policy.privacy.deltaExponent), 1);
+    return `${percentText(microRho, BigInt(cost.limit))} of this Vault's budget for ${usage}${loss ? `; ${loss}` : ''}`;
+  };
+  const most = share === undefined ? [] : [`all its Tasks, until budgets come back: up to ${lossText(share)}`];
+  return [
+    ...rows('privacy loss', [`that Task: ${lossText(cost.microRho)}`, ...most]),
+    ...rows('earnings', [`${cost.earnings} SYM for that Task`]),
+  ];
+};
+
+export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, showsPlan }: RequestView): string[] => {
+  const { number, submitter, usage, task, statement, problem, summary, plan, partners, parameters, reason } = request;
+  const columns = request.tables.map((table) => {
+    const read = request.reads.filter((one) => one.table === table).map(({ column }) => column);
+    return `${table}: ${read.join(', ') || 'no column'}`;
+  });
+  return [
+    inOneLine(`Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`),
+    ...rows('statement', statement?.split('\n') ?? (problem ? [`not shown, because ${problem}`] : [])),
+    ...rows('runs', [summary, ...(showsPlan || statement === undefined ? plan : [])]),
+    ...rows('reads', columns),
+    ...rows('parameters', parameters.map(parameterText)),
+    ...rows('partners', partners.length > 0 ? [partners.join(', ')] : []),
+    ...rows('asked by', task === undefined ? [] : [`task ${task}`]),
+    ...costLines(request, policy),
+    ...rows('reason', reason === undefined ? [] : [reason]),
+  ];
+};

@@ -1,0 +1,49 @@
+/** Reads and decides a Vault's requests for approval, with the user's own rights (ADR 0119). */
+import { StatementRequest, type Decision, type Parameter } from '@scs/protocol/rules';
+import type { ReviewedRequest } from '@scs/client/sql';
+import type { Invocation } from '../shell/command.ts';
+import { execInVault } from './exec.ts';
+import { concatInputs } from './input.ts';
+import { eachLine } from './verb.ts';
+
+export { reviewRequest, type ReviewedRequest } from '@scs/client/sql';
+
+const requestsFrom = async (
+  invocation: Invocation,
+  vault: string,
+  args: readonly string[],
+  body?: Uint8Array,
+): Promise<StatementRequest[]> => {
+  const lines: string[] = [];
+  const input = body && concatInputs([{ args: [], open: () => [body] }]);
+  await execInVault(invocation, { vault, args, input, read: eachLine((line) => lines.push(line)) });
+  return lines.map((line) => StatementRequest.parse(JSON.parse(line)));
+};
+
+/** Returns all of them, the oldest first. Like all functions here, it throws ScsError. */
+export const listRequests = (invocation: Invocation, vault: string): Promise<StatementRequest[]> =>
+  requestsFrom(invocation, vault, ['requests']);
+
+/** Returns the request as it is afterwards. */
+export const decide = async (invocation: Invocation, vault: string, decision: Decision): Promise<StatementRequest> => {
+  const body = Buffer.from(JSON.stringify(decision));
+  const [decided] = await requestsFrom(invocation, vault, ['decide', `--bytes=${body.length}`], body);
+  return StatementRequest.parse(decided);
+};
+
+/** Approves what the review showed: the text's own plan, or else only the plan that was asked. */
+export const approveRequest = (
+  invocation: Invocation,
+  vault: string,
+  { number, planned }: ReviewedRequest,
+  parameters: readonly Parameter[] = [],
+): Promise<StatementRequest> =>
+  decide(invocation, vault, { kind: 'approve', number, planned, parameters: [...parameters] });
+
+/** It also withdraws an approval. */
+export const declineRequest = (
+  invocation: Invocation,
+  vault: string,
+  number: number,
+  reason: string,
+): Promise<StatementRequest> => decide(invocation, vault, { kind: 'decline', number, reason });

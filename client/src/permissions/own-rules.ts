@@ -1,0 +1,69 @@
+/** Opens the rules that Vaults have for this submitter, and puts them in words (ADR 0119). */
+import { DEFAULT_WAIT_DAYS, type SealedRule } from '@scs/protocol/resources';
+import { allowsTable, hasEnded, type Parameter, type RuleNote } from '@scs/protocol/rules';
+import { openRuleNote } from '@scs/proto';
+import { readPublicFile, readSeed } from '../keys/key-folder.ts';
+
+export interface OwnRule extends RuleNote {
+  readonly vault: string;
+}
+
+export interface RuledVault {
+  readonly vault: string;
+  readonly rules?: readonly SealedRule[] | undefined;
+}
+
+/** `keys` is the submitter's folder. It is read only if some Vault has rules. Throws ScsError. */
+export const ownRulesIn = async (vaults: readonly RuledVault[], keys: string | undefined): Promise<OwnRule[]> => {
+  const offered = vaults.flatMap(({ vault, rules = [] }) => rules.map((rule) => ({ vault, ...rule })));
+  if (keys === undefined || offered.length === 0) return [];
+  const { address } = await readPublicFile(keys);
+  const own = offered.filter(({ actor }) => actor === address);
+  const opened = await Promise.all(
+    own.map(async ({ vault, sealed }) => {
+      const note = await openRuleNote(await readSeed(keys, 'actor.key'), vault, sealed);
+      return note ? [{ ...note, vault }] : [];
+    }),
+  );
+  return opened.flat();
+};
+
+/** Another party wrote the text, so it may neither begin a line nor steer a terminal. */
+export const inOneLine = (text: string): string =>
+  text
+    .replaceAll(/[ \t\r\n]+/g, ' ')
+    .replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
+
+export const parameterText = ({ column, values, from, to }: Parameter): string => {
+  if (values) return `${column}=${values.join(',')}`;
+  return from === undefined && to === undefined ? column : `${column}=${from ?? ''}..${to ?? ''}`;
+};
+
+const statementLines = ({ rule, statements }: OwnRule): string[] => {
+  if (rule.statements !== 'approved') return [];
+  const { waitDays = DEFAULT_WAIT_DAYS } = rule;
+  const waiting = statements.filter(({ state }) => state === 'waiting').length;
+  return [
+    `Only approved statements. A new one ${waitDays > 0 ? 'waits for the owners, at no cost' : 'is refused'}.`,
+    ...(waiting > 0 ? [`Waiting for approval: ${waiting}.`] : []),
+    ...statements.flatMap(({ title, parameters }) => {
+      const open = parameters.length > 0 ? `, with the parameters ${parameters.map(parameterText).join(' and ')}` : '';
+      return title === undefined ? [] : [`Approved${open}: ${title}`];
+    }),
+  ];
+};
+
+/** Says what the rule allows in one table. */
+export const ruleLines = (own: OwnRule, table: string, now: Date): string[] => {
+  const { rule } = own;
+  if (hasEnded(rule, now.getTime())) return [inOneLine(`It ended on ${rule.until}.`)];
+  if (!allowsTable(rule, table)) return ['It does not allow this table.'];
+  const columns = rule.tables?.find(({ name }) => name === table)?.columns;
+  return [
+    columns ? `Only the columns ${['subject', ...columns].join(', ')}.` : 'All columns.',
+    ...(rule.usages ? [`Only for ${rule.usages.join(', ')}.`] : []),
+    ...(rule.budgetPercent === undefined ? [] : [`At most ${rule.budgetPercent}% of the Vault's budget.`]),
+    ...(rule.until === undefined ? [] : [`Until ${rule.until}.`]),
+    ...statementLines(own),
+  ].map(inOneLine);
+};

@@ -1,0 +1,107 @@
+/**
+ * Foretells what the Vaults' rules say to a report, before any Task is made (ADR 0119). A note on
+ * an approval may be out of date, so it only warns, and the Vault decides.
+ */
+import { identifierName } from '@scs/protocol/catalogue';
+import { DEFAULT_WAIT_DAYS } from '@scs/protocol/resources';
+import { ruleRefusal, standingOf, type ColumnRead, type Question } from '@scs/protocol/rules';
+import { encodeSqlPlan, isJoin, scannedColumns, tablesIn, type ReportPlan, type Table } from '@scs/protocol/sql';
+import { ScsError } from '../errors.ts';
+import type { KubeAccess } from '../kube/client.ts';
+import { domainObject, type QuoteContext } from '../sql/asking/quote-context.ts';
+import type { Report } from '../sql/planner/model.ts';
+import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';
+import { wholePlan } from './whole-plan.ts';
+
+const MILLION = 1_000_000;
+
+export const readOf = ({ name: table, columns }: Table, column: string): ColumnRead => {
+  const from = columns.find(({ name }) => name === column)?.attribute.crossDomain?.from;
+  return { table, column, ...(from !== undefined && { from }) };
+};
+
+/** Returns what the plan reads in a Vault. In a join, `domain` names that Vault's side. */
+const useIn = (plan: ReportPlan, known: readonly Table[], domain: string | undefined) => {
+  const parts = isJoin(plan) ? plan.sides.filter((side) => side.domain === domain) : [plan];
+  const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
+  const reads = parts.flatMap((part) =>
+    known
+      .filter(({ name }) => tablesIn(part).includes(name))
+      .flatMap((table) => {
+        const held = identifier.filter((name) => table.identifiers?.some((one) => one.name === name));
+        return [...scannedColumns(part, table.name), ...held].map((column) => readOf(table, column));
+      }),
+  );
+  return { tables: parts.flatMap(tablesIn), reads };
+};
+
+const approvalWarning = ({ vault, rule, statements }: OwnRule, question: Question, now: number): string | undefined => {
+  const standing = rule.statements === 'approved' ? standingOf(question, statements, now) : undefined;
+  if (standing?.state === 'waiting') return `This waits for the approval of ${vault}.`;
+  if (standing?.state === 'declined') return `${vault} declined this: ${inOneLine(standing.reason)}`;
+  if (standing?.state !== 'new') return undefined;
+  return (rule.waitDays ?? DEFAULT_WAIT_DAYS) > 0
+    ? `This needs the approval of ${vault}. Asking sends it to the owners, and costs nothing until they approve.`
+    : `${vault} answers only approved statements, and this is none. kubectl symphony describe lists them.`;
+};
+
+/** The rho that each Vault's rule still leaves, by the public odometers. */
+const sharesLeft = async (
+  rules: readonly OwnRule[],
+  tables: readonly Table[],
+  { terms }: QuoteContext,
+  kube: KubeAccess,
+): Promise<number[]> => {
+  if (rules.every(({ rule }) => rule.budgetPercent === undefined)) return [];
+  const odometers = (
+    await Promise.all(tables.map(async (table) => (await kube.odometers(domainObject(table))) ?? []))
+  ).flat();
+  return rules.flatMap(({ vault, rule: { budgetPercent } }) => {
+    const odometer = odometers.find((one) => one.vault === vault && one.usage === terms.usage);
+    if (!odometer || budgetPercent === undefined) return [];
+    const taken = Number(odometer.actors.find(({ actor }) => actor === terms.submitter)?.taken ?? 0);
+    return [Math.max(0, Math.floor((Number(odometer.limit) * budgetPercent) / 100) - taken) / MILLION];
+  });
+};
+
+interface Asker {
+  readonly kube: KubeAccess | undefined;
+  readonly keys: string | undefined;
+  readonly now: Date;
+}
+
+/** Throws ScsError. */
+export const withOwnRules = async (
+  context: QuoteContext,
+  report: Report,
+  { kube, keys, now }: Asker,
+): Promise<QuoteContext> => {
+  const { vaults, quorum, terms } = context;
+  const rules = await ownRulesIn(vaults, keys);
+  const plan = rules.length > 0 ? wholePlan(report) : undefined;
+  if (!plan || !kube) return context;
+  const { usage, joined = [] } = terms;
+  const time = now.getTime();
+  const refusals = rules.flatMap(({ vault, rule }) => {
+    const side = joined.find((one) => one.vault === vault)?.domain;
+    const refused = ruleRefusal(rule, { usage, time, ...useIn(plan, report.tables, side) });
+    return refused ? [{ vault, code: refused.code, sentence: `In ${vault}, ${refused.message}.` }] : [];
+  });
+  const sentences = refusals.map(({ sentence }) => sentence);
+  const approvals = rules
+    .filter(({ vault }) => refusals.every((refused) => refused.vault !== vault))
+    .flatMap((own) => {
+      const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
+      return approvalWarning(own, { usage, partners, sqlPlan: encodeSqlPlan(plan) }, time) ?? [];
+    });
+  const spare = vaults.length - quorum;
+  const [first] = refusals.length > spare ? refusals : [];
+  const advice = 'kubectl symphony describe shows what you may ask. Ask the owners for more, or choose other Vaults.';
+  const shares = (await sharesLeft(rules, report.tables, context, kube)).toSorted((a, b) => a - b);
+  return {
+    ...context,
+    leftRho: Math.min(context.leftRho, shares[spare] ?? Infinity),
+    ruleObstacle: first && new ScsError(first.code, [...sentences, advice].join(' ')),
+    ruleWarnings: first ? [] : [...sentences, ...approvals],
+  };
+};

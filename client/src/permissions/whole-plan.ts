@@ -1,0 +1,75 @@
+/** The plan that an approval stands for, and the check of a text that asks for one (ADR 0119). */
+import { runInNewContext } from 'node:vm';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { isCovered, partsOf, type StatementRequest } from '@scs/protocol/rules';
+import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
+import { describePlan } from '../sql/output/plan-text.ts';
+import { assemble } from '../sql/planner/assemble/assemble.ts';
+import { distinctAggregates, overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
+import type { Report } from '../sql/planner/model.ts';
+import { planReport } from '../sql/planner/plan-report.ts';
+import { SqlError } from '../sql/planner/refusal.ts';
+import { loadPostgres, type Postgres } from '../sql/postgres.ts';
+import { inOneLine } from './own-rules.ts';
+
+/** It has all that any Task of the report reads and releases. Its bounds are stand-ins. */
+export const wholePlan = (report: Report): ReportPlan | undefined => {
+  const drafts = distinctAggregates(report.statements).map((aggregate) => sumsStatement(aggregate));
+  return drafts.length > 0 ? assemble(overOf(report), drafts) : undefined;
+};
+
+export interface ReviewedRequest extends StatementRequest {
+  /** The text, one line for each statement and without comments, if it is what would run. */
+  readonly statement?: string;
+  /** The reason why the text is not shown. */
+  readonly problem?: string;
+  /** The plan that was made here from the text. An approval is of this one. */
+  readonly planned?: { readonly sql: string; readonly sqlPlan: string };
+  /** The description of what an approval allows. */
+  readonly summary: string;
+  readonly plan: readonly string[];
+}
+
+type Checked = Pick<ReviewedRequest, 'statement' | 'problem' | 'planned'>;
+
+const checked = (request: StatementRequest, text: string, catalogue: Catalogue, postgres: Postgres): Checked => {
+  const plan = wholePlan(planReport({ text, name: 'The text' }, catalogue, postgres));
+  const whole = plan && { ...request, sqlPlan: encodeSqlPlan(plan), parameters: [] };
+  if (!whole || !isCovered(request, [{ ...whole, parts: partsOf(whole) }]))
+    return { problem: 'the plan asks for something that the text does not' };
+  const statements = postgres.parse(text).flatMap(({ stmt }) => (stmt ? [postgres.deparse(stmt)] : []));
+  return { statement: statements.map(inOneLine).join(';\n'), planned: { sql: text, sqlPlan: whole.sqlPlan } };
+};
+
+/** PostgreSQL computes a text's constants, and a stranger's text can take any time. */
+const PLANNING_MS = 10_000;
+/** A PostgreSQL that was stopped in the middle of a statement can't be used again. */
+let wasStopped = false;
+
+const checkedInTime = async (request: StatementRequest, text: string, catalogue: Catalogue): Promise<Checked> => {
+  if (wasStopped) return { problem: 'another text took too long to plan; decline that one, and look again' };
+  const postgres = await loadPostgres();
+  try {
+    const check = (): Checked => checked(request, text, catalogue, postgres);
+    return runInNewContext('check()', { check }, { timeout: PLANNING_MS }) as Checked;
+  } catch (error) {
+    if (error instanceof SqlError) return { problem: inOneLine(`the text can't be planned: ${error.reason}`) };
+    wasStopped = Reflect.get(Object(error), 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+    // No submitter's text may keep an owner from seeing the other requests.
+    return { problem: wasStopped ? 'the text takes too long to plan' : 'the planner fails on the text' };
+  }
+};
+
+/** Plans a request's text here, because only its plan runs and a submitter can sign any text. */
+export const reviewRequest = async (request: StatementRequest, catalogue: Catalogue): Promise<ReviewedRequest> => {
+  const { sql = '', sqlPlan, terms = '' } = request;
+  if (sqlPlan === undefined)
+    return {
+      ...request,
+      summary: `a Task of class ${request.class}, with exactly these terms`,
+      plan: [inOneLine(terms)],
+    };
+  const found = await checkedInTime(request, sql, catalogue);
+  const { summary, lines } = describePlan(found.planned?.sqlPlan ?? sqlPlan);
+  return { ...request, ...found, summary, plan: lines };
+};

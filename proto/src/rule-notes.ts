@@ -1,0 +1,57 @@
+/**
+ * Seals a Vault's note on a rule to its submitter (ADR 0119). The masters know only a submitter's
+ * Ed25519 key. It is mapped to X25519 as in RFC 7748, section 4.1, and as libsodium and age do.
+ */
+import { hash } from 'node:crypto';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { fromHex, hex, utf8 } from '@scs/protocol/core';
+import { MAX_SEALED_RULE_LENGTH } from '@scs/protocol/resources';
+import { RuleNote } from '@scs/protocol/rules';
+import { open, packSealed, seal, unpackSealed } from './sealing.ts';
+
+const PRIME = 2n ** 255n - 19n;
+const inverse = (value: bigint): bigint => {
+  let result = 1n;
+  for (const bit of (PRIME - 2n).toString(2)) result = (result * result * (bit === '1' ? value : 1n)) % PRIME;
+  return result;
+};
+
+const sealKeyOf = (publicKey: string): string => {
+  const y = BigInt(`0x${hex(fromHex(publicKey).toReversed())}`) % 2n ** 255n;
+  const u = ((1n + y) * inverse((2n * PRIME + 1n - y) % PRIME)) % PRIME;
+  return hex(fromHex(u.toString(16).padStart(64, '0')).toReversed());
+};
+const openingKeyOf = (seed: string): string => hash('sha512', fromHex(seed)).slice(0, 64);
+
+/** Everybody sees the length of a note, so it grows in steps. */
+const STEP_BYTES = 1024;
+/** Base64 takes a third more, and the seal has a key and a tag. */
+const MAX_PACKED_BYTES = Math.floor((MAX_SEALED_RULE_LENGTH * 0.75 - 48) / STEP_BYTES) * STEP_BYTES;
+const MAX_NOTE_BYTES = 1024 * 1024;
+
+const packedWithin = (note: RuleNote): Uint8Array | undefined => {
+  const packed = deflateRawSync(JSON.stringify(note));
+  if (packed.length <= MAX_PACKED_BYTES) return packed;
+  const { statements } = note;
+  return statements.length === 0
+    ? undefined
+    : packedWithin({ ...note, statements: statements.slice(0, Math.floor(statements.length * 0.8)) });
+};
+
+/** Leaves out the last statements if the note is too long, and all if the rule alone is. */
+export const sealRuleNote = async (publicKey: string, vault: string, note: RuleNote): Promise<string | undefined> => {
+  const packed = packedWithin(note);
+  if (!packed) return undefined;
+  const padded = new Uint8Array(Math.ceil(packed.length / STEP_BYTES) * STEP_BYTES);
+  padded.set(packed);
+  const sealed = await seal(sealKeyOf(publicKey), 'rule-note', padded, utf8(vault));
+  return Buffer.from(packSealed(sealed)).toString('base64');
+};
+
+/** Another party wrote the note, so whatever does not open or parse gives undefined. */
+export const openRuleNote = (seed: string, vault: string, sealed: string): Promise<RuleNote | undefined> =>
+  open(openingKeyOf(seed), 'rule-note', unpackSealed(Uint8Array.from(Buffer.from(sealed, 'base64'))), utf8(vault))
+    .then((packed) =>
+      RuleNote.parse(JSON.parse(inflateRawSync(packed, { maxOutputLength: MAX_NOTE_BYTES }).toString())),
+    )
+    .catch(() => undefined);

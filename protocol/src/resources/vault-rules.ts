@@ -1,0 +1,73 @@
+/** A Vault's rule for one submitter (rule C5, ADR 0119). */
+import * as z from 'zod';
+import { ActorReference, Address, CoveredPeriod } from '../core/schemas.ts';
+import { usages } from '../governance/policy.ts';
+
+export const MAX_RULES = 32;
+export const DEFAULT_WAIT_DAYS = 7;
+
+export const SubmitterRule = z.object({
+  actor: ActorReference.describe('Name or address of the submitter. The rule permits it, so leave it out of `actors`.'),
+  tables: z
+    .array(
+      z.object({
+        name: z.string().min(1).max(100).describe('Full name of the table.'),
+        columns: z
+          .array(z.string().min(1).max(200))
+          .max(256)
+          .optional()
+          .describe('Columns and identifiers, as `describe` names them; absent = all.'),
+      }),
+    )
+    .min(1)
+    .max(32)
+    .optional()
+    .describe('The tables that it may read; absent = all.'),
+  usages: z.array(z.enum(usages)).min(1).max(4).optional().describe('Its usages; absent = all that are offered.'),
+  budgetPercent: z
+    .int()
+    .min(1)
+    .max(100)
+    .optional()
+    .describe("Its share of the Vault's budget for each usage, until that budget comes back."),
+  until: CoveredPeriod.shape.last.optional().describe('The last day on which it may ask, as YYYY-MM-DD in UTC.'),
+  statements: z
+    .enum(['any', 'approved'])
+    .optional()
+    .describe('With `approved`, it may ask only what `vault approve` has approved; absent = any.'),
+  waitDays: z
+    .int()
+    .min(0)
+    .max(90)
+    .optional()
+    .describe(`How long a new statement waits for approval; absent = ${DEFAULT_WAIT_DAYS}. With 0 it is refused.`),
+});
+export type SubmitterRule = z.infer<typeof SubmitterRule>;
+
+export const MAX_SEALED_RULE_LENGTH = 8192;
+/** A rule as a Vault's offer shows it. */
+export const SealedRule = z.object({
+  actor: Address.describe('The submitter.'),
+  sealed: z
+    .string()
+    .regex(/^[A-Za-z0-9+/=]*$/)
+    .max(MAX_SEALED_RULE_LENGTH)
+    .describe("Its rule and its requests, sealed to the submitter's key. kubectl symphony describe opens them."),
+});
+export type SealedRule = z.infer<typeof SealedRule>;
+
+/** The part of a Vault's health report that concerns its rules. */
+export const RulesReport = z.object({ waiting: z.int().min(0), rules: z.array(SealedRule).max(MAX_RULES) });
+export type RulesReport = z.infer<typeof RulesReport>;
+
+interface Permitting {
+  readonly actors: readonly string[];
+  readonly rules?: readonly SubmitterRule[] | undefined;
+}
+
+/** A rule permits its actor. So whoever loses their rule is shut out, and not set free. */
+export const permittedActors = ({ actors, rules }: Permitting): string[] =>
+  rules ? [...new Set([...actors, ...rules.map(({ actor }) => actor)])] : [...actors];
+
+export const ruleFor = ({ rules }: Pick<Permitting, 'rules'>, submitter: string): SubmitterRule | undefined =>
+  rules?.find(({ actor }) => actor === submitter);

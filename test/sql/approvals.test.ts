@@ -1,0 +1,191 @@
+/** C5: an approval covers the Tasks of its statement, under any planner, and nothing else. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { reviewRequest, wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
+import { decodeSavedResult } from '@scs/client/internal/result/proof.ts';
+import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { weighted, weightsAlong } from '@scs/client/internal/sql/cell-weights.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
+import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { catalogueOf } from '@scs/client/internal/sql/task-answer.ts';
+import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { decodeGenesis } from '@scs/protocol/governance';
+import { isCovered, partsOf, type Parameter, type Question, type StatementRequest } from '@scs/protocol/rules';
+import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';
+import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
+import { recipes } from './recipes.ts';
+import * as diagnoses from './text/diagnoses.ts';
+import { diagnosesOf } from './text/people.ts';
+
+const postgres = await loadPostgres();
+const catalogue = joinCatalogue();
+const planOf = (text: string, of = catalogue): ReportPlan => wholePlan(planReport({ text, name: 'it' }, of, postgres))!;
+const questionOf = (plan: ReportPlan): Question => ({ usage: 'analytics', partners: [], sqlPlan: encodeSqlPlan(plan) });
+const approval = (question: Question, parameters: Parameter[] = []) => ({
+  ...question,
+  parameters,
+  parts: partsOf({ ...question, parameters }),
+});
+const covers = (approved: string, asked: string, parameters: Parameter[] = []): boolean =>
+  isCovered(questionOf(planOf(asked)), [approval(questionOf(planOf(approved)), parameters)]);
+
+test('it covers the Tasks that find bounds and the one that answers', async () => {
+  const retail = aSqlCatalogue();
+  using snapshot = await snapshotOf(retail, somePurchases(40));
+  const group = groupOf(retail, snapshot);
+  for (const text of [
+    'SELECT department, sum(spend), count(*) FROM purchase GROUP BY 1',
+    'SELECT stddev(spend) FROM purchase',
+    'SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY s) FROM (SELECT sum(spend) s FROM purchase GROUP BY subject) p',
+  ]) {
+    const report = planReport({ text, name: 'it' }, retail, postgres);
+    const runner = group.runner({ seed: 1, noise: false });
+    const budget = { rho: 0.4, maxRho: 0.4, fresh: true };
+    await ask(await prepare(report, budget, group.settingOf(report), runner), runner, postgres);
+    const approved = [approval(questionOf(wholePlan(report)!))];
+    expect(
+      runner.requests.map(({ plan }) => isCovered(questionOf(plan), approved)),
+      text,
+    ).not.toContain(false);
+  }
+});
+
+test('it covers the search for keys, which needs a GROUP BY of that text', async () => {
+  using snapshot = await diagnosesOf({ people: 600, codes: 5, spelling: 'names' });
+  const group = diagnoses.groupOf(snapshot);
+  const text = 'SELECT code, count(*) FROM diagnosis GROUP BY 1';
+  const report = planReport({ text, name: 'it' }, diagnoses.catalogue, postgres);
+  const runner = group.runner({ seed: 1, noise: false });
+  await ask(
+    await prepare(report, { rho: 0.5, maxRho: 0.5, fresh: true }, group.settingOf(report), runner),
+    runner,
+    postgres,
+  );
+  const coveredBy = (approved: string) =>
+    runner.requests.map(({ plan }) =>
+      isCovered(questionOf(plan), [approval(questionOf(planOf(approved, diagnoses.catalogue)))]),
+    );
+  expect(runner.requests.map(({ purpose }) => purpose)).toEqual(['keys', 'keys', 'bounds', 'answer']);
+  expect(coveredBy(text)).not.toContain(false);
+  expect(coveredBy('SELECT count(code) FROM diagnosis')).not.toContain(true);
+});
+
+test("it covers a sum whose cells have weights, and no other column's weights", () => {
+  const plan = planOf('SELECT age, sum(spend) FROM purchase GROUP BY 1') as SqlPlan;
+  const [statement] = plan.statements.filter((one) => one.kind === 'sums');
+  const withWeights = (dimensions: NonNullable<typeof statement>['dimensions']): boolean => {
+    const sums = statement!.sums.map((sum, i) =>
+      i === 0 ? sum : { ...sum, of: weighted(sum.of, dimensions, weightsAlong(dimensions, 0, [1, 2, 3])) },
+    );
+    return isCovered(questionOf({ ...plan, statements: [{ ...statement!, sums }] }), [approval(questionOf(plan))]);
+  };
+  expect(withWeights(statement!.dimensions)).toBe(true);
+  expect(withWeights([{ value: { op: 'column', name: 'spend' }, cells: ['1', '2', '3'] }])).toBe(false);
+});
+
+const inRelease4 = (name: string): string => join(import.meta.dirname, '../../cli/src/testing/format-4', name);
+test.each(readdirSync(inRelease4('.')).filter((file) => /^(sql|join)-.*\.saved$/.test(file)))(
+  "the plan of release 4 in %s and today's cover each other",
+  async (file) => {
+    const { task, bundle } = decodeSavedResult(await readSavedResult(inRelease4(file)));
+    const then = { ...questionOf(planOf('SELECT count(*) FROM purchase')), sqlPlan: task.spec.sqlPlan };
+    const today = questionOf(
+      planOf(task.spec.sql!, catalogueOf(bundle, decodeGenesis(readFileSync(inRelease4('genesis.bin'))))),
+    );
+    expect(isCovered(then, [approval(today)])).toBe(true);
+    expect(isCovered(today, [approval(then)])).toBe(!file.includes('bounds'));
+  },
+);
+
+test('no recipe is covered by all the others together', () => {
+  const questions = recipes().map(({ sql }) => questionOf(planOf(sql, aSqlCatalogue())));
+  const approvals = questions.map((question) => approval(question));
+  expect(questions.map((question) => isCovered(question, approvals))).not.toContain(false);
+  expect(questions.map((question, i) => isCovered(question, approvals.toSpliced(i, 1)))).not.toContain(true);
+});
+
+describe('with parameters', () => {
+  const weekly = (from: string, to: string, category: string, more = '') =>
+    `SELECT date_trunc('week', day), sum(spend) FROM purchase
+      WHERE day BETWEEN '${from}' AND '${to}' AND category ${category} ${more} GROUP BY 1`;
+  const approved = weekly('2017-01-02', '2017-01-29', "= 'TEA'");
+  const open = [{ column: 'day' }, { column: 'category' }];
+  const limited = [
+    { column: 'day', from: '2017-01-01', to: '2017-12-31' },
+    { column: 'category', values: ['TEA', 'COFFEE'] },
+  ];
+  test.each([
+    ['other days and another category', weekly('2017-03-06', '2017-06-25', "= 'COFFEE'"), [false, true, true]],
+    ['two categories', weekly('2017-01-02', '2017-01-29', "IN ('TEA', 'COFFEE')"), [false, true, true]],
+    ['a category beyond the limits', weekly('2017-01-02', '2017-01-29', "= 'BEER'"), [false, true, false]],
+    ['days beyond the limits', weekly('2017-12-04', '2018-01-28', "= 'TEA'"), [false, true, false]],
+    ['one more condition', weekly('2017-01-02', '2017-01-29', "= 'TEA'", 'AND spend > 5'), [false, false, false]],
+    ['days in place of weeks', approved.replace("date_trunc('week', day)", 'day'), [false, false, false]],
+    ['another sum', approved.replace('spend', 'quantity'), [false, false, false]],
+  ])('%s', (_, asked, expected) =>
+    expect([[], open, limited].map((parameters) => covers(approved, asked, parameters))).toEqual(expected),
+  );
+});
+
+const PER_PERSON = 'SELECT subject, sum(spend) AS s FROM purchase GROUP BY 1';
+const OVERLAP = 'SELECT count(DISTINCT email) FROM purchase JOIN contact USING (email)';
+test.each([
+  [
+    true,
+    "SELECT sum(spend) FROM purchase WHERE age = 'old' AND spend > 5",
+    "SELECT sum(x) AS y FROM (SELECT spend AS x, age FROM purchase WHERE 5 < spend) p WHERE age = 'old'",
+  ],
+  [
+    true,
+    'SELECT age, sum(spend), sum(quantity) FROM purchase GROUP BY 1',
+    'SELECT sum(spend), age FROM purchase GROUP BY 2 ORDER BY 1 LIMIT 1',
+  ],
+  [false, 'SELECT sum(spend) FROM purchase', 'SELECT age, sum(spend) FROM purchase GROUP BY 1'],
+  [false, 'SELECT sum(spend) FROM purchase WHERE spend > 5', 'SELECT sum(spend) FROM purchase WHERE spend < 5'],
+  [false, 'SELECT sum(spend - quantity) FROM purchase', 'SELECT sum(quantity - spend) FROM purchase'],
+  [
+    false,
+    'SELECT sum(spend) FROM purchase',
+    'SELECT sum(quantity) FROM (SELECT spend, spend * 2 AS quantity FROM purchase) p',
+  ],
+  [
+    false,
+    `SELECT count(*) FROM (${PER_PERSON}) p WHERE s > 5`,
+    `SELECT count(*) FROM (${PER_PERSON.replace('sum', 'max')}) p WHERE s > 5`,
+  ],
+  [
+    false,
+    'SELECT sum(x) FROM (SELECT lag(spend) OVER (PARTITION BY subject ORDER BY day) x FROM purchase) p',
+    'SELECT sum(x) FROM (SELECT lag(spend) OVER (PARTITION BY subject ORDER BY day DESC) x FROM purchase) p',
+  ],
+  [true, OVERLAP, OVERLAP],
+  [false, OVERLAP, `${OVERLAP} WHERE category = 'TEA'`],
+  [false, OVERLAP, OVERLAP.replace('JOIN', 'LEFT JOIN')],
+])('it is %s that "%s" covers "%s"', (expected, approved, asked) => expect(covers(approved, asked)).toBe(expected));
+
+test('a column that is only scanned, and so could break ties, is not covered', () => {
+  const plan = planOf('SELECT sum(spend) FROM purchase') as SqlPlan;
+  const relations = plan.relations.map((one) => (one.op === 'scan' ? { ...one, columns: ['age', 'spend'] } : one));
+  expect(isCovered(questionOf({ ...plan, relations }), [approval(questionOf(plan))])).toBe(false);
+});
+
+describe('an owner is shown what will run', () => {
+  const review = (sql: string, runs = sql) =>
+    reviewRequest({ ...questionOf(planOf(runs)), sql, parameters: [] } as unknown as StatementRequest, catalogue);
+
+  test('the text without its comments, and with nothing that steers a terminal', async () => {
+    const { statement } = await review(
+      '-- Only counts.\nSELECT sum(spend) AS U&"a\\001b[2J\\000ab\\202e" FROM purchase',
+    );
+    expect(statement).toBe(String.raw`SELECT sum(spend) AS "a\u{1b}[2J b\u{202e}" FROM purchase`);
+  });
+
+  test.each(['SELECT count(*) FROM purchase', 'SELECT nothing'])('the plan in place of "%s"', async (sql) => {
+    const reviewed = await review(sql, 'SELECT age, sum(spend) FROM purchase GROUP BY 1');
+    expect([reviewed.statement, reviewed.planned]).toEqual([undefined, undefined]);
+    expect(reviewed.plan.join('\n')).toContain('sum(spend)');
+  });
+});

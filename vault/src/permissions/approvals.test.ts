@@ -1,0 +1,151 @@
+/** C5: the Vault enforces a submitter's rule, whatever the masters certify. */
+import { describe, expect, test } from 'vitest';
+import type { SubmitterRule } from '@scs/protocol/resources';
+import { encodeSqlPlan } from '@scs/protocol/sql';
+import { aJoin, ALDER, joiningWorld, matchingOf } from '@scs/protocol/testing/joins.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { BRAND } from '@scs/protocol/testing/sql-join.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql.ts';
+import { answerCommand } from '@scs/protocol/testing/statements.ts';
+import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
+import { openRuleNote } from '@scs/proto';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { journalAfter } from '../store/journaling/table.ts';
+import { TaskFollower } from '../tasks/follower.ts';
+import { taskRefusal } from '../tasks/task-checks.ts';
+import { aGroup, manifestOf, OURS, ROASTERY } from '../testing/a-group.ts';
+import { bought, DOMAIN, granted } from '../testing/a-store.ts';
+import { aFilledStore } from '../testing/store-for-test.ts';
+import { Approvals } from './approvals.ts';
+import { RuleNotes } from './rule-notes.ts';
+
+const DAY_MS = 86_400_000;
+const ruled = (rule: Partial<SubmitterRule>, more: object = {}) =>
+  manifestOf({ actors: [], rules: [{ actor: ROASTERY, ...rule }], ...more });
+
+test.each([
+  [{}, undefined],
+  [{ tables: [{ name: BRAND, columns: ['email'] }], usages: ['marketing' as const], until: '2999-01-01' }, undefined],
+  [{ tables: [{ name: BRAND, columns: [] }] }, 'RuleForbids'],
+  [{ tables: [{ name: DOMAIN }] }, 'RuleForbids'],
+  [{ usages: ['analytics' as const] }, 'RuleForbids'],
+  [{ until: '2026-01-01' }, 'RuleEnded'],
+  [{ statements: 'approved' as const }, 'StatementNotApproved'],
+  [{ actor: actorKey('stranger').address }, 'ActorNotPermitted'],
+])('under %j, its side of a join gets %s', (rule, code) => {
+  const world = joiningWorld();
+  const domains = [{ name: BRAND, usages: ['marketing'], classes: ['query'] }];
+  const { genesis, genesisDigest } = world;
+  const context = {
+    genesis,
+    genesisDigest,
+    manifest: ruled(rule, { domains, matching: matchingOf() }),
+    store: { vault: ALDER },
+  };
+  expect(taskRefusal(world.task(world.submit(aJoin())), context)?.code).toBe(code);
+});
+
+const aVault = async (rule: Partial<SubmitterRule>) => {
+  const { store } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), OURS);
+  const { masters, context } = aGroup(store, undefined, ruled(rule));
+  const { world } = masters;
+  const clock = { now: Date.now() };
+  const open = () => Approvals.open(store, context.manifest, () => clock.now);
+  const approvals = await open();
+  const reconcile = (uid: string) =>
+    new TaskFollower({ ...context, approvals, log: silent }).reconcile(world.task(uid));
+  /** Returns the Vault's refusal, or else the state of its part. */
+  const answerTo = async (task: TaskBuilder): Promise<string> => {
+    const uid = world.submit(task.quorum(1).choosing(OURS));
+    await reconcile(uid);
+    const [part] = world.task(uid).parts;
+    return part?.refusal ? `${part.refusal.code}: ${part.refusal.message}` : String(part?.state);
+  };
+  return { store, world, context, clock, open, approvals, reconcile, answerTo };
+};
+
+test('a share of the budget is used up, and returns with the budget', async () => {
+  const { store, answerTo } = await aVault({ budgetPercent: 30 });
+  const first = aTask();
+  expect(await answerTo(first)).toBe('reserved');
+  await store.commit(first.uid, 125_000n, undefined);
+  expect(await answerTo(aTask())).toMatch(/^ShareExhausted: /);
+  await store.replenish('marketing', 1);
+  expect(await answerTo(aTask())).toBe('reserved');
+});
+
+describe('with approved statements only', () => {
+  const coffee = () => aTask().query('coffee').epsilon('0.1');
+
+  test('a statement waits once and for free, is approved, and is withdrawn', async () => {
+    const { store, approvals, answerTo } = await aVault({ statements: 'approved' });
+    expect(await answerTo(coffee())).toMatch(/^ApprovalPending: /);
+    expect(await answerTo(coffee().epsilon('0.2'))).toMatch(/^ApprovalPending: /);
+    expect(await store.unfinished()).toEqual([]);
+    expect(approvals.requests).toMatchObject([
+      {
+        number: 1,
+        state: 'waiting',
+        reads: [{ column: 'product_group' }, { column: 'age_group' }],
+        // The task costs 2.15 SYM. An operator gets 40 %, and one of two executors 12.5 %.
+        cost: { microRho: '5000', limit: '500000', earnings: '1.12875' },
+      },
+    ]);
+    await approvals.decide({ kind: 'approve', number: 1, parameters: [] });
+    expect(await answerTo(coffee())).toBe('reserved');
+    expect(await answerTo(coffee().usage('analytics'))).toMatch(/^ApprovalPending: /);
+    await approvals.decide({ kind: 'decline', number: 1, reason: 'The contract has ended.' });
+    expect(await answerTo(coffee())).toMatch(/^ApprovalDeclined: .*: The contract has ended\.$/);
+  });
+
+  test('a request outlasts a restart, is in the journal, and expires', async () => {
+    const { store, approvals, answerTo, open, clock } = await aVault({ statements: 'approved', waitDays: 2 });
+    await answerTo(coffee());
+    expect((await open()).requests).toEqual(approvals.requests);
+    const journal = await store.database.read((sql) => journalAfter(sql, 0n));
+    expect(Buffer.from(journal.at(-1)!.entry).toString()).toContain('"kind":"request"');
+    clock.now += 2 * DAY_MS;
+    expect(approvals.waiting).toBe(0);
+    await answerTo(coffee());
+    expect([approvals.waiting, approvals.requests.length]).toEqual([1, 2]);
+  });
+
+  test("it is asked too where another Vault's request has ended the task", async () => {
+    const { world, approvals, reconcile } = await aVault({ statements: 'approved' });
+    const uid = world.submit(coffee().quorum(3));
+    world.block(answerCommand(world, world.task(uid), 'birch/shoppers', 1n, { code: 'ApprovalPending', message: '' }));
+    expect(world.task(uid).state).toBe('rejected');
+    await reconcile(uid);
+    expect(approvals.waiting).toBe(1);
+  });
+
+  test('a decision that does not fit is refused, and a Vault that takes no requests keeps none', async () => {
+    const { approvals, answerTo } = await aVault({ statements: 'approved', waitDays: 0 });
+    expect(await answerTo(coffee())).toMatch(/^StatementNotApproved: /);
+    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(planOf([scan('age_group')])) };
+    const added = { kind: 'add', submitter: ROASTERY, usage: 'marketing', parameters: [], planned } as const;
+    const refusalOf = (changes: object) => approvals.decide({ ...added, parameters: [], ...changes }).catch(String);
+    expect(await refusalOf({ kind: 'approve', number: 1 })).toMatch(/no request 1/);
+    expect(await refusalOf({ submitter: actorKey('stranger').address })).toMatch(/add to spec.rules/);
+    expect(await refusalOf({ parameters: [{ column: 'day' }] })).toMatch(/compares day with no constant/);
+    expect(approvals.requests).toEqual([]);
+  });
+
+  test('only its submitter can open the note on a rule, which changes only with its content', async () => {
+    const { context, approvals, answerTo } = await aVault({ statements: 'approved', budgetPercent: 50 });
+    const notes = new RuleNotes({ ...context, approvals });
+    const sealedNow = async (): Promise<string> => {
+      await notes.refresh();
+      return notes.report!.rules[0]!.sealed;
+    };
+    await answerTo(coffee());
+    const sealed = await sealedNow();
+    expect(await sealedNow()).toBe(sealed);
+    expect(await openRuleNote(actorKey('roastery').seed, OURS, sealed)).toMatchObject({
+      rule: { budgetPercent: 50 },
+      statements: [{ state: 'waiting' }],
+    });
+    expect(await openRuleNote(actorKey('stranger').seed, OURS, sealed)).toBeUndefined();
+    expect(await openRuleNote(actorKey('roastery').seed, 'birch/shoppers', sealed)).toBeUndefined();
+  });
+});

@@ -1,0 +1,208 @@
+/**
+ * The Vault's requests for approval and its owners' decisions (rule C5, ADR 0119). A change is
+ * journaled before it counts, so a restart or a restore loses none.
+ *
+ *   waiting ──> approved <──> declined
+ *      └──> expired, at its deadline
+ */
+import { identifierName } from '@scs/protocol/catalogue';
+import { DEFAULT_WAIT_DAYS, ruleFor, type SubmitterRule, type VaultSpec } from '@scs/protocol/resources';
+import {
+  comparedColumns,
+  isCovered,
+  partsOf,
+  standingOf,
+  stateAt,
+  type Decision,
+  type Pattern,
+  type Question,
+  type StatementRequest,
+} from '@scs/protocol/rules';
+import { decodeReportPlan, isJoin, PlanError, scannedColumns, tablesIn } from '@scs/protocol/sql';
+import { CodedError } from '@scs/runtime';
+import { readRequests } from '../store/statement-requests.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { refusal, type Refusal } from '../tasks/refusal.ts';
+
+/** Its message quotes nothing but the owner's own decision. */
+export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid'> {}
+
+export type NewRequest = Omit<StatementRequest, 'number' | 'state' | 'time' | 'deadline' | 'parameters'>;
+type KnownRequest = StatementRequest & Pattern;
+
+/** The refusal of a statement that the owners have not been asked for. */
+export const NOT_APPROVED = refusal(
+  'StatementNotApproved',
+  'this submitter may ask only approved statements here, and this is none: ask the owners of this Vault',
+);
+const MAX_WAITING = 16;
+const DAY_MS = 86_400_000;
+
+const waitingUntil = (deadline: number): Refusal =>
+  refusal(
+    'ApprovalPending',
+    `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z: ask again once they have approved it`,
+  );
+
+const scannedBy = (sqlPlan: string, { domains }: VaultSpec): Pick<StatementRequest, 'tables' | 'reads'> => {
+  const plan = decodeReportPlan(sqlPlan);
+  const scanned = (isJoin(plan) ? plan.sides : [plan])
+    .filter((part) => domains.some(({ name }) => name === part.domain))
+    .flatMap((part) => tablesIn(part).map((table) => ({ table, columns: scannedColumns(part, table) })));
+  if (scanned.length === 0) throw new DecisionError('DecisionInvalid', 'the statement reads no table of this Vault');
+  const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
+  return {
+    tables: scanned.map(({ table }) => table),
+    reads: scanned.flatMap(({ table, columns }) => [...columns, ...identifier].map((column) => ({ table, column }))),
+  };
+};
+
+const checkParameters = (request: StatementRequest): void => {
+  const compared = comparedColumns(request);
+  const idle = request.parameters.find(({ column }) => !compared.includes(column));
+  if (!idle) return;
+  const instead = compared.length > 0 ? `These can be parameters: ${compared.join(', ')}` : 'It takes no parameter';
+  throw new DecisionError('DecisionInvalid', `the statement compares ${idle.column} with no constant. ${instead}`);
+};
+
+export class Approvals {
+  readonly #store: VaultStore;
+  readonly #manifest: VaultSpec;
+  readonly #now: () => number;
+  readonly #requests = new Map<number, KnownRequest>();
+  #lastChange: Promise<unknown> = Promise.resolve();
+
+  private constructor(store: VaultStore, manifest: VaultSpec, now: () => number) {
+    this.#store = store;
+    this.#manifest = manifest;
+    this.#now = now;
+  }
+
+  static async open(store: VaultStore, manifest: VaultSpec, now: () => number): Promise<Approvals> {
+    const approvals = new Approvals(store, manifest, now);
+    for (const request of await store.database.read(readRequests)) approvals.#remember(request);
+    return approvals;
+  }
+
+  /** All requests, the oldest first. */
+  get requests(): StatementRequest[] {
+    return [...this.#requests.values()].map(({ parts: _parts, ...request }) => request);
+  }
+
+  get waiting(): number {
+    return [...this.#requests.values()].filter((request) => stateAt(request, this.#now()) === 'waiting').length;
+  }
+
+  /** The submitter's requests that have not expired, the last changed first. */
+  of(submitter: string): KnownRequest[] {
+    return [...this.#requests.values()]
+      .filter((request) => request.submitter === submitter && stateAt(request, this.#now()) !== 'expired')
+      .toSorted((a, b) => (b.decidedAt ?? b.time) - (a.decidedAt ?? a.time) || b.number - a.number);
+  }
+
+  /** Returns undefined if the question is approved. */
+  refusalOf(submitter: string, question: Question): Refusal | undefined {
+    const standing = standingOf(question, this.of(submitter), this.#now());
+    if (standing.state === 'waiting') return waitingUntil(standing.deadline);
+    if (standing.state === 'declined')
+      return refusal('ApprovalDeclined', `the owners of this Vault declined the statement: ${standing.reason}`);
+    return standing.state === 'approved' ? undefined : NOT_APPROVED;
+  }
+
+  /** Puts a new statement before the owners. Returns as `refusalOf` does. Throws StoreError. */
+  ask(asked: NewRequest, { waitDays = DEFAULT_WAIT_DAYS }: SubmitterRule): Promise<Refusal | undefined> {
+    return this.#inTurn(async () => {
+      const known = this.refusalOf(asked.submitter, asked);
+      if (known !== NOT_APPROVED || waitDays === 0) return known;
+      if (this.of(asked.submitter).filter(({ state }) => state === 'waiting').length >= MAX_WAITING)
+        return refusal(NOT_APPROVED.code, `${MAX_WAITING} statements of this submitter wait here already: ask later`);
+      const deadline = this.#now() + waitDays * DAY_MS;
+      await this.#save({ ...asked, ...this.#next(), state: 'waiting', deadline, parameters: [] });
+      return waitingUntil(deadline);
+    });
+  }
+
+  /** Throws DecisionError and StoreError. */
+  decide(decision: Decision): Promise<StatementRequest> {
+    return this.#inTurn(async () => {
+      try {
+        const request = { ...this.#decided(decision), decidedAt: this.#now() };
+        checkParameters(request);
+        await this.#save(request);
+        await this.#endNeedless(request.submitter);
+        return request;
+      } catch (error) {
+        throw error instanceof PlanError ? new DecisionError('DecisionInvalid', error.message) : error;
+      }
+    });
+  }
+
+  /** A request that other approvals cover expires, so that it lapses with them. */
+  async #endNeedless(submitter: string): Promise<void> {
+    for (const { parts: _parts, ...request } of this.of(submitter))
+      if (request.state === 'waiting' && !this.refusalOf(submitter, request))
+        await this.#save({ ...request, deadline: this.#now() });
+  }
+
+  #decided(decision: Decision): StatementRequest {
+    if (decision.kind === 'add') return this.#added(decision);
+    const known = this.#requests.get(decision.number);
+    if (!known) throw new DecisionError('RequestUnknown', `there is no request ${decision.number}`);
+    const { parts: _parts, reason: _reason, ...request } = known;
+    if (decision.kind === 'decline') return { ...request, state: 'declined', reason: decision.reason };
+    if (decision.kind === 'renew') {
+      if (request.state !== 'approved' || !request.isTextChecked)
+        throw new DecisionError('DecisionInvalid', `request ${request.number} has no approved text`);
+      return { ...request, sqlPlan: decision.sqlPlan, ...scannedBy(decision.sqlPlan, this.#manifest) };
+    }
+    const { planned, parameters } = decision;
+    const approved: StatementRequest = { ...request, state: 'approved', parameters };
+    if (!planned) return approved;
+    // The task that asked may only have sought bounds. The owner's plan has the whole statement.
+    const whole = { ...request, ...planned, parameters: [] };
+    if (!isCovered(request, [{ ...whole, parts: partsOf(whole) }]))
+      throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
+    return { ...approved, ...planned, isTextChecked: true, ...scannedBy(planned.sqlPlan, this.#manifest) };
+  }
+
+  #added({ submitter, usage, parameters, planned }: Extract<Decision, { kind: 'add' }>): StatementRequest {
+    if (ruleFor(this.#manifest, submitter)?.statements !== 'approved')
+      throw new DecisionError(
+        'DecisionInvalid',
+        `an approval would have no effect. First add to spec.rules: { actor: '${submitter}', statements: approved }`,
+      );
+    return {
+      ...this.#next(),
+      ...planned,
+      ...scannedBy(planned.sqlPlan, this.#manifest),
+      submitter,
+      state: 'approved',
+      class: 'query',
+      usage,
+      isTextChecked: true,
+      parameters,
+      partners: [],
+    };
+  }
+
+  #next(): Pick<StatementRequest, 'number' | 'time'> {
+    return { number: this.#requests.size + 1, time: this.#now() };
+  }
+
+  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+    const done = this.#lastChange.then(change);
+    this.#lastChange = done.catch(() => undefined);
+    return done;
+  }
+
+  async #save(request: StatementRequest): Promise<void> {
+    const parts = partsOf(request);
+    await this.#store.saveRequest({ number: request.number, json: JSON.stringify(request) });
+    this.#remember(request, parts);
+  }
+
+  /** Parts are never stored, so a later release compares old plans in its own normal form. */
+  #remember(request: StatementRequest, parts = partsOf(request)): void {
+    this.#requests.set(request.number, { ...request, parts });
+  }
+}

@@ -1,0 +1,45 @@
+/** Describes a task's statement for the owners who must approve it. */
+import { formatEpsilon, formatSym } from '@scs/protocol/core';
+import { splitFee } from '@scs/protocol/economy';
+import type { Policy } from '@scs/protocol/governance';
+import { planOfVault, tablesRead, type Plan } from '@scs/protocol/plan';
+import { ruleFor } from '@scs/protocol/resources';
+import { priceOf, questionOf } from '@scs/protocol/rules';
+import type { TaskRecord } from '@scs/protocol/task';
+import { readsOf, vaultBudgetLimit, type TaskCheckContext } from '../tasks/task-checks.ts';
+import type { NewRequest } from './approvals.ts';
+
+/** The earnings as operator and executor, if all Vaults deliver and another one aggregates. */
+const earningsOf = ({ parts }: TaskRecord, plan: Plan, policy: Policy, own: string): bigint => {
+  const operators = parts.map(({ vault }) => vault);
+  const contributors = { operators, executors: [...operators, 'aggregator'], verifiers: [] };
+  const { credits } = splitFee(priceOf(policy, parts, plan), policy.fees.shares, contributors);
+  return credits.find(({ account }) => account === own)?.amount ?? 0n;
+};
+
+export const newRequest = (record: TaskRecord, plan: Plan, policy: Policy, context: TaskCheckContext): NewRequest => {
+  const { namespace, name, spec } = record;
+  const {
+    manifest,
+    store: { vault },
+  } = context;
+  const limit = vaultBudgetLimit(plan, { manifest, policy }, record.vaultPart);
+  const percent = ruleFor(manifest, spec.submitter)?.budgetPercent ?? 100;
+  const basisPoints = Math.min(100 * percent, policy.privacy.actorShareBasisPoints);
+  return {
+    ...questionOf(spec, vault),
+    submitter: spec.submitter,
+    task: `${namespace}/${name}`,
+    class: spec.class,
+    sql: spec.sql,
+    tables: [...tablesRead(planOfVault(plan, vault))],
+    reads: (readsOf(record, context) ?? []).map(({ table, column }) => ({ table, column })),
+    share: String((limit * BigInt(basisPoints)) / 10_000n),
+    cost: {
+      epsilon: formatEpsilon(plan.epsilon),
+      microRho: String(plan.microRho),
+      limit: String(limit),
+      earnings: formatSym(earningsOf(record, plan, policy, vault)),
+    },
+  };
+};

@@ -1,0 +1,78 @@
+/** Tells each submitter its own rule and requests, through the Vault's offer (ADR 0119). */
+import type { RulesReport, SubmitterRule, VaultSpec } from '@scs/protocol/resources';
+import type { Genesis } from '@scs/protocol/governance';
+import type { RuleNote } from '@scs/protocol/rules';
+import { sealRuleNote } from '@scs/proto';
+import { errorCode, sleep, type Logger } from '@scs/runtime';
+import { certifiedActor, type CertifiedLeafReader } from '../tasks/certified.ts';
+import type { Approvals } from './approvals.ts';
+
+interface NoteContext {
+  readonly genesis: Genesis;
+  readonly manifest: VaultSpec;
+  readonly masters: CertifiedLeafReader;
+  readonly store: { readonly vault: string };
+  readonly approvals: Approvals;
+}
+
+/** A note only foretells the Vault's answer, so the first digits of a part are enough. */
+const PART_DIGITS = 10;
+const TITLE_LENGTH = 400;
+const REFRESH_MS = 2_000;
+
+const noteOf = ({ actor, ...rule }: SubmitterRule, approvals: Approvals): RuleNote => ({
+  rule,
+  statements: approvals.of(actor).map((request) => {
+    const { state, deadline, reason, usage, partners, parameters, parts, sql = '' } = request;
+    const title = sql.length > TITLE_LENGTH ? `${sql.slice(0, TITLE_LENGTH)}...` : sql;
+    return {
+      state,
+      deadline,
+      reason,
+      usage,
+      partners,
+      parameters,
+      parts: parts.map((part) => part.slice(0, PART_DIGITS)),
+      ...(state === 'approved' && request.isTextChecked && { title }),
+    };
+  }),
+});
+
+export class RuleNotes {
+  readonly #context: NoteContext;
+  /** A note is sealed again only if it has changed, because each new one is a new offer. */
+  readonly #byActor = new Map<string, { readonly text: string; readonly sealed: string | undefined }>();
+
+  constructor(context: NoteContext) {
+    this.#context = context;
+  }
+
+  get report(): RulesReport | undefined {
+    const { manifest, approvals } = this.#context;
+    const rules = [...this.#byActor].flatMap(([actor, { sealed }]) =>
+      sealed === undefined ? [] : [{ actor, sealed }],
+    );
+    return manifest.rules && { waiting: approvals.waiting, rules };
+  }
+
+  /** Keeps the notes current until `signal` aborts. */
+  async run(log: Logger, signal: AbortSignal): Promise<void> {
+    while (this.#context.manifest.rules && !signal.aborted) {
+      await this.refresh().catch((error: unknown) => log.warn({ code: errorCode(error) }, 'a rule is not sealed yet'));
+      await sleep(REFRESH_MS, signal);
+    }
+  }
+
+  /** Throws MastersUnavailable. */
+  async refresh(): Promise<void> {
+    const { genesis, manifest, masters, store, approvals } = this.#context;
+    // If an actor has two rules, the first one holds.
+    for (const [actor, [rule]] of Map.groupBy(manifest.rules ?? [], (one) => one.actor)) {
+      const note = rule && noteOf(rule, approvals);
+      const text = JSON.stringify(note);
+      if (!note || this.#byActor.get(actor)?.text === text) continue;
+      const known = genesis.actors.find(({ address }) => address === actor) ?? (await certifiedActor(masters, actor));
+      if (known) this.#byActor.set(actor, { text, sealed: await sealRuleNote(known.publicKey, store.vault, note) });
+    }
+  }
+}
