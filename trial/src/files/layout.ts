@@ -29,7 +29,7 @@ const wordsOf = (path: string): string[] =>
     .match(/[a-z\d]+/g) ?? ['data'];
 
 /** A table's name begins with a letter, and `global` is the root of every catalogue. */
-export const tableNameOf = (path: string): string =>
+const tableNameOf = (path: string): string =>
   wordsOf(path)
     .join('_')
     .replace(/^(?=\d|global$)/, 'data_');
