@@ -16,7 +16,7 @@ import {
   type Statement as PlanStatement,
 } from '@scs/protocol/sql';
 import { folded, isWorthFolding, type RowColumn } from './folding.ts';
-import { Grouping, onceForEach, tellGroupsApart } from './grouping.ts';
+import { Grouping, tellGroupsApart } from './grouping.ts';
 import { compileBits, type BitColumns } from './key-bits.ts';
 import { named } from './open-text.ts';
 import { WORDS } from './person-rows.ts';
@@ -116,14 +116,14 @@ export const compileStatement = (compiler: Compiler, statement: PlanStatement): 
     if (of.fn === 'countDistinct')
       return {
         ...plain,
-        column: select(onceForEach(terms, some(counts), [...cellValues, value], grouping.keys), 'INTEGER'),
+        column: select(compiler.once(some(counts), [...cellValues, value], grouping), 'INTEGER'),
       };
     if (isKeyBits(of)) {
       const { run, hasRun, words, wordBytes } = compileBits(terms, of, value);
       const runs = runsOf(of);
       return {
         ...plain,
-        column: select(all(terms, [onceForEach(terms, some(counts), [value], grouping.keys), hasRun]), 'INTEGER'),
+        column: select(all(terms, [compiler.once(some(counts), [value], grouping), hasRun]), 'INTEGER'),
         bins: { column: select(run.sql, 'INTEGER', run), edges: runs.slice(1).map((_, bin) => BigInt(bin + 1)) },
         bits: { runs, wordBytes, columns: words.map((word) => select(word.sql, 'BIGINT', word)) },
       };

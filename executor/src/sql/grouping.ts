@@ -124,17 +124,8 @@ export class Grouping {
 export const tellGroupsApart = (terms: Terms, values: readonly Value[], keys: readonly string[]): boolean =>
   terms.determinants(keys).every((column) => values.some(({ attribute }) => attribute === column));
 
-/**
- * Only one of the rows that agree in `values` and have the flag keeps it. The rows are grouped by
- * `keys` already, and in most statements that leaves nothing to do.
- */
-export const onceForEach = (
-  terms: Terms,
-  counts: string,
-  values: readonly Value[],
-  keys: readonly string[],
-): string => {
-  if (tellGroupsApart(terms, values, keys)) return counts;
+/** Only one of the rows that agree in `values` and have the flag keeps it. It sorts all rows. */
+export const onceForEach = (terms: Terms, counts: string, values: readonly Value[]): string => {
   const parts = values.flatMap(({ sql, known, attribute, ...range }) =>
     attribute ? [attribute] : [isOpen(range) ? sql : `${sql} * ${known}`, `${known} + 0`],
   );

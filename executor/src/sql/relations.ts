@@ -5,13 +5,13 @@
 import type { Aggregate, ColumnSource, Expression, Relation } from '@scs/protocol/sql';
 import type { Columns, SqlStatement } from '../statement.ts';
 import { boolean, compare, compileExpression, unify } from './expressions.ts';
-import { Grouping, onceForEach, totalOf, type Frame } from './grouping.ts';
+import { Grouping, onceForEach, tellGroupsApart, totalOf, type Frame } from './grouping.ts';
 import { compileProduct } from './product.ts';
 import { peopleQuery, recordsQuery, sourceValue, type Input, type ScannedTable } from './records.ts';
 import { definitionsFor, type Table } from './tables.ts';
 import { Terms, type RowSource } from './terms.ts';
 import { all, any, choose, flag, holds, literal, not, sameKind, saturated, type Value, type Whole } from './values.ts';
-import { compileWindow } from './windows.ts';
+import { compileWindow, sortedRowBytes } from './windows.ts';
 
 type RelationOf<Op extends Relation['op']> = Extract<Relation, { op: Op }>;
 export interface PersonPart {
@@ -59,6 +59,13 @@ export class Compiler {
   /** The same for a sum. An attribute that is NULL is 0, and adds nothing. */
   added(input: Frame, filter: Expression | undefined, value: Value): string {
     return this.counted(input, filter, value.attribute ? undefined : value);
+  }
+
+  /** Keeps the flag in one of the groups that agree in `values`. Mostly no two groups agree. */
+  once(counts: string, values: readonly Value[], { keys, memory }: Grouping): string {
+    if (tellGroupsApart(this.terms, values, keys)) return counts;
+    this.groupings.push({ memory: { ...memory, bytes: memory.bytes + sortedRowBytes(values.length + 1, 1) } });
+    return onceForEach(this.terms, counts, values);
   }
 
   /** The groups as a table of the statement. */
@@ -145,7 +152,7 @@ export class Compiler {
       const counts = this.counted(input, filter, value);
       if (fn === 'count' || !value) return saturated(terms, 'integer', total(literal(1n), counts), '1');
       if (fn === 'countDistinct') {
-        const once = onceForEach(terms, inner!.some(counts), [...keys, value], inner!.keys);
+        const once = this.once(inner!.some(counts), [...keys, value], inner!);
         return saturated(terms, 'integer', totalOf(terms, outer.aggregate('sum', once), flag(once)), '1');
       }
       const known = some(counts);

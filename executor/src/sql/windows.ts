@@ -72,6 +72,9 @@ const resultOf = (
 /** About how many bytes DuckDB takes for a row, for each key of its sort, and for each call. */
 const BYTES = { row: 96, key: 48, call: 48 };
 
+export const sortedRowBytes = (keys: number, calls: number): number =>
+  BYTES.row + BYTES.key * keys + BYTES.call * calls;
+
 /** `name` is that of the new table. */
 export const compileWindow = (
   terms: Terms,
@@ -123,7 +126,7 @@ export const compileWindow = (
     memory: {
       groups: terms.groupsPerSubject(attributes),
       perRecord: factor,
-      bytes: BYTES.row + BYTES.key * (parts.length + allKeys.length) + BYTES.call * (windows.size + input.columns.size),
+      bytes: sortedRowBytes(parts.length + allKeys.length, windows.size + input.columns.size),
     },
   };
 };

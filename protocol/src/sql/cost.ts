@@ -18,7 +18,7 @@ import {
 } from './plan.ts';
 import type { ColumnSource, ResolvedSql } from './sources.ts';
 import { BIT_OUTPUT_COST, groupedTexts, keyBitsCost, searchCost, TEXT_COSTS } from './text-cost.ts';
-import { windowCost } from './window-cost.ts';
+import { numberingCost, windowCost } from './window-cost.ts';
 
 /** The span of records whose period nobody has declared. */
 export const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
@@ -49,6 +49,8 @@ export interface Fetched {
   readonly cells?: readonly Expression[];
   /** The rows are grouped by these too, and each distinct value is counted. */
   readonly distinct?: readonly Expression[];
+  /** The cells in which these are counted. The others are a histogram's values. */
+  readonly dimensions?: readonly Expression[];
   /** Columns of 64 bits at most. */
   readonly counts?: readonly Expression[];
   /** Columns of 128 bits. */
@@ -151,6 +153,23 @@ const grouped = (
   return { rows, uniqueBy, columns: new Map(), conditions: [], tables: [{ cost, inputs: input.tables }] };
 };
 
+/**
+ * Groups are sorted to count a distinct value once, unless that value and those `beside` it tell
+ * all of a subject's groups apart. `keys` are what the rows are grouped by.
+ */
+const countingOnce = (
+  { rows }: Frame,
+  distinct: readonly Costed[],
+  beside: readonly Costed[],
+  { keys, columns }: { readonly keys: readonly Costed[]; readonly columns: number },
+): number => {
+  const attributes = [...attributesOf(keys).keys()];
+  const sorted = distinct.filter((value) =>
+    attributes.some((name) => ![value, ...beside].some(({ attribute }) => attribute === name)),
+  );
+  return sorted.length * (COSTS.table + numberingCost(rows, beside.length + 2, attributes.length + columns));
+};
+
 /** A value that a table holds, so that it need not be computed again. */
 const stored = ({ type }: Pick<Costed, 'type'>, attributes: Attributes, cost: number): Costed => ({
   type,
@@ -187,7 +206,12 @@ const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Fram
     name,
     stored(fn.startsWith('count') ? {} : values[0]!, outer.uniqueBy!, fn === 'min' || fn === 'max' ? 2 : TOTAL),
   ]);
-  return { ...outer, columns: new Map([...relation.keys.map((name, i) => [name, keys[i]!] as const), ...results]) };
+  const cost = countingOnce(inner ?? input, distinct, keys, { keys: [...keys, ...distinct], columns: parts.length });
+  return {
+    ...outer,
+    columns: new Map([...relation.keys.map((name, i) => [name, keys[i]!] as const), ...results]),
+    tables: [{ cost, inputs: outer.tables }],
+  };
 };
 
 const join = ({ on, matched }: Extract<Relation, { op: 'join' }>, left: Frame, right: Frame): Frame => {
@@ -315,7 +339,8 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
     expressions.map((expression) => costed(expression, frame.columns, sizes.days));
   const input = { ...frame, conditions: [...frame.conditions, ...of(fetched.filters).map(masked)] };
   const [cells, counts, sums] = [of(fetched.cells), of(fetched.counts), of(fetched.sums)];
-  const keys = [...cells, ...of(fetched.distinct)];
+  const distinct = of(fetched.distinct);
+  const keys = [...cells, ...distinct];
   const entries = [...counts, ...sums].map(masked);
   const attributes = attributesOf(keys);
   const isGrouped = !fetched.cells || (input.uniqueBy?.keys().every((name) => attributes.has(name)) ?? false);
@@ -338,6 +363,7 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
     costOfTables(tables) +
     (fetched.once ?? 0) +
     joined +
+    countingOnce(groups, distinct, of(fetched.dimensions), { keys, columns: entries.length }) +
     COSTS.table +
     COSTS.column * (cells.length + entries.length) +
     groups.rows * searchCost(MAX_LIST_LENGTH) * [...cells, ...counts].filter(({ type }) => type === 'open').length +
@@ -379,6 +405,7 @@ const fetchedBy = (statement: Statement): Fetched => {
       ...bits.map(({ value }) => value),
     ],
     distinct: valuesOf('countDistinct'),
+    dimensions: statement.dimensions.map(({ value }) => value),
     counts: contributions.filter(({ fn }) => fn !== 'sum').map(entryOf),
     sums: contributions.filter(({ fn }) => fn === 'sum').map(entryOf),
     filters: contributions.flatMap(({ filter }) => filter ?? []),

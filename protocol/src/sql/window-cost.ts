@@ -26,6 +26,17 @@ const functionCost = ({ fn, value }: WindowFunction, type: Costed['type'], doubl
   return COSTS.value + doublings * (type === 'decimal' ? COSTS.decimalLevel : COSTS.level);
 };
 
+/** The bits of a whole number are exact, where a machine's logarithm may not be. */
+const doublingsOf = (rows: number): number => Math.ceil(rows).toString(2).length;
+
+/** For each of so many rows, which have further columns beside the keys of the sort. */
+const sortCost = (rows: number, keys: number, columns: number): number =>
+  COSTS.row + COSTS.column * (keys + columns) + doublingsOf(rows) * (COSTS.comparison + COSTS.comparedKey * keys);
+
+/** The cost of numbering so many rows within their partitions. */
+export const numberingCost = (rows: number, keys: number, columns: number): number =>
+  rows * (sortCost(rows, keys, columns) + COSTS.ranking);
+
 interface SortedRows {
   readonly rows: number;
   readonly columns: ReadonlyMap<string, Costed>;
@@ -43,13 +54,9 @@ export const windowCost = (
   const keys = [...partition, ...order.map(({ value }) => value)].flatMap(of);
   const calls = functions.map((call) => ({ call, values: of(call.value), filters: of(call.filter) }));
   const computed = [...keys, ...conditions, ...calls.flatMap(({ values, filters }) => [...values, ...filters])];
-  const sortKeys = keys.length + ties.length;
-  // The bits of a whole number are exact, where a machine's logarithm may not be.
-  const doublings = Math.ceil(rows).toString(2).length;
+  const doublings = doublingsOf(rows);
   const perRow =
-    COSTS.row +
-    COSTS.column * (sortKeys + columns.size) +
-    doublings * (COSTS.comparison + COSTS.comparedKey * sortKeys) +
+    sortCost(rows, keys.length + ties.length, columns.size) +
     calls.reduce((sum, { call, values }) => sum + functionCost(call, values[0]?.type, doublings), 0);
   return {
     cost: computing(rows, computed) + rows * perRow,
