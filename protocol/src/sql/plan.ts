@@ -140,7 +140,7 @@ export type Expression =
       readonly from: readonly Constant[];
       readonly to: readonly Constant[];
       readonly type: ValueType;
-      readonly keys?: 'integer' | 'decimal' | 'date';
+      readonly keys?: 'integer' | 'decimal' | 'date' | 'timestamp';
     }
   | { readonly op: 'dateTrunc'; readonly period: Period; readonly value: Expression }
   | { readonly op: 'datePart'; readonly part: DatePart; readonly value: Expression };
@@ -164,7 +164,7 @@ export const Expression: z.ZodType<Expression> = z.lazy(() =>
       from: constants,
       to: constants,
       type: valueType,
-      keys: z.enum(['integer', 'decimal', 'date']).exactOptional(),
+      keys: z.enum(['integer', 'decimal', 'date', 'timestamp']).exactOptional(),
     }),
     z.strictObject({ op: z.literal('dateTrunc'), period: z.enum(periods), value: Expression }),
     z.strictObject({ op: z.literal('datePart'), part: z.enum(dateParts), value: Expression }),

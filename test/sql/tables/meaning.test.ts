@@ -102,6 +102,8 @@ test.each([
   `SELECT code, sum((SELECT count(*) ${OWN} AND started > seen)), avg((SELECT min(started) ${OWN} AND started > seen) - seen)
      FROM diagnosis d GROUP BY 1`,
   `SELECT count(*), sum((SELECT sum(dose * age) FROM prescription r WHERE r.subject = p.subject AND started > enrolled)) FROM patient p`,
+  `SELECT count(*) FROM diagnosis d FULL JOIN visit v ON v.subject = d.subject WHERE EXISTS (SELECT 1 FROM prescription r
+     WHERE r.subject = coalesce(d.subject, v.subject) AND (started > seen OR r.dose > v.dose))`,
   'SELECT sum((SELECT age FROM patient p WHERE p.subject = d.subject)) FROM diagnosis d',
   `SELECT count(*) FROM patient p JOIN diagnosis d USING (subject)
      WHERE EXISTS (SELECT 1 ${OWN} AND started > seen AND dose < age)`,

@@ -2,7 +2,7 @@
 import type { Aggregate, Expression, JoinerRelation, Relation, Table } from '@scs/protocol/sql';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { anyOf, listOf, ofColumn, pointsOf, within, type ValueSet } from './value-set.ts';
-import { and, column, columnsIn, isTrue, keyOf, TRUE, withOrigin, type Value } from './value.ts';
+import { and, call, column, constant, columnsIn, isTrue, keyOf, TRUE, withOrigin, type Value } from './value.ts';
 
 type Operator<R> = R extends unknown ? Omit<R, 'input' | 'left' | 'right' | 'side' | 'carry'> : never;
 
@@ -223,6 +223,19 @@ export interface Joined {
   readonly carried: readonly Expression[];
 }
 
+/** The value in the type of the key that it must equal. It is NULL where no such key can. */
+const asKeyOf = (type: ValueSet['type'], value: Expression, { facts }: PersonRelation): Expression => {
+  const own = valuesOf(value, facts).type;
+  if (own === 'date' && type === 'timestamp') return call('toTimestamp', value);
+  if (own === 'timestamp' && type === 'date') {
+    const day = call('toDate', value);
+    return call('case', call('eq', call('toTimestamp', day), value), day, constant(type, null));
+  }
+  if (own !== 'decimal' || type !== 'integer') return value;
+  const whole = call('trunc', value);
+  return call('case', call('eq', whole, value), whole, constant(type, null));
+};
+
 /**
  * Joins on the subject and on `keys`, which has an expression of the left side for each column of
  * `right.uniqueBy`. The expressions `carried` of the right side become columns of the result. With
@@ -237,7 +250,10 @@ export const join = (
   orNull = false,
 ): Joined => {
   const right = regrouped(unique);
-  const { relation: keyed, names } = withColumns(left, keys);
+  const { relation: keyed, names } = withColumns(
+    left,
+    keys.map((key, i) => asKeyOf(valuesOf(column(right.uniqueBy![i]!), right.facts).type, key, left)),
+  );
   const depth = Math.max(keyed.depth, right.depth + 1) + 1;
   const columns = [...right.uniqueBy!.map(column), ...carried].map((value, i) => ({
     name: `_join${depth}_${i}`,

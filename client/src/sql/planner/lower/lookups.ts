@@ -19,6 +19,7 @@ import { columnValues } from './evaluate.ts';
 import { isPlainSelect } from './federated-joins.ts';
 import { listedItems } from './listed-values.ts';
 import { condition, unify } from './operators.ts';
+import { timed } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import {
@@ -36,6 +37,7 @@ import {
   booleanValue,
   call,
   constantIn,
+  INSTANT,
   integer,
   isNotNull,
   isNumber,
@@ -117,6 +119,10 @@ interface Key {
 const keyFrom = (tested: Value, given: readonly Value[], scope: Scope, at: object): Key => {
   checkKeyTypes(tested, given, at);
   unify([tested, ...given.slice(0, 1)], scope, at);
+  if ([tested, ...given].some(({ type }) => type === INSTANT)) {
+    const constants = given.map((item) => constantIn(unify([timed(tested), item], scope, at)[1]!.expression) ?? null);
+    return { value: timed(tested).expression, type: 'timestamp', constants };
+  }
   const { type } = valuesOf(tested.expression, scope.relation.facts);
   if (type === 'boolean' || type === 'key')
     throw new Refusal(

@@ -291,6 +291,9 @@ const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | u
     }
     case 'AEXPR_NULLIF': {
       const [left, right] = unify(operands(), scope, node) as [Value, Value];
+      // A divisor is guarded against zero out of habit, also if its list of numbers has none.
+      if (constantIn(right.expression) === '0' && isNumber(left.type) && left.source?.values?.includes('0') === false)
+        return left;
       return {
         ...left,
         expression: call(

@@ -82,11 +82,15 @@ export const multiplyRows = (
 const tyingPairs = (conditions: readonly Node[], outer: Scope, inner: Scope) => {
   const isInner = (node: Node): boolean =>
     'ColumnRef' in node && findBinding(node.ColumnRef, inner.bindings) !== undefined;
+  const isOuter = (node: Node): boolean => {
+    const references = findOwn('ColumnRef', node);
+    return references.length > 0 && !references.some((one) => findBinding(one, inner.bindings));
+  };
   const pairs: Pair[] = [];
   const others = conditions.filter((node) => {
     const { operator, left = node, right = node } = binaryOperation(node) ?? {};
     const [own, other] = isInner(left) ? [left, right] : [right, left];
-    const ties = operator === '=' && isInner(own) && 'ColumnRef' in other && identifies(translate(own, inner));
+    const ties = operator === '=' && isInner(own) && isOuter(other) && identifies(translate(own, inner));
     if (ties) pairs.push({ left: translate(other, outer), right: translate(own, inner) });
     return !ties;
   });
