@@ -11,6 +11,7 @@ import {
   instantMs,
   leafFault,
   parseSym,
+  INTRODUCED_IN,
   verifySignature,
   versionHas,
   type CertifiedLeaf,
@@ -220,6 +221,8 @@ export const planCheck = (subject: VerifyContext): ProofCheck =>
         policyOf(context, Number(policyVersion)),
         record().epoch,
         (of) => (of === vault ? attributes : undefined),
+        // A later version refuses more plans, and the masters have accepted this one.
+        INTRODUCED_IN.sqlReports,
       );
       if (!resolved.ok) return 'the manifest does not resolve';
       const plan = asCertified(resolved.value.plan, record().plan);

@@ -88,6 +88,8 @@ export const INTRODUCED_IN = {
   dearPlans: 5,
   /** A plan can read several tables, and has operators that release 4 lacks (ADR 0110). */
   widerPlans: 5,
+  /** A comparison of a person's own days hands the bounds of one on to the other (ADR 0111). */
+  dayGaps: 5,
   /** A batch has no more transfers than Aptos executes in one transaction (ADR 0108). */
   batchesFitAptos: 5,
   /** A submitter's enterprise is on its side, and a training's operators observe (ADR 0104). */

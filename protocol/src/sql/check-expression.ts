@@ -1,4 +1,5 @@
 /** Checks one expression of a plan: its names, types, constants and size, and finds its cuts. */
+import { versionHas } from '../core/protocol-version.ts';
 import { checkTextCall } from './check-text.ts';
 import { constantNumber } from './constants.ts';
 import type { Cut } from './granularity.ts';
@@ -49,13 +50,14 @@ export interface Checked extends Traced {
 export interface Scope {
   readonly columns: ReadonlyMap<string, Checked>;
   /** Shared by the whole plan. */
-  readonly size: { nodes: number; steps: number; readonly hasTimestamps: boolean };
+  readonly size: { nodes: number; steps: number; readonly hasTimestamps: boolean; readonly followsGaps: boolean };
 }
 
-export const emptySize = (tables: readonly Pick<Table, 'columns'>[]): Scope['size'] => ({
+export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: number): Scope['size'] => ({
   nodes: 0,
   steps: 0,
   hasTimestamps: tables.some(({ columns }) => columns.some(({ type }) => type === 'timestamp')),
+  followsGaps: versionHas(version, 'dayGaps'),
 });
 
 /** Cuts and traces can multiply with each operator, so the work of following them has a limit. */
@@ -64,7 +66,8 @@ const MAX_TRACES = 32;
 export const countSteps = ({ size }: Pick<Scope, 'size'>, { cuts, traces, reads }: Checked, path: PlanPath): void => {
   size.steps += traces.length + reads.size / 8;
   for (const { kind, origin } of cuts)
-    size.steps += kind === 'texts' ? 1 + (origin.column.values?.length ?? 0) / 16 : 1;
+    if (kind !== 'gap' || size.followsGaps)
+      size.steps += kind === 'texts' ? 1 + (origin.column.values?.length ?? 0) / 16 : 1;
   if (size.steps > MAX_STEPS || traces.length > MAX_TRACES)
     throw new PlanError('TooLarge', 'the report has too many conditions to be checked; split it', path);
 };
@@ -172,7 +175,10 @@ const checkNumberLookup = (value: Checked, { from, to, type, keys }: Lookup, pat
   for (const result of to) checkConstant(type, result, path);
   const results = new Map(numbers.map((number, i) => [number, to[i]]));
   const endsOfRuns = (step: number): readonly number[] =>
-    numbers.filter((number) => keys === 'decimal' || (results.get(number + step) ?? null) !== results.get(number));
+    numbers.filter(
+      (number) =>
+        keys === 'decimal' || keys === 'timestamp' || (results.get(number + step) ?? null) !== results.get(number),
+    );
   return derived(type, [value], cutsOf(value, { below: endsOfRuns(-1), above: endsOfRuns(1), classOf: String }, path));
 };
 

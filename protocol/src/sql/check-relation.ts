@@ -14,7 +14,7 @@ import {
   type Checked,
   type Scope,
 } from './check-expression.ts';
-import type { Cut, Origin } from './granularity.ts';
+import { movingTo, type Cut, type Origin } from './granularity.ts';
 import { obscured, type Trace } from './lineage.ts';
 import type { Aggregate, Relation } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
@@ -129,7 +129,7 @@ export const originCopier = (changes: Partial<Origin>) => {
     copies.set(origin, copy);
     return copy;
   };
-  return <T extends Cut | Trace>(item: T): T => ({ ...item, origin: copyOf(item.origin) });
+  return movingTo(copyOf);
 };
 
 /** The cuts of rows that satisfy all these conditions. */
@@ -143,7 +143,8 @@ export const cutsWhere = (conditions: readonly Checked[]): readonly Cut[] => [
  */
 const tiesRows = ({ type, isAttribute, traces }: Checked): boolean =>
   type === 'key' || (isAttribute && traces.length > 0);
-export const withoutRanges = (cuts: Iterable<Cut>): readonly Cut[] => [...cuts].filter(({ kind }) => kind !== 'range');
+export const withoutRanges = (cuts: Iterable<Cut>): readonly Cut[] =>
+  [...cuts].filter(({ kind }) => kind !== 'range' && kind !== 'gap');
 
 const checkAggregation = (
   { fn, value: expression, filter }: Aggregate,

@@ -13,8 +13,8 @@ import {
   type Checked,
 } from './check-expression.ts';
 import { cutsWhere, MAX_JOINED_COLUMNS, named, type CheckedRelation } from './check-relation.ts';
-import type { Cut, Origin } from './granularity.ts';
-import { comparisonCuts, obscured, type Trace } from './lineage.ts';
+import { movingTo, type Origin } from './granularity.ts';
+import { comparisonCuts, obscured } from './lineage.ts';
 import type { Expression, Relation, WindowFunction } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import { isNumber } from './types.ts';
@@ -22,11 +22,11 @@ import { isNumber } from './types.ts';
 /** Moves cuts and traces to origins that stand for other rows of the same attributes. */
 const toOtherRows = () => {
   const others = new Map<Origin, Origin>();
-  return <T extends Cut | Trace>(item: T): T => {
-    const origin = others.get(item.origin) ?? { ...item.origin, rowsOf: item.origin.rowsOf ?? item.origin };
-    others.set(item.origin, origin);
-    return { ...item, origin };
-  };
+  return movingTo((origin) => {
+    const other = others.get(origin) ?? { ...origin, rowsOf: origin.rowsOf ?? origin };
+    others.set(origin, other);
+    return other;
+  });
 };
 
 const checkSortKey = (expression: Expression, input: CheckedRelation, path: PlanPath): Checked => {

@@ -2,6 +2,7 @@
  * Checks a plan against its table (rules S2, S8, B4, B7). The client, the masters and each Vault
  * run this same function, and the compiler takes every plan that passes it.
  */
+import { NEWEST_PROTOCOL } from '../core/protocol-version.ts';
 import {
   checkCondition,
   checkConstant,
@@ -28,6 +29,7 @@ import {
 import { checkWindow } from './check-window.ts';
 import { checkKeyBits } from './check-text.ts';
 import { constantNumber, DECIMAL_ONE, parseDecimal } from './constants.ts';
+import { checkGaps } from './day-gaps.ts';
 import { checkCuts, checkSources, type Cut } from './granularity.ts';
 import { isKeyBits } from './key-search.ts';
 import { binCount, cellCount, clippedCounts, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
@@ -191,7 +193,9 @@ export const checkStatement = (statement: Statement, input: CheckedRelation, pat
   for (const [i, contribution] of contributions.entries()) {
     const conditions = [...input.conditions, ...dimensions, ...contribution];
     for (const condition of conditions) countSteps(input, condition, path);
-    checkCuts(cutsWhere(conditions));
+    const cuts = cutsWhere(conditions);
+    checkCuts(cuts);
+    if (input.size.followsGaps) checkGaps(cuts);
     checkSources(union(conditions.map(({ reads }) => reads)), [...path, list, i]);
   }
   if (statement.kind === 'sums') return checkSums(statement, path);
@@ -223,11 +227,11 @@ export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
  * Throws a PlanError for the first rule that the plan breaks. The plan must fit the schema
  * `SqlPlan`.
  */
-export const checkPlan = (plan: SqlPlan, tables: KnownTables): void => {
+export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
   const mayClip = plan.relations.some(({ op }) => op === 'product');
   checkGraph(plan.relations, inputsOf, [...plan.statements, ...(mayClip ? clippedCounts(plan) : [])], []);
   checkSize(plan);
-  const relations = checkRelations(plan, tables, emptySize([tables].flat()), []);
+  const relations = checkRelations(plan, tables, emptySize([tables].flat(), version), []);
   for (const [index, statement] of plan.statements.entries()) {
     if ('clipped' in statement && !mayClip) throw malformed('only a join clips events', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);

@@ -42,9 +42,20 @@ export type Cut = { readonly origin: Origin; readonly path: PlanPath } & (
   | { readonly kind: 'period'; readonly period: Stride; readonly shift: number }
   /** No cut: a filter keeps only the days in [from, until), so cuts outside of them do nothing. */
   | { readonly kind: 'range'; readonly from: number; readonly until: number }
+  /** No cut: a filter keeps only the days that are at least so many after that of `earlier`. */
+  | { readonly kind: 'gap'; readonly earlier: Origin; readonly days: number }
   /** Between texts to which `classOf` gives different answers. */
   | { readonly kind: 'texts'; readonly classOf: (text: string) => unknown }
 );
+
+/** Gives a function that moves a cut or a trace to the origins that stand for its own. */
+export const movingTo =
+  (other: (origin: Origin) => Origin) =>
+  <T extends { readonly origin: Origin; readonly earlier?: Origin }>(item: T): T => ({
+    ...item,
+    origin: other(item.origin),
+    ...(item.earlier && { earlier: other(item.earlier) }),
+  });
 
 /** The part of a day by which a cut after a timestamp lies behind the cut before it. */
 export const INSTANT = 2 ** -27;
@@ -97,7 +108,7 @@ export const tooFine = ({ name, minimumDays }: TableColumn, problem: string, pat
   new PlanError('TooFine', `${name} is asked in ranges of at least ${minimumDays} days, and ${problem}`, path);
 
 /** The days that any of the cuts' origins can have. */
-const remainingDays = (cuts: readonly Cut[]): { readonly from: number; readonly until: number } => {
+export const remainingDays = (cuts: readonly Cut[]): { readonly from: number; readonly until: number } => {
   const ofOrigins = Array.from(Map.groupBy(cuts, ({ origin }) => origin).values(), (own) =>
     own.filter((cut) => cut.kind === 'range'),
   );
@@ -153,7 +164,8 @@ const checkTexts = ({ name, values = [], minimumValues }: TableColumn, cuts: rea
   }
 };
 
-export const checkCuts = (cuts: readonly Cut[]): void => {
+export const checkCuts = (all: readonly Cut[]): void => {
+  const cuts = all.filter(({ kind }) => kind !== 'gap');
   for (const [{ column }, ofOrigin] of Map.groupBy(cuts, ({ origin }) => origin.rowsOf ?? origin))
     (isTime(column.type) ? checkDays : checkTexts)(column, ofOrigin);
 };

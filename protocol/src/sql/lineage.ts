@@ -239,10 +239,31 @@ export const comparisonCuts = (name: FunctionName, a: Traced, b: Traced, path: P
   return cutsOf({ traces: obscured([a, b]) }, { below: [], above: [], classOf: (text) => text }, path);
 };
 
+const gapBetween = (later: Linear, earlier: Linear, isStrict: boolean, path: PlanPath): Cut => {
+  const step = later.hasTime || earlier.hasTime ? INSTANT : 1;
+  const days = earlier.offset - later.offset + (isStrict ? step : 0);
+  return { origin: later.origin, earlier: earlier.origin, path, kind: 'gap', days };
+};
+
+/** The gaps between two of a subject's own days where their comparison is true. */
+const gapsOf = (op: FunctionName, a: Linear, b: Linear, path: PlanPath): readonly Cut[] => {
+  if (!areOwnDays(a, b) || a.sign !== 1 || a.origin === b.origin) return [];
+  const isEquality = op === 'eq' || op === 'same';
+  return [
+    ...(isEquality || op === 'ge' || op === 'gt' ? [gapBetween(a, b, op === 'gt', path)] : []),
+    ...(isEquality || op === 'le' || op === 'lt' ? [gapBetween(b, a, op === 'lt', path)] : []),
+  ];
+};
+
 /** The days that remain where a comparison is true, if it bounds them. */
 export const comparisonRange = (name: FunctionName, a: Traced, b: Traced, path: PlanPath): readonly Cut[] => {
   const { op, value, other } = normalized(name, a, b);
   const [trace, number] = [linearOf(value), other.constant?.number];
+  const otherTrace = linearOf(other);
+  if (trace && otherTrace) return gapsOf(op, trace, otherTrace, path);
+  // A day without a limit may equal a fixed one, and may be compared with a day that has a limit.
+  if (op === 'eq' && trace && isFree(trace))
+    return (['ge', 'le'] as const).flatMap((bound) => comparisonRange(bound, value, other, path));
   if (!trace || trace.orFixed || number === undefined || !MIRRORED[op]) return [];
   const day = daysAt(trace, number)[op === 'lt' || op === 'ge' ? 0 : 1];
   const keepsLater = (op === 'gt' || op === 'ge') === trace.sign > 0;

@@ -94,6 +94,14 @@ test.each([
      (SELECT seen - lag(seen) OVER (PARTITION BY subject ORDER BY seen) gap FROM visit) v`,
   `SELECT count(*) FROM visit a JOIN (SELECT subject, dose, died, min(seen) AS first FROM visit GROUP BY 1, 2, 3) b
      USING (subject, dose, died) WHERE a.seen > b.first`,
+  ...['dose * 6 IN (SELECT ward', 'started IN (SELECT seen', 'seen NOT IN (SELECT started'].map(
+    (test) => `SELECT count(*) FROM visit a WHERE ${test} FROM visit b WHERE b.subject = a.subject)`,
+  ),
+  'SELECT sum(age / nullif(grade, 0)) FROM visit',
+  ...['seen', 'started'].map(
+    (key) => `SELECT name, count(*) FROM visit
+       JOIN (VALUES (timestamp '2020-02-29', 'a'), ('2020-01-31 12:30', 'b')) l(at, name) ON at = ${key} GROUP BY 1`,
+  ),
 ])('%s', (sql) => expectSame(sql));
 
 test.each([
@@ -119,6 +127,11 @@ test.each([
   counts("seen::date = '2020-02-29'"),
   counts("seen + interval '1 month' = '2020-02-29'"),
   counts("seen < least(started + interval '1 month', '2020-02-29')"),
+  counts("seen::date = started AND started = '2020-02-29'"),
+  counts("seen >= ended AND ended >= '2020-02-29' AND seen < '2020-03-01'"),
+  "SELECT count(*) FROM visit JOIN (VALUES (timestamp '2020-02-29')) l(at) ON at = seen",
+  `SELECT count(*) FROM (SELECT seen, min(seen) FILTER (WHERE seen >= '2020-02-29') OVER (PARTITION BY subject) AS first
+     FROM visit) v WHERE seen = first AND seen < '2020-03-01'`,
   counts("seen - '2020-02-29' < interval '1 hour'"),
   counts("seen < least(greatest(started, '2020-02-29'), '2020-02-29')"),
   counts("seen - seen::date < interval '1 hour'"),

@@ -38,10 +38,10 @@ export const queryClass: TaskClassRules = {
     codeProblem(spec) ??
     sqlProblem(spec) ??
     (spec.query && queryProblem(spec.query, spec)),
-  resolve: (spec, { catalogue, policy, epoch, own }) =>
+  resolve: (spec, { catalogue, policy, epoch, own, version }) =>
     spec.sqlPlan === undefined
       ? resolveQuery(termsOf(spec), catalogue, policy, epoch, own)
-      : resolveSql(termsOf(spec), spec.sqlPlan, semanticsOf(catalogue, epoch, own), policy),
+      : resolveSql(termsOf(spec), spec.sqlPlan, { ...semanticsOf(catalogue, epoch, own), version }, policy),
   price: (policy, vaults, { epsilon, priceFactor = 1 }) => ({
     result: policy.fees.query.base,
     work: BigInt(priceFactor) * vaultsPrice(policy, vaults) + epsilonPrice(policy, epsilon),

@@ -14,6 +14,8 @@ export interface ResolutionInputs {
   /** The epoch in which the task was admitted. */
   readonly epoch: number;
   readonly own: OwnAttributesOf;
+  /** The version of the protocol whose checks apply. */
+  readonly version: number;
 }
 
 export interface TaskDescription {

@@ -1,6 +1,7 @@
 /** Resolves signed terms of any class into a plan. Masters, Vaults and the plugin all use it. */
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import type { OwnAttributesOf } from '../../catalogue/own-attributes.ts';
+import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import { refused, type Resolved } from './outcome.ts';
@@ -17,10 +18,11 @@ export const resolveTerms = (
   policy: Policy,
   epoch: number,
   own: OwnAttributesOf = () => undefined,
+  version = NEWEST_PROTOCOL,
 ): Resolved<Resolution> => {
   const rules = rulesOfClass(spec.class);
   if (!rules) return refused({ code: 'ClassNotSupported', class: spec.class });
   const problem = sectionProblem(spec);
   if (problem !== undefined) return refused({ code: 'SpecInvalid', problem });
-  return rules.resolve(spec, { catalogue, policy, epoch, own });
+  return rules.resolve(spec, { catalogue, policy, epoch, own, version });
 };

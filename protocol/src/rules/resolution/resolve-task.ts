@@ -85,8 +85,13 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   const tooNew = has(draft, 'widerPlans') ? undefined : laterWordsRejection(task.spec.sqlPlan);
   if (tooNew) return end(draft, task, tooNew, ctx);
   // A task keeps the catalogue under which it was admitted (rules S6, S7).
-  const resolution = resolveTerms(task.spec, catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
-    draft.get('own', vault),
+  const resolution = resolveTerms(
+    task.spec,
+    catalogueOf(draft, task.semanticVersion),
+    policy,
+    task.epoch,
+    (vault) => draft.get('own', vault),
+    draft.must('meta').protocolVersion,
   );
   if (!resolution.ok) return end(draft, task, resolution.rejection, ctx);
   const { warnings } = resolution.value;

@@ -35,22 +35,30 @@ export const checkResultSize = (terms: Pick<TaskTerms, 'sql' | 'sqlPlan'>, sql: 
   throw new PlanError('TooLarge', problem);
 };
 
+interface Checking extends Semantics {
+  /** The version of the protocol whose checks apply. */
+  readonly version: number;
+}
 type Columns = Pick<Table, 'name' | 'columns'>;
 
-const checkedReport = (plan: SqlPlan, tables: readonly Columns[], { keyOf }: Semantics): ResolvedSql => {
-  checkPlan(plan, tables);
+const checkedReport = (plan: SqlPlan, tables: readonly Columns[], { keyOf, version }: Checking): ResolvedSql => {
+  checkPlan(plan, tables, version);
   return withSources(plan, tables, keyOf);
 };
 
-const checkedJoin = (plan: JoinPlan, tables: readonly Columns[], { catalogue, keyOf }: Semantics): ResolvedJoin => {
+const checkedJoin = (
+  plan: JoinPlan,
+  tables: readonly Columns[],
+  { catalogue, keyOf, version }: Checking,
+): ResolvedJoin => {
   const lacking = plan.sides.find(
     ({ domain }) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.identifier),
   );
   if (lacking) throw new PlanError('UnknownColumn', `${lacking.domain} has no identifier ${plan.identifier}`);
-  return resolveJoin(plan, tables, keyOf);
+  return resolveJoin(plan, tables, keyOf, version);
 };
 
-const resolveChecked = (terms: TaskTerms, text: string, semantics: Semantics, policy: Policy): Resolved<Resolution> => {
+const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> => {
   const plan = decodeReportPlan(text);
   const used: Derived[] = [];
   const tables: Columns[] = [];
@@ -93,7 +101,7 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Semantics, po
 export const resolveSql = (
   terms: TaskTerms,
   text: string,
-  semantics: Semantics,
+  semantics: Checking,
   policy: Policy,
 ): Resolved<Resolution> => {
   try {

@@ -2,6 +2,7 @@
  * Checks the plan of a join against its tables (rules S2, S8, B4, B7). Each side is checked as a
  * report is, and the cuts that it makes count together with those in the joiner.
  */
+import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import {
   checkCondition,
   columnIn,
@@ -187,9 +188,10 @@ export const resolveJoin = (
   plan: JoinPlan,
   tables: readonly Columns[],
   hashKeyOf: (attribute: string) => string,
+  version = NEWEST_PROTOCOL,
 ): ResolvedJoin => {
   checkShape(plan);
-  const size = emptySize(tables.flat());
+  const size = emptySize(tables.flat(), version);
   const ofSides = plan.sides.map((side, index) => {
     const checked = checkRelations(side, tables, size, ['sides', index]);
     checkPartialAggregates(side, checked, ['sides', index]);
