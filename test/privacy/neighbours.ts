@@ -48,6 +48,7 @@ export const audit = async (
     parts,
     place,
     standing,
+    hasRefunds: sides.flat().some(({ isRefund }) => isRefund),
     isTimed: kind === 'other values',
     published: new Map<string, readonly bigint[]>(),
   };

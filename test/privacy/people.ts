@@ -10,6 +10,8 @@ export interface Purchase {
   readonly commodity: string;
   readonly age: string;
   readonly cents: number;
+  /** Set for a record of the second table. */
+  readonly isRefund?: true;
 }
 /** The person in whom the two data sets differ. */
 export const ANN = 'ann';

@@ -14,6 +14,7 @@ import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
 import { call, column, DOMAIN, integer, planOf, scan, sum, text } from '@scs/protocol/testing/sql.ts';
+import { withTableFile } from '@scs/client/tables';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 
 /**
@@ -44,6 +45,17 @@ export const aCatalogueWithShelves = (): Catalogue => {
   };
   return { ...catalogue, queryAttributes: [...catalogue.queryAttributes, shelf] };
 };
+
+export const REFUND = 'retail.refund';
+const REFUND_FILE = `table: ${REFUND}
+joins: [${DOMAIN}]
+columns:
+  day: { type: date, finest: week }
+  item: text
+  amount: { type: decimal, places: 2 }
+`;
+export const aCatalogueWithRefunds = (): Catalogue =>
+  withTableFile(REFUND_FILE, 'refund.yaml', 'CatalogueInvalid', aCatalogueWithShelves());
 
 /** A builder changes in place, and several tests ask the same question. */
 export const copyOf = (task: TaskBuilder): TaskBuilder => {

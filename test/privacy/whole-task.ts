@@ -37,7 +37,14 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aGroupForAllClasses, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, copiedIn, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { ANN, type Purchase, type AnnStanding } from './people.ts';
-import { aCatalogueWithShelves, copyOf, type SubjectEvent, type AuditQuestion } from './questions.ts';
+import {
+  aCatalogueWithRefunds,
+  aCatalogueWithShelves,
+  copyOf,
+  REFUND,
+  type SubjectEvent,
+  type AuditQuestion,
+} from './questions.ts';
 import { runRealSlice, type ReleasedSlice } from './real-slice.ts';
 import { ObserverView } from './observer-view.ts';
 import { WorkClock } from './work-clock.ts';
@@ -108,6 +115,8 @@ export interface PairSettings {
   readonly place: 'first' | 'last';
   readonly standing: AnnStanding | undefined;
   readonly isTimed: boolean;
+  /** The Vaults have a second table. */
+  readonly hasRefunds?: boolean;
   /** Each round's noised sums on the first side. Both sides continue with the resulting model. */
   readonly published: Map<string, readonly bigint[]>;
 }
@@ -145,11 +154,16 @@ const netOf = (
   return { exact: best.cells, ids, ranking: { scores, parts } };
 };
 
-const genesis = () => {
+const tablesOf = ({ hasRefunds }: PairSettings) =>
+  hasRefunds
+    ? { catalogue: aCatalogueWithRefunds(), domains: [DOMAIN, REFUND] }
+    : { catalogue: aCatalogueWithShelves(), domains: [DOMAIN] };
+
+const genesis = (shared: PairSettings) => {
   const policy = aPolicy();
   const subjectLimitMicroRho = { personal: PLENTY, marketing: PLENTY, analytics: PLENTY, training: PLENTY };
   return aGenesis({
-    catalogue: aCatalogueWithShelves(),
+    catalogue: tablesOf(shared).catalogue,
     policy: { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho } },
   });
 };
@@ -178,7 +192,7 @@ export class WholeTasks {
     const left = shared.standing === 'has budget for one task' ? ONE_TASK : VAULT_LIMIT;
     this.#budget = new Map(consentsOf(ANN, shared.standing).map((usage) => [usage, left]));
     const limits = USAGES.map((usage) => ({ usage, microRho: `${VAULT_LIMIT}` }));
-    const { masters, context } = aGroupForAllClasses(store, genesis(), { limits });
+    const { masters, context } = aGroupForAllClasses(store, genesis(shared), { limits }, tablesOf(shared).domains);
     this.#masters = masters;
     this.#context = { ...context, pace: new ReplyDelay(this.work) };
     masters.before = (call) => void this.times.push(`${call} after work of ${this.work.now()}`);
@@ -186,7 +200,7 @@ export class WholeTasks {
   }
   static async open(records: readonly Purchase[], shared: PairSettings): Promise<WholeTasks> {
     const { folder } = await aFolder();
-    const store = await opened(folder, folder, shared.parts);
+    const store = await opened(folder, folder, shared);
     await bring(store, shared.parts.brought(records), shared);
     const whole = new WholeTasks(shared, folder, store);
     whole.work.watch(store);
@@ -366,23 +380,24 @@ export class WholeTasks {
   async #restore(folder: string): Promise<void> {
     await this.#store.close();
     this.#volume = folder;
-    this.#store = await opened(folder, this.#folder, this.#shared.parts);
+    this.#store = await opened(folder, this.#folder, this.#shared);
     this.work.watch(this.#store);
     this.#context = { ...this.#context, store: this.#store };
   }
 }
 
-const opened = async (folder: string, journalIn: string, parts: ReplaceableParts): Promise<VaultStore> => {
+const opened = async (folder: string, journalIn: string, shared: PairSettings): Promise<VaultStore> => {
   const store = await openStore(folder, {
     vault: OURS,
-    catalogue: aCatalogueWithShelves(),
+    ...tablesOf(shared),
     ...copiedIn(journalIn, OURS),
   });
-  parts.opened(store);
+  shared.parts.opened(store);
   return store;
 };
 
 const HEAD = 'subject,receipt,purchase.day,purchase.commodity,household.age,purchase.cents,producer';
+const REFUND_HEAD = 'subject,receipt,day,item,amount,producer';
 const consentsOf = (subject: string, standing: AnnStanding | undefined): readonly string[] => {
   if (subject === ANN && standing === 'has never consented') return [];
   return subject === ANN && standing === 'consents to another usage' ? ['analytics'] : USAGES;
@@ -398,7 +413,9 @@ const bring = async (
     await writeFile(path, lines.map((line) => `${line}\n`).join(''));
     return { path, format: 'csv' as const };
   };
-  const rows = records.map((r) => [r.subject, r.receipt, r.day, r.commodity, r.age, r.cents, PRODUCER].join(','));
+  const rows = records
+    .filter(({ isRefund }) => !isRefund)
+    .map((r) => [r.subject, r.receipt, r.day, r.commodity, r.age, r.cents, PRODUCER].join(','));
   const mapping = {
     subject: 'subject',
     producerColumn: 'producer',
@@ -417,6 +434,13 @@ const bring = async (
     early.map((who) => `${who},personal,granted,2024-01-01T00:00:00Z`),
   );
   await importRecords(store, DOMAIN, await file('records.csv', [HEAD, ...rows]), () => undefined, { mapping });
+  const refunds = records
+    .filter(({ isRefund }) => isRefund)
+    .map((r) => [r.subject, r.receipt, r.day, r.commodity, r.cents / 100, PRODUCER].join(','));
+  if (refunds.length > 0)
+    await importRecords(store, REFUND, await file('refunds.csv', [REFUND_HEAD, ...refunds]), () => undefined, {
+      mapping,
+    });
   const said = [...new Set([ANN, ...records.map(({ subject }) => subject)])].flatMap((who) =>
     consentsOf(who, standing).map((usage) => `${who},${usage},granted,2024-01-01T00:00:00Z`),
   );

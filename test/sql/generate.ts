@@ -3,7 +3,7 @@ import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { seededRandom, type Random } from './purchases.ts';
 
 /** The expressions that a FROM offers. */
-interface Vocabulary {
+export interface Vocabulary {
   readonly from: string;
   readonly numbers: readonly string[];
   readonly conditions: readonly (() => string)[];
@@ -11,7 +11,7 @@ interface Vocabulary {
   readonly counts: readonly string[];
 }
 
-const quoted = (value: string): string => `'${value.replaceAll("'", "''")}'`;
+export const quoted = (value: string): string => `'${value.replaceAll("'", "''")}'`;
 const DAYS = ['2016-01-04', '2016-02-29', '2016-03-01', '2017-01-01', '2017-01-02', '2017-07-01', '2017-12-31'];
 const RANGES = [
   "purchase_day BETWEEN '2015-12-28' AND '2016-03-06'",
@@ -58,13 +58,13 @@ const rowConditions = ({ pick, int }: Random): (() => string)[] => {
   ];
 };
 
-const conditionOf = (random: Random, leaves: Vocabulary['conditions'], depth = 2): string => {
+export const conditionOf = (random: Random, leaves: Vocabulary['conditions'], depth = 2): string => {
   if (depth === 0 || random.chance(0.55)) return random.pick(leaves)();
   const [a, b] = [conditionOf(random, leaves, depth - 1), conditionOf(random, leaves, depth - 1)];
   return random.pick([`(${a} AND ${b})`, `(${a} OR ${b})`, `NOT (${a})`, `(${a}) IS NOT TRUE`]);
 };
 
-const numberOf = (random: Random, words: Vocabulary, depth = 2): string => {
+export const numberOf = (random: Random, words: Vocabulary, depth = 2): string => {
   if (depth === 0 || random.chance(0.5)) return random.pick(words.numbers);
   const [a, b] = [numberOf(random, words, depth - 1), numberOf(random, words, depth - 1)];
   return random.pick([
@@ -288,9 +288,7 @@ const lookedUp = (random: Random): Vocabulary => {
 
 const VOCABULARIES = { plain: vocabularyOf, ordered, lookedUp };
 
-export const generatedStatement = (seed: number, kind: keyof typeof VOCABULARIES = 'plain'): string => {
-  const random = seededRandom(seed);
-  const words = VOCABULARIES[kind](random);
+export const statementOf = (random: Random, words: Vocabulary): string => {
   const group = (): string =>
     random.chance(0.15) ? `NOT ${conditionOf(random, words.conditions, 0)}` : random.pick(words.groups);
   const groups = [...new Set(Array.from({ length: random.pick([0, 1, 1, 1, 2, 2]) }, group))];
@@ -304,4 +302,9 @@ export const generatedStatement = (seed: number, kind: keyof typeof VOCABULARIES
   const window = groups.length > 0 && random.chance(0.2) ? ['rank() OVER (ORDER BY count(*))'] : [];
   const columns = [...groups.map((text, i) => `${text} AS g${i}`), ...measures, ...window];
   return `SELECT ${columns.join(', ')} FROM ${words.from}${where}${grouping}`;
+};
+
+export const generatedStatement = (seed: number, kind: keyof typeof VOCABULARIES = 'plain'): string => {
+  const random = seededRandom(seed);
+  return statementOf(random, VOCABULARIES[kind](random));
 };

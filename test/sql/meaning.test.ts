@@ -6,7 +6,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { presentationJson, PresentedStatement } from '@scs/client/internal/sql/answer/presentation.ts';
-import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
 import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
@@ -15,6 +14,7 @@ import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { generatedStatement } from './generate.ts';
 import { recipes } from './recipes.ts';
+import { expectSameResult } from './same-result.ts';
 import { groupOf, referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
 
 const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 120, long: 200 }));
@@ -41,37 +41,10 @@ const exactResult = async (text: string, catalogue: Catalogue) => {
   return (await groupOf(catalogue, snapshot).truth(report, postgres))[0]!;
 };
 
-type Row = readonly (string | null)[];
-
 const expectSame = async (sql: string, catalogue = daily, emptySumsAreZero = false): Promise<number> => {
-  const { columns, rows, suppressed } = await exactResult(sql, catalogue);
-  const truth = await reference.rows(sql.replace('\uFEFF', ''));
-  expect(
-    columns.map(({ name, type }) => [name, type]),
-    sql,
-  ).toEqual(truth.names.map((name, i) => [name, truth.types[i]]));
-  // An aggregate over nobody is suppressed, so its counts are NULL where PostgreSQL has 0.
-  const isOfNobody = suppressed.some((keys) => keys.length === 0);
-  const agrees = (ours: (typeof rows)[number], theirs: Row): boolean =>
-    ours.every(({ text, interval }, i) => {
-      const expected = theirs[i] ?? (emptySumsAreZero && text === '0' ? '0' : null);
-      if (text === null || expected === null || !isNumberColumn(columns[i]!))
-        return text === expected || (isOfNobody && text === null && Number(expected) === 0);
-      if (/^(median|percentile)/.test(columns[i]!.name))
-        return interval!.low <= Number(expected) && Number(expected) <= interval!.high;
-      return Math.abs(Number(text) - Number(expected)) <= 1e-6 * Math.max(1, Math.abs(Number(expected)));
-    });
-  const unmatched = [...truth.rows];
-  const isOrdered = /ORDER BY [^()]*$/.test(sql);
-  const surplus = rows.filter((row) => {
-    const at = unmatched.findIndex((other, i) => (i === 0 || !isOrdered) && agrees(row, other));
-    return at < 0 || !unmatched.splice(at, 1);
-  });
-  expect({ surplus: surplus.map((row) => row.map(({ text }) => text)), missing: unmatched }, sql).toEqual({
-    surplus: [],
-    missing: [],
-  });
-  return rows.length;
+  const result = await exactResult(sql, catalogue);
+  expectSameResult(sql, result, await reference.rows(sql.replace('\uFEFF', '')), emptySumsAreZero);
+  return result.rows.length;
 };
 
 test('the page of recipes has sixteen questions', () => expect(recipes()).toHaveLength(16));

@@ -112,15 +112,12 @@ export interface Reference extends AsyncDisposable {
  * A PostgreSQL of its own that holds the rows, so that the post-processing can't read them by
  * mistake.
  */
-export const referenceOf = async (purchases: readonly Purchase[]): Promise<Reference> => {
+export const referenceWith = async (fill: (database: PGlite) => Promise<unknown>): Promise<Reference> => {
   const database = await PGlite.create({
     loadDataDir: new Blob([zstdDecompressSync(await postgresFile('dataFolder'))]),
   });
-  const lists = Object.keys(LISTS).map((name) => `${name} text`);
-  await database.exec(`SET timezone = 'UTC'; CREATE SCHEMA retail; SET search_path = retail;
-    CREATE TABLE retail.purchase (subject text, purchase_day date, basket text, ${lists.join(', ')}, quantity bigint, spend bigint)`);
-  await database.query('INSERT INTO purchase SELECT * FROM json_populate_recordset(NULL::purchase, $1)', [purchases]);
-  await database.exec('CREATE INDEX ON purchase (subject); ANALYZE purchase');
+  await database.exec("SET timezone = 'UTC'");
+  await fill(database);
   const parsers = Object.fromEntries(
     [16, 20, 21, 23, 700, 701, 1082, 1114, 1184, 1700].map((oid) => [oid, (text: string) => text]),
   );
@@ -132,3 +129,12 @@ export const referenceOf = async (purchases: readonly Purchase[]): Promise<Refer
     [Symbol.asyncDispose]: () => database.close(),
   };
 };
+
+export const referenceOf = (purchases: readonly Purchase[]): Promise<Reference> =>
+  referenceWith(async (database) => {
+    const lists = Object.keys(LISTS).map((name) => `${name} text`);
+    await database.exec(`CREATE SCHEMA retail; SET search_path = retail;
+    CREATE TABLE retail.purchase (subject text, purchase_day date, basket text, ${lists.join(', ')}, quantity bigint, spend bigint)`);
+    await database.query('INSERT INTO purchase SELECT * FROM json_populate_recordset(NULL::purchase, $1)', [purchases]);
+    await database.exec('CREATE INDEX ON purchase (subject); ANALYZE purchase');
+  });

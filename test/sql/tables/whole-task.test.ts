@@ -13,6 +13,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { runPlan } from '@scs/executor/internal/run-plan.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importRecords } from '@scs/vault/internal/import/import.ts';
+import { contributionsTo } from '@scs/vault/internal/dividends/contributions.ts';
 import { readAuditView } from '@scs/vault/internal/store/budget/audit-view.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
@@ -131,6 +132,12 @@ test('C1, B4: a Vault that offers both tables answers, and charges each person o
     undefined,
   );
   expect(scopes.map(({ reserved, spent }) => reserved + spent)).toEqual([ask, ask]);
+});
+
+test('the producer of both tables earns a dividend once for each person who was charged', async () => {
+  await store.database.write((sql) => sql.run('INSERT INTO dividend_tasks SELECT task, 0, 10 FROM reservations'));
+  const batches = await Array.fromAsync(contributionsTo(store.database, 0));
+  expect(batches.flat()).toEqual([{ account: PRODUCER, brought: 5n, charged: 40n, again: 0n }]);
 });
 
 test('A2, C2: the snapshot follows each table, and a revocation takes a person out of both', async () => {

@@ -68,10 +68,13 @@ export const aGroupForAllClasses = (
   store: VaultStore,
   genesis: Genesis,
   more: object = {},
+  tables: readonly string[] = ['retail.purchase'],
 ): ReturnType<typeof aGroup> => {
-  const domains: VaultSpec['domains'] = [
-    { name: 'retail.purchase', usages: ['marketing', 'training'], classes: ['query', 'compute', 'train'] },
-  ];
+  const domains: VaultSpec['domains'] = tables.map((name) => ({
+    name,
+    usages: ['marketing', 'training'],
+    classes: ['query', 'compute', 'train'],
+  }));
   const group = aGroup(store, genesis, manifestOf({ domains, programs: { allow: 'all' }, ...more }));
   const { world } = group.masters;
   for (const vault of [OURS, ...OTHERS]) {
