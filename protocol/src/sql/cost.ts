@@ -51,6 +51,8 @@ export interface Fetched {
   readonly distinct?: readonly Expression[];
   /** The cells in which these are counted. The others are a histogram's values. */
   readonly dimensions?: readonly Expression[];
+  /** The cells whose keys are searched for. A person counts once for each. */
+  readonly searched?: readonly Expression[];
   /** Columns of 64 bits at most. */
   readonly counts?: readonly Expression[];
   /** Columns of 128 bits. */
@@ -358,12 +360,14 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
         sizes,
       )
     : groups;
+  const shape = { keys, columns: entries.length };
   const perRow = COSTS.fetchCell * cells.length + COSTS.fetchCount * counts.length + COSTS.fetchSum * sums.length;
   return (
     costOfTables(tables) +
     (fetched.once ?? 0) +
     joined +
-    countingOnce(groups, distinct, of(fetched.dimensions), { keys, columns: entries.length }) +
+    countingOnce(groups, distinct, of(fetched.dimensions), shape) +
+    countingOnce(groups, of(fetched.searched), [], shape) +
     COSTS.table +
     COSTS.column * (cells.length + entries.length) +
     groups.rows * searchCost(MAX_LIST_LENGTH) * [...cells, ...counts].filter(({ type }) => type === 'open').length +
@@ -406,6 +410,7 @@ const fetchedBy = (statement: Statement): Fetched => {
     ],
     distinct: valuesOf('countDistinct'),
     dimensions: statement.dimensions.map(({ value }) => value),
+    searched: bits.map(({ value }) => value),
     counts: contributions.filter(({ fn }) => fn !== 'sum').map(entryOf),
     sums: contributions.filter(({ fn }) => fn === 'sum').map(entryOf),
     filters: contributions.flatMap(({ filter }) => filter ?? []),

@@ -1,4 +1,4 @@
-/** Seeded statements over generated tables: joins, subqueries, windows and lookups in each other. */
+/** Seeded statements over generated tables, which nest joins, subqueries, windows and lookups. */
 import { conditionOf, quoted, statementOf } from '../generate.ts';
 import { seededRandom, type Random } from '../purchases.ts';
 import type { ColumnKind, GeneratedTable } from './schemas.ts';

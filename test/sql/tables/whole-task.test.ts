@@ -136,8 +136,9 @@ test('C1, B4: a Vault that offers both tables answers, and charges each person o
 
 test('the producer of both tables earns a dividend once for each person who was charged', async () => {
   await store.database.write((sql) => sql.run('INSERT INTO dividend_tasks SELECT task, 0, 10 FROM reservations'));
-  const batches = await Array.fromAsync(contributionsTo(store.database, 0));
-  expect(batches.flat()).toEqual([{ account: PRODUCER, brought: 5n, charged: 40n, again: 0n }]);
+  const producers: unknown[] = [];
+  for await (const batch of contributionsTo(store.database, 0)) producers.push(...batch);
+  expect(producers).toEqual([{ account: PRODUCER, brought: 5n, charged: 40n, again: 0n }]);
 });
 
 test('A2, C2: the snapshot follows each table, and a revocation takes a person out of both', async () => {
