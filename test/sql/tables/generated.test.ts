@@ -27,6 +27,8 @@ const STATED_LIMITS = new RegExp(
     "A lookup's key is a text, a number or a date",
     // A window knows the subject of a FULL JOIN by USING, and not as a coalesce of both sides.
     'would compare people with each other',
+    // DISTINCT ON (subject, key) over a join on that key.
+    'visit is a key, which can only be grouped by',
   ].join('|'),
 );
 
