@@ -19,6 +19,7 @@ export class ApprovalPending extends ScsError {
 
 /** Returns the error for a Task that owners declined or have yet to approve, if it is one. */
 export const approvalError = (task: Task): ScsError | undefined => {
+  if (task.status?.envelopeDigest !== undefined) return undefined;
   const said = (code: string): string =>
     refusing(task, code)
       .map(({ vault, message }) => `${vault}: ${message?.replace(/[.]$/, '')}.`)

@@ -60,7 +60,7 @@ export {
   type Question,
   type Standing,
 } from './permissions/requests.ts';
-export { allowsColumn, allowsTable, hasEnded, ruleRefusal, type RuleTerms } from './permissions/submitter-rule.ts';
+export { allowsColumn, allowsTable, hasEnded, ruleRefusal } from './permissions/submitter-rule.ts';
 export {
   afterHandover,
   encodeLogged,

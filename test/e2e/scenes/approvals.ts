@@ -87,7 +87,7 @@ export const approvals = scene("C5: the club's owners decide what may be asked",
 
   test('a withdrawn rule stops the next Task, and the restart loses no request', async () => {
     await permit([], null);
-    expect(await ask(MEMBERS, 'shut-out')).toContain('ActorNotPermitted');
+    expect(await ask(MEMBERS, 'shut-out')).toMatch(/club\/members .*permit/);
     expect((await requests('--all')).map(({ state }) => state)).toEqual(['approved', 'declined']);
   });
 });

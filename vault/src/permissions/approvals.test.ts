@@ -119,6 +119,17 @@ describe('with approved statements only', () => {
     expect(approvals.waiting).toBe(1);
   });
 
+  test('a request that another approval covers waits no longer, and lapses with that one', async () => {
+    const { approvals, answerTo } = await aVault({ statements: 'approved' });
+    const plan = planOf([scan('age_group')]);
+    await answerTo(coffee().sql(plan));
+    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(plan) };
+    await approvals.decide({ kind: 'add', submitter: ROASTERY, usage: 'marketing', parameters: [], planned });
+    expect([approvals.waiting, await answerTo(coffee().sql(plan))]).toEqual([0, 'reserved']);
+    await approvals.decide({ kind: 'decline', number: 2, reason: 'No more.' });
+    expect(await answerTo(coffee().sql(plan))).toMatch(/^ApprovalDeclined: /);
+  });
+
   test('a decision that does not fit is refused, and a Vault that takes no requests keeps none', async () => {
     const { approvals, answerTo } = await aVault({ statements: 'approved', waitDays: 0 });
     expect(await answerTo(coffee())).toMatch(/^StatementNotApproved: /);

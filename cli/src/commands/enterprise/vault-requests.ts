@@ -54,7 +54,7 @@ const numbered = (requests: readonly StatementRequest[], number: number): Statem
 };
 
 /** Reads `day`, `day=2026-01-01..2026-12-31` or `category=TEA,COFFEE`. */
-export const parseParameter = (text: string): Parameter => {
+const parseParameter = (text: string): Parameter => {
   const [, column, limits] = /^([^=]+)(?:=(.+))?$/.exec(text) ?? [];
   if (column === undefined) throw new UsageError('--parameter takes COLUMN, COLUMN=FROM..TO or COLUMN=A,B,C.');
   if (limits === undefined) return { column };

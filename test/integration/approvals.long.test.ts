@@ -1,0 +1,170 @@
+/**
+ * C5: rules and approvals through the plugin, a real API server, three masters and three Vaults.
+ * Alder and birch have a rule for the roastery. A script stands in for kubectl exec.
+ */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { decodeRecord } from '@scs/protocol/log';
+import type { SubmitterRule } from '@scs/protocol/resources';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { registerCommand } from '@scs/protocol/testing/statements.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { sleep } from '@scs/runtime';
+import { silent as log } from '@scs/runtime/testing/loggers.ts';
+import { activationCommands } from '@scs/vault/internal/activation/commands.ts';
+import { socketPath, startAdmin } from '@scs/vault/internal/admin/socket.ts';
+import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
+import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
+import { Maintenance } from '@scs/vault/internal/maintenance.ts';
+import { RuleNotes } from '@scs/vault/internal/permissions/rule-notes.ts';
+import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/tasks/rollback-check.ts';
+import type { VaultContext } from '../group/enterprise.ts';
+import { startSystem, type ConsoleSystem } from './console/system.ts';
+import { until } from './masters/group.ts';
+
+const MAIN = join(import.meta.dirname, '../../vault/src/main.ts');
+const OWNERS = ['alder', 'birch'];
+const rule: SubmitterRule = {
+  actor: actorKey('roastery').address,
+  tables: [{ name: 'retail.purchase', columns: ['purchase_day', 'age_group', 'product_group', 'spend'] }],
+  budgetPercent: 60,
+  statements: 'approved',
+};
+const ending = new AsyncDisposableStack();
+const contexts = new Map<string, VaultContext>();
+let system: ConsoleSystem;
+
+/** Registers the Vault's notes as its agent would. */
+const offerNotes = async (context: VaultContext, signal: AbortSignal): Promise<void> => {
+  const { masters, store } = context;
+  const notes = new RuleNotes(context);
+  let offered: string | undefined;
+  while (!signal.aborted) {
+    await notes.refresh();
+    const { rules } = notes.report!;
+    if (rules[0]?.sealed !== offered) {
+      await refreshedRollbackRefusal(context, 60_000);
+      const leaf = await masters.getLeaf(`vault/${store.vault}`);
+      const { registeredAt: _, ...offer } = decodeRecord('vault', leaf!.value);
+      const next = { ...offer, rules, revision: offer.revision + 1, journal: await peekNextJournalHead(store) };
+      if ((await masters.submit(registerCommand(system.group, next))).ok) offered = rules[0]?.sealed;
+    }
+    await sleep(200, signal);
+  }
+};
+
+const serveOwner = async (name: string, context: VaultContext): Promise<void> => {
+  const data = system.at(`${name}/data`);
+  const common = { store: context.store, manifest: {}, log, now: Date.now };
+  const keeper = new KeyManager(data, { preferred: new SecretSource(system.at('key'), name), others: [] });
+  const upkeep = new Maintenance({ ...common, keeper, place: undefined });
+  const activation = activationCommands({ ...common, keyFolder: undefined });
+  const services = { store: context.store, approvals: context.approvals, upkeep, activation };
+  ending.adopt(await startAdmin(services, socketPath(data), log), (admin) => admin.close());
+  const stop = new AbortController();
+  const offering = offerNotes(context, stop.signal);
+  ending.defer(() => {
+    stop.abort();
+    return offering;
+  });
+};
+
+const run = (args: readonly string[], input = '') =>
+  symphony([...args, '--kubeconfig', system.kubeconfig], {
+    environment: {
+      SCS_GENESIS: system.at('genesis.bin'),
+      SCS_KEYS: system.at('roastery'),
+      PATH: `${system.at('.')}:/usr/bin:/bin`,
+    },
+    input,
+    now: new Date(),
+  });
+const sql = (text: string, ...more: string[]) => run(['sql', text, '-n', 'roastery', '--budget', '10%', ...more]);
+const asOwner = async (name: string, verb: string, ...more: string[]): Promise<string> => {
+  const { code, out, err } = await run(
+    ['vault', verb, 'shoppers', ...more, '-n', name],
+    weekly('2017-02-06', '2017-03-06'),
+  );
+  expect(code, err).toBe(0);
+  return out;
+};
+const waitingAt = (name: string): Promise<{ number: number }> =>
+  until(
+    `a request waits at ${name}`,
+    async () => contexts.get(`${name}/shoppers`)?.approvals.requests.find(({ state }) => state === 'waiting'),
+    60_000,
+  );
+
+const weekly = (from: string, to: string): string =>
+  `SELECT age_group, sum(spend) FROM purchase WHERE purchase_day >= '${from}' AND purchase_day < '${to}' GROUP BY 1`;
+
+beforeAll(async () => {
+  system = await startSystem(ending, {
+    rulesOf: (vault) => (OWNERS.some((name) => vault.startsWith(name)) ? [rule] : undefined),
+    onContext: (context) => contexts.set(context.store.vault, context),
+  });
+  await writeFile(
+    system.at('kubectl'),
+    `#!/bin/sh
+while [ "$1" != /app/main.mjs ]; do case "$1" in --namespace=*) name="\${1#*=}";; esac; shift; done; shift
+SCS_DATA="${system.at('.')}/$name/data" '${process.execPath}' '${MAIN}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`,
+    { mode: 0o755 },
+  );
+  for (const name of OWNERS) await serveOwner(name, contexts.get(`${name}/shoppers`)!);
+  const described = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json']));
+  await until('the rules are shown', async () => (await described()).rules?.length === 2, 60_000);
+});
+afterAll(() => ending.disposeAsync());
+
+test('a column outside the rule is refused before there is a Task', async () => {
+  expect(await system.command(['describe', 'purchase'])).toContain('Your rule in alder/shoppers:\n  Only the columns');
+  expect((await sql('SELECT sum(quantity) FROM purchase')).err).toMatch(/does not allow quantity .*\(RuleForbids\)$/);
+  expect((await sql(weekly('2017-02-06', '2017-03-06'), '--explain')).out).toMatch(
+    /60% is left[^]*needs the approval of birch/,
+  );
+  expect(await system.tasks()).toEqual([]);
+});
+
+test('a statement waits for both owners, is approved, and completes; so does one for other days', async () => {
+  const asking = sql(`-- Nothing but a count.\n${weekly('2017-02-06', '2017-03-06')}`, '--name', 'weekly');
+  for (const name of OWNERS) await waitingAt(name);
+  const shown = await asOwner('alder', 'requests');
+  expect(shown).toMatch(/^Request 1 of roastery[^]*statement +SELECT age_group, sum\(spend\)[^]*earnings +[\d.]+ SYM/);
+  expect(shown).not.toContain('Nothing but');
+  await asOwner('alder', 'approve', '1', '--parameter', 'purchase_day');
+  await asOwner('birch', 'approve', '-f', '-', '--for', 'roastery', '--parameter', 'purchase_day');
+  const { code, out, err } = await asking;
+  expect(code, err).toBe(0);
+  expect(err).toMatch(/waiting for approval: the owners of .*alder\/shoppers/);
+  expect(out).toContain('answered by 3 of 3 Vaults');
+  expect(await sql(weekly('2017-02-13', '2017-03-13'))).toMatchObject({ code: 0 });
+  expect(await asOwner('alder', 'approve', '--renew')).toContain('Request 1 holds as it is');
+});
+
+test('another is declined and costs nothing', async () => {
+  const before = (await system.tasks()).map(({ metadata }) => metadata.name);
+  const asking = sql('SELECT sum(spend) FROM purchase', '--vaults', 'alder/shoppers');
+  await asOwner(
+    'alder',
+    'decline',
+    String((await waitingAt('alder')).number),
+    '--reason',
+    'It is not in our contract.',
+  );
+  expect((await asking).err).toMatch(/alder\/shoppers: .*It is not in our contract\..*\(ApprovalDeclined\)$/);
+  const made = (await system.tasks()).filter(({ metadata }) => !before.includes(metadata.name));
+  expect(new Set(made.map(({ status }) => `${status?.state} ${status?.fee?.charged}`))).toEqual(
+    new Set(['rejected 0']),
+  );
+});
+
+test('a withdrawn approval stops the next Task, and the Vault refuses a hand-made Task by itself', async () => {
+  await asOwner('alder', 'decline', '1', '--reason', 'The contract has ended.');
+  expect((await sql(weekly('2017-02-20', '2017-03-20'))).err).toMatch(/has ended.*\(ApprovalDeclined\)$/);
+  await system.submit('by-hand', aTask().asking({ groupBy: 'income_band' }).quorum(1).choosing('alder/shoppers'));
+  const refusal = async () =>
+    (await system.tasks()).find(({ metadata }) => metadata.name === 'by-hand')?.status?.vaults?.[0]?.reason;
+  expect(await until('it is refused', refusal, 60_000)).toBe('RuleForbids');
+});
