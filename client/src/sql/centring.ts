@@ -2,7 +2,11 @@
  * Noise grows with the most that one person adds, so a value with a range is added up around the
  * middle of that range (ADR 0114). Stored presentations rely on these numbers, which never change.
  */
-import type { Interval } from './answer/gaussian.ts';
+
+export interface ValueRange {
+  readonly low: number;
+  readonly high: number;
+}
 
 export interface Centring {
   /** It is subtracted from each value. */
@@ -13,7 +17,7 @@ export interface Centring {
   readonly middleOfSquares: number;
 }
 
-export const centringOf = ({ low, high }: Interval): Centring => {
+export const centringOf = ({ low, high }: ValueRange): Centring => {
   const reach = (high - low) / 2;
   return { middle: low + reach, reach, middleOfSquares: reach ** 2 / 2 };
 };

@@ -8,7 +8,7 @@
  *
  * Bits stand with the highest first.
  */
-import { hash } from 'node:crypto';
+import { md5Prefix } from '../core/encoding/hash.ts';
 import type { Contribution, Statement } from './plan.ts';
 
 export type KeyBits = Extract<Contribution, { fn: 'sketch' | 'spelling' }>;
@@ -25,7 +25,7 @@ export const searchesKeys = (statement: Statement): boolean =>
  * one length agree in no bit. MD5 only guards against noise here, and privacy does not rest on it.
  */
 export const fingerprintOf = (bytes: Uint8Array): number => {
-  const digest = hash('md5', bytes, 'buffer').readUInt32BE();
+  const digest = md5Prefix(bytes);
   return 256 * digest + (Math.min(255, bytes.length) ^ (digest % 256));
 };
 

@@ -8,7 +8,7 @@ import type { StatementResult } from '../answer/result.ts';
 import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
-import { foundKeysIn, OTHER_KEY } from '../planner/algebra/found-keys.ts';
+import { foundKeysIn, OTHER_KEY } from '../found-keys.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';

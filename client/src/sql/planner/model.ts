@@ -2,7 +2,7 @@
 import type { Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
-import type { Interval } from '../answer/gaussian.ts';
+import type { ValueRange } from '../centring.ts';
 import type { SqlSource } from './refusal.ts';
 import type { RelationTree } from './algebra/relation.ts';
 import type { SqlType } from './algebra/value.ts';
@@ -57,7 +57,7 @@ export interface Measure {
   /** Whether the true value is a whole number. */
   readonly whole: boolean;
   /** Set if its sums are centred: the range of each argument. */
-  readonly ranges?: readonly Interval[];
+  readonly ranges?: readonly ValueRange[];
   /** Set if the statistic of its sums is so many times the measure. */
   readonly divisor?: number;
 }

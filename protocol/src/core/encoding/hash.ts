@@ -55,3 +55,6 @@ export const sha256Hex = (bytes: Uint8Array): string => hash('sha256', bytes, 'h
 export const sha384Hex = (bytes: Uint8Array): string => hash('sha384', bytes, 'hex');
 
 export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);
+
+/** The first four bytes of MD5, which DuckDB can compute too. No security may rest on it. */
+export const md5Prefix = (bytes: Uint8Array): number => hash('md5', bytes, 'buffer').readUInt32BE();

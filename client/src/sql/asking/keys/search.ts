@@ -12,7 +12,7 @@ import {
   type ReportPlan,
 } from '@scs/protocol/sql';
 import { ScsError } from '../../../errors.ts';
-import { MAX_FOUND_KEYS, OTHER_KEY } from '../../planner/algebra/found-keys.ts';
+import { MAX_FOUND_KEYS, OTHER_KEY } from '../../found-keys.ts';
 import { assemble } from '../../planner/assemble/assemble.ts';
 import {
   searchesOf,

@@ -1,7 +1,6 @@
 /** The ranges that a catalogue declares, around whose middle values are added up (ADR 0114). */
 import type { Expression } from '@scs/protocol/sql';
-import type { Interval } from '../../answer/gaussian.ts';
-import { centringOf, type Centring } from '../../centring.ts';
+import { centringOf, type Centring, type ValueRange } from '../../centring.ts';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import type { ValueSet } from './value-set.ts';
@@ -40,7 +39,7 @@ export const minusText = (text: string, number: number): string =>
 export interface Factor {
   readonly value: Value;
   readonly text: string;
-  readonly range: Interval | undefined;
+  readonly range: ValueRange | undefined;
 }
 
 export interface CentredFactor extends Omit<Factor, 'range'> {

@@ -10,7 +10,7 @@ import {
   type ReportPlan,
   type Statement,
 } from '@scs/protocol/sql';
-import { dimensionWith, foundKeysIn } from '../algebra/found-keys.ts';
+import { dimensionWith, foundKeysIn } from '../../found-keys.ts';
 import type { RelationTree } from '../algebra/relation.ts';
 import type { Grouping, PrivateAggregate, Report } from '../model.ts';
 import { assemble, sumKey, type DraftStatement } from './assemble.ts';

@@ -2,7 +2,7 @@
 import type { Node } from 'libpg-query';
 import { cellCount, type Dimension } from '@scs/protocol/sql';
 import { as, locationOf } from '../../syntax-tree.ts';
-import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../algebra/found-keys.ts';
+import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../../found-keys.ts';
 import { VAULT } from '../algebra/relation.ts';
 import { columnsIn, withOrigin, type Value } from '../algebra/value.ts';
 import type { Scope } from '../bind/scope.ts';

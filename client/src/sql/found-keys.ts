@@ -1,7 +1,6 @@
 /** The cells of an open text whose values the statement does not name (ADR 0115). */
 import { isDeepStrictEqual } from 'node:util';
 import type { Dimension, Expression } from '@scs/protocol/sql';
-import { call, constant } from './value.ts';
 
 /** The cell of all values that were not found. */
 export const OTHER_KEY = '(other)';
@@ -15,9 +14,10 @@ export interface FoundKeys {
 
 export const dimensionWith = ({ text, keys }: FoundKeys): Dimension => {
   const found: Expression = { op: 'lookup', value: text, from: keys, to: keys, type: 'text' };
-  const known = call('coalesce', found, constant('text', OTHER_KEY));
+  const known: Expression = { op: 'coalesce', args: [found, { op: 'constant', type: 'text', value: OTHER_KEY }] };
+  const missing: Expression = { op: 'constant', type: 'text', value: null };
   return {
-    value: call('case', call('isNull', text), constant('text', null), known),
+    value: { op: 'case', args: [{ op: 'isNull', args: [text] }, missing, known] },
     cells: [...keys, OTHER_KEY, null],
   };
 };
