@@ -1,5 +1,6 @@
 /** Lets a statement call a table that came from files by a name of its own choice. */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import type { SqlSource } from '@scs/client/planner';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { findAll, functionName, tableName } from '@scs/client/syntax-tree';
 
@@ -25,13 +26,13 @@ const tablesReadBy = (text: string, postgres: Postgres): Set<string> => {
 
 /** Undefined unless the text reads one unknown table, and leaves one of `unnamed` unread. */
 export const renamingFor = (
-  text: string,
+  { text, lookups }: SqlSource,
   { domains }: Catalogue,
   unnamed: readonly string[],
   postgres: Postgres,
 ): Renaming | undefined => {
   if (unnamed.length === 0) return undefined;
-  const read = tablesReadBy(text, postgres);
+  const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
   const [to, ...moreUnknown] = read.difference(new Set(domains.map(({ name }) => name)));
   const [from, ...moreUnread] = unnamed.filter((name) => !read.has(name));
   if (from === undefined || to === undefined || moreUnknown.length + moreUnread.length > 0) return undefined;

@@ -130,7 +130,7 @@ export class Trial {
   async #planned(source: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
     const postgres = await loadPostgres();
     const { catalogue: own, unnamed } = this.#records;
-    const renamed = renamedBy(renamingFor(source.text, own, unnamed, postgres));
+    const renamed = renamedBy(renamingFor(source, own, unnamed, postgres));
     const catalogue = renamedCatalogue(own, renamed);
     const report = planReport(source, catalogue, postgres, todayOf(options.today, this.#now()));
     if (!report.table) {

@@ -4,6 +4,9 @@ import { lookupOfTexts, type LookupRows } from '@scs/client/planner';
 import { MAX_LIST_LENGTH } from '@scs/protocol/sql';
 import type { Invocation } from '../shell/command.ts';
 
+export const LOOKUP_HELP =
+  '  --lookup NAME=FILE    a CSV file of yours as the table NAME, such as a code list; repeatable. Its rows are signed with the text';
+
 const readLookup = async (name: string, path: string): Promise<LookupRows> => {
   const { csvLayout, csvRows, ImportError } = await import('@scs/ingest');
   try {

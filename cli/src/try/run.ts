@@ -5,6 +5,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { Trial, type TrialOptions } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
+import { lookupsOption } from '../sql/lookups.ts';
 import { askOptions, runsOption, sourceOption } from '../sql/options.ts';
 import { FORMATS, printAnswer } from '../sql/print.ts';
 import { openRecords } from './open.ts';
@@ -15,6 +16,8 @@ const sourceOf = async (invocation: Invocation): Promise<SqlSource | undefined> 
   const { positionals, text, flag, terminal } = invocation;
   const isGiven = positionals.length > 0 || text('file') !== undefined;
   if (isGiven && flag('console')) throw new UsageError('Give a statement or --console, not both.');
+  if (flag('console') && invocation.texts('lookup').length > 0)
+    throw new UsageError('The console takes no --lookup. Write the list as VALUES.');
   if (/^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i.test(positionals[0] ?? ''))
     throw new UsageError(`Give each file its own --data, as in --data ${positionals[0]}.`);
   if (isGiven) return sourceOption(invocation, 'try');
@@ -35,12 +38,14 @@ const run = async (invocation: Invocation): Promise<void> => {
     },
   };
   const source = await sourceOf(invocation);
+  const lookups = await lookupsOption(invocation);
   // PostgreSQL starts here while DuckDB reads in its threads. A failure shows at its first use.
   loadPostgres().catch(() => undefined);
   const opened = await openRecords(invocation, source?.text);
   using records = opened.records;
   const trial = new Trial(records, opened.policy, now);
-  const answer = async (one: SqlSource) => printAnswer(invocation, format, await trial.ask(one, options));
+  const answer = async (one: SqlSource) =>
+    printAnswer(invocation, format, await trial.ask({ ...one, lookups }, options));
   if (source) await answer(source);
   else if (invocation.flag('console') || !terminal)
     await (await import('../console/trial-console.ts')).runTrialConsole(invocation, trial);

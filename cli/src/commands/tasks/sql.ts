@@ -27,7 +27,7 @@ import {
 } from '../../shell/options.ts';
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
-import { lookupsOption } from '../../sql/lookups.ts';
+import { LOOKUP_HELP, lookupsOption } from '../../sql/lookups.ts';
 import {
   accuracyOptions,
   askOptions,
@@ -121,7 +121,7 @@ Where bounds must be found, one small Task comes first. A question that was answ
 A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.
 
   -f, --file FILE       statements, separated by semicolons; - reads standard input
-  --lookup NAME=FILE    a CSV file of yours as the table NAME, such as a code list; repeatable. Its rows are signed with the text
+${LOOKUP_HELP}
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
 ${QUESTIONS_HELP}

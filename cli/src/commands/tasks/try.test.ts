@@ -99,6 +99,14 @@ describe('files', { timeout: 30_000 }, () => {
     expect((await answerOf(...data(join(folder, 'clinic')), sql)).rows).toMatchObject([{ count: { truth: 675 } }]);
   });
 
+  test('a lookup is no name for the table of the files', async () => {
+    const lookup = `names=${file('names.csv', 'sex,name\nF,women')}`;
+    const sql = 'SELECT name, count(*) FROM anything JOIN names USING (sex) GROUP BY 1';
+    expect((await answerOf(...data(north), '--lookup', lookup, sql)).rows).toMatchObject([
+      { name: 'women', count: { truth: 750 } },
+    ]);
+  });
+
   test('a table file takes the place of inference, and a note says what it clamps', async () => {
     const { rows, err } = await answerOf(
       ...data(north),

@@ -2,6 +2,7 @@
 import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
 import type { CliCommand } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { LOOKUP_HELP } from '../../sql/lookups.ts';
 import { accuracyOptions, BOUND_HELP, boundOptions, QUESTIONS_HELP } from '../../sql/options.ts';
 
 export const tryCommand: CliCommand = {
@@ -20,6 +21,7 @@ A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most 
   --table FILE          a description of the tables, in place of the inferred one
   --encoding NAME       of a CSV file that is neither UTF-8 nor UTF-16, such as windows-1252
   -f, --file FILE       statements, separated by semicolons; - reads standard input
+${LOOKUP_HELP}
   --runs N              answer N times, and show each number's typical error and how often its interval held the truth
   --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
 ${QUESTIONS_HELP}
@@ -45,6 +47,7 @@ ${KUBE_HELP}`,
     table: { type: 'string' },
     encoding: { type: 'string' },
     file: { type: 'string', short: 'f' },
+    lookup: { type: 'string', multiple: true },
     runs: { type: 'string' },
     budget: { type: 'string' },
     epsilon: { type: 'string' },
