@@ -72,14 +72,10 @@ const withAllRows = (sql: string): string => sql.replace(/\s(LIMIT \d+|HAVING [^
 const cellName = (values: readonly unknown[]): string =>
   values.map((value) => String(value).replace(/[ T]00:00:00.*/, '')).join(' / ');
 
-/** Pairs each noised number of each answer with its truth. The usage must be analytics. */
-export const compareWithTruth = (
-  data: DemoData,
-  answers: readonly SqlAnswer[],
-  tables = purchaseTable,
-): Promise<ComparedNumber[][]> =>
+/** Pairs each noised number of each answer with its truth on the tables that `creation` makes. */
+export const compareOnTables = (creation: string, answers: readonly SqlAnswer[]): Promise<ComparedNumber[][]> =>
   withDuckDb(async (db) => {
-    await db.run(tables(data));
+    await db.run(creation);
     const compared: ComparedNumber[][] = [];
     for (const { sql, columns, rows } of answers) {
       const exactRows = (await db.runAndReadAll(withAllRows(sql))).getRows();
@@ -97,3 +93,10 @@ export const compareWithTruth = (
     }
     return compared;
   });
+
+/** Compares on the demo's records. The usage must be analytics. */
+export const compareWithTruth = (
+  data: DemoData,
+  answers: readonly SqlAnswer[],
+  tables = purchaseTable,
+): Promise<ComparedNumber[][]> => compareOnTables(tables(data), answers);

@@ -16,6 +16,7 @@ import { campaignLift, club } from './scenes/campaign-lift.ts';
 import { challenge } from './scenes/challenge.ts';
 import { completeJourney } from './scenes/complete-journey.ts';
 import { examples } from './scenes/examples.ts';
+import { hospitals } from './scenes/hospitals.ts';
 import { joining } from './scenes/joining.ts';
 import { killedPods } from './scenes/killed-pods.ts';
 import { lyingEnclaves } from './scenes/lying-enclaves.ts';
@@ -55,5 +56,7 @@ together(
 together('people and their budgets', subjectRights, budget, receipts, approvals);
 inTurn('with warm pods', secrecy, warmPods, challenge, agreement, ...long(joining));
 inTurn("with each task's own pods", killedPods, podTroubles, ...long(revocation), ...long(lyingEnclaves));
+// No later scene may need much budget.
+inTurn('under the limits for production', hospitals);
 together('after the last result', settlement, restore);
 inTurn('at the end', secrecy, uninstalling);

@@ -2,7 +2,7 @@
 import { copyFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { tryRun } from '../../scripts/host/run.ts';
+import { runBlock, shellBlocksOf } from './shell-blocks.ts';
 
 const inRepository = (path: string): string => join(import.meta.dirname, '../..', path);
 const RECORDS = inRepository('examples/try/north.csv');
@@ -16,14 +16,10 @@ const countOf = async (sex: string): Promise<number> => {
 /** `folder` has the masters' `keys` and `roastery.kubeconfig`, as the demo's has. */
 export const expectOwnDataPageWorks = async (folder: string, env: Readonly<Record<string, string>>): Promise<void> => {
   await copyFile(RECORDS, join(folder, 'north.csv'));
-  const blocks = [...(await readFile(PAGE, 'utf8')).matchAll(/^```sh\n(.*?)^```/gms)].map(([, block = '']) => block);
+  const blocks = await shellBlocksOf(PAGE);
   expect(blocks).toHaveLength(7);
   const printed: string[] = [];
-  for (const block of blocks) {
-    const { code, stdout, stderr } = await tryRun('bash', ['-e', '-o', 'pipefail', '-c', block], { cwd: folder, env });
-    expect(code, `${block}${stdout}${stderr}`).toBe(0);
-    printed.push(stdout);
-  }
+  for (const block of blocks) printed.push(await runBlock(block, { cwd: folder, env }));
   expect(printed.join('\n')).toMatch(/study\.patient makes public the listed values of: .*sex/);
   const answer = printed.at(-1) ?? '';
   // The question aims at an error of 5 %, so a quarter is ten standard deviations.

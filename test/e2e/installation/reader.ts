@@ -1,0 +1,41 @@
+/** Gives a scene the shell of a reader of the manual, and takes that reader's Vaults away. */
+import { copyFile, mkdtemp, symlink } from 'node:fs/promises';
+import { homedir, tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { Task } from '@scs/protocol/resources';
+import { ensureKubectl } from '../../cluster/cluster.ts';
+import { followToEnd } from '../../demo/scenario.ts';
+import type { Shell } from '../../group/shell-blocks.ts';
+import { PATIENCE_MS, system } from './system.ts';
+
+/** An administrator's shell, in a new folder with the keys. The caller removes the folder. */
+export const aReadersShell = async (): Promise<Shell> => {
+  const { group, kubeconfig, as, chainUrl } = system;
+  const cwd = await mkdtemp(join(tmpdir(), 'scs-reader-'));
+  await symlink(join(group.folder, 'keys'), join(cwd, 'keys'));
+  await copyFile(as.roastery, join(cwd, 'roastery.kubeconfig'));
+  const programs = [group.bin, dirname(await ensureKubectl()), dirname(process.execPath)];
+  const env = {
+    HOME: homedir(),
+    PATH: [...programs, '/usr/local/bin', '/usr/bin', '/bin'].join(':'),
+    KUBECONFIG: kubeconfig,
+    SCS_GENESIS: group.genesisFile,
+    SCS_KEYS: group.keys('submitter-roastery'),
+    SCS_CHAIN_URL: `${chainUrl}/v1`,
+  };
+  return { cwd, env };
+};
+
+/** The Vaults stay until their Tasks have settled, and go before other scenes count pods. */
+export const closeVaults = async (vault: string, namespaces: readonly string[]): Promise<void> => {
+  const { kubectl } = system;
+  const { items } = JSON.parse(await kubectl('get', 'tasks', '-n', 'roastery', '-o', 'json')) as { items: Task[] };
+  for (const { metadata, status } of items)
+    if (status?.vaults?.some((asked) => asked.vault.endsWith(`/${vault}`)))
+      await followToEnd(system, metadata.name, PATIENCE_MS);
+  await Promise.all(
+    namespaces.map((namespace) =>
+      kubectl('delete', 'vault', vault, '-n', namespace, '--ignore-not-found', '--timeout=300s'),
+    ),
+  );
+};

@@ -1,0 +1,71 @@
+/**
+ * examples/hospitals, by the commands of its README. From here on the group has the privacy limits
+ * for production. It keeps its windows and its epochs, because a challenge window of an hour would
+ * outlast the run.
+ */
+import { copyFile, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { usages } from '@scs/protocol/governance';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { enterprises } from '../../demo/data.ts';
+import { decide } from '../../demo/joining.ts';
+import { asRoastery, sqlAnswersOf } from '../../demo/report.ts';
+import { COLD, followToEnd } from '../../demo/scenario.ts';
+import { runBlock, shellBlocksOf, type Shell } from '../../group/shell-blocks.ts';
+import { expectStudyNearTruth, FILES, README } from '../examples/hospitals.ts';
+import { aReadersShell, closeVaults } from '../installation/reader.ts';
+import { scene } from '../installation/scene.ts';
+import { configure, PATIENCE_MS, system } from '../installation/system.ts';
+
+const STEPS = ['generate', 'try', 'vote', 'import', 'ask'] as const;
+
+/** The demo's budgets come back with each epoch, and this group's only by a vote. */
+const replenishWithTheEpoch = async (): Promise<void> => {
+  for (const usage of usages) await decide(system, `fresh-${usage}`, 'The study begins.', '--replenish', usage);
+};
+
+export const hospitals = scene('three hospitals', () => {
+  let shell: Shell;
+  let blocks: readonly string[];
+  const run = (step: (typeof STEPS)[number]): Promise<string> => runBlock(blocks[STEPS.indexOf(step)]!, shell);
+
+  beforeAll(async () => {
+    blocks = await shellBlocksOf(README);
+    shell = await aReadersShell();
+    for (const file of Object.values(FILES)) await copyFile(file, join(shell.cwd, basename(file)));
+    await Promise.all([run('generate'), replenishWithTheEpoch(), configure({ values: COLD })]);
+  });
+  afterAll(async () => {
+    await rm(shell.cwd, { recursive: true });
+    await closeVaults('hospital', enterprises);
+  });
+
+  if (LONG_RUN)
+    test('a trial answers the report', async () => {
+      expect(await run('try')).toMatch(/^I10 [^]*A group would take 95% of your budget/m);
+    });
+
+  test('G5, C5: the masters vote for the limits and the tables, and each hospital imports its files', async () => {
+    expect(blocks).toHaveLength(STEPS.length);
+    expect(await run('vote')).toMatch(/loss in a year: .* -> epsilon 5 at delta 10\^-6/);
+    await run('import');
+  });
+
+  test('the report is near its truth, and its proof holds', async () => {
+    expect(await run('ask')).toMatch(/answered by 3 of 3 Vaults[^]*^ok +numbers /m);
+    await expectStudyNearTruth(shell.cwd, await sqlAnswersOf(system, 'study'));
+  });
+
+  test("B1: the quarter's budget does not pay for it twice", async () => {
+    const report = ['-f', FILES.report, '--lookup', `conditions=${FILES.conditions}`];
+    await expect(asRoastery(system, 'sql', ...report, '--budget', '95%', '--fresh')).rejects.toThrow('BudgetExhausted');
+  });
+
+  test('it settles, and the proof then reaches the chain', async () => {
+    expect((await followToEnd(system, 'study', PATIENCE_MS)).status?.state).toBe('completed');
+    expect(await asRoastery(system, 'verify', 'task/study', '--chain-url', `${system.chainUrl}/v1`)).toMatch(
+      /^ok +chain /m,
+    );
+  });
+});
