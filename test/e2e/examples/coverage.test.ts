@@ -18,7 +18,7 @@ test('every Task manifest has a truth, against which a scene holds its result', 
 });
 
 /** Tests compute the paths of these files. */
-const UNNAMED = ['compute/program.wat', ...enterprises.map((name) => `vaults/${name}.yaml`)];
+const UNNAMED = ['compute/program.wat', 'notebook/coffee.ipynb', ...enterprises.map((name) => `vaults/${name}.yaml`)];
 
 test('every other file is named by a test', () => {
   const sources = globSync(['test/**/*.ts', '*/src/**/*.test.ts', 'charts/*.test.ts'], { cwd: repository, exclude: ['**/node_modules'] });

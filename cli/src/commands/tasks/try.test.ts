@@ -99,6 +99,14 @@ describe('files', { timeout: 30_000 }, () => {
     expect((await answerOf(...data(join(folder, 'clinic')), sql)).rows).toMatchObject([{ count: { truth: 675 } }]);
   });
 
+  test("the guide's patients are found among the pharmacy's customers", async () => {
+    const samples = ['try/north.csv', 'try/south.csv', 'try/pharmacy/purchase.csv'];
+    const sql = 'SELECT count(DISTINCT email) FROM patient JOIN purchase USING (email)';
+    const paths = samples.map((sample) => join(root, 'examples', sample));
+    const { rows } = await answerOf(...data(...paths), '--identifier', 'email', sql);
+    expect(rows[0]?.['count']?.truth).toBe(2000);
+  });
+
   test('a lookup is no name for the table of the files', async () => {
     const lookup = `names=${file('names.csv', 'sex,name\nF,women')}`;
     const sql = 'SELECT name, count(*) FROM anything JOIN names USING (sex) GROUP BY 1';
