@@ -1,5 +1,6 @@
 /** A declared range gives intervals that hold, however long the tail is (ADR 0114). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { estimateNotes } from '@scs/client/internal/sql/output/scaling-notes.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { askedOften, labCatalogue, labSnapshot } from './lab-values.ts';
 
@@ -27,6 +28,21 @@ test.each([
   const { columns } = await askedOften(`SELECT ${aggregate} FROM result`, snapshot, 10);
   expect(columns[0]!.coverage).toBeGreaterThanOrEqual(0.8);
   expect(columns[0]!.halfWidth).toBeLessThan(within);
+});
+
+test('without a range, a mean allows for the few whom noise hides, and leads to a range', async () => {
+  using few = await labSnapshot(2000);
+  const { columns, answers } = await askedOften(
+    'SELECT avg(creatinine) FROM result',
+    few,
+    30,
+    labCatalogue({ range: '' }),
+  );
+  expect(columns[0]!.coverage).toBeGreaterThanOrEqual(0.9);
+  expect(columns[0]!.halfWidth).toBeLessThan(0.1);
+  expect(estimateNotes(answers[0]!.result)[0]).toMatch(
+    /sum\(creatinine\).*less often than 95 %.*declare the column's range/,
+  );
 });
 
 test('a deviation that noise drowns never seems certain', async () => {

@@ -26,7 +26,7 @@ export interface ScalingReport {
   readonly addedBack: readonly AddedBack[];
   /** Sums with both signs. Their loss is not added back, and widens both sides of the interval. */
   readonly withBothSigns: readonly string[];
-  /** Sums of squares, much of which unseen outliers may hold. */
+  /** Sums of which unseen outliers may hold so much that the interval is wider for it. */
   readonly withOutliers: readonly string[];
   /** Why some sums have no estimate. */
   readonly withoutEstimate: readonly NoEstimate[];
@@ -38,6 +38,8 @@ export interface ScalingReport {
 const NOTABLE_SHARE = 0.01;
 /** Outliers are worth a note if they may add this share to a sum of squares. */
 const NOTABLE_OUTLIERS = 0.5;
+/** In other sums, outliers are worth a note if they may add this share beyond any smooth tail. */
+const NOTABLE_MINORITY = 0.02;
 /** Clipping matters if it clearly happened, or may have happened to this share of the people. */
 const NOTABLE_CLIPPED = 0.05;
 
@@ -61,13 +63,18 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
     .filter(({ squaresOf }) => squaresOf === undefined);
   const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
     items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
-  const restored = all.flatMap(({ label, scale, perRow, of, released, losses }) => {
+  const restored = all.flatMap(({ label, scale, perRow, of, released, losses, mayHideMinority }) => {
     if (!losses || of.fn === 'histogram') return [];
     const shareAt = quantilesOf(lostShares(losses));
     const share = shareAt(estimateFraction(losses));
     const people = quantilesOf(losses.map((loss) => loss.people))(estimateFraction(losses));
     const cancelled = cancellation(released, losses);
-    return [{ label, isSquare: scale === 'square' && !perRow, share, shareAt, people, cancelled }];
+    const ofSmooth = Math.max(share, ...lostShares(losses.filter((loss) => !loss.hasOutliers)));
+    const hasOutliers =
+      scale === 'square'
+        ? !perRow && shareAt(0.975) - share > NOTABLE_OUTLIERS
+        : mayHideMinority && shareAt(0.975) - ofSmooth > NOTABLE_MINORITY;
+    return [{ label, hasOutliers, share, shareAt, people, cancelled }];
   });
   const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE_SHARE && shareAt(0.1) >= NOTABLE_SHARE / 2);
   const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);
@@ -77,9 +84,7 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
       return { sum: label, share: added / (1 + added), people };
     }),
     withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= 0.5)),
-    withOutliers: labelsOf(
-      restored.filter(({ isSquare, share, shareAt }) => isSquare && shareAt(0.975) - share > NOTABLE_OUTLIERS),
-    ),
+    withOutliers: labelsOf(restored.filter(({ hasOutliers }) => hasOutliers)),
     withoutEstimate: [...new Set(all.flatMap(({ noEstimate }) => noEstimate ?? []))],
     isClipped: estimated.some(({ answer }) => isClipped(answer)),
   };

@@ -49,6 +49,8 @@ export interface EstimatedSum extends TrueSum {
   readonly weights?: CellWeights;
   /** Set if people were scaled down, or may have been. */
   readonly losses?: readonly Loss[];
+  /** Whether the losses allow for a minority far above the mean. */
+  readonly mayHideMinority?: boolean;
   /** Set if the interval covers noise only. */
   readonly noEstimate?: NoEstimate;
 }
@@ -151,7 +153,8 @@ export const trueSumsOf = (
       else if (aggregate.sums[index]!.of.fn === 'histogram') estimated[index] = { ...estimated[index]!, losses };
       else {
         const scaled = { noised, people: answer.sums[0]!, losses, isShared: indices.length + followers.length > 1 };
-        estimated[index] = { ...restoredSum(scaled, seeds), noised, losses };
+        const mayHideMinority = Boolean(bounded[member]?.population.withMinority.length);
+        estimated[index] = { ...restoredSum(scaled, seeds), noised, losses, mayHideMinority };
       }
     }
   }

@@ -5,7 +5,7 @@
 import { noiseKept } from '../../cell-weights.ts';
 import { Z95 } from '../gaussian.ts';
 import type { NormHistogram, Scale } from './histogram.ts';
-import { roughLosses, type Loss } from './loss.ts';
+import { lossesWithMinority, roughLosses, type Loss } from './loss.ts';
 import { populationOf, type Population } from './tail.ts';
 import { lostShares, quantilesOf, UNEVEN } from './true-sum.ts';
 
@@ -44,6 +44,8 @@ const choiceAt = (population: Population, bound: number, cells: number, kept: nu
   const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
   const keptSize = ((cells === 1 ? 1 : ALIGNMENT) * middleOf((loss) => loss.kept)) / Math.sqrt(cells);
   const uneven = (UNEVEN * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
+  const farShareAt =
+    population.withMinority.length > 0 ? quantilesOf(lostShares(lossesWithMinority({ population, bound }))) : shareAt;
   return {
     bound,
     people: population.people,
@@ -51,7 +53,7 @@ const choiceAt = (population: Population, bound: number, cells: number, kept: nu
     addedShare,
     noiseFactor: (1 + addedShare) * kept,
     doubt: Math.sqrt((shareDoubt * keptSize) ** 2 + uneven),
-    doubtHalfWidth: Math.hypot(((shareAt(0.98) - shareAt(0.02)) / 2) * keptSize, Z95 * Math.sqrt(uneven)),
+    doubtHalfWidth: Math.hypot(((farShareAt(0.98) - shareAt(0.02)) / 2) * keptSize, Z95 * Math.sqrt(uneven)),
   };
 };
 

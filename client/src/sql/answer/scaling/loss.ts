@@ -79,6 +79,13 @@ const scaleTogether = (sums: readonly DrawnSum[]): Loss[] => {
 export const roughLosses = ({ population, bound }: BoundedSum): Loss[] =>
   population.smooth.filter((_, i) => i % 2 === 0).map((histogram) => scaleAlone({ population, bound, histogram }));
 
+/** Draws as likely as each other, among which a hidden minority has its part. */
+export const lossesWithMinority = ({ population, bound }: BoundedSum): Loss[] => {
+  const all = [...population.smooth, ...population.withMinority];
+  const logWeights = all.map(({ logWeight }) => logWeight);
+  return resample(all, logWeights, SIMULATIONS).map((histogram) => scaleAlone({ population, bound, histogram }));
+};
+
 /** A count this many deviations above every draw means that the histogram misses people. */
 const UNEXPLAINED = 3;
 /** In two sums with a shared factor, up to this share of the heavy people are not the same. */
@@ -99,7 +106,7 @@ const likelyDraws = (
   scaledDown: Estimate | undefined,
   { related, unrelated }: OtherPeople,
 ) => {
-  const outcomes = [...population.smooth, ...population.withOutliers]
+  const outcomes = [...population.smooth, ...population.withOutliers, ...population.withMinority]
     .map((histogram) => {
       const drawn = { population, bound, histogram };
       const { lost, people } = scaleAlone(drawn);

@@ -28,17 +28,23 @@ const someShape = (uniform: Uniform): number[] => {
   });
 };
 
+/** One person in all, spread around a bin. */
+export const bellAround = (centre: number, width: number): number[] =>
+  Array.from(
+    { length: HORIZON },
+    (_, bin) => Math.exp(-(((bin - centre) / width) ** 2) / 2) / (width * Math.sqrt(2 * Math.PI)),
+  );
+
 /** A second kind of people beyond the visible ones, such as the sick among lab values. */
 const someOutliers = (uniform: Uniform, farthestBin: number): number[] => {
   const people = 0.5 + 7.5 * uniform() ** 2;
   const centre = between(uniform, FITTED_BINS + 1, farthestBin);
   const width = between(uniform, 1, 2.5);
-  const bell = Array.from({ length: HORIZON }, (_, bin) => Math.exp(-(((bin - centre) / width) ** 2) / 2));
-  return bell.map((height) => (people * height) / (width * Math.sqrt(2 * Math.PI)));
+  return bellAround(centre, width).map((share) => people * share);
 };
 
-const candidates = (count: number, seed: number, draw: (uniform: Uniform) => number[]) => {
-  let drawn: (readonly number[])[] | undefined;
+const candidates = <Item>(count: number, seed: number, draw: (uniform: Uniform) => Item) => {
+  let drawn: readonly Item[] | undefined;
   const uniform = seededUniform(seed);
   return () => (drawn ??= Array.from({ length: count }, () => draw(uniform)));
 };
@@ -53,4 +59,20 @@ export const tailShapes = candidates(600, 0, someShape);
 export const OUTLIERS = {
   linear: { chance: 0.01, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 5)) },
   square: { chance: 0.2, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 7)) },
+};
+
+const betweenByRatio = (uniform: Uniform, low: number, high: number): number => low * (high / low) ** uniform();
+
+/**
+ * Amounts that lie close together say nothing about a small minority far above them. Each of these
+ * is a share of the people, who add so many times the mean. Many people show one or rule it out.
+ */
+export const MINORITIES = {
+  chance: 0.3,
+  /** A visible tail that reaches this many times the mean is long, and its shapes allow for more. */
+  longTail: 4,
+  groups: candidates(300, 5, (uniform) => ({
+    share: betweenByRatio(uniform, 0.003, 0.02),
+    timesMean: betweenByRatio(uniform, 4, 10),
+  })),
 };

@@ -9,7 +9,7 @@
  */
 import { seededNormal, seededUniform, type Normal, type Uniform } from '../gaussian.ts';
 import { total, typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
-import { FITTED_BINS, HORIZON, OUTLIERS, tailShapes } from './tail-shapes.ts';
+import { bellAround, FITTED_BINS, HORIZON, MINORITIES, OUTLIERS, tailShapes } from './tail-shapes.ts';
 
 /** A histogram as it could be without noise. */
 export interface TrueHistogram {
@@ -37,6 +37,8 @@ export interface Population {
   readonly smooth: readonly TrueHistogram[];
   /** Draws with a second kind of people far out. */
   readonly withOutliers: readonly TrueHistogram[];
+  /** Draws with a minority far above the mean. There are none for counts and long tails. */
+  readonly withMinority: readonly TrueHistogram[];
 }
 
 const SMOOTH_DRAWS = 200;
@@ -158,23 +160,33 @@ const drawPopulation = ({ values, edges, deviation: given }: NormHistogram, scal
   const smooth = tailShapes().map((shape) => fit({ shape, outliers: NO_OUTLIERS }, seen, weights, deviation));
   const logLikelihoods = smooth.map(({ logLikelihood }) => logLikelihood);
   // Each group of outliers joins a likely shape, and counts by how much more the two explain.
+  const drawsWith = (groups: readonly (readonly number[])[], chance: number): TrueHistogram[] => {
+    const likely = resample(smooth, logLikelihoods, groups.length);
+    const extended = groups.map((outliers, i) =>
+      fit({ shape: likely[i]!.tail.shape, outliers }, seen, weights, deviation),
+    );
+    const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
+    return drawsOf(resample(extended, logGains, OUTLIER_DRAWS), logOfMean(logGains) + Math.log(chance / OUTLIER_DRAWS));
+  };
   const { chance, groups } = OUTLIERS[scale === 'square' ? 'square' : 'linear'];
-  const likely = resample(smooth, logLikelihoods, groups().length);
-  const extended = groups().map((outliers, i) =>
-    fit({ shape: likely[i]!.tail.shape, outliers }, seen, weights, deviation),
-  );
-  const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
+
+  const people = total(counts.slice(first, last + 1));
+  const mean = total(norms.slice(first, last + 1).map((norm, i) => norm * counts[first + i]!)) / people;
+  const mayHideMinority = (scale === 'integer' || scale === 'decimal') && norms[last]! < MINORITIES.longTail * mean;
+  const minorities = (): number[][] =>
+    MINORITIES.groups().map(({ share, timesMean }) => {
+      const centre = Math.log((timesMean * mean) / norms[start]!) / binWidth;
+      return bellAround(centre, 1).map((part) => (part * share * people) / deviation);
+    });
   return {
     scale,
     mode,
     last,
     norms,
-    people: total(counts.slice(first, last + 1)),
+    people,
     smooth: drawsOf(resample(smooth, logLikelihoods, SMOOTH_DRAWS), Math.log((1 - chance) / SMOOTH_DRAWS)),
-    withOutliers: drawsOf(
-      resample(extended, logGains, OUTLIER_DRAWS),
-      logOfMean(logGains) + Math.log(chance / OUTLIER_DRAWS),
-    ),
+    withOutliers: drawsWith(groups(), chance),
+    withMinority: mayHideMinority ? drawsWith(minorities(), MINORITIES.chance / (1 - MINORITIES.chance)) : [],
   };
 };
 
@@ -194,6 +206,11 @@ export const squaredPopulation = (population: Population): Population => {
     amount: total(draw.counts.map((count, bin) => count * norms[bin]!)),
     stretch: draw.stretch ** 2,
   });
-  const { smooth, withOutliers } = population;
-  return { ...population, norms, smooth: smooth.map(squared), withOutliers: withOutliers.map(squared) };
+  return {
+    ...population,
+    norms,
+    smooth: population.smooth.map(squared),
+    withOutliers: population.withOutliers.map(squared),
+    withMinority: population.withMinority.map(squared),
+  };
 };
