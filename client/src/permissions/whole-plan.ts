@@ -4,17 +4,27 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { isCovered, partsOf, type StatementRequest } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
 import { describePlan } from '../sql/output/plan-text.ts';
-import { assemble } from '../sql/planner/assemble/assemble.ts';
+import { assemble, type DraftStatement } from '../sql/planner/assemble/assemble.ts';
 import { distinctAggregates, overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
-import type { Report } from '../sql/planner/model.ts';
+import { isOfPlainSums, type PrivateAggregate, type Report } from '../sql/planner/model.ts';
 import { planReport } from '../sql/planner/plan-report.ts';
 import { SqlError } from '../sql/planner/refusal.ts';
 import { loadPostgres, type Postgres } from '../sql/postgres.ts';
 import { inOneLine } from './own-rules.ts';
 
+/** A centred mean learns its size from a histogram of the values themselves. */
+const sizingStatements = ({ relation, dimensions, sums, block }: PrivateAggregate): DraftStatement[] => {
+  const histograms = sums.flatMap(({ uncentred }) => (uncentred ? { of: uncentred.of, edges: ['1'], weight: 1 } : []));
+  if (histograms.length === 0 || !block.measures.every(isOfPlainSums)) return [];
+  return [{ relation, statement: { kind: 'lengths', dimensions: [...dimensions], histograms } }];
+};
+
 /** It has all that any Task of the report reads and releases. Its bounds are stand-ins. */
 export const wholePlan = (report: Report): ReportPlan | undefined => {
-  const drafts = distinctAggregates(report.statements).map((aggregate) => sumsStatement(aggregate));
+  const drafts = distinctAggregates(report.statements).flatMap((aggregate) => [
+    sumsStatement(aggregate),
+    ...sizingStatements(aggregate),
+  ]);
   return drafts.length > 0 ? assemble(overOf(report), drafts) : undefined;
 };
 

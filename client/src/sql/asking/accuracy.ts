@@ -8,7 +8,16 @@ import { boundChoices } from '../answer/scaling/choose-bound.ts';
 import { boundText, total, typicalNorms, visibleBins, type NormHistogram } from '../answer/scaling/histogram.ts';
 import { MISMATCHED } from '../answer/scaling/true-sum.ts';
 import type { PrivateAggregate } from '../planner/model.ts';
-import { cellsIn, evenBudget, halfWidthAt, unitNoise, type KnownBounds, type Setting } from './budget.ts';
+import {
+  cellsIn,
+  evenBudget,
+  halfWidthAt,
+  unitNoise,
+  type KnownBounds,
+  type Setting,
+  type SumBudget,
+} from './budget.ts';
+import { centredMeanAt, distanceFromMiddle, shownCells } from './centred-means.ts';
 import { typicalCell, type Precedent, type Precedents } from './precedents.ts';
 import type { ReleasedAnswer } from './reuse.ts';
 
@@ -78,19 +87,24 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
       return histogram ? [[key, histogram] as const] : [];
     }),
   );
-  return evenBudget(aggregate, rho, { ...known, histograms }, setting).sums.map((budget, index) => {
-    const { sum, source, bound, choice } = budget;
+  const { sums } = evenBudget(aggregate, rho, { ...known, histograms }, setting);
+  const halfWidthOf = (budget: SumBudget): number =>
+    halfWidthAt(budget, unitNoise(budget.rho, setting.draws) * budget.sum.sensitivity);
+  return sums.map((budget, index) => {
+    const { sum, source, choice } = budget;
     if (source === 'guessed') return Infinity;
     const size = expectedCellSize(aggregate, index, knowledge);
-    if (
-      size === undefined ||
-      source === 'unknown' ||
-      source === 'squared' ||
-      sum.of.fn === 'histogram' ||
-      sum.isCentred
-    )
+    if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram')
       return undefined;
-    const halfWidth = halfWidthAt({ bound, choice }, unitNoise(budget.rho, setting.draws) * sum.sensitivity);
+    const halfWidth = halfWidthOf(budget);
+    const mean = centredMeanAt(aggregate, index);
+    if (mean) {
+      const people = expectedCellSize(aggregate, mean.count, knowledge);
+      if (people === undefined) return undefined;
+      const distance = distanceFromMiddle(mean, size / Math.max(1, people));
+      return Math.hypot(halfWidth, distance * halfWidthOf(sums[mean.count]!)) / size;
+    }
+    if (sum.isCentred) return undefined;
     // Sums that are scaled together, as those of a mean, may lose more than their histograms show.
     const factor = aggregate.factors[index];
     const isShared = factor !== undefined && aggregate.factors.filter((other) => other === factor).length > 1;
@@ -98,16 +112,12 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
   });
 };
 
-/** The typical cell and half width of a sum that is derived from the cells of a finer table. */
+/** The typical cell and half width of a sum that is centred, or derived from a finer table. */
 const derivedSum = (aggregate: PrivateAggregate, index: number, answer: ReleasedAnswer) => {
   const factors = answer.planned.sums.map(({ sharedFactor }) => sharedFactor);
-  const { noised, value, interval } = estimatedSums({ ...aggregate, factors }, answer, 0)[index]!;
-  const shown = [...noised.values.keys()].filter((cell) => noised.values[cell] !== null);
-  const typical = (numbers: number[]): number => Math.hypot(...numbers) / Math.sqrt(numbers.length);
-  return {
-    size: typical(shown.map(value)),
-    halfWidth: typical(shown.map(interval).map(({ low, high }) => (high - low) / 2)),
-  };
+  const { values, halfWidths } = shownCells(aggregate, estimatedSums({ ...aggregate, factors }, answer, 0), index);
+  const typical = (numbers: readonly number[]): number => Math.hypot(...numbers) / Math.sqrt(numbers.length);
+  return { size: typical(values), halfWidth: typical(halfWidths) };
 };
 
 /** The half width of a stored sum's intervals, with the doubt about what was added back. */
@@ -126,16 +136,25 @@ export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answ
  */
 export const storedErrors = (aggregate: PrivateAggregate, answer: ReleasedAnswer, pricedBy?: Precedents): SumErrors =>
   aggregate.sums.map(({ of, isCentred }, index) => {
-    if (of.fn === 'histogram' || isCentred) return undefined;
+    const mean = centredMeanAt(aggregate, index);
+    if (of.fn === 'histogram' || (isCentred && !mean)) return undefined;
     const own = answer.histograms?.[index] ?? undefined;
     const expected = pricedBy && cellSizeFrom(cellsIn(aggregate), own, pricedBy.get(aggregate.sumKeys[index]!));
-    const size = answer.rollUp ? derivedSum(aggregate, index, answer).size : typicalCell(answer, index);
-    return storedHalfWidth(aggregate, index, answer) / Math.max(size, expected ?? 0);
+    const { size, halfWidth } =
+      answer.rollUp || mean
+        ? derivedSum(aggregate, index, answer)
+        : { size: typicalCell(answer, index), halfWidth: storedHalfWidth(aggregate, index, answer) };
+    return halfWidth / Math.max(size, expected ?? 0);
   });
 
-/** The largest error of the aggregate's measures. A mean has that of its sum and of its count. */
+/**
+ * The largest error of the aggregate's measures. A mean has that of its sum and of its count, and
+ * the error of a centred sum has both already.
+ */
 export const worstError = ({ block }: PrivateAggregate, errors: SumErrors): number | undefined => {
-  const ofMeasures = block.measures.map(({ sums }) => Math.hypot(...sums.map((index) => errors[index] ?? NaN)));
+  const ofMeasures = block.measures.map(({ sums, ranges }) =>
+    Math.hypot(...sums.slice(ranges ? 1 : 0).map((index) => errors[index] ?? NaN)),
+  );
   const worst = Math.max(...ofMeasures);
   return Number.isNaN(worst) ? undefined : worst;
 };

@@ -90,7 +90,7 @@ export const pricedAmong = ({ statements }: Report, { isRequired }: Aim): Set<st
 export const checkAim = (aim: Aim, report: Report): void => {
   if (aim.isRequired && pricedAmong(report, aim).size === 0)
     throw new UsageError(
-      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them, and no mean over a declared range. Use --budget.',
+      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
     );
 };
 
@@ -171,12 +171,17 @@ export const isPrecedentBlurred = (limit: AggregateBudget, index: number, knowle
   return histogram !== undefined && histogram.deviation > STILL_CLEAR * best * aggregate.sums[index]!.sensitivity + 1;
 };
 
-/** The sums of known bound whose size is worth a first Task. */
+/**
+ * The sums of known bound whose size is worth a first Task. A mean without a range would have that
+ * Task too, and must not cost more for having one.
+ */
 const sumsToSize = (aim: Aim, limit: AggregateBudget, knowledge: Knowledge): string[] => {
   const { aggregate, sums } = limit;
   const errorOfAll = leastError(aggregate, rhoOf([limit]), aim.people?.fewest ?? 0, knowledge.setting);
   const isWorthIt =
-    aim.isRequired || sums.some(({ source }) => source === 'unknown') || errorOfAll < aim.error / WORTH_SIZING;
+    aim.isRequired ||
+    sums.some(({ source, sum }) => source === 'unknown' || sum.isCentred) ||
+    errorOfAll < aim.error / WORTH_SIZING;
   const isUnsized = (index: number): boolean => {
     if (!isMeasured(aggregate, index) || sums[index]!.source === 'unknown') return false;
     const size = expectedCellSize(aggregate, index, knowledge);

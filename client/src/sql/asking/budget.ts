@@ -4,7 +4,13 @@ import { Z95 } from '../answer/gaussian.ts';
 import { chooseBound, expectedHalfWidth, type BoundChoice } from '../answer/scaling/choose-bound.ts';
 import { boundText, histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
 import { weighted, type CellWeights } from '../cell-weights.ts';
-import { distinctAggregates, hasKnownBound, isMeasured, sumsStatement } from '../planner/assemble/sums-statements.ts';
+import {
+  distinctAggregates,
+  hasKnownBound,
+  isMeasured,
+  sizedAs,
+  sumsStatement,
+} from '../planner/assemble/sums-statements.ts';
 import { assemble, type Over } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../planner/model.ts';
 import { peopleBound } from './people-bound.ts';
@@ -312,8 +318,8 @@ export const normsPlan = (
       (sum, i) => isWanted(sum, i) && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
     );
     const histograms = missing.map((one) => ({
-      of: weighted(one.sum.of, dimensions, weights.get(sumKeys[budget.sums.indexOf(one)]!)),
-      edges: histogramEdges(one.sum.scale, one.sum.maxNorm),
+      of: weighted(sizedAs(one.sum).of, dimensions, weights.get(sumKeys[budget.sums.indexOf(one)]!)),
+      edges: histogramEdges(sizedAs(one.sum).scale, sizedAs(one.sum).maxNorm),
       weight: isNeeded(one) ? HISTOGRAM_WEIGHTS.sum : HISTOGRAM_WEIGHTS.people,
     }));
     return histograms.length > 0

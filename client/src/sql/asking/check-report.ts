@@ -4,15 +4,16 @@ import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import { wholePlan } from '../../permissions/whole-plan.ts';
+import { assemble } from '../planner/assemble/assemble.ts';
+import { distinctAggregates, overOf, sumsStatement } from '../planner/assemble/sums-statements.ts';
 import type { Report } from '../planner/model.ts';
 import { reportQuoteContext } from './join-quote-context.ts';
 import type { Terms } from './quote-context.ts';
 
 /** Throws ScsError if the masters would find the report too dear. */
 export const checkCost = (report: Report): void => {
-  const plan = wholePlan(report);
-  const problem = plan && costProblem(plan);
+  const drafts = distinctAggregates(report.statements).map((aggregate) => sumsStatement(aggregate));
+  const problem = drafts.length > 0 && costProblem(assemble(overOf(report), drafts));
   if (problem) throw new ScsError('SqlTooLarge', `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`);
 };
 

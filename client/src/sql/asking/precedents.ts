@@ -8,7 +8,7 @@ import { total, type NormHistogram } from '../answer/scaling/histogram.ts';
 import type { AggregateAnswer } from '../answer/true-sums.ts';
 import { noiseKept, weightAt } from '../cell-weights.ts';
 import { assemble, sumPlan } from '../planner/assemble/assemble.ts';
-import { isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
+import { isMeasured, overOf, sizedAs } from '../planner/assemble/sums-statements.ts';
 import type { PrivateAggregate, Report } from '../planner/model.ts';
 import { answersByIndex, histogramsByIndex } from './reuse.ts';
 import type { ReleasedTask, StoredTask } from './runner.ts';
@@ -64,7 +64,7 @@ const shapesIn = (plan: ReportPlan): string[][] => {
 
 const wantedShapes = (report: Report, aggregate: PrivateAggregate): { key: string; shape: string }[] => {
   const { relation, dimensions, sums, sumKeys } = aggregate;
-  const histograms = sums.map(({ of }) => ({ of, edges: [], weight: 1 }));
+  const histograms = sums.map((sum) => ({ of: sizedAs(sum).of, edges: [], weight: 1 }));
   const statement = { kind: 'lengths' as const, dimensions: [...dimensions], histograms };
   const [shapes = []] = shapesIn(assemble(overOf(report), [{ relation, statement }]));
   return shapes.flatMap((shape, i) => (isMeasured(aggregate, i) ? [{ key: sumKeys[i]!, shape }] : []));

@@ -25,6 +25,8 @@ export interface PrivateSum {
   readonly squaresOf?: number;
   /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
   readonly isCentred?: boolean;
+  /** Set for centred values: the sum of the values themselves, whose histogram shows their size. */
+  readonly uncentred?: Pick<PrivateSum, 'of' | 'scale' | 'maxNorm'>;
   /** Set if it counts parts of one: how many make one. */
   readonly divisor?: number;
   /** Set if its bound is that of the sum `count`, times the most that one row adds. */
@@ -102,7 +104,7 @@ export interface PrivateAggregate extends Grouping {
   readonly factors: readonly (number | undefined)[];
   /** Finds an earlier answer to the same question. */
   readonly key: string;
-  /** For each sum, finds a bound that was found earlier. */
+  /** For each sum, finds the histogram of its norms, and so a bound that was found earlier. */
   readonly sumKeys: readonly string[];
 }
 
@@ -176,5 +178,4 @@ export interface Report {
 }
 
 /** Whether the measure's error in percent follows from those of its sums. */
-export const isOfPlainSums = ({ statistic, ranges }: Measure): boolean =>
-  ['count', 'sum', 'mean'].includes(statistic.kind) && !ranges;
+export const isOfPlainSums = ({ statistic }: Measure): boolean => ['count', 'sum', 'mean'].includes(statistic.kind);

@@ -21,16 +21,11 @@ import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
+import { shownCells, type ShownCells } from '../centred-means.ts';
 import { openIfAtHand } from '../precedents.ts';
 import { answersByIndex, type ReleasedAnswer } from '../reuse.ts';
 import type { StoredTask } from '../runner.ts';
 import { cellMembers } from './cell-mapping.ts';
-
-/** The values of a sum in the cells that are shown, and how far their intervals reach. */
-interface DerivedSum {
-  readonly values: readonly number[];
-  readonly halfWidths: readonly number[];
-}
 
 /** The half width that intervals may have: in the unit of each sum, or as a share of its cells. */
 export type Accuracy = { readonly within: number } | { readonly error: number };
@@ -119,19 +114,16 @@ const derivedAnswer = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivat
 };
 
 /** The sums that the question reads. Undefined if one covers noise only, or has no cell to show. */
-const derivedSums = (wanted: PrivateAggregate, answer: ReleasedAnswer): DerivedSum[] | undefined => {
+const derivedSums = (wanted: PrivateAggregate, answer: ReleasedAnswer): ShownCells[] | undefined => {
   const factors = answer.planned.sums.map(({ sharedFactor }) => sharedFactor);
   const estimated = estimatedSums({ ...wanted, factors }, answer, 0);
   const read = estimated.filter((_, index) => isMeasured(wanted, index));
-  const shown = estimated[0]!.noised.values.flatMap((people, cell) => (people === null ? [] : [cell]));
-  if (shown.length === 0 || read.length === 0 || read.some(({ noEstimate }) => noEstimate)) return undefined;
-  return read.map(({ value, interval }) => ({
-    values: shown.map(value),
-    halfWidths: shown.map(interval).map(({ low, high }) => (high - low) / 2),
-  }));
+  const isHidden = estimated[0]!.noised.values.every((people) => people === null);
+  if (isHidden || read.length === 0 || read.some(({ noEstimate }) => noEstimate)) return undefined;
+  return read.map((sum) => shownCells(wanted, estimated, estimated.indexOf(sum)));
 };
 
-const meets = ({ values, halfWidths }: DerivedSum, accuracy: Accuracy): boolean =>
+const meets = ({ values, halfWidths }: ShownCells, accuracy: Accuracy): boolean =>
   'within' in accuracy
     ? Math.max(...halfWidths) <= accuracy.within
     : Math.hypot(...halfWidths) <= accuracy.error * Math.hypot(...values);

@@ -18,6 +18,9 @@ const MAX_KNOWN_BOUND = 1.5;
 export const hasKnownBound = ({ maxNorm, isCentred = false }: PrivateSum): boolean =>
   isCentred || maxNorm <= MAX_KNOWN_BOUND;
 
+/** The sum whose histogram shows the size of this one. */
+export const sizedAs = (sum: PrivateSum): NonNullable<PrivateSum['uncentred']> => sum.uncentred ?? sum;
+
 /**
  * For each sum, the number of the sums that it is scaled with. A sum with a known bound is never
  * scaled.
@@ -72,7 +75,7 @@ export const aggregateOf = (over: Over, block: Block, grouping: Grouping): Priva
     isJoined: isOverJoin(over),
     factors,
     key: statementKey(plan, statement),
-    sumKeys: grouping.sums.map(({ of }) => sumKey(plan, statement, of)),
+    sumKeys: grouping.sums.map((sum) => sumKey(plan, statement, sizedAs(sum).of)),
   };
 };
 

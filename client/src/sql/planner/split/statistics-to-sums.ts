@@ -127,17 +127,13 @@ export class Measures {
     return this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: Infinity });
   }
 
-  #total(value: Value, filter: Expression, label: string, isProduct = false): number {
+  #total(value: Value, filter: Expression, isProduct = false): Pick<PrivateSum, 'of' | 'scale' | 'maxNorm'> {
     const { type, low, high } = this.#values(value, filter);
-    return this.#sum(
-      { fn: 'sum', value: value.expression, ...filterField(filter) },
-      {
-        label,
-        unit: value.unit,
-        scale: isProduct ? 'square' : type === 'integer' ? 'integer' : 'decimal',
-        maxNorm: this.#isPerPerson ? Math.max(-low, high, 0) || 1 : Infinity,
-      },
-    );
+    return {
+      of: { fn: 'sum', value: value.expression, ...filterField(filter) },
+      scale: isProduct ? 'square' : type === 'integer' ? 'integer' : 'decimal',
+      maxNorm: this.#isPerPerson ? Math.max(-low, high, 0) || 1 : Infinity,
+    };
   }
 
   /**
@@ -175,10 +171,12 @@ export class Measures {
     const value: Value = b
       ? { expression: minus(call('multiply', a.value.expression, b.value.expression), offset), type: 'numeric' }
       : a.value;
-    const index = this.#total(value, filter, label, b !== undefined);
+    const { of, ...size } = this.#total(value, filter, b !== undefined);
+    const index = this.#sum(of, { label, unit: value.unit, ...size });
     if (a.centring) {
       const maxNorm = offset || a.centring.reach * (b?.centring?.reach ?? 1);
-      this.sums[index] = { ...this.sums[index]!, maxNorm, isCentred: true };
+      const uncentred = b ? {} : { uncentred: this.#total(factors[0].value, filter) };
+      this.sums[index] = { ...this.sums[index]!, maxNorm, isCentred: true, ...uncentred };
     }
     return index;
   }
