@@ -16,14 +16,8 @@ import {
   type Traced,
 } from './lineage.ts';
 import { isTextFunction } from './open-text.ts';
-import {
-  MAX_EXPRESSION_DEPTH,
-  MAX_EXPRESSION_NODES,
-  type ColumnType,
-  type Constant,
-  type Expression,
-  type FunctionName,
-} from './plan.ts';
+import type { ColumnType, Constant, Expression, FunctionName } from './plan-expressions.ts';
+import { MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_NODES } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import type { Table, TableColumn } from './tables.ts';
 import { caseParts, resultType } from './types.ts';

@@ -15,7 +15,8 @@ import {
 import { cutsWhere, MAX_JOINED_COLUMNS, named, type CheckedRelation } from './check-relation.ts';
 import { movingTo, type Origin } from './granularity.ts';
 import { comparisonCuts, obscured } from './lineage.ts';
-import type { Expression, Relation, WindowFunction } from './plan.ts';
+import type { Expression } from './plan-expressions.ts';
+import type { Relation, WindowFunction } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import { isNumber } from './types.ts';
 

@@ -17,7 +17,8 @@ import {
 } from '../testing/sql.ts';
 import { checkBudget, checkPlan } from './check.ts';
 import { decodeSqlPlan, encodeSqlPlan } from './encoding.ts';
-import type { Aggregate, DatePart, Expression, Period, Relation, SqlPlan } from './plan.ts';
+import type { DatePart, Expression, Period } from './plan-expressions.ts';
+import type { Aggregate, Relation, SqlPlan } from './plan.ts';
 import { PlanError } from './problem.ts';
 import { tableOf } from './tables.ts';
 

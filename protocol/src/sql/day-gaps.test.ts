@@ -6,7 +6,8 @@ import { call, column, date, DOMAIN, filter, integer, planOf, scan, sqlCatalogue
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { checkPlan } from './check.ts';
-import type { Expression, SqlPlan } from './plan.ts';
+import type { Expression } from './plan-expressions.ts';
+import type { SqlPlan } from './plan.ts';
 import { tableOf } from './tables.ts';
 
 const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };

@@ -4,7 +4,7 @@
  */
 import { groupNames } from '../catalogue/catalogue.ts';
 import { scaledNumber } from '../catalogue/numbers.ts';
-import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from './plan.ts';
+import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from './plan-expressions.ts';
 import type { ColumnSource } from './sources.ts';
 import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
 import { isTextFunction, type TextFunction } from './open-text.ts';

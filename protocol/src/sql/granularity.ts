@@ -5,7 +5,7 @@
  */
 import { fullName } from '../catalogue/catalogue.ts';
 import { formatDay, monthsBetween } from './constants.ts';
-import type { Period } from './plan.ts';
+import type { Period } from './plan-expressions.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import type { TableColumn } from './tables.ts';
 import { isNumber, isTime } from './types.ts';

@@ -4,7 +4,7 @@
  */
 import { compareTexts, DAY_MICROS, DECIMAL_ONE, MAX_DAY, MIN_DAY } from './constants.ts';
 import { INSTANT, tooFine, type Cut, type Origin, type Stride } from './granularity.ts';
-import type { Constant, DatePart, FunctionName, Period, ValueType } from './plan.ts';
+import type { Constant, DatePart, FunctionName, Period, ValueType } from './plan-expressions.ts';
 import type { PlanPath } from './problem.ts';
 
 /** How a value depends on an origin. */

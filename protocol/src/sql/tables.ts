@@ -4,7 +4,7 @@
  */
 import { groupNames, isServed, lineageOf, type Catalogue, type QueryAttribute } from '../catalogue/catalogue.ts';
 import { identifiersOf, type Identifier } from '../catalogue/identifiers.ts';
-import type { ColumnType } from './plan.ts';
+import type { ColumnType } from './plan-expressions.ts';
 import { isNumber, isTime } from './types.ts';
 
 export interface TableColumn {

@@ -4,7 +4,7 @@
  */
 import { runsOf, type KeyBits } from './key-search.ts';
 import { floatingPlaces, patternParts, prefixOf, type TextFunction } from './open-text.ts';
-import type { Expression } from './plan.ts';
+import type { Expression } from './plan-expressions.ts';
 
 export const TEXT_COSTS = {
   /** To cut a record's text. The hold allows for the bytes that are read beyond that. */

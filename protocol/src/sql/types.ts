@@ -1,6 +1,6 @@
 /** The type rules of a plan's functions, which the checker and the compiler share. */
 import { TEXT_RESULT_TYPES } from './open-text.ts';
-import type { ColumnType, FunctionName, ValueType } from './plan.ts';
+import type { ColumnType, FunctionName, ValueType } from './plan-expressions.ts';
 
 type Types = readonly ColumnType[];
 

@@ -3,7 +3,8 @@
  * machine. It is that of one subject who has all rows, in random order and with the widest frames.
  */
 import { computing, costed, type Costed } from './expression-cost.ts';
-import type { Expression, Relation, WindowFunction } from './plan.ts';
+import type { Expression } from './plan-expressions.ts';
+import type { Relation, WindowFunction } from './plan.ts';
 
 const COSTS = {
   // For each row, and for each of its columns that the sort moves.

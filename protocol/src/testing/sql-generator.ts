@@ -1,17 +1,8 @@
 /** For tests: plans drawn from a seed, with every operator and function, that pass the checker. */
 import { checkPlan } from '../sql/check.ts';
-import { dateParts, periods, valueTypes } from '../sql/plan.ts';
-import type {
-  Aggregate,
-  ColumnType,
-  Constant,
-  Contribution,
-  Expression,
-  Relation,
-  SqlPlan,
-  Statement,
-  ValueType,
-} from '../sql/plan.ts';
+import { dateParts, periods, valueTypes } from '../sql/plan-expressions.ts';
+import type { ColumnType, Constant, Expression, ValueType } from '../sql/plan-expressions.ts';
+import type { Aggregate, Contribution, Relation, SqlPlan, Statement } from '../sql/plan.ts';
 import { PlanError } from '../sql/problem.ts';
 import type { Table } from '../sql/tables.ts';
 import { call, column, constant } from './sql.ts';

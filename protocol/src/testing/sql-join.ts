@@ -6,7 +6,8 @@ import type { Circuit } from '../sql/join/circuit.ts';
 import type { Gate } from '../sql/join/gates.ts';
 import type { JoinerRelation, JoinMember, JoinPlan, ResolvedJoin, SidePlan } from '../sql/join/plan.ts';
 import type { RowField } from '../sql/join/row.ts';
-import type { Aggregate, Constant, Dimension, Expression, Relation, Statement, Sum } from '../sql/plan.ts';
+import type { Constant, Expression } from '../sql/plan-expressions.ts';
+import type { Aggregate, Dimension, Relation, Statement, Sum } from '../sql/plan.ts';
 import { tableOf } from '../sql/tables.ts';
 import { call, column, DOMAIN, filter, integer, scan, sqlCatalogue, sum, text } from './sql.ts';
 

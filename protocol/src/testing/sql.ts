@@ -1,17 +1,7 @@
 /** For tests: a small catalogue, and short ways to write a SQL plan by hand. */
 import type { Catalogue, QueryAttribute } from '../catalogue/catalogue.ts';
-import type {
-  Constant,
-  Contribution,
-  Dimension,
-  Expression,
-  FunctionName,
-  Relation,
-  SqlPlan,
-  Sum,
-  SumsStatement,
-  ValueType,
-} from '../sql/plan.ts';
+import type { Constant, Expression, FunctionName, ValueType } from '../sql/plan-expressions.ts';
+import type { Contribution, Dimension, Relation, SqlPlan, Sum, SumsStatement } from '../sql/plan.ts';
 
 export const DOMAIN = 'retail.purchase';
 export const CATEGORIES = [

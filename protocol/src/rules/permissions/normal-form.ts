@@ -15,7 +15,8 @@ import type { ReportPlan } from '../../sql/encoding.ts';
 import { isJoin, type JoinerRelation, type JoinPlan } from '../../sql/join/plan.ts';
 import { isKeyBits, searchesKeys } from '../../sql/key-search.ts';
 import { tablesIn, type Scanning } from '../../sql/plan-tables.ts';
-import type { Constant, Contribution, Expression, Relation, Statement } from '../../sql/plan.ts';
+import type { Constant, Expression } from '../../sql/plan-expressions.ts';
+import type { Contribution, Relation, Statement } from '../../sql/plan.ts';
 
 /** Says whether these constants, which are compared with a table's column, are left open. */
 export type IsParameter = (column: string, constants: readonly Constant[]) => boolean;

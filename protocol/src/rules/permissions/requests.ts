@@ -5,7 +5,8 @@ import { taskClasses, usages } from '../../governance/policy.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import { SubmitterRule } from '../../resources/vault-rules.ts';
 import { decodeReportPlan } from '../../sql/encoding.ts';
-import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH, type Constant } from '../../sql/plan.ts';
+import type { Constant } from '../../sql/plan-expressions.ts';
+import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH } from '../../sql/plan.ts';
 import { digestOf, partsOfPlan, type IsParameter } from './normal-form.ts';
 
 const constant = z.string().min(1).max(128);

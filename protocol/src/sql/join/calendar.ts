@@ -3,7 +3,7 @@
  * other months follow a line: five of them have 153 days.
  */
 import { MIN_DAY } from '../constants.ts';
-import type { DatePart, Period } from '../plan.ts';
+import type { DatePart, Period } from '../plan-expressions.ts';
 import type { Gates } from './gates.ts';
 
 /** The days from 0000-03-01 to 1970-01-01. */

@@ -29,7 +29,8 @@ import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.
 import { checkCuts, type Cut } from '../granularity.ts';
 import { tablesIn } from '../plan-tables.ts';
 import { isTextFunction } from '../open-text.ts';
-import { inputsOf, isRealFunction, type ValueType } from '../plan.ts';
+import { isRealFunction, type ValueType } from '../plan-expressions.ts';
+import { inputsOf } from '../plan.ts';
 import { PlanError, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
 import type { Table } from '../tables.ts';

@@ -17,7 +17,7 @@ import { call, column, constant, date, DOMAIN, scan, sum } from '../../testing/s
 import { MAX_DAY, MIN_DAY } from '../constants.ts';
 import { decodeReportPlan, decodeSqlPlan, encodeSqlPlan } from '../encoding.ts';
 import { noisedVectors } from '../mechanism.ts';
-import type { Expression } from '../plan.ts';
+import type { Expression } from '../plan-expressions.ts';
 import { PlanError } from '../problem.ts';
 import { monthsLater, partOf, startOf } from './calendar.ts';
 import { circuitOf } from './circuit.ts';

@@ -1,6 +1,6 @@
 /** The joiner's expressions as gates. */
 import { constantNumber, MAX_DAY, MIN_DAY } from '../constants.ts';
-import type { Constant, Expression, FunctionName, ValueType } from '../plan.ts';
+import type { Constant, Expression, FunctionName, ValueType } from '../plan-expressions.ts';
 import { caseParts, resultType } from '../types.ts';
 import { monthsLater, partOf, spansBetween, startOf } from './calendar.ts';
 import type { Gates } from './gates.ts';

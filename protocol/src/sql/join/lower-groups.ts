@@ -1,5 +1,6 @@
 /** Groups among one person's slots, as gates. */
-import type { Aggregate, Expression } from '../plan.ts';
+import type { Expression } from '../plan-expressions.ts';
+import type { Aggregate } from '../plan.ts';
 import type { Gates } from './gates.ts';
 import {
   areSame,

@@ -1,5 +1,5 @@
 /** Finds the expressions in any part of a plan. */
-import type { Expression } from '../plan.ts';
+import type { Expression } from '../plan-expressions.ts';
 import type { PlanPath } from '../problem.ts';
 
 /** Every operator and expression within `part`, with the way to it. */

@@ -12,16 +12,8 @@
  * 10^15. Its work is the same for each identifier, so it may group and pair by any expression.
  */
 import * as z from 'zod';
-import {
-  Expression,
-  furtherTables,
-  MAX_COLUMNS,
-  MAX_RELATIONS,
-  MAX_STATEMENTS,
-  Relation,
-  Statement,
-  valueTypes,
-} from '../plan.ts';
+import { Expression, valueTypes } from '../plan-expressions.ts';
+import { furtherTables, MAX_COLUMNS, MAX_RELATIONS, MAX_STATEMENTS, Relation, Statement } from '../plan.ts';
 import { ColumnSource } from '../sources.ts';
 
 export const MAX_JOINED_VAULTS = 8;

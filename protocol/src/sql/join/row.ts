@@ -5,7 +5,8 @@
 import { groupNames } from '../../catalogue/catalogue.ts';
 import { compareTexts, MAX_DAY, MIN_DAY } from '../constants.ts';
 import { UNNAMED_TEXT } from '../open-text.ts';
-import type { Constant, Relation, ValueType } from '../plan.ts';
+import type { Constant, ValueType } from '../plan-expressions.ts';
+import type { Relation } from '../plan.ts';
 import type { ResolvedSql } from '../sources.ts';
 import { nodesIn } from './parts.ts';
 import type { ResolvedJoin } from './plan.ts';
