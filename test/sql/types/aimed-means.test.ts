@@ -52,7 +52,11 @@ test('it is derived from a finer table', async () => {
 });
 
 test("an approval covers both of its Tasks, and no other column's", async () => {
-  const questionOf = (plan: ReportPlan) => ({ usage: 'analytics', partners: [], sqlPlan: encodeSqlPlan(plan) });
+  const questionOf = (plan: ReportPlan) => ({
+    usage: 'analytics' as const,
+    partners: [],
+    sqlPlan: encodeSqlPlan(plan),
+  });
   const { runner } = await asked('SELECT avg(age) FROM result', 0.05, false);
   const coveredBy = (text: string): boolean[] => {
     const approved = { ...questionOf(wholePlan(reportOf(text))!), parameters: [] };
