@@ -2,21 +2,13 @@
 import { DOUBTFUL_MARKERS, MARKERS, MAX_TEXT_LENGTH } from '@scs/ingest';
 import { MAX_LISTED_VALUES, type DerivationRule } from '@scs/protocol/catalogue';
 import { isKeyHeading } from './headings.ts';
+import type { InferredColumn } from './inferred-column.ts';
 import { mayBeListed, personalByContent, personalByHeading, type Personal } from './personal.ts';
 import { numberText, roundedRange } from './range.ts';
-import { dateReading, MAX_PLACES, numberReading, type NumberReading, type Spelling } from './readings.ts';
+import { dateReading, MAX_PLACES, numberReading, type NumberReading } from './readings.ts';
 import type { CountedValue, Profile, Sample, TableColumn } from './sample.ts';
+import { withSerialDates } from './serial-dates.ts';
 
-export interface InferredColumn {
-  /** A column without a rule is left out. */
-  readonly rule?: DerivationRule;
-  /** There is one for each file. */
-  readonly spellings?: readonly Spelling[];
-  /** These texts stand for a missing number or date. */
-  readonly markers?: readonly string[];
-  /** Each continues the sentence "column x ...". */
-  readonly notes: readonly string[];
-}
 interface Evidence extends TableColumn, Profile {
   readonly minimumPeople: number;
 }
@@ -127,7 +119,7 @@ const asNumber = (column: Evidence): InferredColumn | undefined => {
   if (!rule) return undefined;
   if (rule.kind === 'key') return { rule, notes: [] };
   const isRounded = readings.some((reading) => reading.isRounded);
-  return {
+  const inferred = {
     rule,
     spellings: readings.map(({ spelling }) => spelling),
     markers: markersIn(column),
@@ -137,6 +129,7 @@ const asNumber = (column: Evidence): InferredColumn | undefined => {
       ...(isRounded ? [`is rounded to ${MAX_PLACES} places`] : []),
     ],
   };
+  return withSerialDates(inferred, column.name, cellsByFile(column));
 };
 
 /** A few stray cells make a column of numbers or dates text, which its user won't expect. */

@@ -227,3 +227,11 @@ test.each<[string, Cells | Cells[], RegExp, InferenceOptions?, number?]>([
 ])('%s says what to do, case %#', async (code, cells, message, options, rows) => {
   await expect(infer(cells, options, rows)).rejects.toMatchObject({ code, message: expect.stringMatching(message) });
 });
+
+test("Excel's serial dates are read under the name of a date, and pointed out under another", async () => {
+  const serial = (row: number): number => 45_000 + row;
+  const table = await infer({ id, visit_date: serial, seen_at: (row) => `${serial(row)}.25`, enrolled: serial });
+  expect(linesOf(table)).toEqual(['visit_date: date', 'seen_at: timestamp', expect.stringContaining('type: integer')]);
+  expect(table.mappings[0]!.attributes.map(({ dateFormat }) => dateFormat)).toEqual(['excel', 'excel']);
+  expect(table.notes.at(-1)).toMatch(/enrolled is read as numbers, but may hold Excel's dates/);
+});

@@ -6,9 +6,10 @@ import { ScsError } from '@scs/client/errors';
 import { DOUBTFUL_MARKERS, INSTANT_TYPE, MARKERS, sqlNameOf } from '@scs/ingest';
 import type { IdentifierDefinition, TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
-import { inferColumn, type InferredColumn } from './column.ts';
+import { inferColumn } from './column.ts';
 import { columnCalled, guessSubject, headingsOf, problemOf, sharedColumns } from './headings.ts';
 import { identifierKind, identifierSpelling } from './identifier.ts';
+import type { InferredColumn } from './inferred-column.ts';
 import { Sample, type RowSource, type SourceFile, type TableColumn } from './sample.ts';
 
 const DEFAULT_MINIMUM_PEOPLE = 10;
@@ -51,7 +52,10 @@ const mappingOf = (file: number, subject: TableColumn, columns: readonly Describ
   const attributes = columns.flatMap(({ name, inFiles, spellings }) => {
     const { name: column = '', type } = inFiles[file] ?? {};
     const { hashed, ...ofText } = spellings?.[file] ?? {};
-    const spelling = { ...(type === 'VARCHAR' && ofText), ...(hashed && { hashed }) };
+    const spelling = {
+      ...((type === 'VARCHAR' || ofText.dateFormat === 'excel') && ofText),
+      ...(hashed && { hashed }),
+    };
     const isMatched = sqlNameOf(column) === name && !columns.some((other) => other.name === `${name}_2`);
     return isMatched && Object.keys(spelling).length === 0 ? [] : { attribute: name, column, ...spelling };
   });
