@@ -18,6 +18,7 @@ import {
   shortYearMessage,
   type ImportField,
   type UnmatchedReason,
+  movesEveryOffset,
 } from './fields.ts';
 import { readIdentifier } from './identifiers.ts';
 import {
@@ -44,7 +45,7 @@ import {
   SHORTENED,
   INTEGER_PATTERN,
 } from './spelling.ts';
-import { dayOfTimestamp, timestampReader } from './times.ts';
+import { dayOfTimestamp, timestampReader, offsetIn } from './times.ts';
 
 export interface CellProblem {
   readonly reason: UnmatchedReason;
@@ -115,7 +116,8 @@ const formatReader = (format: string): ((text: string) => LocalTime | CellProble
       ? MALFORMED
       : (read(text) ?? (short(text) ? { ...OUT_OF_RANGE, says: shortYearMessage(format) } : OUT_OF_RANGE));
 };
-const dateReader = ({ dateFormat, timeZone }: ImportField, type: string): CellParser => {
+const dateReader = (field: ImportField, type: string): CellParser => {
+  const { dateFormat, timeZone } = field;
   const counted = isTime(type) ? undefined : NUMERIC_DATE_FORMATS.get(dateFormat);
   const dayAt = dayIn(counted?.instant === false ? undefined : timeZone);
   if (type === INSTANT_TYPE) return (text) => dayAt(Date.parse(text)) ?? OUT_OF_RANGE;
@@ -126,12 +128,15 @@ const dateReader = ({ dateFormat, timeZone }: ImportField, type: string): CellPa
   }
   const format = isTime(type) ? undefined : (dateFormat ?? (type === 'VARCHAR' ? undefined : COMPACT_DAY));
   const read = format === undefined ? isoReader() : formatReader(format);
-  const utc = timeZone === undefined || type !== 'VARCHAR' ? undefined : offsetPatterns(format).utc;
+  const { utc, other } = timeZone === undefined || type !== 'VARCHAR' ? {} : offsetPatterns(format);
+  const withOffset = other !== undefined && movesEveryOffset(field) ? new RegExp(other) : undefined;
   const inUtc = utc === undefined ? undefined : new RegExp(utc);
   return (text) => {
     const time = read(text);
     if ('reason' in time) return time;
-    return inUtc?.test(text) ? (dayAt(Date.parse(time.day) + time.minutes * 60_000) ?? OUT_OF_RANGE) : time.day;
+    const offset = withOffset?.test(text) ? offsetIn(text) : 0;
+    if (offset === 0 && !inUtc?.test(text)) return time.day;
+    return dayAt(Date.parse(time.day) + time.minutes * 60_000 - offset) ?? OUT_OF_RANGE;
   };
 };
 const textReader = ({ kind }: ImportField, type: string): CellParser => {

@@ -171,6 +171,12 @@ export const fieldsOf = (
     })),
   ];
 };
+/**
+ * Whether a date with any offset has its day in the mapping's time zone, as a timestamp has. The
+ * attributes of older catalogues keep such a day as written, as their stored records do.
+ */
+export const movesEveryOffset = ({ of, timeZone }: ImportField): boolean =>
+  timeZone !== undefined && of?.field !== undefined;
 export const isAttribute = ({ kind }: ImportField): boolean =>
   ['string', 'integer', 'boolean', 'date', 'timestamp', 'identifier'].includes(kind);
 /** A column that the mapping does not name may have its attribute's short name or its full one. */

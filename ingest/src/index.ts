@@ -47,6 +47,7 @@ export {
 export {
   describeExpected,
   fieldsOf,
+  movesEveryOffset,
   foldColumnName,
   formatColumnNames,
   hasFractions,

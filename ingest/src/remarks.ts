@@ -3,7 +3,7 @@
  * (`vault/src/import/remarks.ts`).
  */
 import { cellReader } from './cells.ts';
-import { foldColumnName, INSTANT_TYPE, type FileColumn, type ImportField } from './fields.ts';
+import { foldColumnName, INSTANT_TYPE, type FileColumn, type ImportField, movesEveryOffset } from './fields.ts';
 import type { CellNote } from './notes.ts';
 import { CURRENCY_SIGN, normalizeName, offsetPatterns, PLACEHOLDER_DAYS, TIME_OF_DAY } from './spelling.ts';
 import { dayOfTimestamp } from './times.ts';
@@ -24,7 +24,7 @@ export const unmovedInstants = (field: ImportField, type: string): readonly [Cel
     const unmoved = field.timeZone === undefined ? `${utc}|${other ?? utc}|${NAMED_ZONE}` : NAMED_ZONE;
     return utc === undefined ? undefined : ['ownClock', unmoved];
   }
-  if (field.kind !== 'date') return undefined;
+  if (field.kind !== 'date' || movesEveryOffset(field)) return undefined;
   const [note, pattern] = field.timeZone === undefined ? (['inUtc', utc] as const) : (['ownOffset', other] as const);
   return pattern === undefined ? undefined : [note, pattern];
 };

@@ -37,6 +37,9 @@ const isoClockReader = (): ((text: string) => Clock | Unread) => {
 
 const offsetMillis = (sign = '+', hours = '0', minutes = '0', seconds = '0'): number =>
   (sign === '-' ? -1000 : 1000) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
+const NUMERIC = new RegExp(NUMERIC_OFFSET);
+/** The offset from UTC that a text ends in, in milliseconds. */
+export const offsetIn = (text: string): number => offsetMillis(...(NUMERIC.exec(text)?.slice(1) ?? []));
 /** Returns a function that gives the zone's offset from UTC at an instant, in milliseconds. */
 export const zoneOffsets = (timeZone: string): ((instant: number) => number) => {
   const format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
@@ -63,10 +66,9 @@ export const timestampReader = (
 
   const { utc, other } = type === 'VARCHAR' && !counted ? offsetPatterns(format) : {};
   const [inUtc, withOffset] = [utc, other].map((pattern) => (pattern === undefined ? undefined : new RegExp(pattern)));
-  const numeric = new RegExp(NUMERIC_OFFSET);
   const writtenOffset = (text: string): number | undefined => {
     if (type === INSTANT_TYPE || counted?.instant || inUtc?.test(text)) return 0;
-    return withOffset?.test(text) ? offsetMillis(...(numeric.exec(text)?.slice(1) ?? [])) : undefined;
+    return withOffset?.test(text) ? offsetIn(text) : undefined;
   };
   const offsetAt = timeZone === undefined ? undefined : zoneOffsets(timeZone);
   return (text) => {

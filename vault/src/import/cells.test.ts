@@ -193,3 +193,16 @@ test('both tidy texts alike, and once is enough', async () => {
   expect(await select(normalizeNameSql(cellOf('x')), TEXT, cells)).toEqual(cells.map(normalizeName));
   expect(cells.map(normalizeName).map(normalizeName)).toEqual(cells.map(normalizeName));
 });
+
+test.each([undefined, '%Y-%m-%dT%H:%M:%S%z'])(
+  "a table file's date in %s has the day of its timestamp",
+  async (format) => {
+    const cells = offsets.map(([cell]) => cell);
+    const how: How = { ...date(format), timeZone: BERLIN, of: { name: 't.x', type: 'date', field: 'x' } };
+    const days = ['2024-03-02', '2024-02-29', DAY, DAY];
+    expect(byScript(how, TEXT, cells)).toEqual(days);
+    expect(await bySql(how, TEXT, cells)).toEqual(days);
+    const stamps = byScript(time(format, BERLIN), TEXT, cells);
+    expect(stamps.map((micros) => new Date(Number(micros) / 1000).toISOString().slice(0, 10))).toEqual(days);
+  },
+);

@@ -41,9 +41,10 @@ import {
   withoutOffset,
   type CellProblem,
   type ImportField,
+  movesEveryOffset,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '../store/database/database.ts';
-import { clockSql } from './times.ts';
+import { clockSql, offsetMicrosSql } from './times.ts';
 
 export interface CellCheck extends CellProblem {
   /** An SQL condition that holds if the cell is invalid. */
@@ -132,10 +133,11 @@ export const currencySql = (cell: string): string =>
   `CASE WHEN try_cast(${cell} AS DOUBLE) IS NULL THEN regexp_extract(${cell}, ${quoteLiteral(CURRENCY_SIGN)}) END`;
 
 /**
- * An instant in UTC has its day in the mapping's time zone. Any other time has the day as written,
- * because its offset says where it happened.
+ * An instant in UTC has its day in the mapping's time zone. So has a time with another offset, in
+ * the field of a table's file. Any other time has the day as written.
  */
-const dateOf = ({ dateFormat, timeZone }: ImportField, cell: string, type: string): ParsedSql => {
+const dateOf = (field: ImportField, cell: string, type: string): ParsedSql => {
+  const { dateFormat, timeZone } = field;
   const dayThere = (instant: string): string => `try(timezone(${quoteLiteral(timeZone ?? 'UTC')}, ${instant})::DATE)`;
   if (isTime(type)) return [type === INSTANT_TYPE ? dayThere(cell) : `${cell}::DATE`, 'false'];
   const text = asText(cell, type);
@@ -148,11 +150,15 @@ const dateOf = ({ dateFormat, timeZone }: ImportField, cell: string, type: strin
     ];
   }
   const format = dateFormat ?? (type === 'VARCHAR' ? undefined : COMPACT_DAY);
-  const utc = timeZone === undefined || type !== 'VARCHAR' ? undefined : offsetPatterns(format).utc;
+  const { utc, other } = timeZone === undefined || type !== 'VARCHAR' ? {} : offsetPatterns(format);
+  const whenOffset = (time: string): string =>
+    other !== undefined && movesEveryOffset(field)
+      ? `WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(other)}) THEN ${dayThere(`make_timestamptz(epoch_us(${time}) - ${offsetMicrosSql(text)})`)}`
+      : '';
   const moved = (day: string, time: string): string =>
     utc === undefined
       ? day
-      : `CASE WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(utc)}) THEN ${dayThere(inUtcSql(time))} ELSE ${day} END`;
+      : `CASE WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(utc)}) THEN ${dayThere(inUtcSql(time))} ${whenOffset(time)} ELSE ${day} END`;
   if (format === undefined) {
     const day = `try_cast(CASE WHEN strlen(${text}) > 10 THEN left(${text}, 10) ELSE ${text} END AS DATE)`;
     return [

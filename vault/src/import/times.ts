@@ -16,7 +16,7 @@ import { quoteLiteral } from '../store/database/database.ts';
 
 /** Most times are as 2024-03-01 21:30:00, which has no room for an offset. */
 const isPlainSql = (text: string): string => `${text} LIKE '_____________:__:__'`;
-const offsetMicrosSql = (text: string): string => {
+export const offsetMicrosSql = (text: string): string => {
   const part = (group: number): string => `regexp_extract(${text}, ${quoteLiteral(NUMERIC_OFFSET)}, ${group})`;
   return `(${part(1)} || '60000000')::BIGINT * (60 * ${part(2)}::BIGINT + ('0' || ${part(3)})::BIGINT)`;
 };
