@@ -4,6 +4,8 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import pg from 'pg';
+import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { parseSym } from '@scs/protocol/core';
 import { tablesOf } from '@scs/protocol/sql';
 import { aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -27,11 +29,11 @@ import { groupOf, snapshotOf, somePurchases, type Purchase } from '../purchases.
 
 export const PASSWORD = 'a-password-for-tests';
 const PERIOD = { first: '2016-01-01', last: '2017-12-31' };
-const rules = { genesis: aGenesis(), catalogue: aSqlCatalogue(), policy: aPolicy(), isCurrent: true };
 const slots = vaultNames.map((vault) => ({ vault, state: 'Serving', sizeBand: 1, classes: ['query'], period: PERIOD }));
 const kube = { vaultSlots: async () => slots, odometers: async () => [] } as unknown as KubeAccess;
 
-const sessionOf = (vaults: LocalRunner, caps: Caps): AskingSession => {
+const sessionOf = (catalogue: Catalogue, vaults: LocalRunner, caps: Caps): AskingSession => {
+  const rules = { genesis: aGenesis(), catalogue, policy: aPolicy(), isCurrent: true };
   const tally = new Tally(caps);
   const quote = async (question: Question, options: QuoteOptions = {}): Promise<Quote> => {
     const report = question as Report;
@@ -68,18 +70,21 @@ const sessionOf = (vaults: LocalRunner, caps: Caps): AskingSession => {
 };
 
 /** `ending` stops all of it. */
-export const serveSimulated = async (ending: AsyncDisposableStack, people: number, limits: Partial<Limits> = {}) => {
+export const serveSnapshot = async (
+  ending: AsyncDisposableStack,
+  catalogue: Catalogue,
+  snapshot: TestSnapshot,
+  limits: Partial<Limits> = {},
+) => {
   // The plugin sets these too. Optimizing PGlite would take longer than the tests.
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
   ending.defer(() => setFlagsFromString('--wasm-dynamic-tiering --wasm-tier-up'));
   const engines = ending.use(new EnginePool());
-  const purchases = somePurchases(people);
-  const snapshot = ending.use(await snapshotOf(rules.catalogue, purchases));
-  const vaults = groupOf(rules.catalogue, snapshot).runner({ seed: 1, now: () => new Date('2030-01-01T00:00:00Z') });
+  const vaults = groupOf(catalogue, snapshot).runner({ seed: 1, now: () => new Date('2030-01-01T00:00:00Z') });
   const caps = { fee: parseSym('10000'), budget: 10_000 };
   const logged: string[] = [];
   const log = (line: string): void => void logged.push(line);
-  const answerer = new Answerer(sessionOf(vaults, caps), caps, engines, { err: log, now: () => new Date() });
+  const answerer = new Answerer(sessionOf(catalogue, vaults, caps), caps, engines, { err: log, now: () => new Date() });
   await answerer.refresh();
   const listen = async (more: Partial<Limits>) =>
     ending.use(
@@ -103,11 +108,21 @@ export const serveSimulated = async (ending: AsyncDisposableStack, people: numbe
     /** Starts another server on the same engines, and gives its port. */
     listen,
     requests: vaults.requests,
+    connect: (config: pg.ClientConfig = {}) => connectTo(ending, url, config),
+  };
+};
+
+/** Serves the purchases of so many people. */
+export const serveSimulated = async (ending: AsyncDisposableStack, people: number, limits: Partial<Limits> = {}) => {
+  const catalogue = aSqlCatalogue();
+  const purchases = somePurchases(people);
+  const snapshot = ending.use(await snapshotOf(catalogue, purchases));
+  return {
+    ...(await serveSnapshot(ending, catalogue, snapshot, limits)),
     purchases,
     /** The sum of `value` over the purchases. */
     truth: (value: (purchase: Purchase) => unknown): number =>
       purchases.reduce((sum, one) => sum + Number(value(one)), 0),
-    connect: (config: pg.ClientConfig = {}) => connectTo(ending, url, config),
   };
 };
 export type Served = Awaited<ReturnType<typeof serveSimulated>>;
