@@ -69,7 +69,7 @@ const betweenByRatio = (uniform: Uniform, low: number, high: number): number => 
  */
 export const MINORITIES = {
   chance: 0.3,
-  /** A visible tail that reaches this many times the mean is long, and its shapes allow for more. */
+  /** A visible tail that reaches this many times the mean is long, and allows for more itself. */
   longTail: 4,
   groups: candidates(300, 5, (uniform) => ({
     share: betweenByRatio(uniform, 0.003, 0.02),
