@@ -16,6 +16,8 @@ interface Evidence extends TableColumn, Profile {
 const MAX_LISTED_NUMBERS = 12;
 /** A few codes, such as those of shops, are categories. Many only tell things apart. */
 const MAX_LISTED_KEYS = 500;
+/** A longer list is no set of categories, and a catalogue has room for 32 KiB a column. */
+const MAX_LIST_BYTES = 24_000;
 /** A list that leaves more of the rows without a value misleads more than it helps. */
 const MIN_LISTED_SHARE = 0.8;
 /** A number with more digits is a code, such as that of a card. */
@@ -165,14 +167,14 @@ const asText = (column: Evidence): InferredColumn => {
   const isKey = isKeyHeading(column.heading);
   if (isKey && (unlisted > 0 || listed.length > MAX_LISTED_KEYS)) return { rule: { kind: 'key', from }, notes: [] };
   const notes = strayNotes(column);
-  if (listed.length > MAX_LISTED_VALUES || rowsOf(listed) < MIN_LISTED_SHARE * (rowsOf(listed) + unlisted))
-    return {
-      rule: { kind: 'text', from },
-      notes:
-        notes.length > 0
-          ? notes
-          : [`is open text, without a list: too many of its values have fewer than ${minimumPeople} people`],
-    };
+  const asOpen = (reason: string): InferredColumn => ({
+    rule: { kind: 'text', from },
+    notes: notes.length > 0 ? notes : [`is open text, without a list: ${reason}`],
+  });
+  const bytes = Buffer.byteLength(JSON.stringify(listed.map(({ value }) => value)));
+  if (listed.length > MAX_LISTED_VALUES || bytes > MAX_LIST_BYTES) return asOpen('it has too many values');
+  if (rowsOf(listed) < MIN_LISTED_SHARE * (rowsOf(listed) + unlisted))
+    return asOpen(`too many of its values have fewer than ${minimumPeople} people`);
   const rare = `has values that are too rare or unfit to be listed, so it is NULL in ${unlisted} of ${column.rows} rows`;
   return {
     rule: { kind: 'values', from, values: listed.map(({ value }) => value).toSorted() },

@@ -5,7 +5,8 @@ import type { Sample, SourceColumn, SourceFile, TableColumn } from './sample.ts'
 
 const PERSON =
   'subject|person|patient|participant|respondent|individual|customer|cust|client|user|member|household|shopper|' +
-  'visitor|student|employee|subscriber|kunden?|cliente';
+  'visitor|student|pupil|learner|employee|emp|worker|applicant|borrower|policyholder|subscriber|player|athlete|' +
+  'passenger|guest|donor|voter|kunden?|cliente';
 const NUMBER = 'id|uuid|guid|key|no|nr|num|number|nummer|code';
 /** The headings of a subject, without their spaces. An earlier pattern wins. */
 const SUBJECT_HEADINGS = [
@@ -97,9 +98,15 @@ export const guessSubject = async (
       );
     if (only) return only;
   }
+  // An export puts the number of a row first.
+  const [first] = columns;
+  const ifOneEach =
+    first && (await sample.isUnique(first))
+      ? `give --subject ${first.name}, which differs in each row`
+      : 'add a column id that numbers the rows';
   throw new ScsError(
     'NoSubjectColumn',
-    `No column of ${path} seems to name the person whom a row is about. Name it with --subject COLUMN; the file has ` +
-      `${headingsOf(columns)}. If each row is another person, add a column id that numbers the rows.`,
+    `No column of ${path} seems to name the person whom a row is about. If each row is another person, ${ifOneEach}. ` +
+      `Otherwise name the person with --subject COLUMN; the file has ${headingsOf(columns)}.`,
   );
 };

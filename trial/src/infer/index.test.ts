@@ -101,6 +101,11 @@ describe('a column gets the type that its cells have', () => {
     expect(table.notes).toContain('Column b is text, because "<3" is no number; mend or empty such cells.');
   });
 
+  test('values that are too long together for a catalogue are open text', async () => {
+    const title = (row: number): string => `Film${row % 600}`.padEnd(60, 'x');
+    expect(linesOf(await infer({ playerID: id, title }, { minimumPeople: 1 }, 600))).toEqual(['title: text']);
+  });
+
   test('a long file is sampled from end to end', async () => {
     const source = `(SELECT i::VARCHAR AS id, ['a', 'b'][1 + i // 250000] AS part FROM range(260000) t(i))`;
     const columns = ['id', 'part'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
@@ -211,6 +216,8 @@ test('tables join by their subjects, and across Vaults by the identifier', async
 
 test.each<[string, Cells | Cells[], RegExp, InferenceOptions?, number?]>([
   ['NoSubjectColumn', { order_id: id, member: oneOf('yes', 'no') }, /--subject COLUMN; the file has order_id, member/],
+  ['NoSubjectColumn', { rownames: id, age: oneOf(1) }, /another person, give --subject rownames/],
+  ['NoSubjectColumn', { age: oneOf(1, 2) }, /another person, add a column id/],
   ['NoSubjectColumn', { user_id: id, customer_id: id }, /user_id, customer_id\. Choose one/],
   ['NoSubjectColumn', { who: oneOf(''), age: oneOf(1) }, /Column who of .* is empty/, { subject: 'who' }],
   ['ColumnMissing', { id, age: oneOf(1) }, /--subject names who, but the columns are id, age/, { subject: 'who' }],

@@ -31,6 +31,8 @@ export interface InferredTable {
   readonly mappings: readonly Mapping[];
   /** Whole sentences about what was guessed, left out or not listed. */
   readonly notes: readonly string[];
+  /** Whether it follows all rows, and not a sample. */
+  readonly isWhole: boolean;
 }
 interface Described extends TableColumn, InferredColumn {
   readonly identifier?: IdentifierDefinition;
@@ -133,6 +135,7 @@ const inferTable = async (
     },
     mappings: files.map((_, file) => mappingOf(file, subject, kept)),
     notes,
+    isWhole: sample.isWhole,
   };
 };
 

@@ -20,7 +20,7 @@ const BY_HEADING: readonly (readonly [RegExp, Personal])[] = [
   [
     new RegExp(
       `\\b(first|last|full|given|family|middle|maiden|sur|fore|nick|vor|nach|f|l|${ROLES})( s)? ?names?\\b|` +
-        `^name (of )?(the )?(${ROLES})$|^(maiden|pr[eé]nom|apellidos?|cognome)$`,
+        `^name (of )?(the )?(first|last|full|given|family|middle|${ROLES})$|^(maiden|pr[eé]nom|apellidos?|cognome)$`,
     ),
     { holds: NAMES, isLeftOut: true },
   ],

@@ -109,6 +109,13 @@ export class Sample implements AsyncDisposable {
     return this.#count(`SELECT approx_count_distinct(${this.#cell(column)}) FROM ${SAMPLE}`);
   }
 
+  /** Whether each row of a file has another value. */
+  async isUnique(column: TableColumn): Promise<boolean> {
+    const cell = this.#cell(column);
+    const repeated = `count(*) - count(DISTINCT (file, ${cell})) FILTER (${cell} NOT IN (${MISSING}))`;
+    return (await this.#count(`SELECT ${repeated} FROM ${SAMPLE}`)) === 0;
+  }
+
   async firstCells(column: TableColumn, file = 0): Promise<readonly string[]> {
     const cell = this.#cell(column);
     const rows = await this.#sql.rows(
