@@ -5,7 +5,7 @@ import { inWholeNumbers } from './integer-division.ts';
 import { as, functionName, lastName } from '../../syntax-tree.ts';
 import { evaluate } from './evaluate.ts';
 import { arithmetic, unify } from './operators.ts';
-import { dated, timeField, truncatedTime } from './timestamps.ts';
+import { dated, monthsBetweenTimes, timeField, truncatedTime } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import {
@@ -182,7 +182,7 @@ const translateReal = (node: Node, functionCall: FuncCall, translation: Translat
 const ageRefusal = (at: object): Refusal =>
   new Refusal(
     'SqlUnsupported',
-    'Of an age, a person has the years and the months. Write extract(year FROM age(a, b)) or extract(month FROM age(a, b)), and a - b for days. Cast a timestamp to date.',
+    'Of an age, a person has the years and the months. Write extract(year FROM age(a, b)) or extract(month FROM age(a, b)), and a - b for days.',
     at,
   );
 
@@ -194,13 +194,15 @@ const partOfAge = (functionCall: FuncCall, scope: Scope): Value | undefined => {
   if (!age || functionName(age) !== 'age') return undefined;
   const given = (age.args ?? []).map((day) => translate(day, scope));
   if (given.every(({ expression }) => expression.op === 'constant')) return undefined;
-  const days = unify(given, scope, age);
+  const [to, from] = unify(given, scope, age);
   const part = field && fieldName(translate(field, scope));
-  if ((part !== 'year' && part !== 'month') || days.length !== 2 || !days.every(({ type }) => isDay(type)))
-    throw ageRefusal(age);
-  const whole = call(part === 'year' ? 'yearsBetween' : 'monthsBetween', ...days.map(({ expression }) => expression));
+  if ((part !== 'year' && part !== 'month') || !to || !from || given.length > 2) throw ageRefusal(age);
+  if (!isDay(to.type) && to.type !== INSTANT) throw ageRefusal(age);
+  const days = [to.expression, from.expression];
+  const months = isDay(to.type) ? call('monthsBetween', ...days) : monthsBetweenTimes(to, from);
+  const years = isDay(to.type) ? call('yearsBetween', ...days) : call('divide', months, integer(12));
   return {
-    expression: part === 'year' ? whole : call('modulo', whole, integer(12)),
+    expression: part === 'year' ? years : call('modulo', months, integer(12)),
     type: name === 'extract' ? 'numeric' : 'float8',
     unit: `${part}s`,
   };

@@ -1,6 +1,7 @@
 /** Timestamps and their differences, which a plan counts in microseconds, beside days. */
 import { DAY_MICROS, type Expression, type FunctionName } from '@scs/protocol/sql';
 import {
+  and,
   call,
   constant,
   constantIn,
@@ -51,6 +52,18 @@ export const timeArithmetic = (op: FunctionName, left: Value, right: Value): Val
   if (otherType !== DURATION) return undefined;
   const moved = months ? call('addMonths', time, integer(op === 'add' ? months : -months)) : time;
   return { expression: constantIn(other) === '0' ? moved : call(op, moved, other), type };
+};
+
+/** The months of `age`. A month is whole only when its first time of day has come again. */
+export const monthsBetweenTimes = (to: Value, from: Value): Expression => {
+  const end = timed(to).expression;
+  const start = timed(from).expression;
+  const days = [to, from].map((time) => dated(time).expression);
+  const isSameDay = call('eq', ...days.map((value): Expression => ({ op: 'datePart', part: 'day', value })));
+  const fallsShort = (early: Expression, late: Expression): Expression =>
+    and(isSameDay, call('lt', early, late), call('lt', call('timeOfDay', late), call('timeOfDay', early)));
+  const excess = call('case', fallsShort(start, end), integer(1), fallsShort(end, start), integer(-1), integer(0));
+  return call('subtract', call('monthsBetween', ...days), excess);
 };
 
 /** `date_trunc` to hours, minutes or seconds. */
