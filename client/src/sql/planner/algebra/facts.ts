@@ -71,6 +71,9 @@ const extreme = (sets: readonly ValueSet[], pick: (x: number, y: number) => numb
     return { ...all, nullable: a.nullable && b.nullable };
   });
 
+/** The least such divisor gives a quotient far above any real one, which is useless as a bound. */
+const isWideDivisor = ({ low, high }: ValueSet): boolean => low > 0 && high > 1e5 * low && high < 1e15;
+
 const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
   const [a, b] = [sets[0]!, sets[1] ?? ZERO];
   const type = numberType(a, b);
@@ -83,9 +86,10 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
     case 'multiply':
       return image(type, a, b, (x, y) => (x === 0 || y === 0 ? 0 : x * y));
     case 'divide':
-      return spansZero(b)
-        ? anyOf(type, true)
-        : image(type, a, b, (x, y) => (type === 'integer' ? Math.trunc(x / y) : x / y));
+      if (spansZero(b)) return anyOf(type, true);
+      if (type === 'decimal' && a.low >= 0 && isWideDivisor(b))
+        return within(anyOf(type, a.nullable || b.nullable), 0, Infinity);
+      return image(type, a, b, (x, y) => (type === 'integer' ? Math.trunc(x / y) : x / y));
     case 'modulo': {
       const reach = Math.max(-b.low, b.high) - (type === 'integer' ? 1 : 0);
       return within(anyOf(type, a.nullable || b.nullable || spansZero(b)), a.low < 0 ? -reach : 0, reach);
