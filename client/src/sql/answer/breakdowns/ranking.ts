@@ -33,24 +33,38 @@ const fixed = (value: number): NoisedValue => ({
   draws: () => [],
 });
 
+/** A suppressed cell has fewer people than any that is shown, but for the noise. */
+const mostHiddenPeople = (shown: readonly NoisedValue[]): number => {
+  const fewest = shown.reduce((least, one) => (one.value < least.value ? one : least));
+  const { low, high } = fewest.interval();
+  return fewest.value + (high - low);
+};
+
 /**
  * Values that put a cell first or last by any measure, by a ratio or by a difference. In the second
  * half all other measures are large, so that the cell also passes a HAVING.
  */
-const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[]): NoisedValue[][] => {
-  const large = measures.map(
-    (_, i) => 100 * cells.reduce((most, { values }) => Math.max(most, Math.abs(values?.[i]!.value || 0)), 100),
-  );
+const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isUnscaled: boolean): NoisedValue[][] => {
+  const large = measures.map(({ statistic, sums }, i) => {
+    const shown = cells.flatMap(({ values }) => values?.[i] ?? []);
+    const countsPeople = statistic.kind === 'count' && sums[0] === 0;
+    if (countsPeople && isUnscaled && shown.length > 0) return mostHiddenPeople(shown);
+    return 100 * shown.reduce((most, { value }) => Math.max(most, Math.abs(value || 0)), 100);
+  });
   return [large.map(() => 1), large].flatMap((others) =>
     large.flatMap((extreme, i) => [1, -1].map((sign) => others.with(i, sign * extreme).map(fixed))),
   );
 };
 
-const withRivals = (cells: CellsByBlock): CellsByBlock[] =>
+/** If each person is in one cell, nobody is scaled down, so no cell has more people than it seems. */
+const hasOneCellEach = (block: PrintableBlock, aggregates: PrintableStatement['aggregates']): boolean =>
+  aggregates.every((one) => one.block !== block || (!one.isJoined && one.sums[0]!.maxNorm <= 1));
+
+const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['aggregates']): CellsByBlock[] =>
   [...cells]
     .filter(([, own]) => own.some(({ values }) => !values))
     .flatMap(([block, own]) =>
-      extremeValues(block, own).map((extreme) =>
+      extremeValues(block, own, hasOneCellEach(block, aggregates)).map((extreme) =>
         new Map(cells).set(
           block,
           own.map(({ keys, values }) => ({ keys, values: values ?? extreme })),
@@ -85,7 +99,7 @@ const leftByChance = (rerun: (draw: number) => Rerun | undefined, rows: readonly
 
 /** Undefined if the statement neither ranks nor cuts its rows. */
 export const rankingOf = (
-  { blocks, postProcessing }: PrintableStatement,
+  { aggregates, blocks, postProcessing }: PrintableStatement,
   columns: readonly PrintableColumn[],
   cells: CellsByBlock,
   postgres: Postgres,
@@ -110,7 +124,7 @@ export const rankingOf = (
     }
   };
   const rows = [...shown.keys()];
-  const besideRivals = withRivals(cells)
+  const besideRivals = withRivals(cells, aggregates)
     .map((filled) => rerun(filled))
     .filter((run) => run !== undefined);
   const openRanks = ranks.flatMap(([column, traced]) => {
