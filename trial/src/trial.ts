@@ -27,6 +27,7 @@ import {
   type ReportAnswer,
   type ShownTable,
 } from '@scs/client/sql';
+import { adviceOn } from './advice.ts';
 import { Comparison } from './comparison.ts';
 import { LocalGroup, type RunnerOptions } from './local-group.ts';
 import { offersOf } from './offers.ts';
@@ -41,8 +42,6 @@ export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' |
 
 const TRIAL_WARNING = 'This is a trial on this machine: it shows the truth, and protects nothing.';
 const DUMMY_WARNING = 'This is dummy data: the rows are made up, and no number says anything about real people.';
-const ALL_SUPPRESSED =
-  'Too few people are in each cell. Ask for coarser cells, loosen the conditions, or give files with more people.';
 
 interface Planned {
   readonly report: Report;
@@ -183,14 +182,14 @@ export class Trial {
       const drawn = run === 0 ? answer : await draw(run).catch(unlessRefused);
       for (const [i, { result }] of drawn?.tables.entries() ?? []) comparisons[i]?.add(result);
     }
+    const isDefaultBudget = [options.budget, options.epsilon, options.within].every((one) => one === undefined);
     const cost = costOf(answer.paid, quoteContext);
     return {
       warnings: [this.warning, ...answer.warnings],
       tasks: answer.tasks,
       tables: answer.tables.map((table, i) => {
         const comparison = comparisons[i]!;
-        const { cells, suppressed } = table.result;
-        const advice = cells > 0 && suppressed.length === cells ? [ALL_SUPPRESSED] : [];
+        const advice = adviceOn(preparation.report.statements[i]!, table.result, isDefaultBudget);
         return {
           ...table,
           result: comparison.result,

@@ -40,7 +40,7 @@ test('the commonest long and non-ASCII keys are found within the quote, are kept
   const [truth] = await names.truth(reportOf(TOP), postgres);
   expect(keysOf(truth!)).toContain('急性気管支炎 2 (disorder)');
   expect(keysOf(answer.statements[0]!.result)).toEqual(keysOf(truth!));
-  expect(answer.tables[0]!.notes.join()).toContain('A private search found');
+  expect(answer.tables[0]!.notes.join()).toMatch(/A private search found.* without the LIMIT/);
   for (const requests of [quoted, runner.requests, answer.tasks])
     expect(requests.map(({ purpose }) => purpose)).toEqual(['keys', 'keys', 'bounds', 'answer']);
   expect(totalOf(runner.requests)).toBeLessThanOrEqual(totalOf(quoted) + 1e-5);

@@ -19,6 +19,8 @@ export interface MappedFile {
   /** The full name of its table. */
   readonly domain: string;
   readonly mapping: Mapping;
+  /** Set if inference has already said which columns have unlisted or rounded values. */
+  readonly isNoted?: boolean;
 }
 
 export interface ImportedFile extends WrittenRecords {
@@ -39,7 +41,7 @@ const NO_PRODUCER = `0x${'0'.repeat(64)}`;
 const imported = async (
   scratch: Scratch,
   table: FileTable,
-  { domain, mapping }: MappedFile,
+  { domain, mapping, isNoted }: MappedFile,
   { catalogue, needsOneRow, write }: Importing,
 ): Promise<ImportedFile> => {
   const { sql } = scratch;
@@ -65,7 +67,7 @@ const imported = async (
   const second = needsOneRow && written.people < rows ? await secondRowIn(sql, 'staged') : undefined;
   if (second !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(subject, second));
   await sql.run(`DROP VIEW staged; DROP ${table.format === 'parquet' ? 'VIEW' : 'TABLE'} checked`);
-  return { ...written, rows, notes: [...notes, ...findings.map(findingLine)] };
+  return { ...written, rows, notes: isNoted ? notes : [...notes, ...findings.map(findingLine)] };
 };
 
 /** Throws ScsError with the code and the message with which a Vault would refuse the file. */

@@ -31,8 +31,8 @@ export const inferredFiles = async (
     );
   return {
     catalogue,
-    files: inferred.flatMap(({ definition, mappings }, t) =>
-      mappings.map((mapping, f) => ({ file: given[t]!.files[f]!, domain: definition.name, mapping })),
+    files: inferred.flatMap(({ definition, mappings, isWhole }, t) =>
+      mappings.map((mapping, f) => ({ file: given[t]!.files[f]!, domain: definition.name, mapping, isNoted: isWhole })),
     ),
     notes: inferred.flatMap(({ notes }) => notes),
   };

@@ -126,6 +126,22 @@ describe('files', { timeout: 30_000 }, () => {
     expect(err).toMatch(/column age: 473 values/);
   });
 
+  test('a rare value is noted once, and rare cells do not make the top of a list uncertain', async () => {
+    const towns = csv('towns.csv', 'id,town,age', 2000, (i) => [i, i < 3 ? 'Ys' : i % 4 ? 'Ulm' : 'Bonn', i % 90]);
+    const sql = `SELECT town, count(*) FROM t GROUP BY 1 ORDER BY 2 DESC LIMIT 1;
+      SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY age), corr(age, age / 90) FROM t`;
+    const { out, err } = await symphony(['try', ...data(towns), sql]);
+    expect(err.match(/column town/gi)).toHaveLength(1);
+    expect(out).not.toContain('top list is uncertain');
+    expect(out).toMatch(/try --budget 50%[^]+percentile's truth/);
+  });
+
+  test('the mean of a ratio is not bounded by the least divisor', async () => {
+    const loans = csv('loans.csv', 'id,loan,income', 3000, (i) => [i, 10_000 + i, i === 0 ? 0 : 50_000.5 + 9 * i]);
+    const { rows } = await answerOf(...data(loans), 'SELECT avg(loan / income) FROM loans WHERE income > 0');
+    expect(Math.abs(Number(rows[0]!['avg']!.value))).toBeLessThan(10);
+  });
+
   test('the prompt goes on after a refusal', async () => {
     const typed = ['\\d', 'SELECT age FROM north;', 'SELECT count(*)', 'FROM north;', '\\q', 'SELECT;'];
     const { code, out, err } = await symphony(['try', ...data(north)], { typed });

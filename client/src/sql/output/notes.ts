@@ -92,14 +92,20 @@ const derivationNote = ({ answers }: AnsweredStatement): string[] =>
     ? ['The numbers follow from a finer table that is stored. --fresh asks for them directly.']
     : [];
 
-const foundKeysNotes = ({ statement: { aggregates } }: AnsweredStatement): string[] => {
+const foundKeysNotes = ({ statement, result }: AnsweredStatement): string[] => {
+  const { aggregates, postProcessing, unlimitedPostProcessing } = statement;
+  const showsOthers = result.rows.flat().some(({ text }) => text === OTHER_KEY);
+  const place =
+    postProcessing.sql === unlimitedPostProcessing.sql || showsOthers
+      ? 'which ORDER BY puts last'
+      : 'which you see without the LIMIT';
   const counts = aggregates.flatMap(({ dimensions }) =>
     dimensions.flatMap((one) => foundKeysIn(one)?.keys.length ?? []),
   );
   return [...new Set(counts)].map((count) =>
     count === 0
       ? `No value of the open text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`
-      : `A private search found ${count} common ${count === 1 ? 'value' : 'values'} of the open text. All others are in the row ${OTHER_KEY}, which ORDER BY puts last. The search can miss a value, above all a long one.`,
+      : `A private search found ${count} common ${count === 1 ? 'value' : 'values'} of the open text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`,
   );
 };
 

@@ -141,7 +141,8 @@ export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]
     throw new Refusal('SqlUnknownName', `FROM has no table ${table}. Add it, or use its alias.`, reference);
   const isValue = bindings.some(({ value }) => value.source?.values?.includes(name));
   const nearest = isValue ? `'${name}', in single quotes` : nearestName(name, known);
-  const hint = nearest === undefined ? `The columns are ${known.join(', ')}.` : `Did you mean ${nearest}?`;
+  const person = known.includes('subject') ? ' The column that names the person is always called subject.' : '';
+  const hint = nearest === undefined ? `The columns are ${known.join(', ')}.${person}` : `Did you mean ${nearest}?`;
   throw new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference);
 };
 
