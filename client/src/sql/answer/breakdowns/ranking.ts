@@ -56,7 +56,7 @@ const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isU
   );
 };
 
-/** If each person is in one cell, nobody is scaled down, so no cell has more people than it seems. */
+/** If each person is in one cell, nobody is scaled down, so no count of people is too low. */
 const hasOneCellEach = (block: PrintableBlock, aggregates: PrintableStatement['aggregates']): boolean =>
   aggregates.every((one) => one.block !== block || (!one.isJoined && one.sums[0]!.maxNorm <= 1));
 
