@@ -13,10 +13,13 @@ const runbooks = (): string => {
   return JSON.stringify(sections.map((section) => /^(\w+)\n(.+)/s.exec(section.trim())?.slice(1)).filter(Boolean));
 };
 
+const OWNERS_PAGE = ['owner/owner.html', 'owner/owner.tsx', 'owner/owner.css'];
+
 const bundlePage = () =>
   build({
     absWorkingDir: join(import.meta.dirname, 'page'),
-    entryPoints: ['index.html', 'icon.svg', 'main.tsx', 'style.css'],
+    entryPoints: ['index.html', 'icon.svg', 'main.tsx', 'style.css', ...OWNERS_PAGE],
+    entryNames: '[name]',
     loader: { '.html': 'copy', '.svg': 'copy' },
     outdir: 'build',
     write: false,

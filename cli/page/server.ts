@@ -4,9 +4,11 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { ConsoleApi, ApiProblem, ApiReply, TaskRow } from '../src/console/api.ts';
+import type { OwnerApi } from '../src/console/owner/api.ts';
 
-export type ApiOutput<Name extends keyof ConsoleApi> = ReturnType<ConsoleApi[Name]>;
-type Input<Name extends keyof ConsoleApi> = Parameters<ConsoleApi[Name]>[0];
+type Api = ConsoleApi & OwnerApi;
+export type ApiOutput<Name extends keyof Api> = ReturnType<Api[Name]>;
+type Input<Name extends keyof Api> = Parameters<Api[Name]>[0];
 
 const takeToken = (): void => {
   const token = /^#token=([0-9a-f]+)$/.exec(location.hash)?.[1];
@@ -20,7 +22,7 @@ takeToken();
  */
 const authorization = `Bearer ${localStorage.getItem('token') ?? ''}`;
 
-export const callApi = async <Name extends keyof ConsoleApi>(
+export const callApi = async <Name extends keyof Api>(
   name: Name,
   input?: Input<Name>,
   signal: AbortSignal | null = null,
@@ -75,7 +77,7 @@ interface Polling<T> {
  * Fetches again when the input or `version` changes, every `everyMs`, and after a failure. The last
  * value is kept meanwhile.
  */
-export const useApi = <Name extends keyof ConsoleApi>(
+export const useApi = <Name extends keyof Api>(
   name: Name,
   input?: Input<Name>,
   { everyMs, until, delayMs, version }: Polling<ApiOutput<Name>> = {},

@@ -18,10 +18,11 @@ import { Approvals } from '@scs/vault/internal/permissions/approvals.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { Catalogues } from '@scs/vault/internal/tasks/catalogues.ts';
 import { TaskFollower, type TaskFollowerOptions } from '@scs/vault/internal/tasks/follower.ts';
+import { UseLog } from '@scs/vault/internal/uses/use-log.ts';
 import { manifestOf } from '@scs/vault/testing/a-group.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
 
-export type VaultContext = TaskFollowerOptions & { readonly approvals: Approvals };
+export type VaultContext = TaskFollowerOptions & { readonly approvals: Approvals; readonly uses: UseLog };
 
 export interface ServingOptions
   extends Pick<VaultOffer, 'period' | 'matching' | 'labels' | 'sharedNoise'>, Pick<SliceOptions, 'measurement'> {
@@ -71,7 +72,7 @@ export const serveEnterprise = async (
     rules: rulesOf?.(store.vault),
     ...stated,
   });
-  const context = {
+  const checks = {
     store,
     masters,
     genesis,
@@ -84,6 +85,7 @@ export const serveEnterprise = async (
     }),
     approvals: await Approvals.open(store, manifest, Date.now),
   };
+  const context = { ...checks, uses: new UseLog(checks) };
   onContext?.(context);
   const vault = await serveVault(group, context);
   const stop = new AbortController();

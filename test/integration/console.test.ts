@@ -5,7 +5,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { answerView } from '@scs/cli/internal/console/sql-view.ts';
 import { answerTo, aResult } from '@scs/client/testing/query-answer.ts';
 import { aCatalogue } from '@scs/protocol/testing/genesis.ts';
@@ -19,6 +19,7 @@ import { kubectlOf } from '../cluster/kubectl.ts';
 import { activate } from './browser/activate.ts';
 import { openBrowser } from './browser/chromium.ts';
 import { cuttableProxyTo } from './console/cuttable-proxy.ts';
+import { ownerTests } from './console/owner-tests.ts';
 import { accessibilityViolationsOn } from './console/screen-checks.ts';
 import { aWideTask, startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
@@ -404,6 +405,10 @@ test('H1: a result is challenged from its page, and the page follows the review'
   );
   await page.unrouteAll({ behavior: 'ignoreErrors' });
   await expectUsable('challenge');
+});
+
+describe("the owners' console", () => {
+  ownerTests(() => ({ system, visit }));
 });
 
 test('a task that waits says for what, and until when', async () => {

@@ -7,7 +7,8 @@
  *     [--changed <rule>] [--replace <period> [--as-source <name>]]
  *   import --consents [--check] [--mapping <JSON>] [--time-zone <zone of local times>] [file]
  *   import --undo <number of an import>
- *   backup | backups | rotate-key | imports | audiences | requests
+ *   backup | backups | rotate-key | imports | audiences | requests | summary
+ *   log [--query <filters as JSON>]
  *   decide  < an owner's decision on a statement, as JSON
  *   consent --subject <s> --usage <u> --state granted|revoked
  *   erase | subject | documents --subject <s>
@@ -36,6 +37,7 @@ import {
   activateFrom,
   decideFrom,
   importFrom,
+  printLog,
   readSourcesNow,
   runVaultCommand,
   undoImport,
@@ -71,6 +73,7 @@ const options = {
   basis: { type: 'string' },
   'time-zone': { type: 'string' },
   subject: { type: 'string' },
+  query: { type: 'string', default: '{}' },
   usage: { type: 'string' },
   state: { type: 'string' },
   key: { type: 'string' },
@@ -164,7 +167,10 @@ const run = async (args: readonly string[]): Promise<number> => {
     case 'receipts':
     case 'audiences':
     case 'requests':
+    case 'summary':
       return finish(await runVaultCommand(data, positionals[0] as 'backup', say));
+    case 'log':
+      return finish(await printLog(data, JSON.parse(values.query) as object, say));
     case 'decide':
       return finish(await decideFrom(data, input, say));
     case 'sources':
@@ -199,7 +205,7 @@ const run = async (args: readonly string[]): Promise<number> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide`,
+        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, log, summary`,
       );
   }
 };

@@ -32,6 +32,7 @@ import { SERVING, readinessOf, STOPPING } from './readiness.ts';
 import { Maintenance } from './maintenance.ts';
 import { StoreError } from './store/database/database.ts';
 import type { VaultStore } from './store/vault-store.ts';
+import { UseLog } from './uses/use-log.ts';
 
 const SOURCES_POLL_MS = 2_000;
 const MAINTENANCE_MS = 60_000;
@@ -119,11 +120,12 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   approvals = await Approvals.open(store, manifest, now);
   const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace, approvals };
   const notes = new RuleNotes(context);
+  const uses = new UseLog({ ...context, log });
   const places = sourceLocations(config);
   sources = sourceLoader(config, { ...context, places, log, signal: ending });
   const { receipts, folders } = receiptServices({ ...context, log }, env.SCS_RECEIPTS, places);
   const admin = await startAdmin(
-    { store, upkeep: maintenance, activation, folders, sources, catalogues, approvals },
+    { store, upkeep: maintenance, activation, folders, sources, catalogues, approvals, uses },
     socketPath(env.SCS_DATA),
     log,
   );
@@ -173,7 +175,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   hasServed = true;
   if (ending.aborted) return;
   log.info({ port: server.port }, 'serving');
-  follower = new TaskFollower({ ...context, log, onDone: probes.countTask });
+  follower = new TaskFollower({ ...context, uses, log, onDone: probes.countTask });
   const readinessLoop = watchState(store, ending, (state) => (readiness = state));
   await Promise.race([
     Promise.all([
@@ -182,6 +184,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       repeat(() => removeAbandonedUploads(store.folders.incoming, Date.now()), MAINTENANCE_MS, ending),
       repeat(() => maintenance.compact(), COMPACTION_MS, ending),
       notes.run(log, ending),
+      uses.run(ending),
       dividends.run(ending),
       bucket?.run(ending),
       receipts?.run(ending),

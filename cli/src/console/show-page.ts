@@ -7,6 +7,8 @@ import type { SqlSources } from './sql-asking.ts';
 
 export interface PageOptions {
   readonly port: number;
+  /** The file that the link opens. The default is the analysts' page. */
+  readonly page?: string;
   readonly routes: Readonly<Record<string, (input: unknown) => Promise<unknown>>>;
   /** Completes "The console runs at this link, which ...". */
   readonly power: string;
@@ -19,7 +21,8 @@ export const defectPrinter =
   (cause: unknown): void =>
     err(inspect(cause));
 
-export const showPage = async (sources: SqlSources, { port, routes, power, run }: PageOptions): Promise<void> => {
+export const showPage = async (sources: SqlSources, options: PageOptions): Promise<void> => {
+  const { port, page, routes, power, run } = options;
   const { invocation } = sources;
   const replying = Object.entries(routes).map(
     ([name, route]) => [`/api/${name}`, (input: unknown) => sources.toReply(() => route(input))] as const,
@@ -28,6 +31,7 @@ export const showPage = async (sources: SqlSources, { port, routes, power, run }
   // reaches, which slows the start of every command.
   const { pageFiles } = await import('../../page-files.ts');
   const files = new Map(await pageFiles());
+  if (page !== undefined) files.set('index.html', files.get(page) ?? '');
   const { link, close } = await serve({ port, files, routes: new Map(replying), onDefect: defectPrinter(invocation) });
   invocation.out(link);
   invocation.err(`The console runs at this link, which ${power}: keep it to yourself. Ctrl-C ends it.`);

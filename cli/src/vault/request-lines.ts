@@ -27,8 +27,10 @@ const stateText = (request: ReviewedRequest, now: Date): string => {
   return `${state} on ${timeText(state === 'expired' ? deadline : decidedAt)}`;
 };
 
+type Fact = readonly [name: string, lines: readonly string[]];
+
 /** The Task that asks often only finds bounds, so its loss stands beside the most there can be. */
-const costLines = ({ cost, share, usage }: ReviewedRequest, policy: Policy | undefined): string[] => {
+const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   if (!cost) return [];
   const lossText = (amount: string): string => {
     const microRho = BigInt(amount);
@@ -37,26 +39,34 @@ const costLines = ({ cost, share, usage }: ReviewedRequest, policy: Policy | und
   };
   const most = share === undefined ? [] : [`all its Tasks, until budgets come back: up to ${lossText(share)}`];
   return [
-    ...rows('privacy loss', [`that Task: ${lossText(cost.microRho)}`, ...most]),
-    ...rows('earnings', [`${cost.earnings} SYM for that Task`]),
+    ['privacy loss', [`that Task: ${lossText(cost.microRho)}`, ...most]],
+    ['earnings', [`${cost.earnings} SYM for that Task`]],
   ];
 };
 
-export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, showsPlan }: RequestView): string[] => {
-  const { number, submitter, usage, task, statement, problem, summary, plan, partners, parameters, reason } = request;
+/** All that an owner is told beside the statement and its plan. The texts are not escaped yet. */
+export const requestFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
+  const { task, partners, parameters, reason } = request;
   const columns = request.tables.map((table) => {
     const read = request.reads.filter((one) => one.table === table).map(({ column }) => column);
     return `${table}: ${read.join(', ') || 'no column'}`;
   });
   return [
+    ['reads', columns],
+    ['parameters', parameters.map(parameterText)],
+    ['partners', partners.length > 0 ? [partners.join(', ')] : []],
+    ['asked by', task === undefined ? [] : [`task ${task}`]],
+    ...costFacts(request, policy),
+    ['reason', reason === undefined ? [] : [reason]],
+  ];
+};
+
+export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, showsPlan }: RequestView): string[] => {
+  const { number, submitter, usage, statement, problem, summary, plan } = request;
+  return [
     inOneLine(`Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`),
     ...rows('statement', statement?.split('\n') ?? (problem ? [`not shown, because ${problem}`] : [])),
     ...rows('runs', [summary, ...(showsPlan || statement === undefined ? plan : [])]),
-    ...rows('reads', columns),
-    ...rows('parameters', parameters.map(parameterText)),
-    ...rows('partners', partners.length > 0 ? [partners.join(', ')] : []),
-    ...rows('asked by', task === undefined ? [] : [`task ${task}`]),
-    ...costLines(request, policy),
-    ...rows('reason', reason === undefined ? [] : [reason]),
+    ...requestFacts(request, policy).flatMap(([name, lines]) => rows(name, lines)),
   ];
 };

@@ -52,7 +52,7 @@ export type { ReportAnswer } from '../sql/asking/report-answer.ts';
 export { histogramsByIndex } from '../sql/asking/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
 export { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
-export { answerCsv } from '../sql/output/csv.ts';
+export { answerCsv, textField } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { answerJson } from '../sql/output/json.ts';
 export { guessedWarning, PROVISIONAL, taskNotes } from '../sql/output/notes.ts';

@@ -61,6 +61,9 @@ export {
   type Standing,
 } from './permissions/requests.ts';
 export { allowsColumn, allowsTable, hasEnded, ruleRefusal } from './permissions/submitter-rule.ts';
+export { encodeTaskProof, useChecker } from './uses/use-proof.ts';
+export { shownMonths, VaultSummary } from './uses/vault-summary.ts';
+export { certifiedUse, ListedUse, useOutcomes, UseQuery, VaultUse, type UseFilter } from './uses/vault-use.ts';
 export {
   afterHandover,
   encodeLogged,

@@ -75,6 +75,9 @@ export const approvals = scene("C5: the club's owners decide what may be asked",
     );
     await asOwner('approve', String(number));
     expect(await answer).toMatch(/^ *members/m);
+    expect(await asOwner('log', '--outcome', 'answered', '--limit', '1', '--verify')).toMatch(
+      /roastery +answered +roastery\/approved\S*\n +statement +SELECT .*brand\.contact/,
+    );
   });
 
   test('another is declined and costs nothing', async () => {

@@ -28,7 +28,7 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { buildPlugin } from '../../../cli/build.ts';
 import { InProcessGroup, until } from '../masters/group.ts';
-import { serveEnterprise, type ServingOptions } from '../../group/enterprise.ts';
+import { serveEnterprise, type ServingOptions, type VaultContext } from '../../group/enterprise.ts';
 
 /** The simulated chain's clock stands still, so one reading of the escrows must last. */
 const policy = {
@@ -120,6 +120,7 @@ export const startSystem = async (
   await Promise.all([...[0, 1, 2].map((i) => group.startMaster(i)), writeKeys(group, at)]);
   const vaults = ending.use(new AsyncDisposableStack());
   const stores: VaultStore[] = [];
+  const contexts = new Map<string, VaultContext>();
   for (const name of enterprises) {
     const store = vaults.adopt(await openStore(at(name), { vault: `${name}/shoppers`, catalogue }), (open) =>
       open.close(),
@@ -129,6 +130,7 @@ export const startSystem = async (
     vaults.defer(
       await serveEnterprise(group, store, offerOf(name), console.error, {
         ...statedBy(name),
+        onContext: (context) => contexts.set(name, context),
         ...serving,
       }),
     );
@@ -148,6 +150,7 @@ export const startSystem = async (
   return {
     group,
     stores,
+    contexts,
     at,
     kubeconfig,
     command,
@@ -158,10 +161,11 @@ export const startSystem = async (
       const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec });
       await until('the task is created', () => command(['submit', '-f', '-'], manifest), 30_000);
     },
-    /** As the roastery, unless `args` say otherwise. */
+    /** As the roastery, unless `args` say otherwise. They may begin with `vault console`. */
     startConsole: async (...args: string[]) => {
-      const child = spawn(process.execPath, [plugin, 'console', '--no-open', '--kubeconfig', kubeconfig, ...args], {
-        env: environment,
+      const words = args[0] === 'vault' ? args.splice(0, 2) : ['console'];
+      const child = spawn(process.execPath, [plugin, ...words, '--no-open', '--kubeconfig', kubeconfig, ...args], {
+        env: { ...environment, PATH: folder },
         cwd: folder,
       });
       let said = '';

@@ -12,6 +12,7 @@ import { createInterface } from 'node:readline';
 import { Transform, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { UseQuery, VaultUse } from '@scs/protocol/rules';
 import { CodedError, errorCode } from '@scs/runtime';
 import { MAX_FILE_BYTES } from '@scs/ingest';
 import { UPLOAD_PREFIX } from '../store/database/files.ts';
@@ -147,12 +148,28 @@ export const readSourcesNow = (
 /** Runs a command that concerns the whole Vault, and passes its progress lines to `say`. */
 export const runVaultCommand = (
   data: string,
-  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'receipts' | 'audiences' | 'requests',
+  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'receipts' | 'audiences' | 'requests' | 'summary',
   say: (line: string) => void,
 ): Promise<AdminOutcome> => callAdminSocket(data, `/${what}`, undefined, say);
 /** Passes on an owner's decision, which the input holds as JSON. */
 export const decideFrom = async (data: string, input: Readable, say: (line: string) => void): Promise<AdminOutcome> =>
   callAdminSocket(data, '/decide', await readLimitedBody(input as AsyncIterable<Buffer>, MAX_DECISION_BYTES), say);
+/** Asks for the log a page at a time, so that a slow reader costs the serving process no memory. */
+export const printLog = async (data: string, query: UseQuery, say: (line: string) => void): Promise<AdminOutcome> => {
+  let { after, limit } = query;
+  for (;;) {
+    const lines: string[] = [];
+    const outcome = await callAdminSocket(data, '/log', JSON.stringify({ ...query, after, limit }), (line) =>
+      lines.push(line),
+    );
+    const last = lines.at(-1);
+    if (last !== undefined) say(lines.join('\n'));
+    if (limit !== undefined) limit -= lines.length;
+    if (!outcome.ok || !outcome['hasMore'] || last === undefined || limit === 0) return outcome;
+    const { time, uid } = JSON.parse(last) as VaultUse;
+    after = { time, uid };
+  }
+};
 /** Adds the input as a document. */
 export const addDocumentFrom = async (
   data: string,

@@ -16,6 +16,7 @@
  *   POST /erase {subject}, /subject {subject}, /key {subject, publicKey, remove}
  *   POST /activate {task, message}
  *   POST /requests, /decide {a Decision}
+ *   POST /log {a UseQuery}, /summary
  *   PUT /documents?subject=<s>&name=<n>[&domain=<d>&record=<key>]   the body is the document
  *   GET /documents?subject=<s>
  *   GET or DELETE /document?subject=<s>&document=<d>
@@ -27,7 +28,7 @@ import http from 'node:http';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { consentKinds } from '@scs/protocol/resources';
-import { consentStates, Decision } from '@scs/protocol/rules';
+import { consentStates, Decision, UseQuery } from '@scs/protocol/rules';
 import { close, errorCode, listen, type Logger } from '@scs/runtime';
 import { MAX_MESSAGE } from '../activation/activate.ts';
 import { ActivationError, type ActivationCommands } from '../activation/commands.ts';
@@ -47,6 +48,7 @@ import { accountsReachedBy } from '../store/subjects/twins.ts';
 import type { Maintenance } from '../maintenance.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import { LogError, type UseLog } from '../uses/use-log.ts';
 import { answerDocuments, readLimitedBody } from './documents.ts';
 import { importFile, takeImportBack, type ImportServices } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
@@ -64,6 +66,7 @@ export const MAX_DECISION_BYTES = 1024 * 1024;
 
 type Say = (line: string) => void;
 const failedOutcome = (code: string, message: string): AdminOutcome => ({ ok: false, code, message });
+const NO_LOG = failedOutcome('UnknownRequest', 'this Vault keeps no log');
 
 const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<unknown> => {
   return JSON.parse((await readLimitedBody(request, limit)).toString('utf8')) as unknown;
@@ -119,10 +122,11 @@ export interface AdminServices extends ImportServices {
   readonly activation: ActivationCommands;
   readonly sources?: SourceLoader;
   readonly approvals?: Approvals;
+  readonly uses?: UseLog;
   readonly folders?: ReceiptFolders | undefined;
 }
 const answer = async (
-  { store, upkeep, activation, folders, sources, catalogues, approvals }: AdminServices,
+  { store, upkeep, activation, folders, sources, catalogues, approvals, uses }: AdminServices,
   request: http.IncomingMessage,
   say: Say,
 ): Promise<AdminOutcome> => {
@@ -187,6 +191,16 @@ const answer = async (
       say(JSON.stringify(await approvals.decide(decision)));
       return { ok: true };
     }
+    case 'POST /log': {
+      if (!uses) return NO_LOG;
+      const { lines, hasMore } = await uses.read(UseQuery.parse(await bodyOf(request)));
+      for (const line of lines) say(JSON.stringify(line));
+      return { ok: true, hasMore };
+    }
+    case 'POST /summary':
+      if (!uses) return NO_LOG;
+      say(JSON.stringify(await uses.summary(sources?.report?.sources ?? [])));
+      return { ok: true };
     case 'POST /key':
       return changeKey(store, Key.parse(await bodyOf(request)));
     default:
@@ -205,6 +219,7 @@ const SAFE_ERRORS = [
   KeyError,
   JournalError,
   DecisionError,
+  LogError,
 ] as const;
 const failure = (error: unknown): AdminOutcome => {
   if (SAFE_ERRORS.some((kind) => error instanceof kind))

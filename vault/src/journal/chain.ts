@@ -35,6 +35,7 @@ export type JournalKind =
   | 'output'
   | 'join'
   | 'request'
+  | 'use'
   | 'commit'
   | 'release'
   | 'replenish'

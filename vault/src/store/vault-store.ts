@@ -79,6 +79,7 @@ import {
   type ReserveRequest,
   type StoreOutputOutcome,
 } from './task-steps.ts';
+import { saveUse, type UseToSave } from './uses/use-table.ts';
 import { Writer } from './writer.ts';
 
 /** These steps take as long as their file is large, so they run beside the writer. */
@@ -353,6 +354,11 @@ export class VaultStore {
       await recordRequest(sql, entry);
       journal('request', entry);
     });
+  }
+
+  /** Adds a task's line to the owners' log, or replaces one that is not final (C5). */
+  saveUse(given: UseToSave): Promise<void> {
+    return this.#runStep('use', (step) => saveUse(step, given));
   }
 
   /** Returns the reserved budget (B2). Does nothing after a commit. */

@@ -33,6 +33,8 @@ import { versionRefusal } from './version-check.ts';
 export interface TaskFollowerOptions extends ReleaseContext {
   readonly masters: Pick<MastersPort, 'getLeaf' | 'submit' | 'watchTasks'>;
   readonly log: Logger;
+  /** The owners' log learns here of the tasks that have no reservation. */
+  readonly uses?: { readonly note: (record: TaskRecord) => Promise<void> };
   /** The interval between sweeps of the Vault's unfinished tasks. The default is 15 s. */
   readonly sweepMs?: number;
   /**
@@ -87,6 +89,7 @@ export class TaskFollower {
     const stored = reservation ? await store.output(record.uid) : undefined;
     const duty = dutyOf(record, store.vault, reservation, stored !== undefined);
     if (duty.kind === 'answer') await this.#answer(record);
+    else if (!reservation) await this.#options.uses?.note(record);
     if (endedForApproval(record, store.vault)) await this.#refusalOrRequest(record);
     if (duty.kind === 'commit') await store.commit(record.uid, duty.used, duty.height);
     if (duty.kind === 'give back') await store.release(record.uid);
@@ -102,6 +105,7 @@ export class TaskFollower {
     pace?.begin(`answer/${record.uid}`);
     const answer = await this.#decide(record);
     if (!answer) return;
+    if (answer.kind === 'refused') await this.#options.uses?.note(record);
     await pace?.waitUntilDue(`answer/${record.uid}`);
     const reply = await sendAnswer(this.#options, record.uid, answer);
     const outcome = answer.kind === 'reserved' ? 'reserved' : answer.code;

@@ -38,6 +38,17 @@ export const forOwners: readonly ListedCommand[] = [
     load: async () => (await import('../enterprise/vault-requests.ts')).vaultRequests,
   },
   {
+    words: ['vault', 'log'],
+    summary: 'list who asked what of a Vault, and what it cost and earned',
+    common: true,
+    load: async () => (await import('../enterprise/vault-log.ts')).vaultLog,
+  },
+  {
+    words: ['vault', 'console'],
+    summary: "open a page with a Vault's requests, log, budgets and earnings",
+    load: async () => (await import('../enterprise/vault-console.ts')).vaultConsole,
+  },
+  {
     words: ['vault', 'approve'],
     summary: 'let a submitter ask a statement, with parameters or without',
     load: async () => (await import('../enterprise/vault-requests.ts')).vaultApprove,

@@ -7,7 +7,7 @@ import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printabl
 import { distinctNames, figuresOf, plainText, shownRows } from './values.ts';
 
 /** Texts come from other people, and a spreadsheet runs one that begins like a formula. */
-const textField = (text: string): string => {
+export const textField = (text: string): string => {
   const inert = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
   return /[",\r\n]/.test(inert) || inert === '' ? `"${inert.replaceAll('"', '""')}"` : inert;
 };

@@ -39,6 +39,7 @@ import { quoteIdentifier, type Database, type Row, type Sql } from './database.t
  * - outputs: the stored slice outputs (B3). `height` is null until the release is decided.
  * - journal: a hash chain of every significant change (B8).
  * - access: the access log (C4).
+ * - uses: the owners' log, one line for each task. `sequence` is the line's entry in the journal.
  * - import_reports: the rows that a file added, and the values that did not map and why. Only the
  *   operator sees them. Records refer to their report by `id`.
  * - seen_files: the sequence at which each file of records first came, even before a restore.
@@ -228,6 +229,12 @@ const migrations: readonly (readonly string[])[] = [
   [
     'ALTER TABLE import_reports ADD COLUMN findings VARCHAR',
     'CREATE TABLE grounds (id BIGINT NOT NULL, usage VARCHAR NOT NULL, basis VARCHAR NOT NULL, stated BIGINT NOT NULL)',
+  ],
+  [
+    `CREATE TABLE uses (
+       task VARCHAR PRIMARY KEY, time BIGINT NOT NULL, submitter VARCHAR NOT NULL, name VARCHAR NOT NULL, tables VARCHAR NOT NULL,
+       columns VARCHAR NOT NULL, outcome VARCHAR NOT NULL, earnings BIGINT NOT NULL, is_final BOOLEAN NOT NULL, sequence BIGINT,
+       line VARCHAR NOT NULL)`,
   ],
 ];
 export const SCHEMA_VERSION = migrations.length;

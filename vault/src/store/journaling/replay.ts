@@ -25,6 +25,7 @@ import { addMembers, markActivated, markBatch, recordAudience } from '../audienc
 import { recordOwnDecision } from '../subjects/own-revocations.ts';
 import { JoinBinding, recordBinding } from '../join-bindings.ts';
 import { recordRequest } from '../statement-requests.ts';
+import { replayUse, UseEntry } from '../uses/use-table.ts';
 import { listAllKeptParts } from '../kept-parts.ts';
 import { applyReplenishment } from '../budget/replenish.ts';
 import { quotaUseRow } from '../budget/quota-uses.ts';
@@ -138,6 +139,7 @@ const Entry = z.discriminatedUnion('kind', [
   }),
   JoinBinding.extend({ kind: z.literal('join') }),
   z.object({ kind: z.literal('request'), number: z.int(), json: z.string() }),
+  UseEntry.extend({ kind: z.literal('use') }),
   z.object({ kind: z.literal('batch'), task, key: z.string(), members: z.string() }),
   z.object({ kind: z.literal('activate'), task, time: amount, members: z.string() }),
   /** `height` is the release's height. It is absent if the task was charged without a release. */
@@ -315,6 +317,8 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
       ]);
     case 'join':
       return recordBinding(sql, e);
+    case 'use':
+      return replayUse(sql, e, sequence);
     case 'request':
       return recordRequest(sql, e);
     case 'commit':

@@ -30,6 +30,7 @@ const UNRELATED: readonly JournalKind[] = [
   'output',
   'join',
   'request',
+  'use',
   'commit',
   'release',
   'replenish',

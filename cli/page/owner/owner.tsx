@@ -1,0 +1,66 @@
+/** The layout and the routing of the owners' page. */
+import { render } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { Heading } from '../parts.tsx';
+import { useApi, type ApiOutput } from '../server.ts';
+import { ProblemNotice } from '../trouble.tsx';
+import { LogPage } from './log-page.tsx';
+import { OverviewPage } from './overview-page.tsx';
+import { RequestsPage } from './requests-page.tsx';
+
+const SCREENS = { overview: 'Overview', requests: 'Requests', log: 'Log' };
+
+const useScreen = (): string => {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const follow = () => (location.hash.startsWith('#token=') ? location.reload() : setHash(location.hash));
+    addEventListener('hashchange', follow);
+    follow();
+  }, []);
+  return Object.keys(SCREENS).find((screen) => hash === `#/${screen}`) ?? 'overview';
+};
+
+const Frame = ({ session }: { readonly session: ApiOutput<'owner/session'> }) => {
+  const screen = useScreen();
+  const [decisions, setDecisions] = useState(0);
+  const requests = useApi('owner/requests', undefined, { everyMs: 30_000, version: decisions });
+  const waiting = requests.value?.filter(({ state }) => state === 'waiting').length;
+  return (
+    <>
+      <header>
+        <p class="row brand">
+          <img src="icon.svg" alt="" width={26} height={26} />
+          Symphony
+        </p>
+        <nav>
+          {Object.entries(SCREENS).map(([name, label]) => (
+            <a href={`#/${name}`} aria-current={name === screen && 'page'}>
+              {label} {name === 'requests' && Boolean(waiting) && <span class="count">{waiting}</span>}
+            </a>
+          ))}
+        </nav>
+        <p class="who quiet">
+          <b>{session.vault}</b> · {session.context}
+        </p>
+      </header>
+      <main>
+        {screen === 'overview' && <OverviewPage vault={session.vault} waiting={waiting} />}
+        {screen === 'requests' && <RequestsPage requests={requests} onDecided={() => setDecisions((n) => n + 1)} />}
+        {screen === 'log' && <LogPage session={session} />}
+      </main>
+    </>
+  );
+};
+
+const OwnerConsole = () => {
+  const { value: session, problem } = useApi('owner/session');
+  if (session) return <Frame session={session} />;
+  return (
+    <main>
+      {problem && <Heading title="Console" />}
+      <ProblemNotice problem={problem} />
+    </main>
+  );
+};
+
+render(<OwnerConsole />, document.body);

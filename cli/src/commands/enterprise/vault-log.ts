@@ -1,0 +1,125 @@
+/** `vault log` lists the uses of a Vault (ADR 0120). */
+import { useOutcomes, type UseFilter } from '@scs/protocol/rules';
+import { ScsError, UsageError } from '@scs/client/core';
+import type { Member } from '../../governance/members.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { CSV_HEADER, useCsv, useLines } from '../../vault/log/log-formats.ts';
+import { ownersView, readLog } from '../../vault/log/read-log.ts';
+import type { ShownUse } from '../../vault/log/shown-use.ts';
+import { vaultName } from '../../vault/verb.ts';
+
+const DAY_MS = 86_400_000;
+const TEXT_LIMIT = 20;
+
+/** Returns the start of the day, in UTC. */
+const dayOption = (invocation: Invocation, name: string): number | undefined => {
+  const text = invocation.text(name);
+  if (text === undefined) return undefined;
+  const time = Date.parse(text);
+  if (!Number.isNaN(time) && new Date(time).toISOString().slice(0, 10) === text) return time;
+  throw new UsageError(`--${name} takes a day, such as 2026-03-31.`);
+};
+
+const limitOption = (invocation: Invocation): number | undefined => {
+  const text = invocation.text('limit');
+  if (text !== undefined && !/^[1-9]\d{0,8}$/.test(text)) throw new UsageError('--limit takes a number from 1 on.');
+  return text === undefined ? undefined : Number(text);
+};
+
+const filterOf = (invocation: Invocation): UseFilter => {
+  const given = invocation.text('outcome');
+  const outcome = useOutcomes.find((name) => name === given);
+  if (given !== undefined && !outcome) throw new UsageError(`--outcome takes ${useOutcomes.join(', ')}.`);
+  const until = dayOption(invocation, 'until');
+  return {
+    since: dayOption(invocation, 'since'),
+    until: until === undefined ? undefined : until + DAY_MS,
+    table: invocation.text('table'),
+    column: invocation.text('column'),
+    task: invocation.text('task'),
+    outcome,
+  };
+};
+
+const addressOf = (given: string | undefined, members: readonly Member[]): string | undefined => {
+  if (given === undefined || given.startsWith('0x')) return given;
+  const [member, namesake] = members.filter(({ name }) => name === given);
+  if (member && !namesake) return member.address;
+  throw new ScsError('ActorUnknown', `No single actor is called ${given}. "kubectl get actors" lists them.`);
+};
+
+/** Each format prints a line as it comes, because a log can be longer than the memory. */
+const printerOf = (format: 'text' | 'csv' | 'json', { out }: Invocation, showsPlan: boolean) => {
+  let last: ShownUse | undefined;
+  return {
+    print: (use: ShownUse): void => {
+      if (format === 'text') out([...(last ? [''] : []), ...useLines(use, showsPlan)].join('\n'));
+      else if (format === 'csv') out(last ? useCsv(use) : `${CSV_HEADER}\n${useCsv(use)}`);
+      else out(last ? `${JSON.stringify(last)},` : '[');
+      last = use;
+    },
+    end: (): void => {
+      if (format === 'json') out(last ? `${JSON.stringify(last)}\n]` : '[]');
+      if (format === 'csv' && !last) out(CSV_HEADER);
+    },
+  };
+};
+
+export const vaultLog: CliCommand = {
+  help: `kubectl symphony vault log NAME -n NAMESPACE [--since DAY] [--submitter NAME] [--verify] [-o csv]
+
+Lists the uses of a Vault, newest first: who asked what, the columns, the budget, the earnings and the outcome.
+A text is shown only if this machine's planner finds that it is what ran. Otherwise the plan is described.
+
+  --since DAY           from this day on, in UTC
+  --until DAY           up to and including this day
+  --submitter NAME      the uses of this actor, by name or address
+  --table TABLE         the uses that read this table, by its full name
+  --column COLUMN       the uses that read a column of this name
+  --outcome OUTCOME     ${useOutcomes.join(', ')}
+  --task TASK           one Task, by name or uid, with its whole plan
+  --limit N             only the newest N (default: ${TEXT_LIMIT} as text, and all as csv or json)
+  --verify              check each line against the masters' certificate and the Vault's journal; exit code 1 if one fails
+  -o, --output FORMAT   text, csv or json
+${GENESIS_HELP}
+${KUBE_HELP.replace('the task', 'the Vault')}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    since: { type: 'string' },
+    until: { type: 'string' },
+    submitter: { type: 'string' },
+    table: { type: 'string' },
+    column: { type: 'string' },
+    outcome: { type: 'string' },
+    task: { type: 'string' },
+    limit: { type: 'string' },
+    verify: { type: 'boolean' },
+    output: { type: 'string', short: 'o', default: 'text' },
+  },
+  arguments: 1,
+  run: async (invocation) => {
+    const format = formatOf(invocation, ['text', 'csv', 'json']);
+    const vault = vaultName(invocation.positionals[0]);
+    const filter = filterOf(invocation);
+    const limit = limitOption(invocation) ?? (format === 'text' ? TEXT_LIMIT : undefined);
+    const view = await ownersView(invocation);
+    const submitter = addressOf(invocation.text('submitter'), view.members);
+    const verify = invocation.flag('verify') ? 'journal' : undefined;
+    const { print, end } = printerOf(format, invocation, filter.task !== undefined);
+    const counts = { all: 0, ok: 0, open: 0, failed: 0 };
+    await readLog(invocation, vault, view, { ...filter, submitter, limit, verify }, (use) => {
+      counts.all++;
+      if (use.verified) counts[use.verified]++;
+      print(use);
+    });
+    end();
+    if (counts.all === 0) invocation.err(`The log of Vault ${vault} has no such use.`);
+    if (counts.all === limit && invocation.text('limit') === undefined)
+      invocation.err(`These are the newest ${limit}. For more, give --limit N or -o csv.`);
+    if (counts.failed > 0)
+      throw new ScsError('VerificationFailed', `${counts.failed} of ${counts.all} lines failed their check.`);
+    if (verify) invocation.err(`Verified: ${counts.ok}. Not final yet: ${counts.open}.`);
+  },
+};

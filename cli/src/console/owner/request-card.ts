@@ -1,0 +1,25 @@
+/** Describes a request for approval to the owners' page, in the words of `vault requests`. */
+import type { Policy } from '@scs/protocol/governance';
+import { comparedColumns, stateAt } from '@scs/protocol/rules';
+import { inOneLine } from '@scs/client/sql';
+import { requestFacts } from '../../vault/request-lines.ts';
+import type { ReviewedRequest } from '../../vault/requests.ts';
+import type { RequestCard } from './api.ts';
+
+export const requestCard = (request: ReviewedRequest, submitter: string, policy: Policy, now: number): RequestCard => {
+  const { number, time, deadline = time, decidedAt = time, statement, problem, summary, plan } = request;
+  const state = stateAt(request, now);
+  return {
+    number,
+    submitter,
+    state,
+    time: new Date(request.state === 'waiting' ? deadline : decidedAt).toISOString(),
+    statement,
+    problem,
+    plan: [inOneLine(summary), ...plan],
+    facts: [['usage', [request.usage]] as const, ...requestFacts(request, policy)].flatMap(([name, lines]) =>
+      lines.map((line, i) => [i === 0 ? name : '', inOneLine(line)] as const),
+    ),
+    parameters: state === 'waiting' ? comparedColumns({ ...request, ...request.planned }) : [],
+  };
+};

@@ -1,0 +1,132 @@
+/** Reads a Vault's log with the user's own rights, and checks its lines here (ADR 0120). */
+import { hash } from 'node:crypto';
+import { createInterface } from 'node:readline';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { formatSym } from '@scs/protocol/core';
+import type { Genesis, Policy } from '@scs/protocol/governance';
+import { ListedUse, useChecker, type UseQuery } from '@scs/protocol/rules';
+import { connect, findGenesis, rulesInForce, withCurrentMasters } from '@scs/client/cluster';
+import { describePlan, inOneLine, reviewRequest } from '@scs/client/sql';
+import { membersOf, type Member } from '../../governance/members.ts';
+import type { Invocation } from '../../shell/command.ts';
+import { execInVault } from '../exec.ts';
+import type { ShownUse } from './shown-use.ts';
+
+/** The public facts by which an owner reads a Vault's log and requests. */
+export interface OwnersView {
+  readonly namespace: string;
+  readonly genesis: Genesis;
+  readonly catalogue: Catalogue;
+  readonly policy: Policy;
+  readonly members: readonly Member[];
+}
+
+export const ownersView = async (invocation: Invocation): Promise<OwnersView> => {
+  const kube = connect(invocation);
+  const found = await findGenesis(invocation, () => kube);
+  const [genesis, { catalogue, policy }, members] = await Promise.all([
+    withCurrentMasters(invocation, found.genesis),
+    rulesInForce(invocation, found.genesis),
+    membersOf(invocation, found.genesis),
+  ]);
+  return { namespace: kube.namespace, genesis, catalogue, policy: policy ?? genesis.policy, members: members.all };
+};
+
+/** Actors choose their names, so a name that two of them have gets the start of the address. */
+export const namesOf = (members: readonly Member[]): ((address: string) => string) => {
+  const namesakes = Map.groupBy(members, ({ name }) => name);
+  const names = new Map(
+    members.map(({ address, name }) => [
+      address,
+      inOneLine(namesakes.get(name)?.length === 1 ? name : `${name} (${address.slice(0, 10)})`),
+    ]),
+  );
+  return (address) => names.get(address) ?? inOneLine(address);
+};
+
+type Described = Pick<ShownUse, 'statement' | 'runs' | 'plan'>;
+
+const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Described> => {
+  const { sql, sqlPlan, terms, round } = use;
+  if (terms !== undefined)
+    return {
+      statement: null,
+      runs: inOneLine(`${use.class}${round === undefined ? '' : `, round ${round}`}: ${terms}`),
+      plan: [],
+    };
+  if (sqlPlan === undefined) return { statement: null, runs: null, plan: [] };
+  // The review compares only the text with the plan, so the rest of a request may be anything.
+  const rest = { number: 1, state: 'approved', time: 0, class: 'query', usage: 'analytics' } as const;
+  const request = { ...rest, submitter: use.submitter, parameters: [], tables: [], reads: [], partners: [] };
+  const { statement = null } = await reviewRequest({ ...request, sql, sqlPlan }, catalogue);
+  const { summary, lines } = describePlan(sqlPlan);
+  return { statement, runs: inOneLine(summary), plan: lines };
+};
+
+const MAX_DESCRIBED = 2000;
+const described = new Map<string, Described>();
+/** Planning a text is most of a line's cost, and reports are asked again and again. */
+const describeOnce = async (use: ListedUse, catalogue: Catalogue): Promise<Described> => {
+  const key = hash('sha256', JSON.stringify([use.sql, use.sqlPlan, use.terms, use.class, use.round]));
+  const found = described.get(key) ?? (await describe(use, catalogue));
+  if (described.size >= MAX_DESCRIBED) described.clear();
+  described.set(key, found);
+  return found;
+};
+
+const safe = (text: string | undefined): string | null => (text === undefined ? null : inOneLine(text));
+
+const endingOf = ({ outcome, code, reason, request }: ListedUse) => ({
+  outcome: request?.state === 'declined' ? 'declined' : outcome,
+  code: safe(code),
+  reason: safe(request ? (request.reason ?? `request ${request.number} is ${request.state}`) : reason),
+  request: request?.number ?? null,
+});
+
+const shownUse = (use: ListedUse, submitter: string, what: Described): ShownUse => ({
+  time: use.time === 0 ? null : new Date(use.time).toISOString(),
+  uid: inOneLine(use.uid),
+  task: safe(use.task),
+  submitter,
+  address: inOneLine(use.submitter),
+  class: safe(use.class),
+  usage: inOneLine(use.usage),
+  ...what,
+  tables: use.tables.map(inOneLine),
+  columns: use.reads?.map(({ table, column }) => inOneLine(`${table}.${column}`)) ?? null,
+  partners: (use.partners ?? []).map(inOneLine),
+  microRho: use.microRho,
+  budgetPercent:
+    Number(use.limit) > 0 ? Number(((100 * Number(use.microRho)) / Number(use.limit)).toPrecision(3)) : null,
+  earnings: use.earnings === undefined ? null : formatSym(BigInt(use.earnings)),
+  ...endingOf(use),
+});
+
+/** Calls `take` for each line, newest first. Throws ScsError. */
+export const readLog = async (
+  invocation: Invocation,
+  vault: string,
+  { namespace, genesis, catalogue, policy, members }: OwnersView,
+  query: UseQuery,
+  take: (use: ShownUse) => void,
+): Promise<void> => {
+  const nameOf = namesOf(members);
+  const problemOf = useChecker(`${namespace}/${vault}`, genesis, [genesis.policy, policy]);
+  const verdictOf = (use: ListedUse): Pick<ShownUse, 'verified' | 'problem'> => {
+    if (!use.isFinal) return { verified: 'open' };
+    const problem = use.journalProblem ?? problemOf(use, use.proof ?? '');
+    return problem === undefined ? { verified: 'ok' } : { verified: 'failed', problem: inOneLine(problem) };
+  };
+  await execInVault(invocation, {
+    vault,
+    args: ['log', `--query=${JSON.stringify(query)}`],
+    input: undefined,
+    read: async (output) => {
+      for await (const line of createInterface({ input: output })) {
+        const use = ListedUse.parse(JSON.parse(line));
+        const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue));
+        take(query.verify ? { ...shown, ...verdictOf(use) } : shown);
+      }
+    },
+  });
+};

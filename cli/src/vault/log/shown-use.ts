@@ -1,0 +1,36 @@
+/** A line of a Vault's log as its owners see it. The console's page compiles this file too. */
+
+/** All texts are safe to print. Amounts are decimal strings. */
+export interface ShownUse {
+  /** In RFC 3339. */
+  readonly time: string | null;
+  readonly uid: string;
+  readonly task: string | null;
+  /** The submitter's name, or its address if it has none. */
+  readonly submitter: string;
+  readonly address: string;
+  readonly class: string | null;
+  readonly usage: string;
+  /** The text without comments, if this machine's planner finds that it is what ran. */
+  readonly statement: string | null;
+  /** The description of the plan, in one line and in full. */
+  readonly runs: string | null;
+  readonly plan: readonly string[];
+  readonly tables: readonly string[];
+  /** As `table.column`. Null if they are not known. */
+  readonly columns: readonly string[] | null;
+  readonly partners: readonly string[];
+  readonly microRho: string;
+  /** The part of this Vault's budget for the usage. */
+  readonly budgetPercent: number | null;
+  /** In SYM. Null until the Task is settled. */
+  readonly earnings: string | null;
+  readonly outcome: string;
+  readonly code: string | null;
+  readonly reason: string | null;
+  /** The number of the request for approval that the Task left. */
+  readonly request: number | null;
+  /** Only if verification was asked for. An `open` line has no proof yet. */
+  readonly verified?: 'ok' | 'open' | 'failed';
+  readonly problem?: string;
+}

@@ -1,0 +1,167 @@
+/** A line of a Vault's log, as it follows from the masters' record of a task (C5, ADR 0120). */
+import * as z from 'zod';
+import type { FeeShares } from '../../economy/settlement.ts';
+import type { Genesis } from '../../governance/genesis.ts';
+import { planOfVault } from '../../plan/join.ts';
+import { tablesRead } from '../../plan/plan.ts';
+import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
+import { isReleased } from '../../task/task-stages.ts';
+import { isTerminal } from '../common/lifecycle.ts';
+import { questionOf } from '../permissions/requests.ts';
+import { feeSplitOf } from '../settlement/fee-split.ts';
+
+/**
+ * - failed: the task ended without an answer.
+ * - missed: the task went on without this Vault.
+ * - unknown: the Vault has only its ledger's entry, and not yet the masters' record.
+ */
+export const useOutcomes = [
+  'running',
+  'answered',
+  'failed',
+  'missed',
+  'refused',
+  'needs-approval',
+  'declined',
+  'unknown',
+] as const;
+type UseOutcome = (typeof useOutcomes)[number];
+
+const amount = z.string().regex(/^\d+$/);
+
+export const VaultUse = z.object({
+  uid: z.string(),
+  /** The time of the task's admission, in milliseconds since 1970, or 0 if it is not known. */
+  time: z.int(),
+  submitter: z.string(),
+  usage: z.string(),
+  tables: z.array(z.string()),
+  /** The budget that the task spent here, or holds while it runs. */
+  microRho: amount,
+  outcome: z.enum(useOutcomes),
+  /** The line will not change any more. */
+  isFinal: z.boolean(),
+  /** As `namespace/name`. */
+  task: z.string().optional(),
+  class: z.string().optional(),
+  round: z.int().optional(),
+  /** The submitter's claim. Only the plan runs (ADR 0105). */
+  sql: z.string().optional(),
+  sqlPlan: z.string().optional(),
+  /** For a task without SQL, its terms as JSON, with a program's digest in place of its code. */
+  terms: z.string().optional(),
+  partners: z.array(z.string()).optional(),
+  code: z.string().optional(),
+  reason: z.string().optional(),
+  /** In base units of SYM, once the line is final. */
+  earnings: amount.optional(),
+  /** The Vault's own resolution gives the columns, and its budget for the usage in micro-rho. */
+  reads: z.array(z.object({ table: z.string(), column: z.string() })).optional(),
+  limit: amount.optional(),
+});
+export type VaultUse = z.infer<typeof VaultUse>;
+
+const REFUSED_AS: Readonly<Record<string, UseOutcome>> = {
+  ApprovalPending: 'needs-approval',
+  ApprovalDeclined: 'declined',
+};
+
+const outcomeOf = (record: TaskRecord, part: VaultPart): Pick<VaultUse, 'outcome' | 'code' | 'reason'> => {
+  const { state, rejection, survivors } = record;
+  if (part.refusal) {
+    const { code, message } = part.refusal;
+    return { outcome: REFUSED_AS[code] ?? 'refused', code, reason: message };
+  }
+  if (state === 'timed_out') return { outcome: 'failed', code: 'TimedOut' };
+  if (state === 'rejected') return { outcome: 'failed', code: rejection?.code ?? 'Rejected' };
+  if (record.evidence === undefined) return { outcome: 'running' };
+  return { outcome: (survivors?.includes(part.vault) ?? isReleased(part)) ? 'answered' : 'missed' };
+};
+
+/** A slice that had an enclave is charged even without a release (B2). */
+const microRhoOf = ({ release, enclave, reservedMicroRho = 0n }: VaultPart, outcome: UseOutcome): bigint =>
+  release?.microRho ?? (enclave || outcome === 'running' ? reservedMicroRho : 0n);
+
+/** An enterprise is paid once for a task, so its Vaults that delivered have equal parts of that. */
+const earningsOf = (record: TaskRecord, part: VaultPart, shares: FeeShares, genesis: Genesis): bigint => {
+  if (!isReleased(part)) return 0n;
+  // The enterprise may also run a master, whose share is not the Vault's.
+  const { credits } = feeSplitOf(record, shares, { ...genesis, masters: [] });
+  const paid = credits.find(({ account }) => account === part.enterprise)?.amount ?? 0n;
+  return paid / BigInt(record.parts.filter((one) => isReleased(one) && one.enterprise === part.enterprise).length);
+};
+
+const termsOf = ({ spec: { query, compute, train }, plan }: TaskRecord): string => {
+  const program = plan?.compute?.program;
+  const withDigest = (key: string, value: unknown) =>
+    key === 'code' && program?.kind === 'module' ? program.digest : value;
+  return JSON.stringify({ query, compute, train }, withDigest);
+};
+
+/**
+ * Returns undefined if the task did not ask this Vault. `shares` are those of the task's policy.
+ * Without them the line has no earnings.
+ */
+export const certifiedUse = (
+  record: TaskRecord,
+  vault: string,
+  genesis: Genesis,
+  shares: FeeShares | undefined,
+): VaultUse | undefined => {
+  const { spec, plan } = record;
+  const part = record.parts.find((one) => one.vault === vault);
+  if (!part) return undefined;
+  const ending = outcomeOf(record, part);
+  const isPaid = record.batch !== undefined || !record.charge;
+  const isFinal = part.refusal !== undefined || (isTerminal(record.state) && isPaid);
+  return {
+    uid: record.uid,
+    time: record.history[0]?.time ?? 0,
+    submitter: spec.submitter,
+    usage: spec.usage,
+    tables: plan ? [...tablesRead(planOfVault(plan, vault))] : [],
+    microRho: String(microRhoOf(part, ending.outcome)),
+    ...ending,
+    isFinal,
+    task: `${record.namespace}/${record.name}`,
+    class: spec.class,
+    round: spec.round?.number,
+    ...(spec.sqlPlan === undefined ? { terms: termsOf(record) } : { sql: spec.sql, sqlPlan: spec.sqlPlan }),
+    partners: questionOf(spec, vault).partners,
+    earnings: isFinal && shares ? String(earningsOf(record, part, shares, genesis)) : undefined,
+  };
+};
+
+const UseFilter = z.strictObject({
+  /** In milliseconds since 1970. `until` is not included. */
+  since: z.int().optional(),
+  until: z.int().optional(),
+  submitter: z.string().max(66).optional(),
+  table: z.string().max(200).optional(),
+  column: z.string().max(200).optional(),
+  outcome: z.enum(useOutcomes).optional(),
+  /** A task's uid, its name, or `namespace/name`. */
+  task: z.string().max(320).optional(),
+});
+export type UseFilter = z.infer<typeof UseFilter>;
+
+/** The lines come newest first. */
+export const UseQuery = UseFilter.extend({
+  /** The last line of the page before. */
+  after: VaultUse.pick({ time: true, uid: true }).optional(),
+  limit: z.int().min(1).optional(),
+  /** `lines` adds each final line's proof. `journal` also checks the whole journal first. */
+  verify: z.enum(['lines', 'journal']).optional(),
+});
+export type UseQuery = z.infer<typeof UseQuery>;
+
+/** A line as a Vault prints it. */
+export const ListedUse = VaultUse.extend({
+  /** The request for approval that the task left, as it stands today. */
+  request: z.object({ number: z.int(), state: z.string(), reason: z.string().optional() }).optional(),
+  /** The masters' certified leaf of the task, in the form of `encodeTaskProof`. */
+  proof: z.string().optional(),
+  /** The reason why the line is not the one in the Vault's journal. */
+  journalProblem: z.string().optional(),
+});
+export type ListedUse = z.infer<typeof ListedUse>;

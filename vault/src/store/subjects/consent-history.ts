@@ -1,0 +1,36 @@
+/** Counts how consents changed by month, for the Vault's owners. Erased people are not counted. */
+import type { VaultSummary } from '@scs/protocol/rules';
+import type { Sql } from '../database/database.ts';
+import { lastAccount } from './accounts.ts';
+import { LATEST_CONSENT_SQL } from './consents.ts';
+
+/** This many accounts are counted at a time, which bounds the memory. */
+const ACCOUNTS_PER_READ = 262_144;
+
+/** A person counts with their state at a month's end. Later times count for the last month. */
+const CHANGES_SQL = `
+  WITH states AS (
+    SELECT id, usage, CASE WHEN time < $first::BIGINT THEN '' ELSE strftime(epoch_ms(least(time, $now::BIGINT)), '%Y-%m') END AS month,
+        ${LATEST_CONSENT_SQL} AS granted
+      FROM consents WHERE id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_READ} GROUP BY ALL),
+  changes AS (SELECT *, lag(granted, 1, false) OVER (PARTITION BY id, usage ORDER BY month) AS before FROM states)
+  SELECT usage, month, count(*) FILTER (granted AND NOT before) AS granted, count(*) FILTER (before AND NOT granted) AS revoked
+    FROM changes GROUP BY ALL`;
+
+export const consentHistory = async (sql: Sql, firstMonth: string, now: number): Promise<VaultSummary['consents']> => {
+  const period = { first: BigInt(Date.parse(firstMonth)), now: BigInt(now) };
+  const last = Number(await lastAccount(sql));
+  const counts = new Map<string, VaultSummary['consents'][number]>();
+  for (let from = 0; from <= last; from += ACCOUNTS_PER_READ)
+    for (const row of await sql.rows(CHANGES_SQL, { ...period, from })) {
+      const cell = { usage: String(row['usage']), month: String(row['month']) };
+      const key = `${cell.usage} ${cell.month}`;
+      const { granted = 0, revoked = 0 } = counts.get(key) ?? {};
+      counts.set(key, {
+        ...cell,
+        granted: granted + Number(row['granted']),
+        revoked: revoked + Number(row['revoked']),
+      });
+    }
+  return [...counts].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, count]) => count);
+};

@@ -1,0 +1,69 @@
+/**
+ * Writes the lines of the Vault's log (ADR 0120). The table `uses` has each task's latest line. The
+ * journal has the final line together with the masters' certified record.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import * as z from 'zod';
+import { VaultUse } from '@scs/protocol/rules';
+import type { Sql } from '../database/database.ts';
+import type { WriterTransaction } from '../writer.ts';
+
+export const UseEntry = z.object({ task: z.string(), packed: z.string() });
+export type UseEntry = z.infer<typeof UseEntry>;
+
+export interface UseToSave {
+  readonly use: VaultUse;
+  readonly proof?: string;
+  /** False for a line that the Vault can make again from a reservation. */
+  readonly isJournaled: boolean;
+}
+
+/** JSON has no line break, so the first one ends the line. */
+export const useEntry = (use: VaultUse, proof = ''): UseEntry => ({
+  task: use.uid,
+  packed: deflateRawSync(`${JSON.stringify(use)}\n${proof}`).toString('base64'),
+});
+export const unpackUse = ({ packed }: UseEntry): { readonly line: string; readonly proof: string } => {
+  const text = inflateRawSync(Buffer.from(packed, 'base64')).toString('utf8');
+  const end = text.indexOf('\n');
+  return { line: text.slice(0, end), proof: text.slice(end + 1) };
+};
+
+/** The columns before `line` repeat parts of it, for filters and sums. */
+export const useRow = (use: VaultUse, sequence: bigint | null) => ({
+  task: use.uid,
+  time: BigInt(use.time),
+  submitter: use.submitter,
+  name: use.task ?? '',
+  tables: use.tables.join('+'),
+  columns: (use.reads ?? []).map(({ column }) => column).join('+'),
+  outcome: use.outcome,
+  earnings: BigInt(use.earnings ?? 0),
+  isFinal: use.isFinal,
+  sequence,
+  line: JSON.stringify(use),
+});
+
+const putUse = (sql: Sql, use: VaultUse, sequence: bigint | null): Promise<void> =>
+  sql.run(
+    `INSERT OR REPLACE INTO uses VALUES ($task, $time::BIGINT, $submitter, $name, $tables, $columns, $outcome,
+       $earnings::BIGINT, $isFinal, $sequence::BIGINT, $line)`,
+    useRow(use, sequence),
+  );
+
+export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<void> =>
+  putUse(sql, VaultUse.parse(JSON.parse(unpackUse(entry).line)), sequence);
+
+/** A final line stays as it is. */
+export const saveUse = async (
+  { sql, cache, journal }: WriterTransaction,
+  { use, proof, isJournaled }: UseToSave,
+): Promise<void> => {
+  const [known] = await sql.rows('SELECT is_final, line FROM uses WHERE task = $task', { task: use.uid });
+  if (known?.['is_final'] === true || known?.['line'] === JSON.stringify(use)) return;
+  if (isJournaled) journal('use', useEntry(use, proof));
+  await putUse(sql, use, isJournaled ? cache.head.sequence : null);
+};
+
+export const hasUse = async (sql: Sql, task: string): Promise<boolean> =>
+  (await sql.rows('SELECT 1 FROM uses WHERE task = $task', { task })).length > 0;

@@ -1,0 +1,158 @@
+/**
+ * Keeps the Vault's log of uses (rule C5, ADR 0120). A task leaves a trace before the Vault answers
+ * it: its reservation, or else a line. The log then fetches the masters' record of each trace until
+ * that is final, so a crash, a restore and an upgrade need no step of their own.
+ */
+import {
+  certifiedUse,
+  encodeTaskProof,
+  stateAt,
+  type ListedUse,
+  type StatementRequest,
+  type UseQuery,
+  type VaultSummary,
+  type VaultUse,
+} from '@scs/protocol/rules';
+import { taskOfLeaf } from '@scs/protocol/log';
+import type { SourceStatus } from '@scs/protocol/resources';
+import type { TaskRecord } from '@scs/protocol/task';
+import { MastersUnavailable, PolicyCache } from '@scs/proto';
+import { CodedError, errorCode, sleep, type Logger } from '@scs/runtime';
+import { proofsOf, wholeLogProblem } from '../store/uses/use-journal.ts';
+import { openUses, readUses, type UseKey } from '../store/uses/use-queries.ts';
+import { hasUse } from '../store/uses/use-table.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { Catalogues } from '../tasks/catalogues.ts';
+import type { CertifiedLeafReader } from '../tasks/certified.ts';
+import { cachedRollbackRefusal, rollbackRefusal } from '../tasks/rollback-check.ts';
+import { readsOf, taskPolicy, vaultBudgetLimit, type TaskCheckContext } from '../tasks/task-checks.ts';
+import { vaultSummary } from './summary.ts';
+
+export interface UseLogOptions extends TaskCheckContext {
+  readonly store: VaultStore;
+  readonly masters: CertifiedLeafReader;
+  readonly log: Logger;
+}
+/** Its message quotes nothing of a subject. */
+export class LogError extends CodedError<'VerificationFailed'> {}
+
+const LINES_PER_PAGE = 1000;
+const FETCHED_AT_ONCE = 8;
+/** With the pause, this limits the load on the masters while a Vault fetches its past. */
+const TASKS_PER_ROUND = 200;
+const BUSY_PAUSE_MS = 2_000;
+const IDLE_PAUSE_MS = 30_000;
+/** A reader waits for the newest lines, but not for masters that are away. */
+const TASKS_BEFORE_READING = 32;
+const TIMEOUT_MS = 3_000;
+
+/** A name can be used again, so the request is the one that was made nearest to the task. */
+const requestOf = (use: VaultUse, requests: readonly StatementRequest[]): ListedUse['request'] => {
+  if (use.outcome !== 'needs-approval') return undefined;
+  const [request] = requests
+    .filter(({ task, submitter }) => task === use.task && submitter === use.submitter)
+    .toSorted((a, b) => Math.abs(a.time - use.time) - Math.abs(b.time - use.time));
+  return request && { number: request.number, state: stateAt(request, Date.now()), reason: request.reason };
+};
+
+export class UseLog {
+  readonly #context: UseLogOptions & { readonly catalogues: Catalogues; readonly policies: PolicyCache };
+
+  constructor(options: UseLogOptions) {
+    const { genesis, masters } = options;
+    // The caches are bounded, so the versions of old tasks must not fill those that new tasks need.
+    const catalogues = new Catalogues(genesis, masters, () => Promise.resolve());
+    this.#context = { ...options, catalogues, policies: new PolicyCache(genesis, masters) };
+  }
+
+  /** Leaves the trace of a task without a reservation. A failure must not hold up a refusal. */
+  async note(record: TaskRecord): Promise<void> {
+    const { store, log } = this.#context;
+    try {
+      if ((await store.database.readOne((sql) => hasUse(sql, record.uid))) || !(await store.hasFreeSpace())) return;
+      const use = await this.#lineOf(record);
+      // An older copy of the volume must not add to its journal.
+      const isJournaled = !(await cachedRollbackRefusal(this.#context, TIMEOUT_MS));
+      if (use) await store.saveUse({ use: { ...use, isFinal: false }, isJournaled });
+    } catch (error) {
+      log.warn({ task: record.uid, code: errorCode(error) }, 'the task is not in the log');
+    }
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    let after: UseKey | undefined;
+    while (!signal.aborted) {
+      after = await this.catchUp(after).catch((error: unknown) => {
+        this.#context.log.warn({ code: errorCode(error) }, 'the log is behind; trying again');
+        return undefined;
+      });
+      await sleep(after ? BUSY_PAUSE_MS : IDLE_PAUSE_MS, signal);
+    }
+  }
+
+  /**
+   * Brings the newest open lines up to date. Returns where to go on if there are more. Throws
+   * MastersUnavailable and StoreError.
+   */
+  async catchUp(after?: UseKey, limit = TASKS_PER_ROUND): Promise<UseKey | undefined> {
+    const { store } = this.#context;
+    const open = await store.database.read((sql) => openUses(sql, after, limit), 'log');
+    if (open.length === 0 || !(await store.hasFreeSpace())) return undefined;
+    if (await cachedRollbackRefusal(this.#context, TIMEOUT_MS)) return undefined;
+    for (let i = 0; i < open.length; i += FETCHED_AT_ONCE)
+      await Promise.all(open.slice(i, i + FETCHED_AT_ONCE).map(({ uid }) => this.#fetch(uid)));
+    return open.length === limit ? open.at(-1) : undefined;
+  }
+
+  async #fetch(uid: string): Promise<void> {
+    const { store, masters } = this.#context;
+    const leaf = await masters.getLeaf(`task/${uid}`, { reading: { vaults: [store.vault] }, timeoutMs: TIMEOUT_MS });
+    const use = leaf && (await this.#lineOf(taskOfLeaf(leaf)));
+    if (!leaf || use?.uid !== uid) return;
+    await store.saveUse({ use, isJournaled: use.isFinal, ...(use.isFinal && { proof: encodeTaskProof(leaf) }) });
+  }
+
+  async #lineOf(record: TaskRecord): Promise<VaultUse | undefined> {
+    const { store, genesis, manifest, catalogues, policies } = this.#context;
+    await catalogues.learn(record.semanticVersion);
+    await policies.learn(record.policyVersion);
+    const policy = taskPolicy(record, this.#context);
+    const use = certifiedUse(record, store.vault, genesis, policy?.fees.shares);
+    const limit = policy && record.plan && vaultBudgetLimit(record.plan, { policy, manifest }, record.vaultPart);
+    const reads = readsOf(record, this.#context)?.map(({ table, column }) => ({ table, column }));
+    return use && { ...use, reads, limit: limit?.toString() };
+  }
+
+  /** Returns one page, and whether more may follow. Throws LogError and StoreError. */
+  async read(query: UseQuery): Promise<{ readonly lines: ListedUse[]; readonly hasMore: boolean }> {
+    const { store, approvals } = this.#context;
+    if (!query.after) await this.#prepareReading(query);
+    const limit = Math.min(query.limit ?? Infinity, LINES_PER_PAGE);
+    const requests = approvals?.requests ?? [];
+    const declined = requests.flatMap(({ state, task }) => (state === 'declined' && task ? [task] : []));
+    const lines = await store.database.read(async (sql) => {
+      const uses = await readUses(sql, { ...query, limit }, declined);
+      const proofs = query.verify ? await proofsOf(sql, uses) : [];
+      return uses.map(({ use }, i) => ({ ...use, request: requestOf(use, requests), ...proofs[i] }));
+    }, 'log');
+    return { lines, hasMore: lines.length === limit };
+  }
+
+  /** Throws StoreError. */
+  summary(sources: readonly SourceStatus[]): Promise<VaultSummary> {
+    return vaultSummary(this.#context.store, this.#context.manifest, sources, Date.now());
+  }
+
+  async #prepareReading({ verify }: UseQuery): Promise<void> {
+    const unlessAway = (error: unknown): undefined => {
+      if (error instanceof MastersUnavailable) return undefined;
+      throw error;
+    };
+    await this.catchUp(undefined, TASKS_BEFORE_READING).catch(unlessAway);
+    if (verify !== 'journal') return;
+    const problem =
+      (await this.#context.store.database.read(wholeLogProblem, 'log')) ??
+      (await rollbackRefusal(this.#context, TIMEOUT_MS).catch(unlessAway))?.message;
+    if (problem !== undefined) throw new LogError('VerificationFailed', problem);
+  }
+}
