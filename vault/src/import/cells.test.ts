@@ -9,6 +9,7 @@ import { quoteLiteral } from '../store/database/database.ts';
 import { normalizeNameSql } from '../store/subjects/spellings.ts';
 import { storeForFiles } from '../testing/files-for-test.ts';
 import { cellOf, readField } from './columns.ts';
+import { plainValueSql } from './plain-cells.ts';
 
 const { store } = await storeForFiles();
 type How = Pick<ImportField, 'kind'> & Partial<ImportField>;
@@ -187,6 +188,23 @@ test.each<How>([
 ])('both read made-up amounts alike: %j', async (how) => {
   const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')', 'e', 'E+', '9999999']);
   expect(await bySql(how, TEXT, cells)).toEqual(byScript(how, TEXT, cells));
+});
+const NUMBERS = texts(['1', '0', '250', '.', '.', ',', '-', '+', ' ', 'e', '_', '9999999']);
+const DAYS = ['2024', '2023', '0024', '9999'].flatMap((year) =>
+  ['02-29', '02-30', '2-1', '13-01', '00-00', '12-31', '12-31 10:00'].map((day) => `${year}-${day}`),
+);
+test.each<[How, readonly string[]]>([
+  [{ kind: 'integer' }, NUMBERS],
+  [{ ...CENTS, currency: '$' }, NUMBERS],
+  [{ kind: 'integer', scale: 1, round: true }, NUMBERS],
+  [decimal(3), NUMBERS],
+  [{ kind: 'boolean' }, ['true', 'false', 'True', 'False', '1', '0', '2']],
+  [date(), DAYS],
+])('a plain cell has the value that all checks would give it: %j', async (how, cells) => {
+  const plain = await select(`(${plainValueSql(fieldOf(how), TEXT)})::VARCHAR`, TEXT, cells);
+  const plainCells = cells.filter((_, i) => plain[i] !== null);
+  expect(plainCells.length).toBeGreaterThan(3);
+  expect(plain.filter((value) => value !== null)).toEqual(await bySql(how, TEXT, plainCells));
 });
 test('both tidy texts alike, and once is enough', async () => {
   const cells = texts([...SPACES.split(''), '="', '="', '"', '"', 'e', 'e', '\u0301', 'é']);

@@ -87,6 +87,11 @@ const floatOf = (field: ImportField, cell: string, type: string): ParsedSql => {
   const nudged = `${scaled} + CASE WHEN ${isInexact} THEN sign(${scaled}) * ${slack} ELSE 0 END`;
   return [`try_cast(round(${nudged}) AS BIGINT)`, `NOT isfinite(${scaled})`];
 };
+/** A double holds these 15 digits, and reads them much faster than a DECIMAL does. */
+export const plainDecimalSql = (cell: string, scale: number): Readonly<Record<'isPlain' | 'value', string>> => ({
+  isPlain: regexMatchSql(cell, `-?[0-9]{1,${15 - scale}}(\\.[0-9]{1,${scale}})?`),
+  value: `(try_cast(${cell} AS DOUBLE) * ${10 ** scale})::BIGINT`,
+});
 const numberOf = (field: ImportField, cell: string, type: string): ParsedSql => {
   if (isFloat(type)) return floatOf(field, cell, type);
   const { scale = 0, round = false } = field;
@@ -118,10 +123,9 @@ const numberOf = (field: ImportField, cell: string, type: string): ParsedSql => 
     `NOT ${regexMatchSql(cell, amountPattern(field))} OR ${field.decimal === undefined ? regexMatchSql(cell, ambiguousPattern(field)) : 'false'}`,
   );
   if (field.places === undefined || field.decimal === 'comma') return [value, misshapen];
-  // A double holds these 15 digits, and reads them much faster than a DECIMAL does.
-  const isPlain = regexMatchSql(cell, `-?[0-9]{1,${15 - scale}}(\\.[0-9]{1,${scale}})?`);
+  const { isPlain, value: plain } = plainDecimalSql(cell, scale);
   return [
-    `CASE WHEN ${isPlain} THEN (try_cast(${cell} AS DOUBLE) * ${10 ** scale})::BIGINT ELSE ${value} END`,
+    `CASE WHEN ${isPlain} THEN ${plain} ELSE ${value} END`,
     `CASE WHEN ${isPlain} THEN false ELSE ${misshapen} END`,
   ];
 };

@@ -14,12 +14,15 @@ import { escapeForRegex, type CsvLayout, type FileRows } from '@scs/ingest';
 const WINDOW = 64 * 1024;
 
 /**
- * Checks that the file is RFC 4180 in UTF-8, with one header in line 1, rows of that width and no
- * empty rows.
+ * Counts the rows below the header. Returns undefined unless the file is RFC 4180 in UTF-8, with
+ * one header in line 1, rows of that width and no empty rows.
  */
-export const isStrictCsv = async (path: string, { encoding, delimiter, lead, names }: CsvLayout): Promise<boolean> => {
+export const countStrictCsv = async (
+  path: string,
+  { encoding, delimiter, lead, names }: CsvLayout,
+): Promise<number | undefined> => {
   const end = /^[^\r\n]+(\r?\n)$/.exec(lead)?.[1];
-  if (encoding !== 'utf-8' || end === undefined || !',;\t|'.includes(delimiter) || names.length > 200) return false;
+  if (encoding !== 'utf-8' || end === undefined || !',;\t|'.includes(delimiter) || names.length > 200) return undefined;
   const bytewise = (text: string): string => Buffer.from(text).toString('latin1');
   const d = escapeForRegex(delimiter);
   const cell = `(?:[^"${d}\\r\\n]*|"[^"]*(?:""[^"]*)*")`;
@@ -30,12 +33,14 @@ export const isStrictCsv = async (path: string, { encoding, delimiter, lead, nam
     .join(d);
   const row = new RegExp(`(?![${d}" \\t]*[\\r\\n]|\xef\xbb\xbf|${header})${shape}`, 'y');
   let next = new RegExp(`(?:\xef\xbb\xbf)?(?=${escapeForRegex(bytewise(lead))})${shape}`, 'y');
+  let lines = 0;
   /** Returns the length of the prefix that consists of complete rows. */
   const rowsIn = (text: string): number => {
     let at = 0;
     for (next.lastIndex = 0; next.test(text); next.lastIndex = at) {
       at = next.lastIndex;
       next = row;
+      lines++;
     }
     return at;
   };
@@ -48,9 +53,11 @@ export const isStrictCsv = async (path: string, { encoding, delimiter, lead, nam
     if (at === 0) {
       // The last row may lack its line end.
       const last = bytes.length < WINDOW && isUtf8(bytes) && !bytes.includes(0x1a);
-      return bytes.length === 0 || (last && rowsIn(bytes.toString('latin1') + end) === bytes.length + end.length);
+      const isWhole =
+        bytes.length === 0 || (last && rowsIn(bytes.toString('latin1') + end) === bytes.length + end.length);
+      return isWhole ? Math.max(0, lines - 1) : undefined;
     }
-    if (!isUtf8(bytes.subarray(0, at))) return false;
+    if (!isUtf8(bytes.subarray(0, at))) return undefined;
     position += at;
   }
 };

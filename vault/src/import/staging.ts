@@ -34,6 +34,7 @@ import { asText, cellOf, inUtcSql, regexMatchSql, readField, type ExpectedField 
 import { findingOf, tallyOf } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders, type DigestReader } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-attributes.ts';
+import { plainValueSql } from './plain-cells.ts';
 import { currencyRemark, remarksOn, tooPreciseSql, valueOf } from './remarks.ts';
 import { damaged, withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
@@ -72,6 +73,7 @@ export interface StagedFile {
 }
 export const originalColumn = (field: string): string => quoteIdentifier(`written/${field}`);
 const preciseColumn = (field: string): string => quoteIdentifier(`precise/${field}`);
+const plainColumn = (field: string): string => quoteIdentifier(`plain/${field}`);
 export const formerColumn = (field: string): string => quoteIdentifier(`former/${field}`);
 
 /** A field, with the SQL expression and type of its raw cell. */
@@ -149,16 +151,23 @@ interface Pass {
  * the rows by it.
  */
 const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, digests }: Pass, tidied: boolean) => {
-  const reads = inputs.map(({ field, type }) => ({
-    field,
-    ...(digests.get(field.name) ?? field.read?.(type) ?? readField(field, type)),
-  }));
+  const plain = new Map<string, string>();
+  const reads = inputs.map(({ field, type }) => {
+    const special = digests.get(field.name) ?? field.read?.(type);
+    const { value, checks } = special ?? readField(field, type);
+    const ofPlain = special ? undefined : plainValueSql(field, type);
+    if (ofPlain === undefined) return { field, value, checks };
+    plain.set(field.name, `${ofPlain} AS ${plainColumn(field.name)}`);
+    return { field, value: `coalesce(${plainColumn(field.name)}, ${value})`, checks };
+  });
+  const unlessPlain = ({ name }: ExpectedField, expression: string): string =>
+    plain.has(name) ? `CASE WHEN ${plainColumn(name)} IS NULL THEN ${expression} END` : expression;
   const faults: (CellProblem & { readonly field: ExpectedField })[] = [];
   const cases = reads.flatMap(({ field, checks }) =>
     checks.map(({ wrong, special, ...fault }) => {
       const index = faults.push({ field, ...fault }) - 1;
       if (special) faults.push({ field, ...fault, says: special.says });
-      return `WHEN ${wrong} THEN ${special ? `CASE WHEN ${special.when} THEN ${index + 1} ELSE ${index} END` : index}`;
+      return `WHEN ${unlessPlain(field, wrong)} THEN ${special ? `CASE WHEN ${special.when} THEN ${index + 1} ELSE ${index} END` : index}`;
     }),
   );
   if (!tidied) cases.push(...inputs.flatMap(needsSecondPass).map((untidy) => `WHEN ${untidy} THEN ${faults.length}`));
@@ -174,7 +183,7 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
   ];
   const precise = inputs.flatMap(({ field, type }) => {
     const ofRow = tooPreciseSql(field, type);
-    return ofRow === undefined ? [] : [{ name: field.name, ofRow }];
+    return ofRow === undefined ? [] : [{ name: field.name, ofRow: unlessPlain(field, ofRow) }];
   });
   const values = [
     ...precise.map(({ name, ofRow }) => `${ofRow} AS ${preciseColumn(name)}`),
@@ -187,7 +196,8 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
     `CREATE OR REPLACE TEMP ${table.format === 'parquet' ? 'VIEW' : 'TABLE'} checked AS SELECT ${values.join(', ')}, wrong, number FROM (
        SELECT *, ${reads.map(({ field, value }) => `${value} AS ${valueOf(field.name)}`).join(', ')},
          CASE WHEN NOT is_kept THEN ${FILTERED} ${cases.join(' ')} END AS wrong
-       FROM (SELECT ${cells.join(', ')}, ${isKept} AS is_kept, ${table.number} AS number FROM ${table.source})
+       FROM (SELECT ${['*', ...plain.values()].join(', ')}
+         FROM (SELECT ${cells.join(', ')}, ${isKept} AS is_kept, ${table.number} AS number FROM ${table.source}))
        ${Array.from(digests.values(), ({ join }) => join).join(' ')})`,
   );
   const counts = await sql.rows(

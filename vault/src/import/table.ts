@@ -25,7 +25,7 @@ import {
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql } from '../store/database/database.ts';
 import { storageFullError } from '../store/database/disk-space.ts';
-import { isStrictCsv, rewriteAsStrictCsv } from './plain-csv.ts';
+import { countStrictCsv, rewriteAsStrictCsv } from './plain-csv.ts';
 
 export type ImportFormat = FileFormat;
 export interface ImportFile {
@@ -42,7 +42,7 @@ export interface FileTable {
   /** The SQL expressions of the rows and of a row's number, counted from 1. */
   readonly source: string;
   readonly number: string;
-  /** The row count that the file's metadata states. */
+  /** The row count that the file's metadata states, or that was found in checking its layout. */
   readonly rows?: bigint;
   readonly columns: readonly TableColumn[];
   /** A description of the file's layout, appended to messages about columns. */
@@ -196,8 +196,8 @@ export const openTable = async (
   }
   const rows = await textRows({ path, format }, wanted ?? [], { csv: { ...rules.csv, encoding }, sheet: rules.sheet });
   const copy = join(store.folders.incoming, randomUUID());
-  const opened = (csv: string, delimiter: string): OpenTable => ({
-    table: partitioned(csvTable(csv, delimiter, format, rows), name),
+  const opened = (csv: string, delimiter: string, count?: number): OpenTable => ({
+    table: partitioned({ ...csvTable(csv, delimiter, format, rows), ...(count && { rows: BigInt(count) }) }, name),
     located: (error) => withLine(error, rows),
     close: () => rm(copy, { force: true }),
   });
@@ -208,7 +208,8 @@ export const openTable = async (
   };
   try {
     const { layout } = rows;
-    if (layout && (await isStrictCsv(path, layout))) return opened(path, layout.delimiter);
+    const count = layout && (await countStrictCsv(path, layout));
+    if (layout && count !== undefined) return opened(path, layout.delimiter, count);
     await writeFile(copy, rewriteAsStrictCsv(rows, between), { mode: 0o600 });
     return opened(copy, ',');
   } catch (error) {
