@@ -8,19 +8,27 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import type { Plan } from '@scs/protocol/plan';
-import { isJoin, TABLE_COLUMN } from '@scs/protocol/sql';
+import { isJoin, TABLE_COLUMN, type ResolvedSql } from '@scs/protocol/sql';
 import type { ExecutionContext, PlanResult } from './execution-context.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
 import { StartedDatabase, type LockedDatabase, type QueryLimits } from './locked-database.ts';
 import { evaluate, executionOf, readFault } from './run-plan.ts';
+import { contributionsOf } from './sql/contributions.ts';
 import type { Input } from './sql/records.ts';
-import { unboundedReport } from './sql/report.ts';
+import { runReportWithSums, type ReportWithSums } from './sql/report.ts';
 import { peopleByKey } from './sql/true-keys.ts';
 
 type Limits = Omit<QueryLimits, 'timeoutMs'>;
 type Given = Omit<ExecutionContext, 'columns'>;
 
 const DEFAULT_LIMITS: Limits = { memoryBytes: 2 ** 30, threads: 1 };
+
+/** The true sums of so many statements are kept. */
+const KEPT_SUMS = 64;
+
+/** One key for each statement. Statements that differ in bounds and weights alone have the same. */
+const keysOf = ({ statements, ...scan }: ResolvedSql): string[] =>
+  statements.map((one) => JSON.stringify([scan, one.input, one.dimensions, contributionsOf(one)]));
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
@@ -47,11 +55,19 @@ export class LocalSnapshot implements Disposable {
   readonly input: Input;
   readonly #memoryBytes: number;
   readonly #closing: DisposableStack;
+  readonly #lastSubject: number | undefined;
+  readonly #sums = new Map<string, number[][]>();
   #last: Promise<unknown> = Promise.resolve();
 
-  private constructor(database: LockedDatabase, input: Input, memoryBytes: number, closing: DisposableStack) {
+  private constructor(
+    database: LockedDatabase,
+    { lastSubject, ...input }: Input,
+    memoryBytes: number,
+    closing: DisposableStack,
+  ) {
     this.database = database;
     this.input = input;
+    this.#lastSubject = lastSubject;
     this.#memoryBytes = memoryBytes;
     this.#closing = closing;
   }
@@ -75,7 +91,7 @@ export class LocalSnapshot implements Disposable {
   }
 
   /** Like `open` for a snapshot and a file of its subjects, which the caller owns. */
-  static async of(input: Pick<Input, 'snapshot' | 'eligible'>, limits: Limits): Promise<LocalSnapshot> {
+  static async of(input: Pick<Input, 'snapshot' | 'eligible' | 'lastSubject'>, limits: Limits): Promise<LocalSnapshot> {
     const started = await StartedDatabase.start();
     const closing = new DisposableStack();
     const database = closing.use(await started.lock([input.snapshot, input.eligible], limits));
@@ -84,15 +100,24 @@ export class LocalSnapshot implements Disposable {
 
   /** Runs a plan as a slice's executor does, but without a time limit. */
   run(plan: Plan): Promise<ExecutorOutcome<PlanResult>> {
-    return this.#inTurn(plan, evaluate);
+    return this.#inTurn(plan, async (given) => {
+      if (!plan.sql || isJoin(plan.sql)) return evaluate(given);
+      const report = await this.#report(given, plan.sql);
+      return report.ok ? done(report.value.result) : report;
+    });
   }
 
-  /** The values of each sum of each statement of a report, with nobody scaled down. */
+  /**
+   * The values of each sum of each statement of a report, with nobody scaled down. After a `run` of
+   * the same sums, the records are not read again.
+   */
   unboundedSums(plan: Plan): Promise<ExecutorOutcome<number[][][]>> {
     return this.#inTurn(plan, async (given) => {
       if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report that matches nobody has such sums.');
-      const execution = await executionOf(given);
-      return execution.ok ? done(await unboundedReport(execution.value, plan.sql)) : execution;
+      const kept = keysOf(plan.sql).map((key) => this.#sums.get(key));
+      if (kept.every((sums) => sums !== undefined)) return done(kept);
+      const report = await this.#report(given, plan.sql);
+      return report.ok ? done(report.value.sums) : report;
     });
   }
 
@@ -103,6 +128,16 @@ export class LocalSnapshot implements Disposable {
       const execution = await executionOf(given);
       return execution.ok ? done(await peopleByKey(execution.value, plan.sql)) : execution;
     });
+  }
+
+  async #report(given: Given, sql: ResolvedSql): Promise<ExecutorOutcome<ReportWithSums>> {
+    const files = { ...given.files, ...(this.#lastSubject && { lastSubject: this.#lastSubject }) };
+    const execution = await executionOf({ ...given, files });
+    if (!execution.ok) return execution;
+    const report = await runReportWithSums(execution.value, sql);
+    if (this.#sums.size >= KEPT_SUMS) this.#sums.clear();
+    for (const [i, key] of keysOf(sql).entries()) this.#sums.set(key, report.sums[i]!);
+    return done(report);
   }
 
   /** Plans share one connection and its temporary tables, so they take turns. */

@@ -84,7 +84,7 @@ export const executionOf = async (
     return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
   const unfit = unfitness(plan, columns);
   if (unfit) return unfit;
-  const mask = await eligibleMask(database, files.eligible, columns);
+  const mask = files.lastSubject === undefined ? await eligibleMask(database, files.eligible, columns) : undefined;
   return done({ ...given, columns, files: { ...files, ...(mask && { mask }) } });
 };
 

@@ -5,7 +5,7 @@
  * depends on who matches the query.
  */
 import type { Plan } from '@scs/protocol/plan';
-import { isWithin, type Input, type SubjectRange } from './sql/records.ts';
+import { isWithin, numbersIn, type Input, type SubjectRange } from './sql/records.ts';
 import type { LockedDatabase } from './locked-database.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { integer, SqlParameters } from './statement.ts';
@@ -63,22 +63,36 @@ export const rangesFor = (
   return Math.min(people, band(needed / (memoryBytes / 2)));
 };
 
-/**
- * Splits a range into parts with about equally many eligible subjects. There are fewer parts if
- * there are too few subjects.
- */
-const splitRange = async (
+/** The first subject of each part of a range. */
+const firstSubjects = async (
   { database, files, columns }: ExecutionContext,
   whole: SubjectRange,
   parts: number,
-): Promise<readonly SubjectRange[]> => {
-  if (parts === 1) return [whole];
+): Promise<readonly string[]> => {
+  if (files.lastSubject !== undefined) {
+    const { from, below } = numbersIn(whole, files.lastSubject);
+    const firsts = Array.from({ length: parts }, (_, i) => from + Math.floor((i * (below - from)) / parts));
+    return [...new Set(firsts)].map(String);
+  }
   const parameters = new SqlParameters();
   const eligible = parameters.add({ type: 'text', value: files.eligible });
   const among = `SELECT subject, ntile(${integer(parts, parameters)}) OVER (ORDER BY subject) AS part
   FROM read_parquet(${eligible}) WHERE ${isWithin(whole, columns.get('subject')!, parameters)}`;
   const sql = `SELECT CAST(min(subject) AS VARCHAR) FROM (${among}) GROUP BY part ORDER BY part`;
-  const [, ...bounds] = (await database.rows({ sql, parameters: parameters.list })).map(([first]) => String(first));
+  return (await database.rows({ sql, parameters: parameters.list })).map(([first]) => String(first));
+};
+
+/**
+ * Splits a range into parts with about equally many eligible subjects. There are fewer parts if
+ * there are too few subjects.
+ */
+const splitRange = async (
+  execution: ExecutionContext,
+  whole: SubjectRange,
+  parts: number,
+): Promise<readonly SubjectRange[]> => {
+  if (parts === 1) return [whole];
+  const [, ...bounds] = await firstSubjects(execution, whole, parts);
   return [...bounds, undefined].map((below, i) => ({
     ...whole,
     ...(i > 0 && { from: bounds[i - 1]! }),

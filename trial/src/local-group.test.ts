@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Policy } from '@scs/protocol/governance';
 import { readAnswers } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
@@ -9,7 +10,8 @@ import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { snapshotOfRows, type TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { LocalGroup, type LocalVault, type RunnerOptions } from './index.ts';
+import { writeQuery } from '@scs/executor/internal/testing/parquet.ts';
+import { LocalGroup, LocalSnapshot, privateFolder, type LocalVault, type RunnerOptions } from './index.ts';
 
 const catalogue = joinCatalogue();
 const ending = new DisposableStack();
@@ -82,6 +84,29 @@ describe('the truth', () => {
   test('of a join bounds nobody either', async () => {
     expect(await truthOf(MEMBERS)).toEqual([[['41', String(40 * 256 + HEAVY_CENTS)]]]);
   });
+});
+
+test('numbered subjects give the same answer over several ranges, and its truth is not read again', async () => {
+  const people = 70_001;
+  using folder = privateFolder();
+  const records = `SELECT 1 + i % ${people} AS subject, ['COFFEE', 'TEA'][1 + i % 2] AS "purchase.commodity",
+    i % 900 AS "purchase.cents" FROM range(150000) t(i)`;
+  const snapshot = await writeQuery(join(folder.path, 'records.parquet'), records);
+  const eligible = await writeQuery(join(folder.path, 'people.parquet'), `FROM range(1, ${people + 1}) t(subject)`);
+  const limits = { memoryBytes: 48 * 1024 ** 2, threads: 1 };
+  using listed = await LocalSnapshot.of({ snapshot, eligible }, limits);
+  using numbered = await LocalSnapshot.of({ snapshot, eligible, lastSubject: people }, limits);
+  const groupWith = (one: LocalSnapshot): LocalGroup => groupOf([{ vault: 'a/main', domain: DOMAIN, snapshot: one }]);
+  const truthWith = async (one: LocalSnapshot) => (await groupWith(one).truth(reportOf(SALES), postgres)).map(textsOf);
+  const answerWith = async (one: LocalSnapshot) => textsOf(await asked(groupWith(one), SALES, { noise: false }));
+  const truth = await truthWith(listed);
+  const reads = vi.spyOn(numbered.database, 'result');
+
+  expect(await answerWith(numbered)).toEqual(await answerWith(listed));
+  expect(reads.mock.calls.length).toBeGreaterThan(1);
+  reads.mockClear();
+  expect(await truthWith(numbered)).toEqual(truth);
+  expect(reads).not.toHaveBeenCalled();
 });
 
 describe('without noise', () => {

@@ -76,7 +76,12 @@ const edgeNumbers = ({ type }: Value, edges: readonly string[]): readonly bigint
     return type === 'decimal' ? edge : edge / DECIMAL_ONE + BigInt(edge % DECIMAL_ONE > 0n);
   });
 
-export const compileStatement = (compiler: Compiler, statement: PlanStatement): CompiledStatement => {
+/** With `firstSubject` the subjects are consecutive numbers, and their places need no join. */
+export const compileStatement = (
+  compiler: Compiler,
+  statement: PlanStatement,
+  firstSubject?: number,
+): CompiledStatement => {
   const { terms } = compiler;
   const input = compiler.relation(statement.input);
   const contributions = contributionsOf(statement);
@@ -138,7 +143,10 @@ export const compileStatement = (compiler: Compiler, statement: PlanStatement): 
   const selected = columns.map(({ sql }) => sql);
   const words = columns.reduce((sum, { width }) => sum + WORDS[width], 0);
   const { from } = terms.providing(isGrouped ? input : compiler.groups(grouping, input), selected);
-  const rows = `SELECT place, ${selected.join(', ')} FROM ${from} AS r JOIN people USING (subject)`;
+  const rows =
+    firstSubject === undefined
+      ? `SELECT place, ${selected.join(', ')} FROM ${from} AS r JOIN people USING (subject)`
+      : `SELECT CAST(subject - ${firstSubject} AS INTEGER) AS place, ${selected.join(', ')} FROM ${from} AS r`;
   const isMerged = tellGroupsApart(terms, cellValues, grouping.keys);
   const folds = !isMerged && isWorthFolding(columns, terms.groupsPerSubject(grouping.keys));
   return {

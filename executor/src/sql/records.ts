@@ -25,8 +25,16 @@ export interface Input {
   readonly eligible: string;
   /** A 0 or 1 for each subject from `from` on: 1 for the eligible. It begins and ends with 0. */
   readonly mask?: { readonly from: bigint; readonly bits: string };
+  /** Set if the subjects are 1 to this number, and all are eligible. No slice sets it. */
+  readonly lastSubject?: number;
   readonly subjects?: SubjectRange;
 }
+
+/** The ends of a range of the subjects from 1 to `last`. */
+export const numbersIn = ({ from, below }: SubjectRange, last: number): Readonly<Record<'from' | 'below', number>> => ({
+  from: Number(from ?? 1),
+  below: Number(below ?? last + 1),
+});
 
 /** The range as a condition on the column `subject`, which has that type. */
 export const isWithin = ({ from, below }: SubjectRange, type: string, parameters: SqlParameters): string => {
@@ -189,9 +197,11 @@ const decoded = (
 };
 
 /** A query of the eligible subjects' rows. No expression of a plan sees any other (rule A2). */
-const eligibleRows = ({ snapshot, laterSegments = [], eligible, mask }: Input, parameters: SqlParameters): string => {
+const eligibleRows = (input: Input, parameters: SqlParameters): string => {
+  const { snapshot, laterSegments = [], eligible, mask, lastSubject } = input;
   const text = (value: string): string => parameters.add({ type: 'text', value });
   const segments = [{ path: snapshot }, ...laterSegments];
+  if (lastSubject !== undefined) return rangeRowsSql(segments, text);
   if (!mask)
     return `SELECT * FROM (${rangeRowsSql(segments, text)}) SEMI JOIN read_parquet(${text(eligible)}) USING (subject)`;
   const place = `least(greatest(subject - (${mask.from}), 0), ${mask.bits.length - 1})`;
@@ -228,6 +238,10 @@ export const recordsQuery = (sources: readonly ColumnSource[], scan: Scan, of?: 
  * A query of the eligible subjects in the input's range, each with its place among them from 0 on.
  */
 export const peopleQuery = ({ columns, input, parameters }: Omit<Scan, 'readers'>): string => {
+  if (input.lastSubject !== undefined) {
+    const { from, below } = numbersIn(input.subjects ?? {}, input.lastSubject);
+    return `SELECT range AS subject, CAST(range - ${from} AS INTEGER) AS place FROM range(${from}, ${below})`;
+  }
   const path = parameters.add({ type: 'text', value: input.eligible });
   const range = isWithin(input.subjects ?? {}, columns.get('subject')!, parameters);
   return `SELECT subject, CAST(row_number() OVER (ORDER BY subject) - 1 AS INTEGER) AS place FROM read_parquet(${path}) WHERE ${range}`;

@@ -7,7 +7,7 @@ import { SqlParameters, type Columns, type SqlStatement } from '../statement.ts'
 import { forEachRange, type Weight } from '../subject-ranges.ts';
 import { compileStatement, type CompiledStatement } from './contributions.ts';
 import { personRows } from './person-rows.ts';
-import { peopleQuery, recordsQuery, type Input, type SubjectRange } from './records.ts';
+import { numbersIn, peopleQuery, recordsQuery, type Input, type SubjectRange } from './records.ts';
 import { Compiler, recordTables } from './relations.ts';
 import { boundedOutput, unboundedSums } from './scaling.ts';
 import { peopleOf, type People } from './vectors.ts';
@@ -30,9 +30,10 @@ export interface CompiledReport {
 
 export const compileReport = (plan: ResolvedSql, columns: Columns, input: Input): CompiledReport => {
   const isAlone = plan.statements.length === 1;
+  const first = input.lastSubject === undefined ? undefined : numbersIn(input.subjects ?? {}, input.lastSubject).from;
   const statements = plan.statements.map((planned) => {
     const compiler = new Compiler(plan);
-    const { query, ...reading } = compileStatement(compiler, planned);
+    const { query, ...reading } = compileStatement(compiler, planned, first);
     const statement = isAlone
       ? compiler.statement(query, columns, input)
       : compiler.terms.statement(compiler.withTables(query));
@@ -132,23 +133,51 @@ const overRanges = <T>(
   return forEachRange(execution, addRange, weightOf(plan, compileReport(plan, columns, files)));
 };
 
+/** The output has a statement's count of people clipped right after its other numbers. */
+const withClippedCounts = (plan: ResolvedSql): ResolvedSql => ({
+  ...plan,
+  statements: plan.statements.flatMap((statement) => [statement, ...clippedCounts({ statements: [statement] })]),
+});
+const addOutputs = (cells: bigint[], outputs: readonly (readonly bigint[])[]): void => {
+  for (const [place, number] of outputs.flat().entries()) cells[place]! += number;
+};
+
 export const runReport = async (execution: ExecutionContext, plan: ResolvedSql): Promise<PlanResult> => {
   const cells = Array.from({ length: outputSize(plan) }, () => 0n);
-  // The output has a statement's count of people clipped right after its other numbers.
-  const statements = plan.statements.flatMap((statement) => [statement, ...clippedCounts({ statements: [statement] })]);
-  await overRanges(execution, { ...plan, statements }, boundedOutput, (outputs) => {
-    for (const [place, number] of outputs.flat().entries()) cells[place]! += number;
-  });
+  await overRanges(execution, withClippedCounts(plan), boundedOutput, (outputs) => addOutputs(cells, outputs));
   return { cells, audience: new Uint8Array() };
 };
 
-/** The values of each sum of each statement, with nobody scaled down. No slice calls it. */
-export const unboundedReport = async (execution: ExecutionContext, plan: ResolvedSql): Promise<number[][][]> => {
-  let totals: number[][][] = [];
-  const take = (_: PlanStatement, people: People): number[][] => unboundedSums(people);
-  await overRanges(execution, plan, take, (outputs) => {
-    const before = totals;
-    totals = outputs.map((sums, a) => sums.map((sum, s) => sum.map((value, i) => value + (before[a]?.[s]?.[i] ?? 0))));
+export interface ReportWithSums {
+  readonly result: PlanResult;
+  /** The values of each sum of each statement, with nobody scaled down. */
+  readonly sums: number[][][];
+}
+
+/** Gives the result of `runReport`, and the true sums from the same pass. No slice calls it. */
+export const runReportWithSums = async (execution: ExecutionContext, plan: ResolvedSql): Promise<ReportWithSums> => {
+  const cells = Array.from({ length: outputSize(plan) }, () => 0n);
+  const totals = new Map<PlanStatement, number[][]>();
+  const take = (statement: PlanStatement, people: People) => {
+    let output: readonly bigint[] = [];
+    const sums = unboundedSums(people, (same) => void (output = boundedOutput(statement, same)));
+    return { statement, output, sums };
+  };
+  await overRanges(execution, withClippedCounts(plan), take, (taken) => {
+    addOutputs(
+      cells,
+      taken.map(({ output }) => output),
+    );
+    for (const { statement, sums } of taken) {
+      const before = totals.get(statement);
+      totals.set(
+        statement,
+        sums.map((sum, s) => sum.map((value, i) => value + (before?.[s]?.[i] ?? 0))),
+      );
+    }
   });
-  return totals;
+  return {
+    result: { cells, audience: new Uint8Array() },
+    sums: plan.statements.map((statement) => totals.get(statement)!),
+  };
 };

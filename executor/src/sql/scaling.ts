@@ -78,12 +78,24 @@ const normHistograms = ({ histograms }: NormsStatement, { vectors, each }: Peopl
 export const boundedOutput = (statement: Statement, people: People): readonly bigint[] =>
   statement.kind === 'sums' ? scaledSums(statement, people) : normHistograms(statement, people);
 
-/** The values of each sum in the units of its column, with nobody scaled down. */
-export const unboundedSums = ({ vectors, each }: People): number[][] => {
+/**
+ * The values of each sum in the units of its column, with nobody scaled down. `read` must visit the
+ * people once, and may bound them in the same pass.
+ */
+export const unboundedSums = (
+  { vectors, each }: People,
+  read = (people: People): void => people.each(() => undefined),
+): number[][] => {
   const totals = vectors.map(({ size }) => new Float64Array(size + 1));
-  each((first, count) => {
-    for (const [s, { slots, entries }] of vectors.entries())
-      for (let i = 0; i < count; i++) totals[s]![slots[first + i]!]! += entries[i]!;
-  });
+  const adding: People['each'] = (visit) =>
+    each((first, count) => {
+      for (let s = 0; s < vectors.length; s++) {
+        const { slots, entries } = vectors[s]!;
+        const total = totals[s]!;
+        for (let i = 0; i < count; i++) total[slots[first + i]!]! += entries[i]!;
+      }
+      visit(first, count);
+    });
+  read({ vectors, each: adding });
   return totals.map((total, s) => Array.from(total.subarray(0, -1), (sum) => sum / vectors[s]!.unit));
 };
