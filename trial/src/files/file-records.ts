@@ -16,7 +16,14 @@ import { importFile, type MappedFile } from './import-file.ts';
 import { inferredFiles, type InferredFiles } from './inferred.ts';
 import { byTable, openData } from './layout.ts';
 import { Scratch, type ReadOptions } from './scratch.ts';
-import { mergeTables, openSnapshot, writeSnapshot, writeTable, type WrittenRecords } from './snapshot.ts';
+import {
+  mergeTables,
+  openSnapshot,
+  writeRowForEach,
+  writeSnapshot,
+  writeTable,
+  type WrittenRecords,
+} from './snapshot.ts';
 
 export interface FileOptions extends ReadOptions {
   /** Each is one Vault: a file, or a folder with a file for each table. */
@@ -90,12 +97,14 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
   const snapshots = new Map<string, LocalSnapshot>();
   for (const [vault, own] of Map.groupBy(mapped, ({ file }) => file.vault)) {
     checkOneEach(own);
-    const write = own.length === 1 ? writeSnapshot : writeTable;
     const tables: Record<string, string> = {};
     let only: WrittenRecords | undefined;
     for (const one of own) {
       const { file, domain: table, mapping } = one;
-      const needsOneRow = options.catalogue !== undefined && hasOneRowPerSubject(catalogue, table);
+      const hasOneRow = hasOneRowPerSubject(catalogue, table);
+      const needsOneRow = hasOneRow && options.catalogue !== undefined;
+      const writeAlone = hasOneRow ? writeRowForEach : writeSnapshot;
+      const write = own.length === 1 ? writeAlone : writeTable;
       const imported = await importFile(scratch, one, { catalogue, needsOneRow, write });
       const { rows, people } = imported;
       tables[table] = imported.path;

@@ -28,7 +28,7 @@ export interface ReadOptions {
 /** Each thread needs memory of its own. */
 export const THREADS = Math.min(4, availableParallelism());
 /** Beyond this, DuckDB writes to the folder. Each column of a file needs buffers. */
-const memoryLimit = (columns: number): string => `${THREADS * (128 + 4 * columns)}MiB`;
+const memoryLimit = (columns: number): string => `${128 + THREADS * (64 + 4 * columns)}MiB`;
 
 /** Turns an error of reading into a ScsError that names the file. */
 export const fileError = (cause: unknown, path: string): unknown =>

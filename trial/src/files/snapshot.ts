@@ -29,6 +29,16 @@ export const writeSnapshot = async (scratch: Scratch, select: string): Promise<W
   return counted(scratch, await write(scratch, numbered), 'max(subject)');
 };
 
+/** Like `writeSnapshot`. If every row is indeed another person, the rows need no sorting. */
+export const writeRowForEach = async (scratch: Scratch, select: string): Promise<WrittenRecords> => {
+  const [row] = await scratch.sql.rows(
+    `SELECT count(*) AS rows, count(DISTINCT hash(subject)) AS people FROM (${select})`,
+  );
+  const people = Number(row?.['people']);
+  if (people !== Number(row?.['rows'])) return writeSnapshot(scratch, select);
+  return { path: await write(scratch, `SELECT * REPLACE (row_number() OVER () AS subject) FROM (${select})`), people };
+};
+
 /** One of several tables keeps its subjects' names, so that `mergeTables` can tell them apart. */
 export const writeTable = async (scratch: Scratch, select: string): Promise<WrittenRecords> =>
   counted(scratch, await write(scratch, select), 'count(DISTINCT subject)');
@@ -44,7 +54,7 @@ export const openSnapshot = async (
   closing: DisposableStack,
 ): Promise<LocalSnapshot> => {
   const eligible = await write(scratch, `SELECT range AS subject FROM range(1, ${people + 1})`);
-  const snapshot = closing.use(await LocalSnapshot.of({ snapshot: path, eligible }, LIMITS));
+  const snapshot = closing.use(await LocalSnapshot.of({ snapshot: path, eligible, lastSubject: people }, LIMITS));
   closing.use(addAbortListener(scratch.signal, () => snapshot.database.interrupt()));
   return snapshot;
 };

@@ -11,7 +11,7 @@ export interface SourceColumn extends FileColumn {
 /** A file as the Vault's import exposes it. `source` is an SQL relation. */
 export interface SourceFile {
   readonly path: string;
-  readonly table: { readonly source: string; readonly columns: readonly SourceColumn[] };
+  readonly table: { readonly source: string; readonly rows?: bigint; readonly columns: readonly SourceColumn[] };
 }
 export interface TableColumn {
   /** Its name in SQL. */
@@ -84,7 +84,7 @@ export class Sample implements AsyncDisposable {
     for (const [file, { table }] of files.entries()) {
       const own = columns.flatMap(({ inFiles }) => inFiles[file] ?? []);
       const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, ${own.map(textSql).join()} FROM ${table.source}`;
-      const all = await sample.#count(`SELECT count(*) FROM ${table.source}`);
+      const all = Number(table.rows ?? (await sample.#count(`SELECT count(*) FROM ${table.source}`)));
       const every = Math.ceil(all / limit);
       const chosen = `WHERE hash(${own.map((column) => column.sql).join()}) % ${every} = 0 LIMIT ${2 * limit}`;
       const rows = every > 1 ? await sample.#count(`${insert} ${chosen}`) : await sample.#count(insert);

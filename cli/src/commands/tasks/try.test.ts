@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, afterEach, assert, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Estimate } from '@scs/client';
@@ -80,6 +81,15 @@ describe('files', { timeout: 30_000 }, () => {
     expect(rows[0]!['count']!.typicalError).toBeGreaterThan(3);
     expect(trial).toMatchObject({ dummyData: false, runs: 60, vaults: 2 });
     expect(readFileSync(north)).toEqual(before);
+  });
+
+  test('a Parquet file with typed columns has the truth of its CSV', async () => {
+    const parquet = join(folder, 'typed.parquet');
+    const instance = await DuckDBInstance.create();
+    await (await instance.connect()).run(`COPY (FROM '${north}') TO '${parquet}'`);
+    instance.closeSync();
+    const { rows } = await answerOf(...data(parquet), "SELECT count(*), avg(age) FROM typed WHERE sex = 'M'");
+    expect(rows).toMatchObject([{ count: { truth: 250 }, avg: { truth: expect.closeTo(47.6) } }]);
   });
 
   test('files that the statement names are tables of their own, and join by an identifier', async () => {
