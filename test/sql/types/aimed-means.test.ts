@@ -38,9 +38,9 @@ test.each(['creatinine', 'age', '13 - creatinine', 'creatinine - 13'])('avg(%s) 
   expect(rho).toBeLessThan(LIMIT / 2);
 });
 
-test('by default it takes a small part of the limit, and nothing the second time', async () => {
+test('by default one Task answers, and the second time is free', async () => {
   const { rho, runner } = await asked('SELECT avg(age) FROM result', 0.05, false);
-  expect(rho).toBeLessThan(LIMIT / 10);
+  expect(runner.requests).toHaveLength(1);
   expect((await asked('SELECT avg(age) FROM result', 0.05, false, runner)).rho).toBe(rho);
 });
 
@@ -57,7 +57,7 @@ test("an approval covers both of its Tasks, and no other column's", async () => 
     partners: [],
     sqlPlan: encodeSqlPlan(plan),
   });
-  const { runner } = await asked('SELECT avg(age) FROM result', 0.05, false);
+  const { runner } = await asked('SELECT avg(age) FROM result', 0.05, true);
   const coveredBy = (text: string): boolean[] => {
     const approved = { ...questionOf(wholePlan(reportOf(text))!), parameters: [] };
     return runner.requests.map(({ plan }) => isCovered(questionOf(plan), [{ ...approved, parts: partsOf(approved) }]));

@@ -171,16 +171,13 @@ export const isPrecedentBlurred = (limit: AggregateBudget, index: number, knowle
   return histogram !== undefined && histogram.deviation > STILL_CLEAR * best * aggregate.sums[index]!.sensitivity + 1;
 };
 
-/**
- * The sums of known bound whose size is worth a first Task. A mean without a range would have that
- * Task too, and must not cost more for having one.
- */
+/** The sums of known bound whose size is worth a first Task. */
 const sumsToSize = (aim: Aim, limit: AggregateBudget, knowledge: Knowledge): string[] => {
   const { aggregate, sums } = limit;
   const errorOfAll = leastError(aggregate, rhoOf([limit]), aim.people?.fewest ?? 0, knowledge.setting);
   const isWorthIt =
     aim.isRequired ||
-    sums.some(({ source, sum }) => source === 'unknown' || sum.isCentred) ||
+    sums.some(({ source }) => source === 'unknown') ||
     errorOfAll < aim.error / WORTH_SIZING;
   const isUnsized = (index: number): boolean => {
     if (!isMeasured(aggregate, index) || sums[index]!.source === 'unknown') return false;
