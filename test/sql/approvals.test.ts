@@ -130,6 +130,13 @@ describe('with parameters', () => {
   );
 });
 
+// Cells are the submitter's choice, so a condition on a group must not lie in the cells alone.
+const inGroup = (category: string) =>
+  `SELECT category, sum(spend) FROM purchase WHERE category = '${category}' GROUP BY 1`;
+const inLookup = (category: string) =>
+  `SELECT category, sum(spend) FROM purchase JOIN (VALUES ('${category}')) v (category) USING (category) GROUP BY 1`;
+const inWeeks = (from: string, to: string) =>
+  `SELECT date_trunc('week', day), sum(spend) FROM purchase WHERE day BETWEEN '${from}' AND '${to}' GROUP BY 1`;
 const PER_PERSON = 'SELECT subject, sum(spend) AS s FROM purchase GROUP BY 1';
 const OVERLAP = 'SELECT count(DISTINCT email) FROM purchase JOIN contact USING (email)';
 test.each([
@@ -161,10 +168,32 @@ test.each([
     'SELECT sum(x) FROM (SELECT lag(spend) OVER (PARTITION BY subject ORDER BY day) x FROM purchase) p',
     'SELECT sum(x) FROM (SELECT lag(spend) OVER (PARTITION BY subject ORDER BY day DESC) x FROM purchase) p',
   ],
+  [false, inGroup('TEA'), inGroup('COFFEE')],
+  [false, inLookup('TEA'), inLookup('COFFEE')],
+  [false, inWeeks('2017-01-02', '2017-01-29'), inWeeks('2017-03-06', '2017-04-02')],
   [true, OVERLAP, OVERLAP],
   [false, OVERLAP, `${OVERLAP} WHERE category = 'TEA'`],
   [false, OVERLAP, OVERLAP.replace('JOIN', 'LEFT JOIN')],
 ])('it is %s that "%s" covers "%s"', (expected, approved, asked) => expect(covers(approved, asked)).toBe(expected));
+
+test('two approved sums do not allow a count of the people in either', () => {
+  const old = "count(*) FILTER (WHERE age = 'old')";
+  const tea = "count(*) FILTER (WHERE category = 'TEA')";
+  const approvals = [old, tea].map((sum) => approval(questionOf(planOf(`SELECT ${sum} FROM purchase`))));
+  const apart = planOf(`SELECT ${old} FROM purchase; SELECT ${tea} FROM purchase`);
+  expect(isCovered(questionOf(apart), approvals)).toBe(true);
+  // Under the least bound, everybody who adds to either sum is scaled down.
+  const plan = planOf(`SELECT ${old}, ${tea} FROM purchase`) as SqlPlan;
+  const statements = plan.statements
+    .filter((one) => one.kind === 'sums')
+    .map((one) => ({
+      ...one,
+      sums: one.sums.map((sum) => ({ ...sum, length: '0.000001' })),
+      scaledDown: [{ sums: [1, 2], weight: 1000 }],
+    }));
+  expect(isCovered(questionOf({ ...plan, statements }), approvals)).toBe(false);
+  expect(isCovered(questionOf({ ...plan, statements }), [approval(questionOf(plan))])).toBe(true);
+});
 
 test('a column that is only scanned, and so could break ties, is not covered', () => {
   const plan = planOf('SELECT sum(spend) FROM purchase') as SqlPlan;

@@ -62,6 +62,14 @@ const UNORDERED: ReadonlySet<string> = new Set(['or', 'eq', 'ne', 'same', 'add',
 const PARAMETER = 'parameter';
 const OTHER_KEYS = '(other)';
 
+const isEverybody = (of: Contribution): boolean => of.fn === 'people' && !of.filter;
+/**
+ * The sums of one statement can share a factor, and a count of the people who are scaled down. Both
+ * show who adds to two of them, so two sums may stand together only if they were approved together.
+ */
+const pairsOf = (sums: readonly string[]): string[] =>
+  sums.flatMap((one, i) => sums.slice(0, i).map((other) => digestOf('together', [one, other].toSorted())));
+
 class NormalForm {
   readonly parts: string[] = [];
   readonly #isParameter: IsParameter;
@@ -244,18 +252,21 @@ class NormalForm {
     for (const text of statement.dimensions.flatMap(({ value }) => this.#searchedText(value, rows) ?? []))
       this.parts.push(digestOf('keys', idOf(rows), text));
     const isSearch = searchesKeys(statement) && dimensions.length === 0;
-    for (const { of } of statement.kind === 'sums' ? statement.sums : statement.histograms) {
-      // A search counts its people only for suppression.
-      if (isSearch && of.fn === 'people' && !of.filter) continue;
-      if (isSearch && isKeyBits(of) && !of.filter) {
-        this.parts.push(digestOf('keys', idOf(rows), this.#value(of.value, rows).id));
-        continue;
-      }
+    const partOf = (of: Contribution): string => {
+      if (isSearch && isKeyBits(of) && !of.filter) return digestOf('keys', idOf(rows), this.#value(of.value, rows).id);
       const call = this.#call(this.#unweighted(of, dimensions, rows), rows);
-      this.parts.push(digestOf('sum', idOf(rows), dimensions, { ...call, edges: undefined }));
+      return digestOf('sum', idOf(rows), dimensions, { ...call, edges: undefined });
+    };
+    if (statement.kind === 'lengths') {
+      this.parts.push(...statement.histograms.map(({ of }) => partOf(of)));
+      return;
     }
-    if (statement.kind === 'sums' && statement.clipped)
-      this.parts.push(digestOf('clipped', idOf(at(statement.clipped.input))));
+    const contributions = statement.sums.map(({ of }) => of);
+    // A search counts its people only for suppression.
+    if (!isSearch) this.parts.push(...contributions.filter(isEverybody).map(partOf));
+    const sums = contributions.filter((of) => !isEverybody(of)).map(partOf);
+    this.parts.push(...sums, ...pairsOf(sums));
+    if (statement.clipped) this.parts.push(digestOf('clipped', idOf(at(statement.clipped.input))));
   }
 }
 

@@ -130,19 +130,28 @@ export const Pattern = StatementRequest.pick({
 }).extend({ parts: z.array(z.string()).readonly() });
 export type Pattern = z.infer<typeof Pattern>;
 
+/** The parts of one question under each list of parameters. A large plan has many. */
+type KnownParts = Map<string, readonly string[]>;
+
 /** Whether each part of the question is in some pattern. So one report can hold several of them. */
-export const isCovered = (question: Question, patterns: readonly Omit<Pattern, 'state'>[]): boolean => {
+export const isCovered = (
+  question: Question,
+  patterns: readonly Omit<Pattern, 'state'>[],
+  knownParts: KnownParts = new Map(),
+): boolean => {
   const fitting = patterns.filter(
     ({ usage, partners }) =>
       usage === question.usage && (partners.length === 0 || question.partners.every((one) => partners.includes(one))),
   );
-  const verdicts = [...Map.groupBy(fitting, (pattern) => JSON.stringify(pattern.parameters)).values()].map((alike) => {
+  const verdicts = [...Map.groupBy(fitting, (pattern) => JSON.stringify(pattern.parameters))].map(([key, alike]) => {
     const known = new Set(alike.flatMap(({ parts }) => parts));
     const digits = alike[0]?.parts[0]?.length;
     const isParameter: IsParameter = (name, constants) =>
       constants.length > 0 &&
       (alike[0]?.parameters ?? []).some((one) => one.column === name && constants.every((value) => allows(one, value)));
-    return partsWith(question, isParameter).map((part) => known.has(part.slice(0, digits)));
+    const asked = knownParts.get(key) ?? partsWith(question, isParameter);
+    knownParts.set(key, asked);
+    return asked.map((part) => known.has(part.slice(0, digits)));
   });
   return verdicts[0]?.every((_, i) => verdicts.some((verdict) => verdict[i])) ?? false;
 };
@@ -155,8 +164,10 @@ export type Standing =
 /** `patterns` are those of one submitter in one Vault, the newest first. */
 export const standingOf = (question: Question, patterns: readonly Pattern[], now: number): Standing => {
   const inState = (wanted: Pattern['state']) => patterns.filter((pattern) => stateAt(pattern, now) === wanted);
-  const covering = (wanted: Pattern['state']) => inState(wanted).find((pattern) => isCovered(question, [pattern]));
-  if (isCovered(question, inState('approved'))) return { state: 'approved' };
+  const knownParts: KnownParts = new Map();
+  const covering = (wanted: Pattern['state']) =>
+    inState(wanted).find((pattern) => isCovered(question, [pattern], knownParts));
+  if (isCovered(question, inState('approved'), knownParts)) return { state: 'approved' };
   const waiting = covering('waiting');
   if (waiting) return { state: 'waiting', deadline: waiting.deadline ?? now };
   const declined = covering('declined');
