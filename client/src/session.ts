@@ -13,7 +13,7 @@ import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName } from './kube/client.ts';
 import { kubeConfig } from './kube/kubeconfig.ts';
 import { tryCluster } from './kube/optional-cluster.ts';
-import { ApprovalPending, waitForOwners } from './permissions/awaited-approval.ts';
+import { ApprovalPending, MAX_APPROVALS, waitForOwners } from './permissions/awaited-approval.ts';
 import { withOwnRules } from './permissions/ruled-quote.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './query/answer.ts';
@@ -71,8 +71,6 @@ export interface QuoteOptions extends AskOptions, Scope {
 /** A text, or a report that was planned under the session's rules. */
 export type Question = SqlSource | Report;
 
-/** An owner who could not check a text approves its Tasks one by one. */
-const MAX_APPROVALS = 4;
 const RULES_MS = 60_000;
 /** A Task that is paid for under outdated rules would not be found again. */
 const RULES_BEFORE_PAYING_MS = 5_000;

@@ -3,6 +3,7 @@ import type { Task } from '@scs/protocol/resources';
 import { coverageWarning } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
+import { approvalError } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 import { coverageOfStatus } from './task-summary.ts';
 
@@ -25,10 +26,11 @@ export const followTaskToEnd = async (invocation: Invocation, read: () => Promis
   const start = invocation.now().getTime();
   const shown = new Set<string>();
   while (!invocation.signal.aborted) {
-    const { status } = await read().catch((cause: unknown) => {
+    const task = await read().catch((cause: unknown) => {
       if (shown.size === 0 || !(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
       throw new ScsError('NotFound', 'Somebody deleted the task. kubectl symphony status task/NAME says what it cost.');
     });
+    const { status } = task;
     for (const [key, step] of stepsOf(status).filter(([known]) => !shown.has(known))) {
       const elapsed = ((invocation.now().getTime() - start) / 1000).toFixed(1).padStart(6);
       invocation.out(`${elapsed} s  ${step}`);
@@ -41,7 +43,10 @@ export const followTaskToEnd = async (invocation: Invocation, read: () => Promis
     }
     if (status?.state && ENDED.has(status.state)) {
       if (status.state !== 'completed')
-        throw new ScsError(status.reason ?? status.state, status.message ?? `The task ended ${status.state}.`);
+        throw (
+          approvalError(task) ??
+          new ScsError(status.reason ?? status.state, status.message ?? `The task ended ${status.state}.`)
+        );
       if (status.fee?.charged) invocation.out(`charged ${status.fee.charged} SYM of at most ${status.fee.maximum}`);
       return;
     }

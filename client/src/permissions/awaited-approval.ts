@@ -6,6 +6,9 @@ import type { WaitOptions } from '../api.ts';
 import { ScsError } from '../errors.ts';
 import { ownRulesIn, type RuledVault } from './own-rules.ts';
 
+/** An owner who could not check a text approves its Tasks one by one. */
+export const MAX_APPROVALS = 4;
+
 const refusing = ({ status }: Task, code: string) => status?.vaults?.filter(({ reason }) => reason === code) ?? [];
 
 /** The statement of this rejected Task lies before some Vaults' owners. */

@@ -41,7 +41,7 @@ const DAY_MS = 86_400_000;
 const waitingUntil = (deadline: number): Refusal =>
   refusal(
     'ApprovalPending',
-    `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z: ask again once they have approved it`,
+    `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z, at no cost: once they have approved it, ask again, or let kubectl symphony submit replace the task`,
   );
 
 const scannedBy = (sqlPlan: string, { domains }: VaultSpec): Pick<StatementRequest, 'tables' | 'reads'> => {
