@@ -13,6 +13,10 @@ export interface RequestView {
   readonly showsPlan: boolean;
 }
 
+const HIDDEN_TOO = 'each noised sum of each group, also those that HAVING, LIMIT or an outer query leave out';
+/** A text can depend on the day or take long, so the next look at it may end differently. */
+const PLAN_ONLY = 'add --plan-only, or the approval may allow all of a text that you have not seen';
+
 const timeText = (time: number): string => `${new Date(time).toISOString().slice(0, 16)}Z`;
 const rows = (name: string, values: readonly string[]): string[] =>
   values.map((value, i) => {
@@ -52,6 +56,7 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
     return `${table}: ${read.join(', ') || 'no column'}`;
   });
   return [
+    ['allows', request.statement === undefined ? [] : [HIDDEN_TOO]],
     ['reads', columns],
     ['parameters', parameters.map(parameterText)],
     ['partners', partners.length > 0 ? [partners.join(', ')] : []],
@@ -67,6 +72,7 @@ export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, sh
     inOneLine(`Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`),
     ...rows('statement', statement?.split('\n') ?? (problem ? [`not shown, because ${problem}`] : [])),
     ...rows('runs', [summary, ...(showsPlan || statement === undefined ? plan : [])]),
+    ...rows('to approve', problem && request.state !== 'approved' ? [PLAN_ONLY] : []),
     ...requestFacts(request, policy).flatMap(([name, lines]) => rows(name, lines)),
   ];
 };

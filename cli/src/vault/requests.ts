@@ -1,5 +1,5 @@
 /** Reads and decides a Vault's requests for approval, with the user's own rights (ADR 0119). */
-import { StatementRequest, type Decision, type Parameter } from '@scs/protocol/rules';
+import { isCovered, partsOf, StatementRequest, type Decision, type Parameter } from '@scs/protocol/rules';
 import type { ReviewedRequest } from '@scs/client/sql';
 import type { Invocation } from '../shell/command.ts';
 import { execInVault } from './exec.ts';
@@ -47,3 +47,12 @@ export const declineRequest = (
   number: number,
   reason: string,
 ): Promise<StatementRequest> => decide(invocation, vault, { kind: 'decline', number, reason });
+
+/** Returns the numbers of the approvals that allow a declined statement all the same. */
+export const stillAllowing = (declined: StatementRequest, requests: readonly StatementRequest[]): number[] => {
+  const approvals = requests
+    .filter(({ state, submitter }) => state === 'approved' && submitter === declined.submitter)
+    .map((request) => ({ ...request, parts: partsOf(request) }));
+  const alone = approvals.filter((approval) => isCovered(declined, [approval]));
+  return (alone.length === 0 && isCovered(declined, approvals) ? approvals : alone).map(({ number }) => number);
+};

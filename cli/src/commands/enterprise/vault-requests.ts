@@ -20,6 +20,7 @@ import {
   declineRequest,
   listRequests,
   reviewRequest,
+  stillAllowing,
   type ReviewedRequest,
 } from '../../vault/requests.ts';
 import { vaultName } from '../../vault/verb.ts';
@@ -159,6 +160,7 @@ Lets a submitter whose rule says "statements: approved" ask a statement, as ofte
   --lookup NAME=FILE    a CSV file that they read as the table NAME; repeatable
   --parameter COLUMN    the constants that this column is compared with may change; repeatable.
                         COLUMN=FROM..TO and COLUMN=A,B,C limit them
+  --plan-only           approve only the request's plan, as you must if its text was not shown
   --renew               plan all approved texts again, if the notes of an upgrade say so
 ${GENESIS_HELP}
 ${VAULT_HELP}`,
@@ -170,6 +172,7 @@ ${VAULT_HELP}`,
     usage: { type: 'string' },
     lookup: { type: 'string', multiple: true },
     parameter: { type: 'string', multiple: true },
+    'plan-only': { type: 'boolean' },
     renew: { type: 'boolean' },
   },
   arguments: 2,
@@ -188,7 +191,9 @@ ${VAULT_HELP}`,
         numbered(await listRequests(invocation, vault), numberOf(word)),
         group.catalogue,
       );
-      return approveRequest(invocation, vault, reviewed, invocation.texts('parameter').map(parseParameter));
+      const { planned: _ofText, ...planOnly } = reviewed;
+      const seen = invocation.flag('plan-only') ? planOnly : reviewed;
+      return approveRequest(invocation, vault, seen, invocation.texts('parameter').map(parseParameter));
     };
     const approved = await (file === undefined ? approveNumber() : approveFile(invocation, vault, file, group));
     invocation.out(group.linesOf(await reviewRequest(approved, group.catalogue)));
@@ -206,7 +211,13 @@ ${VAULT_HELP}`,
   arguments: 2,
   run: async (invocation) => {
     const [name, word] = invocation.positionals;
-    const { number } = await declineRequest(invocation, vaultName(name), numberOf(word), invocation.required('reason'));
-    invocation.out(`Request ${number} is declined.`);
+    const vault = vaultName(name);
+    const declined = await declineRequest(invocation, vault, numberOf(word), invocation.required('reason'));
+    invocation.out(`Request ${declined.number} is declined.`);
+    const others = stillAllowing(declined, await listRequests(invocation, vault));
+    if (others.length > 0)
+      invocation.err(
+        `Warning: other approvals still allow this statement: ${others.join(', ')}. See vault requests --all.`,
+      );
   },
 };
