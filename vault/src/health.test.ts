@@ -1,4 +1,5 @@
 /** Tests the public content of the health port (B4, C4). */
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { startHealth } from './health.ts';
@@ -36,6 +37,23 @@ test('C4: /metrics does not tell how often subjects act, nor how many were activ
       limit: 9n,
     });
     expect(await steps()).toContain('scs_vault_step_seconds_count{step="reserve"} 1');
+  } finally {
+    await probes.close();
+  }
+});
+
+test("C5: the chart's alert on waiting requests reads a figure that the Vault tells", async () => {
+  const alerts = readFileSync(new URL('../../charts/scs-enterprise/templates/alerts.yaml', import.meta.url), 'utf8');
+  const figure = /alert: VaultRequestWaiting\s+expr: (\w+)/.exec(alerts)?.[1];
+  const probes = await startHealth({
+    host: '127.0.0.1',
+    port: 0,
+    health: () => ({ ready: true, reason: 'Serving', message: '' }),
+    isAlive: () => true,
+    waitingRequests: () => 2,
+  });
+  try {
+    expect(await (await fetch(`http://127.0.0.1:${probes.port}/metrics`)).text()).toContain(`\n${figure} 2\n`);
   } finally {
     await probes.close();
   }

@@ -10,6 +10,9 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
+import { RulesReport } from '@scs/protocol/resources';
+import { encodeSqlPlan } from '@scs/protocol/sql';
+import { planOf, scan } from '@scs/protocol/testing/sql.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import {
@@ -17,6 +20,7 @@ import {
   clientCredentials,
   enterpriseIdentity,
   grpcClient,
+  openRuleNote,
   VaultNode,
   type GrpcClient,
 } from '@scs/proto';
@@ -185,6 +189,35 @@ test('serves its enterprise only, takes records and consents, tells a subject, a
   const [code] = (await once(server, 'exit')) as [number];
   expect(code).toBe(0);
   expect(await log).not.toMatch(/ann|coffee|2017-03-01|25-34/);
+});
+
+test("C5: the serving process seals a submitter's rule, and takes its owners' decisions", async () => {
+  const { address: actor, seed } = actorKey('roastery');
+  await writeFile(
+    join(folder, 'spec.json'),
+    JSON.stringify(manifestOf({ rules: [{ actor, statements: 'approved' }] })),
+  );
+  await using silent = createServer((socket) => socket.resume().on('error', () => undefined));
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  environment['SCS_MASTERS'] = Array(3)
+    .fill(`127.0.0.1:${(silent.address() as AddressInfo).port}`)
+    .join();
+  const server = run(['serve']);
+  const own = clientOf('alder');
+  try {
+    await expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200);
+    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(planOf([scan('age_group')])) };
+    const decision = { kind: 'add', submitter: actor, usage: 'marketing', parameters: [], planned };
+    expect(await finished(run(['decide'], Buffer.from(JSON.stringify(decision))))).toMatchObject({ code: 0 });
+    const note = async () => {
+      const { rules } = RulesReport.parse(JSON.parse((await own.health({})).rules ?? ''));
+      return openRuleNote(seed, 'alder/shoppers', rules[0]?.sealed ?? '');
+    };
+    await expect.poll(note, { timeout: 150_000 }).toMatchObject({ statements: [{ state: 'approved' }] });
+  } finally {
+    own.close();
+    server.kill('SIGKILL');
+  }
 });
 
 test('stops when it is told to, although a master has yet to answer its connection', async () => {

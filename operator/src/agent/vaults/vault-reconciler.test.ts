@@ -202,3 +202,13 @@ test('what the API server refuses is said with its words', async () => {
     { status: { conditions: expect.arrayContaining([expect.objectContaining(condition) as unknown]) as unknown } },
   ]);
 });
+
+test.each([
+  [0, 1, true],
+  [1, 2, true],
+  [1, 1, false],
+  [2, 1, false],
+])('C5: from %i waiting requests to %i, it is %s that an event tells', async (waitingRequests, waiting, tells) => {
+  const healthOf = async () => ({ ...healthy, ready: true, reason: 'Serving', rules: { waiting, rules: [] } });
+  expect((await told({ healthOf }, { waitingRequests })).includes('Normal ApprovalRequested')).toBe(tells);
+});

@@ -7,6 +7,7 @@ import { S3Bucket } from '@scs/runtime/cloud';
 import { importConsents, importRecords } from '../../import/import.ts';
 import { aFolder, bought, DOMAIN, fill, granted, openStore, parquetOf, PRODUCER } from '../../testing/a-store.ts';
 import { journalWhere, MAX_ENTRIES_PER_READ } from './table.ts';
+import { readRequests } from '../statement-requests.ts';
 import type { StoreOptions } from '../store-options.ts';
 import type { VaultStore } from '../vault-store.ts';
 import { EntrySeal, JournalError, type JournalCopy } from '../../journal/copy.ts';
@@ -410,6 +411,23 @@ test('B8: what an import says goes out in pieces, and so does a whole journal wh
   await rm(join(folder, 'copy'), { recursive: true });
   await mkdir(join(folder, 'copy'));
   await expectPieces(await start('a', { journalCopy: watched, journalLost: true }));
+});
+
+test("C5: a restored Vault knows of a withdrawn approval, and of a submitter's used share", async () => {
+  const asked = { number: 1, submitter: `0x${'b'.repeat(64)}`, time: 0, class: 'query', usage: 'marketing' };
+  const request = { ...asked, parameters: [], tables: [], reads: [], partners: [] };
+  let store = await start('a');
+  await fill(store, people.map(bought), people.map(granted));
+  await store.saveRequest({ number: 1, json: JSON.stringify({ ...request, state: 'approved' }) });
+  await copied(store, 'backup');
+  store = await start('a');
+  await store.saveRequest({ number: 1, json: JSON.stringify({ ...request, state: 'declined' }) });
+  const together = await Promise.all(['t1', 't2'].map((task) => store.reserve(ask(task, { share: 15n }))));
+  expect(together.filter(({ ok }) => ok)).toHaveLength(1);
+  await stop(store);
+  const restored = await start('backup');
+  expect(await restored.database.read(readRequests)).toEqual([{ ...request, state: 'declined' }]);
+  expect(await restored.reserve(ask('t3', { share: 15n }))).toMatchObject({ code: 'ShareExhausted' });
 });
 
 test('sets of numbers survive packing', () => {
