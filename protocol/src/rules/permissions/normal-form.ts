@@ -68,7 +68,9 @@ const isEverybody = (of: Contribution): boolean => of.fn === 'people' && !of.fil
  * show who adds to two of them, so two sums may stand together only if they were approved together.
  */
 const pairsOf = (sums: readonly string[]): string[] =>
-  sums.flatMap((one, i) => sums.slice(0, i).map((other) => digestOf('together', [one, other].toSorted())));
+  sums.flatMap((one, i) =>
+    sums.slice(0, i).map((other) => (one === other ? one : digestOf('together', [one, other].toSorted()))),
+  );
 
 class NormalForm {
   readonly parts: string[] = [];
