@@ -25,8 +25,8 @@ export interface ReadOptions {
   readonly sheet?: Mapping['sheet'];
 }
 
-/** Each thread needs memory of its own. */
-export const THREADS = Math.min(4, availableParallelism());
+/** Each thread needs memory of its own. With four, ten million rows take more than 1 GiB. */
+export const THREADS = Math.min(2, availableParallelism());
 /** Beyond this, DuckDB writes to the folder. Each column of a file needs buffers. */
 const memoryLimit = (columns: number): string => `${128 + THREADS * (64 + 4 * columns)}MiB`;
 
