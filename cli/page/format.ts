@@ -1,8 +1,8 @@
 /** Formats names, numbers and times for display. */
 import type { TaskName } from '../src/console/api.ts';
 
-export const humanize = (name: string): string => name.replaceAll('_', ' ');
-export const capitalizeFirst = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+export { capitalizeFirst, humanize } from '../src/console/titles.ts';
+
 const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 2 });
 export const number = (value: number): string => NUMBER.format(value);
 export const formatCount = (n: number, noun: string): string => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
@@ -11,6 +11,8 @@ export const sym = (amount: string): string => `${amount.replace(/^\d+/, (whole)
 
 const MOMENT = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
 export const formatMoment = (time: string): string => MOMENT.format(new Date(time));
+const MINUTE = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+export const formatMinute = (time: string): string => MINUTE.format(new Date(time));
 export const formatMonth = (name: string): string =>
   new Date(name).toLocaleDateString('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
 

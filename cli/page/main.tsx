@@ -1,6 +1,8 @@
 /** The page's layout and its routing. */
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { Budget } from './budget.tsx';
+import { DashboardPage } from './dashboard/dashboard-page.tsx';
 import { FormPage } from './form/form-page.tsx';
 import { HealthPage } from './health.tsx';
 import { MoneyPage } from './money.tsx';
@@ -11,7 +13,15 @@ import { TaskList } from './task-list.tsx';
 import { TaskPage } from './task.tsx';
 import { ProblemNotice } from './trouble.tsx';
 
-const SCREENS = { sql: 'SQL', ask: 'Form', tasks: 'Tasks', money: 'Money', health: 'Health' };
+const SCREENS = {
+  sql: 'SQL',
+  ask: 'Form',
+  dashboard: 'Dashboard',
+  tasks: 'Questions',
+  money: 'Money',
+  health: 'Health',
+};
+const IN_TRIAL = new Set(['sql', 'dashboard']);
 
 const usePath = (): readonly string[] => {
   const [hash, setHash] = useState(location.hash);
@@ -28,6 +38,7 @@ const usePath = (): readonly string[] => {
 };
 
 const Screen = ({ path: [screen, namespace, name], session, tasks }: Around & { readonly path: readonly string[] }) => {
+  if (screen === 'dashboard') return <DashboardPage session={session} tasks={tasks} />;
   if (screen === 'sql' || session.trial) return <SqlPage session={session} tasks={tasks} />;
   if (screen === 'ask') return <FormPage session={session} tasks={tasks} />;
   if (screen === 'money') return <MoneyPage actor={session.actor} />;
@@ -48,7 +59,7 @@ const Console = () => {
   const seesHealth = rights.value?.health ?? rights.problem !== undefined;
   return (
     <>
-      <header>
+      <header class="pinned">
         <p class="row brand">
           <img src="icon.svg" alt="" width={26} height={26} />
           Symphony
@@ -56,14 +67,18 @@ const Console = () => {
         <nav>
           {Object.entries(SCREENS).map(
             ([screen, label]) =>
-              !session?.trial &&
+              (!session?.trial || IN_TRIAL.has(screen)) &&
               (screen !== 'health' || seesHealth) && (
-                <a href={`#/${screen}`} aria-current={screen === (path[0] ?? 'tasks') && 'page'}>
+                <a
+                  href={`#/${screen}`}
+                  aria-current={screen === (path[0] ?? (session?.trial ? 'sql' : 'tasks')) && 'page'}
+                >
                   {label}
                 </a>
               ),
           )}
         </nav>
+        {session && !session.trial && 'value' in session.actor && <Budget tasks={tasks} />}
         {session && (
           <p class="who quiet">
             <b>{'value' in session.actor ? session.actor.value.name : 'No keys'}</b> · {session.context}

@@ -46,6 +46,22 @@ export const Card = ({ title, beside, children }: Titled) => (
   </section>
 );
 
+interface FoldedProps extends Pick<Titled, 'title' | 'children'> {
+  /** It is shown beside the title, so that few need to unfold. */
+  readonly hint?: string | undefined;
+  readonly onToggle?: (isOpen: boolean) => void;
+}
+export const Folded = ({ title, hint, onToggle, children }: FoldedProps) => (
+  <section class="folded" aria-label={title}>
+    <details onToggle={(event) => onToggle?.(event.currentTarget.open)}>
+      <summary>
+        <b>{title}</b> <span class="quiet">{hint}</span>
+      </summary>
+      <div class="stack">{children}</div>
+    </details>
+  </section>
+);
+
 export const Waiting = ({ children }: { readonly children: ComponentChildren }) => (
   <p class="row quiet" role="status">
     <StatusMark mood="waiting" />
@@ -152,8 +168,8 @@ export const FactList = ({ rows }: { readonly rows: TableRows }) => (
 
 const PAGE = 50;
 /** Returns the first items of a long list, and a button that shows more. Paper gets all. */
-export const usePagedItems = <T,>(items: readonly T[]) => {
-  const [shown, setShown] = useState(PAGE);
+export const usePagedItems = <T,>(items: readonly T[], atFirst = PAGE) => {
+  const [shown, setShown] = useState(atFirst);
   useEffect(() => {
     const expand = () => {
       setShown(Infinity);
@@ -220,17 +236,15 @@ export const Yaml = ({ text }: { readonly text: string }) => {
   const [copied, setCopied] = useState<string>();
   const copy = () => void navigator.clipboard.writeText(`${text}\n`).then(() => setCopied(text));
   return (
-    <Card
-      title="Manifest"
-      beside={
-        <button onClick={copy} aria-live="polite">
-          {copied === text ? 'Copied' : 'Copy YAML'}
-        </button>
-      }
-    >
+    <Folded title="Manifest" hint="The Task, as YAML">
       <pre class="yaml" tabIndex={0}>
         {text}
       </pre>
-    </Card>
+      <div>
+        <button onClick={copy} aria-live="polite">
+          {copied === text ? 'Copied' : 'Copy YAML'}
+        </button>
+      </div>
+    </Folded>
   );
 };

@@ -1,60 +1,51 @@
-/** All tasks, newest first, with the rounds of a training beneath it. */
+/** All questions, newest first. */
 import { useMemo, useState } from 'preact/hooks';
-import type { TaskRow } from '../src/console/api.ts';
 import { Heading, toneOfState, StateBadge, Switch, usePagedItems, Waiting } from './parts.tsx';
+import { questionsOf, type Question } from './questions.ts';
 import type { TaskListState } from './server.ts';
 import { ProblemNotice } from './trouble.tsx';
-import { capitalizeFirst, formatCount, linkTo, formatMoment, number, humanize, sym } from './format.ts';
+import { formatCount, linkTo, formatMinute, number, humanize, sym } from './format.ts';
 
 const FILTERS = { All: undefined, Running: 'waiting', Completed: 'good', Failed: 'bad' } as const;
 
-const Row = ({ row }: { readonly row: TaskRow }) => (
-  <a class="task" href={linkTo(row)}>
+const GENERATED_NAME = /^sql-[0-9a-f]{8}\b|-[0-9a-f]{6}$/;
+
+const Row = ({ lead, charged }: Question) => (
+  <a class="task" href={linkTo(lead)}>
     <div>
-      <b>{row.name}</b>
-      <p class="quiet">{capitalizeFirst(row.about)}</p>
+      <b>{lead.title}</b>
+      <p class="quiet">
+        {[lead.usage, lead.namespace, ...(GENERATED_NAME.test(lead.name) ? [] : [lead.name])].join(' · ')}
+      </p>
     </div>
     <div>
-      <StateBadge state={row.state} />
-      {row.incomplete && (
+      {lead.prepares && lead.state === 'completed' ? (
+        <span class="badge idle">Prepared, not answered</span>
+      ) : (
+        <StateBadge state={lead.state} />
+      )}
+      {lead.incomplete && (
         <p>
-          <b>{row.incomplete}</b>
+          <b>{lead.incomplete}</b>
         </p>
       )}
-      <p class="quiet">{row.note}</p>
+      <p class="quiet">{lead.note}</p>
     </div>
     <div>
-      {row.charged && sym(row.charged)}
-      <p class="quiet">
-        {row.namespace} · {formatMoment(row.created)}
-      </p>
+      {formatMinute(lead.created)}
+      <p class="quiet">{charged && sym(charged)}</p>
     </div>
   </a>
 );
 
-/** A round whose training is not among the rows is listed at the top level. */
-const Tree = ({ rows }: { readonly rows: readonly TaskRow[] }) => {
-  const uids = new Set(rows.map(({ uid }) => uid));
-  const beneath = Map.groupBy(rows, ({ parent = '' }) => (uids.has(parent) ? parent : ''));
-  const [first, more] = usePagedItems(beneath.get('') ?? []);
+const Rows = ({ questions }: { readonly questions: readonly Question[] }) => {
+  const [first, more] = usePagedItems(questions);
   return (
     <>
       <ul class="tasks">
-        {first.map((row) => (
-          <li key={row.uid}>
-            <Row row={row} />
-            {beneath.has(row.uid) && (
-              <ul aria-label={`Rounds of ${row.name}`}>
-                {beneath
-                  .get(row.uid)
-                  ?.toSorted((a, b) => a.name.localeCompare(b.name))
-                  .map((round) => (
-                    <li key={round.uid}>
-                      <Row row={round} />
-                    </li>
-                  ))}
-              </ul>
-            )}
+        {first.map((question) => (
+          <li key={question.lead.uid}>
+            <Row {...question} />
           </li>
         ))}
       </ul>
@@ -66,23 +57,24 @@ const Tree = ({ rows }: { readonly rows: readonly TaskRow[] }) => {
 export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks: TaskListState }) => {
   const [search, setSearch] = useState('');
   const [filter, setFilter] = useState<keyof typeof FILTERS>('All');
+  const questions = useMemo(() => questionsOf(rows), [rows]);
   const texts = useMemo(
     () =>
-      rows.map((row) =>
-        `${row.namespace}/${row.name} ${row.about} ${humanize(row.state)} ${row.incomplete ?? ''} ${row.note ?? ''}`.toLowerCase(),
+      questions.map(({ lead: { namespace, name, title, about, state, incomplete = '', note = '' } }) =>
+        `${namespace}/${name} ${title} ${about} ${humanize(state)} ${incomplete} ${note}`.toLowerCase(),
       ),
-    [rows],
+    [questions],
   );
   const words = humanize(search).toLowerCase().split(' ');
-  const found = rows.filter(
-    (row, i) =>
-      (filter === 'All' || toneOfState(row.state) === FILTERS[filter]) &&
+  const found = questions.filter(
+    ({ lead }, i) =>
+      (filter === 'All' || toneOfState(lead.state) === FILTERS[filter]) &&
       words.every((word) => texts[i]?.includes(word)),
   );
   return (
     <>
       <Heading
-        title="Tasks"
+        title="Questions"
         beside={
           <a class="button primary" href="#/sql">
             Ask a question
@@ -91,7 +83,7 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
       >
         <span role="status">
           {rows.length > 0 &&
-            `${found.length < rows.length ? `${number(found.length)} of ` : ''}${formatCount(rows.length, 'task')}`}
+            `${found.length < questions.length ? `${number(found.length)} of ` : ''}${formatCount(questions.length, 'question')}`}
         </span>
       </Heading>
       <ProblemNotice problem={problem} />
@@ -99,8 +91,8 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
         <div class="spread">
           <input
             type="search"
-            aria-label="Filter tasks"
-            placeholder="Filter by name, topic or reason"
+            aria-label="Filter questions"
+            placeholder="Filter by title, name or reason"
             value={search}
             onInput={(event) => setSearch(event.currentTarget.value)}
           />
@@ -114,12 +106,12 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
       )}
       {!listed && !problem && <Waiting>Reading the tasks…</Waiting>}
       {found.length > 0 ? (
-        <Tree key={search + filter} rows={found} />
+        <Rows key={search + filter} questions={found} />
       ) : (
         listed && (
           <p class="card empty">
             {rows.length > 0
-              ? 'No task matches.'
+              ? 'No question matches.'
               : 'Nothing has been asked yet. You see the price of a question before you submit it.'}
           </p>
         )

@@ -1,18 +1,31 @@
-/** The screen for one task: its answer, proof and history. */
-import { useState } from 'preact/hooks';
-import type { TaskName, ProofView, TaskView } from '../src/console/api.ts';
+/** The screen for one question: its answer first, and then proof, fee and history, folded. */
+import { useMemo } from 'preact/hooks';
+import type { TaskName, TaskRow, TaskView } from '../src/console/api.ts';
 import { Challenges } from './challenge.tsx';
 import { draftOfSpec } from './form/draft.ts';
 import { openInForm } from './form/form-page.tsx';
-import { Card, FactList, Heading, PrintButton, StatusLine, StateBadge, LoadedView, Yaml } from './parts.tsx';
+import {
+  Card,
+  FactList,
+  Folded,
+  Heading,
+  PrintButton,
+  StatusLine,
+  toneOfState,
+  StateBadge,
+  LoadedView,
+  Yaml,
+} from './parts.tsx';
 import { ResultPanel } from './answer/result-panel.tsx';
+import { Proof } from './proof.tsx';
+import { questionsOf, type Question } from './questions.ts';
 import { useApi, type Around } from './server.ts';
 import { openInEditor } from './sql/draft.ts';
-import { ProblemNotice } from './trouble.tsx';
-import { capitalizeFirst, formatCount, linkTo, formatMoment } from './format.ts';
+import { formatCount, formatMinute, formatMoment, humanize, linkTo, sym } from './format.ts';
 
-const Timeline = ({ steps }: Pick<TaskView, 'steps'>) => (
-  <Card title="Timeline">
+/** The steps of the task, and what each Vault and each round did. */
+const History = ({ row, steps, vaults, rounds }: TaskView) => (
+  <div class="halves">
     <ol class="lines timeline">
       {steps.map((step) => (
         <StatusLine key={step.name} of={step}>
@@ -21,72 +34,51 @@ const Timeline = ({ steps }: Pick<TaskView, 'steps'>) => (
         </StatusLine>
       ))}
     </ol>
-  </Card>
-);
-
-const verdictOf = (checks: ProofView['checks']): string => {
-  const { good = [], bad = [], idle = [] } = Object.groupBy(checks, ({ mood }) => mood);
-  if (bad.length > 0)
-    return `${bad.length} of ${formatCount(checks.length, 'check')} failed. Do not rely on this result.`;
-  return `${good.length} of ${formatCount(checks.length, 'check')} hold${idle.length > 0 ? `; ${idle.length} could not be made` : ''}.`;
-};
-const SIMULATED =
-  'But the enclaves are simulated: whoever runs their machines could read the data and forge the parts of this result, and these checks would not show it.';
-const hasFailed = (checks: ProofView['checks']): boolean => checks.some(({ mood }) => mood === 'bad');
-
-const Checks = ({ named, version }: { readonly named: TaskName; readonly version: string }) => (
-  <LoadedView
-    loaded={useApi('proof', named, { version })}
-    doing="Checking signatures, certificates and sums on this machine"
-  >
-    {({ checks, pinned, simulated, problem }) => (
-      <>
-        <p class={`verdict ${hasFailed(checks) ? 'bad' : simulated ? 'waiting' : 'good'}`} role="status">
-          {verdictOf(checks)}
-          {simulated && ` ${SIMULATED}`}
-        </p>
-        {!pinned && <p class="quiet">The genesis is believed as the cluster gives it. Pin it with --genesis FILE.</p>}
-        <ProblemNotice problem={problem} />
-        {[...Map.groupBy(checks, ({ round }) => round)].map(([round, own]) => {
-          const list = (
-            <ol class="lines checks">
-              {own.map((check) => (
-                <StatusLine of={check}>
-                  <span class="basis quiet">by {check.basis}</span>
-                </StatusLine>
-              ))}
-            </ol>
-          );
-          return round === undefined ? (
-            list
-          ) : (
-            <details open={hasFailed(own)}>
-              <summary>
-                Round {round}: {verdictOf(own)}
-              </summary>
-              {list}
-            </details>
-          );
-        })}
-      </>
-    )}
-  </LoadedView>
-);
-const Proof = (props: Parameters<typeof Checks>[0]) => {
-  const [runs, setRuns] = useState(0);
-  return (
-    <Card
-      title="Proof"
-      beside={<button onClick={() => setRuns(runs + 1)}>{runs === 0 ? 'Check the proof' : 'Check again'}</button>}
-    >
-      {runs === 0 ? (
-        <p class="quiet">
-          You need not take this answer on trust. This machine can check each link, from the signature to the payment.
-        </p>
-      ) : (
-        <Checks key={runs} {...props} />
+    <div class="stack">
+      {vaults.length > 0 && (
+        <ul class="lines" aria-label="Vaults">
+          {vaults.map((vault) => (
+            <StatusLine of={vault} />
+          ))}
+        </ul>
       )}
-    </Card>
+      {rounds.length > 0 && (
+        <ol class="lines timeline" aria-label="Rounds">
+          {rounds.map((round) => (
+            <StatusLine of={round} href={linkTo({ ...row, name: round.name })} />
+          ))}
+        </ol>
+      )}
+    </div>
+  </div>
+);
+
+const chargeLine = ({ name, state, charged, prepares }: TaskRow) => ({
+  name,
+  mood: toneOfState(state),
+  message: [prepares ? 'Finds keys or bounds' : 'Answers', charged ? sym(charged) : humanize(state)].join(', '),
+});
+
+const Fee = ({
+  task: { row, fee },
+  question,
+}: {
+  readonly task: TaskView;
+  readonly question: Question | undefined;
+}) => {
+  const { tasks = [], charged = row.charged } = question?.tasks.some(({ prepares }) => prepares) ? question : {};
+  const spread = tasks.length > 1 ? `, for ${formatCount(tasks.length, 'Task')}` : '';
+  return (
+    <Folded title="Fee" hint={charged ? `${sym(charged)}${spread}` : 'Not charged'}>
+      {tasks.length > 1 && (
+        <ul class="lines">
+          {tasks.toReversed().map((one) => (
+            <StatusLine of={chargeLine(one)} href={linkTo(one)} />
+          ))}
+        </ul>
+      )}
+      <FactList rows={[['task', `${row.namespace}/${row.name}`], ...fee]} />
+    </Folded>
   );
 };
 
@@ -112,12 +104,16 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
     version: [listed?.version, tasks.problem?.code],
     everyMs: listed ? 30_000 : 2000,
   });
-  const shown = task.value?.row;
-  const parent = shown?.parent && tasks.rows.find(({ uid }) => uid === shown.parent);
+  const question = useMemo(
+    () => questionsOf(tasks.rows).find((one) => listed && one.tasks.includes(listed)),
+    [tasks.rows],
+  );
+  const shown = task.value?.row ?? listed;
+  const lead = question?.lead === listed ? undefined : question?.lead;
   return (
     <>
       <Heading
-        title={named.name}
+        title={shown?.title ?? named.name}
         beside={
           <div class="row">
             <span role="status">{shown && <StateBadge state={shown.state} />}</span>
@@ -126,17 +122,18 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
           </div>
         }
       >
-        {shown && capitalizeFirst(shown.about)}{' '}
-        {parent && (
+        {shown && `Asked on ${formatMinute(shown.created)}, for ${shown.usage}.`}{' '}
+        {lead && (
           <>
-            of <a href={linkTo(parent)}>{parent.name}</a>
+            This Task is a step of <a href={linkTo(lead)}>{lead.title}</a>.
           </>
         )}
       </Heading>
       <LoadedView loaded={task} doing="Reading the task">
-        {({ row, incomplete, steps, result, rounds, vaults, fee, spec, plan, yaml }) => (
-          <div class="columns" key={row.uid}>
-            <div class="stack">
+        {(view) => {
+          const { row, incomplete, result, vaults, spec, plan, yaml } = view;
+          return (
+            <div class="stack" key={row.uid}>
               {incomplete && <p class="verdict bad">{incomplete}</p>}
               {result?.provisional && (
                 <p class="verdict waiting">This result is provisional: it can still be challenged.</p>
@@ -144,55 +141,40 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
               {result ? (
                 <ResultPanel key={result.digest} named={named} said={incomplete} version={result.provisional} />
               ) : (
-                <Timeline steps={steps} />
+                <Card title="Timeline">
+                  <History {...view} />
+                </Card>
               )}
               <div class="stack screen-only">
-                {result && <Proof named={named} version={row.version} />}
                 <Challenges
                   named={named}
                   isOpen={result?.provisional === true && 'value' in session.actor}
                   vaults={vaults.flatMap(({ name, mood }) => (mood === 'good' ? [name] : []))}
                 />
-                {plan !== undefined && (
-                  <Card title="What it runs">
-                    <p class="quiet">This is the signed plan. Only the submitter vouches for the SQL text beside it.</p>
-                    <pre>{plan}</pre>
-                  </Card>
-                )}
-                {plan === undefined && spec.sql !== undefined && (
-                  <Card title="SQL">
-                    <pre>{spec.sql.trim()}</pre>
-                  </Card>
-                )}
-                <Yaml text={yaml} />
+                <div>
+                  {plan !== undefined && (
+                    <Folded title="What it runs" hint="The signed plan, because only its submitter vouches for the SQL">
+                      <pre>{plan}</pre>
+                    </Folded>
+                  )}
+                  {plan === undefined && spec.sql !== undefined && (
+                    <Folded title="SQL">
+                      <pre>{spec.sql.trim()}</pre>
+                    </Folded>
+                  )}
+                  {result && <Proof named={named} version={row.version} />}
+                  {result && (
+                    <Folded title="Timeline" hint="Its steps, and what each Vault did">
+                      <History {...view} />
+                    </Folded>
+                  )}
+                  <Fee task={view} question={question} />
+                  <Yaml text={yaml} />
+                </div>
               </div>
             </div>
-            <div class="stack screen-only">
-              {result && <Timeline steps={steps} />}
-              {rounds.length > 0 && (
-                <Card title="Rounds">
-                  <ol class="lines timeline">
-                    {rounds.map((round) => (
-                      <StatusLine of={round} href={linkTo({ ...named, name: round.name })} />
-                    ))}
-                  </ol>
-                </Card>
-              )}
-              {vaults.length > 0 && (
-                <Card title="Vaults">
-                  <ul class="lines">
-                    {vaults.map((vault) => (
-                      <StatusLine of={vault} />
-                    ))}
-                  </ul>
-                </Card>
-              )}
-              <Card title="Fee">
-                <FactList rows={fee} />
-              </Card>
-            </div>
-          </div>
-        )}
+          );
+        }}
       </LoadedView>
     </>
   );

@@ -43,7 +43,7 @@ const apiServerOf = async (count: number) => {
 
 export const consolePage = async (quick: boolean): Promise<BenchReport> => {
   const count = quick ? PAGE : 10_000;
-  const all = `${count.toLocaleString('en-US')} tasks`;
+  const all = `${count.toLocaleString('en-US')} questions`;
   await using ending = new AsyncDisposableStack();
   const folder = ending.adopt(mkdtempSync(join(tmpdir(), 'scs-bench-')), (made) => rmSync(made, { recursive: true }));
   writeFileSync(join(folder, 'kubeconfig'), ending.use(await apiServerOf(count)).kubeconfig);

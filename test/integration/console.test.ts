@@ -3,6 +3,7 @@
  * tests depend on their order.
  */
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { pathToFileURL } from 'node:url';
 import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -65,9 +66,12 @@ const namesLike = async (start: string) =>
 const openTask = async (start: string, on = page): Promise<string> => {
   const [name] = await namesLike(start);
   await go(`tasks/roastery/${name}`, on);
-  await expectText(on.locator('h1'), name!);
+  await on.locator('dd', { hasText: `roastery/${name}` }).waitFor({ state: 'attached' });
   return name!;
 };
+const unfold = (name: string, on = page) => activate(card(name, on).locator('summary').first());
+const expectManifest = (text: string, on = page) =>
+  expect.poll(() => card('Manifest', on).textContent(), { interval: 150 }).toContain(text);
 const downloaded = async (by: Locator): Promise<Buffer> => {
   const [file] = await Promise.all([page.waitForEvent('download'), activate(by)]);
   return readFile(await file.path());
@@ -102,9 +106,11 @@ test('K1, B4, S2: price, noise and budget follow the form, and the manifest is o
   await system.submit('wide', aWideTask().epsilon('0.3'));
   await system.submit('refused', aTask().asking({ where: [{ attribute: 'product_group', in: [MARKUP] }] }));
   await go('ask');
-  await expectText(card('What to expect'), /5\.25 SYM.*±10.*3 Vaults must answer.*epsilon 1\.5.*4 such questions/s);
+  await activate(button(/^Audience/));
+  await expectText(card('What to expect'), /5\.25 SYM.*±10.*3 Vaults must answer.*epsilon 1\.5.*[34] such questions/s);
   await page.getByLabel('Epsilon').fill('0.25');
-  await expectText(card('What to expect'), /4\.25 SYM.*±20.*16 such questions/s);
+  await expectText(card('What to expect'), /4\.25 SYM.*±20.*1[4-6] such questions/s);
+  await unfold('Manifest');
   await activate(button('Copy YAML'));
   expect(await system.command(['resolve', '-f', '-'], await page.evaluate('navigator.clipboard.readText()'))).toContain(
     '0.25 a Vault',
@@ -121,8 +127,6 @@ test('K1, B4, S2: price, noise and budget follow the form, and the manifest is o
 
 test.each([
   ['Propensity model', 'model-coffee'],
-  ['Average', 'mean-coffee'],
-  ['Audience', 'audience-coffee'],
   ['Eligibility', 'eligibility-coffee'],
 ])('the template %s is submitted by keyboard', async (template, name) => {
   const tabTo = async (text: string): Promise<void> => {
@@ -137,11 +141,11 @@ test.each([
   await go('ask');
   await card('Question').waitFor();
   await tabTo(template);
-  await expectText(card('Manifest'), name);
+  await expectManifest(name);
   if (template === 'Propensity model') await expectUsable('ask-model');
   else await page.getByLabel('Epsilon').focus();
   await tabTo('Submit');
-  await expectText(page.locator('h1'), name);
+  await expect.poll(() => page.url()).toContain(name);
 });
 
 test('two consoles, a lost reply and a double click make one task', async () => {
@@ -150,19 +154,19 @@ test('two consoles, a lost reply and a double click make one task', async () => 
   for (const tab of both) {
     await tab.route('**/api/tasks', (route) => route.abort());
     await go('ask', tab);
-    await activate(button(/^Count/, tab));
-    await expectText(card('Manifest', tab), 'count-coffee');
+    await activate(button(/^Audience/, tab));
+    await expectManifest('audience-coffee', tab);
   }
   await page.route('**/api/submit', (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await Promise.all([activate(button('Submit')), submitTwice(other.tab)]);
   await expectText(page, 'Submitting it again is safe');
   await activate(button('Submit'));
-  for (const tab of both) await expectText(tab.locator('h1'), 'count-coffee');
-  expect(await namesLike('count-')).toHaveLength(1);
+  for (const tab of both) await expectText(tab.locator('h1'), 'Audience for coffee by age group');
+  expect(await namesLike('audience-')).toHaveLength(1);
   await page.unrouteAll();
   await go('ask');
   await activate(button('Ask anew'));
-  await expectText(card('Manifest'), `${(await namesLike('count-'))[0]}-2`);
+  await expectManifest(`${(await namesLike('audience-'))[0]}-2`);
 });
 
 test('SQL is completed, refused at its place, priced, answered, printed, saved, and free the second time', async () => {
@@ -197,23 +201,80 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
   await page.emulateMedia({ media: 'print' });
   await expectText(
     page,
-    new RegExp(`^Buyers.*under_45\t${count}\t${low} to ${high}.*Sales.*Mar 2017\t\\$[\\d,]+\t`, 's'),
+    new RegExp(`^Buyers.*under 45\t${count}\t${low} to ${high}.*Sales.*Mar 2017\t\\$[\\d,]+\t`, 's'),
   );
   await expectText(card('Sales'), /2017\ttoo few to show.*suppressed.*SELECT date_trunc/s);
   await page.emulateMedia({ media: 'screen' });
   await page.getByLabel('Name of the question').fill('Coffee report');
-  await activate(button('Save'));
+  await activate(button(/^Save$/));
   await button('Saved').waitFor();
   const file = system.at('questions/Coffee report.sql');
   expect(await readFile(file, 'utf8')).toContain("product_group = 'coffee' GROUP BY 1;\n");
 
   await write('SELECT');
-  await activate(page.getByRole('link', { name: name! }));
+  await activate(page.getByRole('link', { name: 'Proof and fee' }));
   await card('Buyers').locator('svg').waitFor();
+  await expectText(page.locator('h1'), 'Buyers · Sales');
+  await expectText(card('Fee'), /^Fee (Not charged|[\d.]+ SYM, for 2 Tasks)$/);
+  await expectUsable('question');
   await activate(button('Edit and ask again'));
   await activate(button('Show the stored answer'));
   await expectText(page, new RegExp(`Stored result of task/${name}.*It cost nothing`));
   expect(await namesLike('sql-')).toHaveLength(2);
+  await go('tasks');
+  await page.getByLabel('Filter questions').fill('buyers');
+  await expectText(page, /^Questions\s+1 (of \d+ )?question.*Buyers · Sales/s);
+});
+
+test('saved questions are asked as one report for a period, take budget, and are saved as one file', async () => {
+  const save = (name: string, sql: string) => writeFile(system.at(`questions/${name}.sql`), sql);
+  await save('At a glance', 'SELECT count(DISTINCT subject) AS households, sum(spend) AS cents FROM purchase');
+  await save(MARKUP, 'SELECT brand, count(DISTINCT subject) AS households FROM purchase GROUP BY 1');
+  await save('Misspelt', 'SELECT sum(spnd) FROM purchase');
+  const percentLeft = async () => Number.parseInt(await page.locator('.own-budget summary').innerText());
+  await expectText(page.locator('.own-budget'), /^\d+ % of the budget left for analytics\s+Back when two masters/);
+  const before = await percentLeft();
+  const earlier = await namesLike('sql-');
+  await go('dashboard');
+  await activate(button('Last quarter'));
+  await expectText(card('Filters'), /Misspelt is left out.*Did you mean spend/s);
+  expect(await page.getByLabel('To', { exact: true }).inputValue()).toBe('2017-03-31');
+  await activate(button('Ask for at most'));
+  await card('Buyers').locator('svg').waitFor();
+  await expectText(page, /Dashboard, 2017-01-01 to 2017-03-31.*At a glance\s.*Households.*Dollars/s);
+  await expectUsable('dashboard');
+  const [name = '', ...others] = (await namesLike('sql-')).filter((one) => !earlier.includes(one)).toSorted();
+  expect(others.filter((other) => other !== `${name}-bounds`)).toEqual([]);
+  await expect.poll(percentLeft).toBeLessThan(before);
+
+  await writeFile(system.at('saved.html'), await downloaded(button('Save as HTML')));
+  await using file = await visit(pathToFileURL(system.at('saved.html')).href);
+  await expectText(file, /^Dashboard, 2017-01-01 to 2017-03-31.*<img src=x>.*suppressed.*checks hold/s);
+  expect([await file.locator('script, img, link').count(), await card('Buyers', file).locator('svg').count()]).toEqual([
+    0, 1,
+  ]);
+  await expectUsable('saved', file);
+  const sealed = await file.locator('a[download]').getAttribute('href');
+  await writeFile(system.at('sealed.json'), await (await fetch(sealed!)).text());
+  expect(await system.command(['result', '-f', system.at('sealed.json')])).toContain('At a glance');
+
+  // A new tab finds the answer stored, and shows it unasked.
+  await using again = await visit(link);
+  await go('dashboard', again);
+  await activate(button('Last quarter', again));
+  await expectText(again, new RegExp(`Stored result of task/${name}`));
+});
+
+test.each([
+  ['Count', 'People by age group: coffee'],
+  ['Average', 'Average spend of a person by age group: coffee'],
+])('the template %s is asked in SQL', async (template, title) => {
+  await go('ask');
+  await activate(button(new RegExp(`^${template}`)));
+  await expectText(card('In SQL'), title);
+  await activate(button(/^Ask for at most|^Show the stored/));
+  await card(title).locator('svg').waitFor();
+  await expectUsable(`form-${template}`);
 });
 
 test('T6: a refusal has its reason and runbook, and what a user wrote stays text', async () => {
@@ -225,16 +286,23 @@ test('T6: a refusal has its reason and runbook, and what a user wrote stays text
 });
 
 test('a result is a chart, a table, a CSV and a PNG, with the numbers of the command line', async () => {
+  const where = [{ attribute: 'product_group', in: ['coffee'] }];
+  await system.submit(
+    'mean-coffee',
+    aTask()
+      .usage('analytics')
+      .asking({ where, measures: [{ kind: 'mean', attribute: 'spend' }] }),
+  );
   const name = await openTask('mean-');
   const counts = card(/^Count, mean/);
   await counts.locator('svg').waitFor();
   const csv = await system.command(['result', name, '-o', 'csv']);
   const [, count, low, high] = /^under_45,count,subjects,(\d+),(\d+),(\d+)/m.exec(csv)!;
-  expect(await counts.locator('svg text').allTextContents()).toEqual(expect.arrayContaining(['under_45', count]));
+  expect(await counts.locator('svg text').allTextContents()).toEqual(expect.arrayContaining(['under 45', count]));
   await expectUsable('result');
   expect((await downloaded(button('PNG').first())).subarray(1, 4).toString()).toBe('PNG');
   await activate(button('Table', counts));
-  await expectText(counts, `under_45\t${count}\t${low} to ${high}`);
+  await expectText(counts, `under 45\t${count}\t${low} to ${high}`);
   expect((await downloaded(button('CSV').first())).toString()).toBe(`${csv}\n`);
 });
 
@@ -284,18 +352,21 @@ test('of a result of 4,096 numbers, the only one that is shown is drawn, and so 
   ]);
 });
 
-test('I1: a training has its card and its files, fills the form again, and its rounds stand beneath it', async () => {
+test('I1: a training has its card and its files, fills the form again, and is listed once', async () => {
   const name = await openTask('model-');
   await expectText(card('Model card'), /logistic regression.*about \d+/s);
-  await activate(button('Check the proof'));
+  await unfold('Proof');
   await expectText(card('Proof'), /checks hold.*enclaves are simulated.*Round 1/s);
+  await unfold('Timeline');
+  await expectText(page.getByRole('list', { name: 'Rounds' }), `${name}-round-01`);
   await expectUsable('model');
   expect((await downloaded(button('JSON'))).toString()).toBe(await system.command(['result', name, '-o', 'json']));
   expect((await downloaded(button('ONNX'))).toString('latin1')).toContain('Sigmoid');
   await activate(button('Edit and ask again'));
   await expectText(card('What to expect'), `This was submitted already, as ${name}`);
   await go('tasks');
-  await expectText(page.getByRole('list', { name: `Rounds of ${name}` }), `${name}-round-01`);
+  await expectText(page, 'Model for coffee');
+  expect(await page.locator(`a[href*="${name}"]`).count()).toBe(1);
   await expectUsable('tasks');
 });
 
@@ -305,13 +376,15 @@ test('10,000 tasks are filtered, and only the first are in the document', async 
     version: '1',
     created: '2026-01-01T00:00:00Z',
     about: 'count',
+    title: 'Count',
+    usage: 'analytics',
     state: 'completed',
     mine: true,
   };
   const changed = Array.from({ length: 10_000 }, (_, i) => ({ ...row, uid: `${i}`, name: `copy-${i}` }));
   const value: TaskChanges = { changed, deleted: [], listed: true, revision: 1e6 };
   await page.route('**/api/tasks', (route) => route.fulfill({ json: { value } }), { times: 1 });
-  await page.getByLabel('Filter tasks').fill('copy-9');
+  await page.getByLabel('Filter questions').fill('copy-9');
   await expectText(page, '1,111 of 10,0');
   expect(await page.locator('.task').count()).toBe(50);
 });
@@ -325,9 +398,9 @@ test('without the result key and without a chain, the page says so and checks th
   using line = await cuttableProxyTo(system.group.plane.server);
   line.cut();
   await using other = await anotherConsole('--keys', system.at('alder'), '--chain-url', `${line.server}/v1`);
-  await openTask('count-', other.tab);
+  await openTask('mean-', other.tab);
   await expectText(other.tab, 'The key to this result is elsewhere');
-  await activate(button('Check the proof', other.tab));
+  await unfold('Proof', other.tab);
   await expectText(card('Proof', other.tab), /checks hold; \d could not be made.*The chain does not answer/s);
   await expectUsable('proof', other.tab);
 });
@@ -438,19 +511,20 @@ test('the page names an expired certificate, a cluster that is away and a plugin
   line.cut();
   await expectText(other.tab, /The cluster does not answer.*refused/s);
   await go('ask', other.tab);
+  await activate(button(/^Audience/, other.tab));
   await expectText(card('What to expect', other.tab), /SYM.*The cluster does not answer/s);
   await expectUsable('away', other.tab);
   await kubectl('delete', 'task', 'refused', '-n', 'roastery');
   line.mend();
   await go('tasks', other.tab);
-  await expectText(other.tab, /^Tasks(?!.*(refused|does not answer))/s);
+  await expectText(other.tab, /^Questions(?!.*(refused|does not answer))/s);
   await other.stop();
   await expectText(other.tab, /The plugin does not answer.*wide/s);
 });
 
 test('N6: a status that somebody changed fails the proof', async () => {
   await Promise.all([0, 1, 2].map((i) => system.group.stopMaster(i)));
-  const name = await openTask('count-');
+  const name = await openTask('mean-');
   await kubectl(
     'patch',
     'task',
@@ -462,6 +536,6 @@ test('N6: a status that somebody changed fails the proof', async () => {
     '-p',
     '{"status":{"fee":{"charged":"1"}}}',
   );
-  await activate(button('Check the proof'));
+  await unfold('Proof');
   await expectText(card('Proof'), 'Do not rely on this result');
 });

@@ -385,7 +385,7 @@ describe("the console's form", () => {
   });
 
   test.each(TEMPLATES.slice(0, 4))('the SQL of $name can be asked, and counts the same people', async (template) => {
-    const { text } = sqlOfQuestion(stored(specOf(filled(template))), catalogue, await nameQuoter())!;
+    const { text } = sqlOfQuestion(stored(specOf(filled(template))), await nameQuoter())!;
     expect(planReport({ text, name: 'form' }, catalogue, postgres).statements).toHaveLength(1);
     const matching = somePurchases(1500).filter(
       ({ category, purchase_day: day }) =>

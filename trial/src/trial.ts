@@ -126,6 +126,20 @@ export class Trial {
     );
   }
 
+  /** The catalogue with the name that the text gives to a table of files. */
+  async catalogueFor(text: string): Promise<Catalogue> {
+    const { catalogue, unnamed } = this.#records;
+    return renamedCatalogue(
+      catalogue,
+      renamedBy(renamingFor({ text, name: 'The statement' }, catalogue, unnamed, await loadPostgres())),
+    );
+  }
+
+  /** Throws ScsError. */
+  async plan(source: SqlSource): Promise<Report> {
+    return (await this.#planned(source, {})).report;
+  }
+
   async #planned(source: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
     const postgres = await loadPostgres();
     const { catalogue: own, unnamed } = this.#records;

@@ -48,6 +48,7 @@ test.each<[string, Key[][], string | undefined]>([
 test.each([
   [['under $5', '$5 to $20', '$20 to $1,000', '$1,000 to $5,000', 'more']],
   [['Under 15K', '15-24K', '100-124K', '250K+', 'unknown']],
+  [['under 45', '45 and over', 'unknown']],
   [['1', '2', '10', '11+', 'NULL']],
 ])('the bands %j are drawn in their order', (bands) =>
   expect(best(aTable([bands.toSorted()])).key.labels).toEqual(bands),
@@ -63,8 +64,26 @@ test('bars keep a ranking, and of many rows they show the largest and say so', (
     ).key.labels,
   ).toEqual(bands);
   const { key, notes } = best(aTable([names(300)], (row) => around(row)));
-  expect([key.labels[0], notes.at(-1)]).toEqual(['name 260', expect.stringContaining('40 of 300 rows')]);
+  expect([key.labels[0], notes.at(-1)]).toEqual(['name 299', expect.stringContaining('40 of 300 rows')]);
 });
+
+test.each([
+  ['SELECT k0, n FROM t', ['soft drinks', 'tea', 'beer', '(no value)']],
+  ["-- order by\nSELECT k0, rank() OVER (ORDER BY n), ')' FROM t", ['soft drinks', 'tea', 'beer', '(no value)']],
+  ['SELECT k0, n FROM t ORDER BY lower(k0)', ['beer', '(no value)', 'tea', 'soft drinks']],
+])('the bars of %j are readable, and sorted unless it has an order', (sql, labels) => {
+  const table = aTable([['beer', null, 'tea', 'soft_drinks']], (row) =>
+    row === 0 ? null : around([0, 90, 10, 20][row]!),
+  );
+  expect(best({ ...table, sql }).key.labels).toEqual(labels);
+});
+
+test.each<[AnswerColumn, string]>([
+  [{ ...DOLLARS, name: 'more_cents_a_member' }, 'More dollars a member'],
+  [{ ...DOLLARS, name: 'sales' }, 'Sales'],
+  [{ ...PEOPLE, name: 'new_people' }, 'New people'],
+  [{ ...PEOPLE, name: 'count' }, 'Count (people)'],
+])('%j has the heading %s', (column, heading) => expect(headingOf(column)).toBe(heading));
 
 test('a line breaks at a suppressed month, a missing month and an unbounded number', () => {
   const lengths = (table: AnswerTable) => runsOf(best(table).points).map(({ length }) => length);
@@ -119,7 +138,7 @@ test('axes, errors and dates', () => {
     errorText(121, DOLLARS),
     errorText(12.1, PEOPLE),
   ]).toEqual(['$2.5M', '±$130', '±$1.21', '±13 people']);
-  expect([headingOf(unknown), shortText(150, unknown)]).toEqual(['n (× 100 cents)', '1.5']);
+  expect([headingOf(unknown), shortText(150, unknown)]).toEqual(['N (× 100 cents)', '1.5']);
   const written = (days: string[]) => keyWriter(aTable([days]), 0)(days[0]!);
   expect([written(MONTHS), written(['2017-05-01', '2017-05-08'])]).toEqual(['Jan 2017', '1 May 2017']);
 });

@@ -1,6 +1,6 @@
 /** Chooses the charts that fit a table, and arranges its rows for one. It needs no browser. */
 import type { AnswerColumn, AnswerTable, AnswerValue, NoisedNumber } from '../../src/console/api-sql.ts';
-import { errorText, isMeasure, isNoised, keyWriter, numberWriter } from './values.ts';
+import { errorText, isMeasure, isNoised, keyWriter, NO_VALUE, numberWriter } from './values.ts';
 
 export type ChartKind = 'Line' | 'Histogram' | 'Bars' | 'Heat map';
 
@@ -47,7 +47,8 @@ const bandStart = (label: string): number => {
   const size = Number(digits.replaceAll(',', '')) * ({ k: 1e3, m: 1e6 }[(scale || shared).toLowerCase()] ?? 1);
   return /^(under|below|less|up.to|<)/i.test(label) ? -Number.MAX_VALUE / (2 + size) : size;
 };
-const BAND = /\d\D{0,2}(\bto\b|_to_|-|–)\D{0,2}\d|^(under|below|less|up.to|over|above|more|[<>≤≥]).*\d|\d\w?\+$|^\d+$/i;
+const BAND =
+  /\d\D{0,2}(\bto\b|_to_|-|–)\D{0,2}\d|^(under|below|less|up.to|over|above|more|[<>≤≥]).*\d|\d\w?(\+| (and|or) (over|more))$|^\d+$/i;
 const areBands = (labels: readonly string[]): boolean =>
   labels.length >= 3 && labels.filter((label) => BAND.test(label)).length > labels.length / 2;
 
@@ -134,6 +135,32 @@ const largest = (dimension: Dimension, points: readonly Point[], most: number): 
   return { ...dimension, labels: dimension.labels.filter((label) => kept.has(label)) };
 };
 
+const LEFTOVERS = new Set(['(other)', NO_VALUE]);
+/** Puts the largest first. Noise, suppressed cells and leftovers follow, in this order. */
+const bySize = (dimension: Dimension, points: readonly Point[]): Dimension => {
+  const byKey = Map.groupBy(points, ({ key }) => key);
+  const ranked = dimension.labels.map((label) => {
+    const numbers = (byKey.get(label) ?? []).flatMap(({ number }) => number ?? []);
+    const isClear = numbers.some(({ mostlyNoise }) => !mostlyNoise);
+    const tier = LEFTOVERS.has(label) ? 3 : isClear ? 0 : numbers.length > 0 ? 1 : 2;
+    return { label, tier, size: numbers.reduce((sum, number) => sum + (drawnValue({ number }) ?? 0), 0) };
+  });
+  return {
+    ...dimension,
+    labels: ranked.toSorted((a, b) => a.tier - b.tier || b.size - a.size).map(({ label }) => label),
+  };
+};
+
+/** Whether the outermost SELECT has an ORDER BY. */
+const hasOwnOrder = (sql = ''): boolean => {
+  let depth = 0;
+  for (const [token] of sql.matchAll(/--.*|'[^']*'|[()]|\border\s+by\b/gi)) {
+    depth += Number(token === '(') - Number(token === ')');
+    if (depth === 0 && /^order/i.test(token)) return true;
+  }
+  return false;
+};
+
 const isSortedBySize = (points: readonly Point[]): boolean => {
   const values = points.flatMap(({ number }) => number?.value ?? []);
   return (
@@ -176,13 +203,14 @@ export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Fi
       place: allKeys.ofRows[row]!.place,
       number,
       suppressed,
-      text: number ? shortly(number) : suppressed ? 'too few to show' : 'NULL',
+      text: number ? shortly(number) : suppressed ? 'too few to show' : NO_VALUE,
       interval: number ? write.interval(number) : '',
     };
   });
   // Bars keep an order by size that the statement asked for.
   const isRanking = kind === 'Bars' && !allGroups && isSortedBySize(all);
-  const ordered = isRanking ? { ...allKeys, labels: all.map(({ key }) => key) } : allKeys;
+  const asRows = isRanking ? { ...allKeys, labels: all.map(({ key }) => key) } : allKeys;
+  const ordered = allKeys.scale === 'names' && !hasOwnOrder(table.sql) ? bySize(allKeys, all) : asRows;
   const most = kind === 'Line' ? Infinity : kind === 'Bars' || allKeys.scale === 'names' ? MAX_BARS : 2 * MAX_BINS;
   const [key, group] = [largest(ordered, all, most), allGroups && largest(allGroups, all, MAX_BARS)];
   const [keys, groups] = [new Set(key.labels), new Set(group?.labels ?? [''])];

@@ -1,15 +1,14 @@
 /** An answer: its warnings, a card for each table, and where the numbers come from. */
 import type { AnswerTable, AnswerView } from '../../src/console/api-sql.ts';
+import { titleOfColumns } from '../../src/console/titles.ts';
 import { download } from '../download.ts';
-import { capitalizeFirst, humanize } from '../format.ts';
-import { TableCard } from './table-card.tsx';
+import { TableCard, tileClassOf } from './table-card.tsx';
 
-/** A statement without a comment above it is named after its columns. */
-const titleOf = ({ title, columns }: AnswerTable): string => {
-  const names = (noised: boolean): string =>
-    columns.flatMap((column) => (column.noised === noised ? [humanize(column.name)] : [])).join(', ');
-  return title ?? capitalizeFirst([names(true), names(false)].filter(Boolean).join(' by '));
-};
+/** A title that comes twice gets a number. */
+export const titlesOf = (tables: readonly AnswerTable[]): string[] =>
+  tables
+    .map(({ title, columns }) => title ?? titleOfColumns(columns))
+    .map((title, i, all) => (all.indexOf(title) < i ? `${title} (${i + 1})` : title));
 
 /** `said` is a warning that the page shows already. */
 export const Warnings = ({
@@ -20,16 +19,26 @@ export const Warnings = ({
   readonly said?: string | undefined;
 }) => <>{warnings.map((warning) => warning !== said && <p class="verdict waiting">{warning}</p>)}</>;
 
-export const Report = ({ answer: { warnings, tables, origin, tasks } }: { readonly answer: AnswerView }) => {
-  const titles = tables.map(titleOf);
+interface ReportProps {
+  readonly answer: AnswerView;
+  /** Sets the cards side by side. */
+  readonly tiled?: boolean;
+}
+export const Report = ({ answer: { warnings, tables, origin, tasks }, tiled = tables.length > 1 }: ReportProps) => {
+  const titles = titlesOf(tables);
   return (
     <>
-      {tables.map((table, i) => {
-        const file = `${tasks[0] ?? 'answer'}${tables.length > 1 ? `-${i + 1}` : ''}`;
-        const title = titles.indexOf(titles[i]!) < i ? `${titles[i]} (${i + 1})` : titles[i]!;
-        const saveCsv = () => download(`${file}.csv`, `${table.csv}\n`);
-        return <TableCard table={table} title={title} file={file} warnings={warnings} saveCsv={saveCsv} />;
-      })}
+      <div class={tiled ? 'report-tiles' : 'stack'}>
+        {tables.map((table, i) => {
+          const file = `${tasks[0] ?? 'answer'}${tables.length > 1 ? `-${i + 1}` : ''}`;
+          const saveCsv = () => download(`${file}.csv`, `${table.csv}\n`);
+          return (
+            <div class={tileClassOf(table)}>
+              <TableCard table={table} title={titles[i]!} file={file} warnings={warnings} saveCsv={saveCsv} />
+            </div>
+          );
+        })}
+      </div>
       <div>
         {origin.map((line) => (
           <p class="quiet">{line}</p>

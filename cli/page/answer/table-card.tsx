@@ -42,13 +42,19 @@ const useWriters = (table: AnswerTable) =>
 const hasTruth = ({ rows }: AnswerTable): boolean =>
   rows.some(({ values }) => values.some((one) => isNoised(one) && one.truth !== undefined));
 
-const Rows = ({ table, title }: { readonly table: AnswerTable; readonly title: string }) => {
+interface NumbersProps {
+  readonly table: AnswerTable;
+  readonly title: string;
+  /** Lists all rows at once. */
+  readonly isWhole?: boolean;
+}
+const Rows = ({ table, title, isWhole }: NumbersProps) => {
   const { columns } = table;
   const shown = table.rows.filter(({ suppressed }) => !suppressed);
   const hidden = table.rows.length - shown.length;
   // Many suppressed rows would bury the numbers.
   const hidesGaps = hidden > Math.max(MAX_LISTED_GAPS, shown.length);
-  const [rows, more] = usePagedItems(hidesGaps ? shown : table.rows);
+  const [rows, more] = usePagedItems(hidesGaps ? shown : table.rows, isWhole ? Infinity : undefined);
   const writers = useWriters(table);
   const hasInterval = useMemo(
     () => columns.map((_, i) => table.rows.some(({ values: { [i]: one } }) => isNoised(one) && one.low !== undefined)),
@@ -66,7 +72,7 @@ const Rows = ({ table, title }: { readonly table: AnswerTable; readonly title: s
                 <>
                   <th class={align(i)}>{headingOf(column)}</th>
                   {hasInterval[i] && <th>95 % interval</th>}
-                  {hasInterval[i] && isTrial && <th class="number">truth</th>}
+                  {hasInterval[i] && isTrial && <th class="number">Truth</th>}
                 </>
               ))}
             </tr>
@@ -109,7 +115,10 @@ const SingleRow = ({ table }: { readonly table: AnswerTable }) => {
         const [value = null, write] = [values[i], writers[i]!];
         if (!isNoised(value))
           return (
-            <BigNumber name={column.name} value={suppressed && column.noised ? 'Too few to show' : write.key(value)} />
+            <BigNumber
+              name={headingOf(column)}
+              value={suppressed && column.noised ? 'Too few to show' : write.key(value)}
+            />
           );
         const interval = write.interval(value);
         return (
@@ -122,6 +131,31 @@ const SingleRow = ({ table }: { readonly table: AnswerTable }) => {
     </div>
   );
 };
+
+export const Numbers = (props: NumbersProps) => {
+  const { table } = props;
+  const hasNoise = table.rows.some(({ values }) => values.some((value) => isNoised(value) && value.mostlyNoise));
+  return (
+    <>
+      {table.rows.length === 0 && <p>No row is left to show.</p>}
+      {table.rows.length === 1 && <SingleRow table={table} />}
+      {table.rows.length > 1 && <Rows {...props} />}
+      {hasNoise && <p class="quiet">{NOISE_NOTE}</p>}
+    </>
+  );
+};
+
+export const Notes = ({ notes }: Pick<AnswerTable, 'notes'>) =>
+  notes.length === 0 ? null : (
+    <ul class="notes quiet" aria-label="Notes">
+      {notes.map((note) => (
+        <li class={note.startsWith('Noise only') ? 'grave' : ''}>{note}</li>
+      ))}
+    </ul>
+  );
+
+/** Among tiles, single numbers take a row of their own. */
+export const tileClassOf = ({ rows }: AnswerTable): string => (rows.length === 1 ? 'tile across' : 'tile');
 
 interface TableCardProps {
   readonly table: AnswerTable;
@@ -138,7 +172,6 @@ export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardPr
   const kinds = useMemo(() => kindsOf(table, measure), [table, measure]);
   const kind = chosen === 'Table' ? undefined : (kinds.find((one) => one === chosen) ?? kinds[0]);
   const figure = useMemo(() => kind && figureOf(table, measure, kind), [table, measure, kind]);
-  const hasNoise = table.rows.some(({ values }) => values.some((value) => isNoised(value) && value.mostlyNoise));
   const savePng = async (drawn: Figure) => {
     const png = await (await charts)?.pngOf(drawn, title, [...warnings, ...drawn.notes, ...table.notes]);
     if (png) download(`${file}.png`, png);
@@ -158,7 +191,7 @@ export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardPr
         <div class="row screen-only" role="group" aria-label="Column to draw">
           {measures.map((i) => (
             <button class="chip adds" aria-pressed={i === measure} onClick={() => setMeasure(i)}>
-              {table.columns[i]!.name}
+              {headingOf(table.columns[i]!)}
             </button>
           ))}
         </div>
@@ -170,18 +203,9 @@ export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardPr
         </div>
       )}
       <div class={`stack close ${figure ? 'print-only' : ''}`}>
-        {table.rows.length === 0 && <p>No row is left to show.</p>}
-        {table.rows.length === 1 && <SingleRow table={table} />}
-        {table.rows.length > 1 && <Rows table={table} title={title} />}
-        {hasNoise && <p class="quiet">{NOISE_NOTE}</p>}
+        <Numbers table={table} title={title} />
       </div>
-      {table.notes.length > 0 && (
-        <ul class="notes quiet" aria-label="Notes">
-          {table.notes.map((note) => (
-            <li class={note.startsWith('Noise only') ? 'grave' : ''}>{note}</li>
-          ))}
-        </ul>
-      )}
+      <Notes notes={table.notes} />
       {table.sql && <pre class="print-only">{table.sql}</pre>}
     </Card>
   );

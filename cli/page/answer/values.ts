@@ -1,5 +1,6 @@
 /** Writes an answer's values for people: money, dates, and numbers with their intervals. */
 import type { AnswerColumn, AnswerTable, AnswerValue, NoisedNumber, Unit } from '../../src/console/api-sql.ts';
+import { capitalizeFirst, humanize } from '../format.ts';
 
 export const isNoised = (value: AnswerValue | undefined): value is NoisedNumber =>
   typeof value === 'object' && value !== null;
@@ -31,10 +32,15 @@ const centsOf = (value: number, { currency }: Unit): Intl.NumberFormatOptions =>
 /** Money without a known currency is shown in hundreds of cents, and says so. */
 const unitText = ({ unit, currency }: Unit): string | undefined =>
   currency === undefined ? unit : currency || `× 100 ${unit}`;
+const CURRENCY_WORDS: Readonly<Record<string, string>> = { $: 'dollars', '€': 'euros' };
+/** Money has its sign in each number, and is no longer in the cents that a name may speak of. */
 export const headingOf = (column: AnswerColumn): string => {
+  const name = humanize(column.name);
   const unit = unitText(column);
-  if (column.currency && column.name === column.unit) return `${column.name}, shown in ${unit}`;
-  return unit === undefined || unit === column.name ? column.name : `${column.name} (${unit})`;
+  if (column.currency) return capitalizeFirst(name.replace(/\bcents\b/i, CURRENCY_WORDS[column.currency] ?? 'amount'));
+  return capitalizeFirst(
+    unit === undefined || unit === 'rows' || name.split(' ').includes(unit) ? name : `${name} (${unit})`,
+  );
 };
 
 /** Cents are left out of money whose interval is at least this many cents wide. */
@@ -73,16 +79,23 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
 
 const DAY = /^\d{4}-\d\d-\d\d$/;
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
-/** Days that all begin a month are written as months. */
+export const NO_VALUE = '(no value)';
+/**
+ * Days that all begin a month are written as months. Underscores become spaces, unless two values
+ * could then look alike.
+ */
 export const keyWriter = ({ columns, rows }: AnswerTable, index: number): ((value: AnswerValue) => string) => {
   const column = columns[index]!;
   const days = rows.flatMap(({ values: { [index]: one } }) => (typeof one === 'string' ? [one] : []));
   const areDays = column.type === 'date' && days.every((day) => DAY.test(day));
   const areMonths = new Set(days).size > 1 && days.every((day) => day.endsWith('-01'));
+  const areNames = days.every((text) => /^[a-z\d_]*$/.test(text));
   return (value) => {
+    if (value === null) return NO_VALUE;
+    if (typeof value === 'string' && areNames) return humanize(value);
     if (typeof value === 'number' && column.currency !== undefined)
       return written(value, column, { minimumFractionDigits: 2, trailingZeroDisplay: 'stripIfInteger' });
-    if (typeof value !== 'string' || !areDays) return String(isNoised(value) ? value.value : (value ?? 'NULL'));
+    if (typeof value !== 'string' || !areDays) return String(isNoised(value) ? value.value : value);
     const [year, month, day] = value.split('-').map(Number);
     return `${areMonths ? '' : `${day} `}${MONTHS[month! - 1]} ${year}`;
   };

@@ -8,6 +8,8 @@ export const TEMPLATES = [
   { name: 'Eligibility', asks: 'Who did it often enough?', usage: 'marketing' },
   { name: 'Propensity model', asks: 'Who is likely to?', usage: 'training' },
 ] as const;
+/** These are asked in SQL. SQL keeps no audience and trains no model. */
+export const asksInSql = ({ template }: QuestionDraft): boolean => template === 'Count' || template === 'Average';
 type Template = (typeof TEMPLATES)[number];
 
 export interface DraftCondition {
@@ -24,6 +26,9 @@ export type TypedField =
   | 'keepDays'
   | 'epsilon'
   | 'minimum'
+  | 'budget'
+  | 'within'
+  | 'questions'
   | 'vaults'
   | 'quorum'
   | 'name'
@@ -35,7 +40,12 @@ export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   /** For a model, each bucket here is a feature. */
   readonly where: readonly DraftCondition[];
   readonly label: readonly DraftCondition[];
+  readonly fresh: boolean;
+  /** The id of the last question that was asked in SQL. */
+  readonly asked: string;
 }
+
+const UNSET = { budget: '', within: '', questions: '', quorum: '', name: '', maxFee: '', fresh: false, asked: '' };
 
 const DAY_SECONDS = 86_400;
 const daysAgo = (days: number): string => new Date(Date.now() - days * DAY_SECONDS * 1000).toISOString().slice(0, 10);
@@ -68,10 +78,8 @@ export const draftOf = (
     epsilon: String(Math.min(learns ? 1 : 0.5, Number(maxEpsilon))),
     minimum: String(minimum),
     vaults: '',
-    quorum: '',
-    name: '',
     namespace: '',
-    maxFee: '',
+    ...UNSET,
   };
 };
 
@@ -191,10 +199,8 @@ export const draftOfSpec = (spec: object, namespace: string, vaults = ''): Quest
     epsilon: privacy.epsilon,
     minimum: String(privacy.minimumResultCardinality),
     vaults,
-    quorum: '',
-    name: '',
     namespace,
-    maxFee: '',
+    ...UNSET,
   };
   return includes(spec, workOf(draft)) ? draft : undefined;
 };

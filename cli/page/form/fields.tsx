@@ -1,6 +1,6 @@
 /** The form fields of a question, derived from the catalogue. */
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/console/api.ts';
-import { conditionOn, type DraftCondition, type QuestionDraft, type TypedField } from './draft.ts';
+import { asksInSql, conditionOn, type DraftCondition, type QuestionDraft, type TypedField } from './draft.ts';
 import { Card } from '../parts.tsx';
 import { capitalizeFirst, formatCount, humanize } from '../format.ts';
 
@@ -178,29 +178,31 @@ export const Form = ({ draft, domain: { attributes, description }, choices, defa
             whole('Days that Vaults keep the audience', 'keepDays')}
         </div>
       </Card>
-      <Card title="Precision">
-        <div>
-          <label class="field">
-            Epsilon {draft.epsilon} in each Vault
-            <input type="range" min={0.01} step={0.01} max={choices.maxEpsilon} {...typed('epsilon')} />
-          </label>
-          <p class="spread quiet">
-            <span>More private, cheaper</span>
-            <span>Less noise</span>
-          </p>
-        </div>
-        <details>
-          <summary>Name, namespace and limits</summary>
-          <div class="fields">
-            {text('Name', 'name')}
-            {text('Namespace', 'namespace')}
-            {text('Highest fee, in SYM', 'maxFee')}
-            {text('Vaults, if not all', 'vaults')}
-            {whole('Fewest Vaults', 'quorum')}
-            {whole('Smallest group', 'minimum')}
+      {!asksInSql(draft) && (
+        <Card title="Precision">
+          <div>
+            <label class="field">
+              Epsilon {draft.epsilon} in each Vault
+              <input type="range" min={0.01} step={0.01} max={choices.maxEpsilon} {...typed('epsilon')} />
+            </label>
+            <p class="spread quiet">
+              <span>More private, cheaper</span>
+              <span>Less noise</span>
+            </p>
           </div>
-        </details>
-      </Card>
+          <details>
+            <summary>Name, namespace and limits</summary>
+            <div class="fields">
+              {text('Name', 'name')}
+              {text('Namespace', 'namespace')}
+              {text('Highest fee, in SYM', 'maxFee')}
+              {text('Vaults, if not all', 'vaults')}
+              {whole('Fewest Vaults', 'quorum')}
+              {whole('Smallest group', 'minimum')}
+            </div>
+          </details>
+        </Card>
+      )}
     </>
   );
 };

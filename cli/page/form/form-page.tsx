@@ -1,5 +1,5 @@
 /** The screen for asking by a form, with its price and expected error. */
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type {
   BudgetView,
   Choices,
@@ -8,13 +8,15 @@ import type {
   ApiProblem,
   ConsoleQuestion,
 } from '../../src/console/api.ts';
-import { draftOf, missingInputOf, specOf, TEMPLATES, type QuestionDraft } from './draft.ts';
+import { returnText } from '../budget.tsx';
+import { asksInSql, draftOf, missingInputOf, specOf, TEMPLATES, type QuestionDraft } from './draft.ts';
 import { Form } from './fields.tsx';
+import { SqlQuestion } from './sql-question.tsx';
 import { Card, Figure, Heading, Meter, LoadedView, Yaml } from '../parts.tsx';
 import { callApi, defaultNamespace, useApi, type Around, type TaskListState } from '../server.ts';
 import { openInEditor } from '../sql/draft.ts';
 import { ProblemNotice } from '../trouble.tsx';
-import { formatCount, linkTo, formatMoment, number, sym } from '../format.ts';
+import { formatCount, linkTo, number, sym } from '../format.ts';
 
 const SHOWN_VAULTS = 5;
 
@@ -24,8 +26,7 @@ const BudgetLeft = ({ tasks, vaults, returnsAt }: BudgetView) =>
   ) : (
     <div class="stack close">
       <Figure name="Privacy budget" value={tasks === 0 ? 'Too little left' : formatCount(tasks, 'such question')}>
-        {tasks === 0 && 'Lower epsilon, lower "Fewest Vaults", or wait. '}The budget comes back{' '}
-        {returnsAt ? `on ${formatMoment(returnsAt)}` : 'when two masters approve it'}.
+        {tasks === 0 && 'Lower epsilon, lower "Fewest Vaults", or wait. '}The budget comes back {returnText(returnsAt)}.
       </Figure>
       {vaults.slice(0, SHOWN_VAULTS).map(({ vault, left, limit }) => (
         <Meter label={vault} share={left / (limit || 1)} text={`${Math.floor((100 * left) / (limit || 1))} % left`} />
@@ -126,93 +127,103 @@ const Composer = ({
       draftOf(TEMPLATES[0], first, choices),
   );
   const domainOf = (name: string) => choices.domains.find((domain) => domain.name === name) ?? first;
-  const change = (to: Partial<QuestionDraft>) => {
-    // A name that is taken belongs to the earlier version of the question.
-    const isUsed = tasks.rows.some(({ name }) => name === draft.name);
-    const changed = { ...draft, ...(isUsed && { name: '' }), ...to };
-    const template = TEMPLATES.find(({ name }) => name === changed.template) ?? TEMPLATES[0];
-    const next =
-      (to.template ?? to.domain)
-        ? { ...draftOf(template, domainOf(changed.domain), choices), namespace: draft.namespace }
+  const change = (to: Partial<QuestionDraft>) =>
+    setDraft((last) => {
+      // A name that is taken belongs to the earlier version of the question.
+      const isUsed = tasks.rows.some(({ name }) => name === last.name);
+      const changed = { ...last, ...(isUsed && { name: '' }), ...to };
+      const template = TEMPLATES.find(({ name }) => name === changed.template) ?? TEMPLATES[0];
+      return (to.template ?? to.domain)
+        ? { ...draftOf(template, domainOf(changed.domain), choices), namespace: last.namespace }
         : changed;
-    sessionStorage.setItem('draft', JSON.stringify(next));
-    setDraft(next);
-  };
+    });
+  useLayoutEffect(() => sessionStorage.setItem('draft', JSON.stringify(draft)), [draft]);
+  const isSql = asksInSql(draft);
   const guess = defaultNamespace({ session, tasks });
   const namespace = draft.namespace || guess.namespace;
   const preview = useApi(
     'preview',
-    { namespace, name: draft.name, maxFee: draft.maxFee, spec: specOf(draft) },
+    { namespace, name: draft.name, maxFee: draft.maxFee, spec: specOf(isSql ? { ...draft, quorum: '' } : draft) },
     { delayMs: 60, everyMs: 15_000 },
   );
   const gap = missingInputOf(draft);
   const problem = gap ? { code: 'ManifestInvalid', message: gap } : preview.problem;
   const ready = !preview.pending && (draft.namespace !== '' || guess.isSettled);
   const sql = problem ? undefined : preview.value?.sql;
+  const fields = (
+    <Form
+      draft={draft}
+      domain={domainOf(draft.domain)}
+      choices={choices}
+      defaults={preview.value?.question ?? {}}
+      change={change}
+    />
+  );
+  const inSql = sql && (
+    <Card
+      title="In SQL"
+      beside={
+        <button onClick={() => openInEditor({ sql: sql.text, usage: draft.usage, namespace, vaults: draft.vaults })}>
+          Open in the editor
+        </button>
+      }
+    >
+      <pre>{sql.text}</pre>
+      {sql.note && <p class="quiet">{sql.note}</p>}
+    </Card>
+  );
   return (
     <>
-      <div class="templates" role="group" aria-label="Template">
+      <div class="templates screen-only" role="group" aria-label="Template">
         {TEMPLATES.map(({ name, asks }) => (
           <button aria-pressed={name === draft.template} onClick={() => change({ template: name })}>
             <b>{name}</b> <span class="quiet">{asks}</span>
           </button>
         ))}
       </div>
-      <div class="columns">
-        <div class="stack">
-          <Form
-            draft={draft}
-            domain={domainOf(draft.domain)}
-            choices={choices}
-            defaults={preview.value?.question ?? {}}
-            change={change}
-          />
-        </div>
-        <div class="beside">
-          <Card title="What to expect">
-            <LoadedView loaded={problem ? { problem } : preview} doing="Working out the price">
-              {({ question, outlook }) =>
-                'problem' in outlook ? (
-                  <ProblemNotice problem={outlook.problem} />
-                ) : (
-                  <>
-                    <Expected {...outlook.value} />
-                    {'problem' in session.actor ? (
-                      <ProblemNotice problem={session.actor.problem} />
-                    ) : (
-                      <Submit
-                        key={question.name}
-                        question={question}
-                        ready={ready}
-                        tasks={tasks}
-                        rename={(name) => change({ name })}
-                      />
-                    )}
-                  </>
-                )
-              }
-            </LoadedView>
-          </Card>
-        </div>
-        <div class="stack">
-          {sql && (
-            <Card
-              title="In SQL"
-              beside={
-                <button
-                  onClick={() => openInEditor({ sql: sql.text, usage: draft.usage, namespace, vaults: draft.vaults })}
-                >
-                  Open in the editor
-                </button>
-              }
-            >
-              <pre>{sql.text}</pre>
-              {sql.note && <p class="quiet">{sql.note}</p>}
+      {isSql ? (
+        <SqlQuestion
+          {...{ session, tasks, draft, change, problem, fields }}
+          sql={sql?.text ?? ''}
+          isOutdated={preview.pending}
+        >
+          {inSql}
+        </SqlQuestion>
+      ) : (
+        <div class="columns">
+          <div class="stack">{fields}</div>
+          <div class="beside">
+            <Card title="What to expect">
+              <LoadedView loaded={problem ? { problem } : preview} doing="Working out the price">
+                {({ question, outlook }) =>
+                  'problem' in outlook ? (
+                    <ProblemNotice problem={outlook.problem} />
+                  ) : (
+                    <>
+                      <Expected {...outlook.value} />
+                      {'problem' in session.actor ? (
+                        <ProblemNotice problem={session.actor.problem} />
+                      ) : (
+                        <Submit
+                          key={question.name}
+                          question={question}
+                          ready={ready}
+                          tasks={tasks}
+                          rename={(name) => change({ name })}
+                        />
+                      )}
+                    </>
+                  )
+                }
+              </LoadedView>
             </Card>
-          )}
-          {preview.value && <Yaml text={preview.value.yaml} />}
+          </div>
+          <div class="stack">
+            {inSql}
+            {preview.value && <Yaml text={preview.value.yaml} />}
+          </div>
         </div>
-      </div>
+      )}
     </>
   );
 };

@@ -8,7 +8,8 @@ export interface SqlDraft extends SqlQuestion {
   readonly asked: string;
 }
 
-const EMPTY = {
+export type SqlSettings = Required<Omit<SqlQuestion, 'sql'>>;
+export const EMPTY_SETTINGS: SqlSettings = {
   namespace: '',
   usage: 'analytics',
   budget: '',
@@ -17,9 +18,8 @@ const EMPTY = {
   vaults: '',
   quorum: '',
   fresh: false,
-  name: '',
-  asked: '',
 };
+const EMPTY = { ...EMPTY_SETTINGS, name: '', asked: '' };
 
 const starterOf = (table: TableView | undefined): string => {
   if (!table) return '';

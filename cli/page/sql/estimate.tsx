@@ -1,8 +1,10 @@
 /** The price and the error that SQL will have, and the settings that change them. */
+import type { ComponentChildren } from 'preact';
 import type { ExpectedError, SqlEstimate, SqlQuestion } from '../../src/console/api-sql.ts';
 import { errorText } from '../answer/values.ts';
 import { formatCount, number, sym } from '../format.ts';
 import { Figure } from '../parts.tsx';
+import type { SqlSettings } from './draft.ts';
 
 const MAX_OPEN = 2;
 
@@ -42,7 +44,11 @@ const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
   </details>
 );
 
-export const Estimate = (estimate: SqlEstimate) => {
+export const warningsOf = ({ statements }: SqlEstimate) =>
+  [...new Set(statements.flatMap(({ warnings }) => warnings))].map((warning) => <p class="trouble">{warning}</p>);
+
+/** With `isBrief`, the caller shows the warnings. */
+export const Estimate = (estimate: SqlEstimate & { readonly isBrief?: boolean }) => {
   const { price, stored, findsBounds, quorum, budget, privacyLoss } = estimate;
   return (
     <>
@@ -58,29 +64,27 @@ export const Estimate = (estimate: SqlEstimate) => {
           {stored ? 'Nobody is asked again.' : `${privacyLoss.meaning}.`}
         </Figure>
       </div>
-      {estimate.statements
-        .flatMap(({ warnings }) => warnings)
-        .map((warning) => (
-          <p class="trouble">{warning}</p>
-        ))}
+      {!estimate.isBrief && warningsOf(estimate)}
       <Errors {...estimate} />
     </>
   );
 };
 
-const budgetHint = ({ within }: SqlQuestion): string => {
+const budgetHint = ({ within }: SettingsProps['question']): string => {
   if (!within) return 'as needed';
   return within.includes('%') ? '10' : 'all';
 };
 
 interface SettingsProps {
-  readonly question: SqlQuestion;
+  readonly question: Omit<SqlQuestion, 'sql'>;
   /** The namespace that applies while its field is empty. */
   readonly namespace: string;
-  readonly usages: readonly string[];
-  readonly change: (to: Partial<SqlQuestion>) => void;
+  /** Absent if the screen has its own field for the purpose. */
+  readonly usages?: readonly string[];
+  readonly change: (to: Partial<SqlSettings>) => void;
+  readonly children?: ComponentChildren;
 }
-export const Settings = ({ question, namespace, usages, change }: SettingsProps) => {
+export const Settings = ({ question, namespace, usages, change, children }: SettingsProps) => {
   const field = (
     label: string,
     key: 'budget' | 'within' | 'questions' | 'vaults' | 'quorum' | 'namespace',
@@ -99,23 +103,26 @@ export const Settings = ({ question, namespace, usages, change }: SettingsProps)
   );
   return (
     <details>
-      <summary>Budget, accuracy and purpose</summary>
+      <summary>{usages ? 'Budget, accuracy and purpose' : 'Budget and accuracy'}</summary>
       <div class="settings">
         {field(question.within ? 'Budget, at most %' : 'Budget, in %', 'budget', budgetHint(question))}
         {field('Accuracy, within ±', 'within', question.budget ? 'by budget' : '5%')}
         {field('Questions to come', 'questions', 'not known')}
         {field('Vaults', 'vaults', 'all')}
         {field('Fewest Vaults', 'quorum', 'all')}
-        <label class="field">
-          Purpose
-          <select value={question.usage} onChange={(event) => change({ usage: event.currentTarget.value })}>
-            {usages.map((usage) => (
-              <option>{usage}</option>
-            ))}
-          </select>
-        </label>
+        {usages && (
+          <label class="field">
+            Purpose
+            <select value={question.usage} onChange={(event) => change({ usage: event.currentTarget.value })}>
+              {usages.map((usage) => (
+                <option>{usage}</option>
+              ))}
+            </select>
+          </label>
+        )}
         {field('Namespace', 'namespace', namespace)}
       </div>
+      {children}
     </details>
   );
 };

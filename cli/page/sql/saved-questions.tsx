@@ -86,7 +86,9 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
             {unreadable.map((why) => (
               <p class="trouble">{why}</p>
             ))}
-            <p class="quiet">Each is a file in {folder}.</p>
+            <p class="quiet">
+              Each is a file in {folder}. Together they are <a href="#/dashboard">your dashboard</a>.
+            </p>
           </div>
         )}
       </LoadedView>

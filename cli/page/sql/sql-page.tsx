@@ -1,12 +1,10 @@
 /** The screen for asking in SQL: the editor with its price, the tables, and the last answer. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { SqlRefusal, TableView } from '../../src/console/api-sql.ts';
-import type { ApiProblem } from '../../src/console/api.ts';
-import { Report, Warnings } from '../answer/report.tsx';
-import { humanize, linkTo, sym } from '../format.ts';
-import { Card, Heading, LoadedView, PrintButton, Waiting } from '../parts.tsx';
-import { callApi, defaultNamespace, useApi, type Around, type ApiOutput } from '../server.ts';
+import { Card, Heading, LoadedView, Waiting } from '../parts.tsx';
+import { useApi, type Around } from '../server.ts';
 import { NOT_LOADED, ProblemNotice, Runbook } from '../trouble.tsx';
+import { Answer, AskButton, useAsking } from './asking.tsx';
 import { loadDraft, storeDraft, type SqlDraft } from './draft.ts';
 import type { EditorOptions, SqlEditor } from './editor.ts';
 import { Estimate, Settings } from './estimate.tsx';
@@ -62,85 +60,20 @@ const Refused = ({
   );
 };
 
-const Answer = ({ asking, sql }: { readonly asking: NonNullable<ApiOutput<'asking'>>; readonly sql: string }) => {
-  const { question, progress, outcome } = asking;
-  const link = (name: string) => <a href={linkTo({ namespace: question.namespace, name })}>{name}</a>;
-  if (!outcome)
-    return (
-      <Waiting>
-        <span>
-          {progress ? (
-            <>
-              {link(progress.task)}: {humanize(progress.state)}…
-            </>
-          ) : (
-            'Asking…'
-          )}
-        </span>
-      </Waiting>
-    );
-  if ('problem' in outcome) return <ProblemNotice problem={outcome.problem} />;
-  const { warnings, tasks } = outcome.value;
-  return (
-    <>
-      <div class="spread screen-only">
-        <p class="quiet" role="status">
-          {question.sql === sql ? 'Answered.' : 'This answers the text before your changes.'}
-          {tasks.length > 0 && ' Proof and challenge: '}
-          {tasks.map((name, i) => [i > 0 && ', ', link(name)])}
-        </p>
-        <PrintButton />
-      </div>
-      <Warnings warnings={warnings} />
-      <Report answer={outcome.value} />
-    </>
-  );
-};
-
 const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly TableView[] }) => {
   const [draft, setDraft] = useState(() => loadDraft(tables));
   const change = (to: Partial<SqlDraft>) => setDraft((last) => ({ ...last, ...to }));
   useLayoutEffect(() => storeDraft(draft), [draft]);
   const { name, asked, ...typed } = draft;
-  const { namespace, isSettled } = defaultNamespace(around);
-  const question = { ...typed, namespace: typed.namespace.trim() || namespace };
-
-  const [sending, setSending] = useState(false);
-  const [problem, setProblem] = useState<ApiProblem>();
-  const asking = useApi('asking', { id: asked }, { everyMs: 300, until: (one) => !one || 'outcome' in one });
-  const isUnderWay = sending || (Boolean(asking.value) && !asking.value?.outcome);
-  const isBusy = isUnderWay || asking.pending;
-  const quote = useApi('quote', question, { delayMs: 250, everyMs: 20_000, version: isBusy });
-  const { refusal, estimate } = { refusal: undefined, estimate: undefined, ...(!quote.problem && quote.value) };
-  const hasKeys = 'value' in around.session.actor;
-  const isReady = hasKeys && !isBusy && !quote.pending && isSettled && estimate !== undefined && !estimate.obstacle;
-
-  const ask = async () => {
-    if (!isReady) return;
-    setSending(true);
-    awaited.current = true;
-    const id = crypto.randomUUID();
-    const reply = await callApi('ask', { ...question, id, maxFee: estimate.price });
-    // A question whose reply was lost may be under way, so the page looks for it too.
-    setProblem('problem' in reply && reply.problem.code !== 'ConsoleAway' ? reply.problem : undefined);
-    change({ asked: id, fresh: false });
-    setSending(false);
-  };
+  const asker = useAsking(around, { typed, asked, change });
+  const { quote, refusal, estimate, namespace } = asker;
   const [host, editor] = useEditor({
     text: draft.sql,
     tables: () => tables,
     onChange: (sql) => change({ sql }),
-    onAsk: () => void ask(),
+    onAsk: asker.ask,
   });
   useEffect(() => editor?.mark(quote.pending ? undefined : refusal), [editor, quote.pending, refusal]);
-
-  // A new answer comes into view, unless the user has gone on typing.
-  const [answer, awaited] = [useRef<HTMLDivElement>(null), useRef(false)];
-  useEffect(() => {
-    if (isBusy || !awaited.current) return;
-    awaited.current = false;
-    if (asking.value?.question.sql === draft.sql) answer.current?.scrollIntoView({ block: 'nearest' });
-  }, [isBusy]);
 
   const isEmpty = draft.sql.trim() === '';
   return (
@@ -149,26 +82,8 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
         <div class="screen-only">
           <Card title="Question" beside={<span class="quiet keys">Ctrl-Space completes · Ctrl-Enter asks</span>}>
             <div ref={host} class="editor" />
-            {hasKeys && (
-              <div class="row wide">
-                <button class="primary" aria-disabled={!isReady} onClick={() => void ask()}>
-                  {isUnderWay
-                    ? 'Asking…'
-                    : !estimate || around.session.trial
-                      ? 'Ask'
-                      : estimate.stored
-                        ? 'Show the stored answer'
-                        : `Ask for at most ${sym(estimate.price)}`}
-                </button>
-                {(estimate?.stored || draft.fresh) && (
-                  <label class="row">
-                    <input type="checkbox" checked={draft.fresh} onChange={() => change({ fresh: !draft.fresh })} />
-                    Ask anew, and pay again
-                  </label>
-                )}
-              </div>
-            )}
-            <ProblemNotice problem={problem ?? asking.problem} />
+            <AskButton asker={asker} />
+            <ProblemNotice problem={asker.problem} />
             <div class={`stack ${quote.pending ? 'stale' : ''}`} aria-busy={quote.pending}>
               {isEmpty && (
                 <p class="quiet">Write a SELECT. Several, each with a comment as its title, make a report.</p>
@@ -182,12 +97,9 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
               <ProblemNotice problem={estimate?.obstacle} />
             </div>
             <Settings question={draft} namespace={namespace} usages={around.session.usages} change={change} />
-            {'problem' in around.session.actor && <ProblemNotice problem={around.session.actor.problem} />}
           </Card>
         </div>
-        <div ref={answer} class="stack">
-          {asking.value && !asking.pending && <Answer key={asked} asking={asking.value} sql={draft.sql} />}
-        </div>
+        <Answer asker={asker} />
       </div>
       <div class="stack screen-only">
         <TableBrowser tables={tables} insert={(word) => editor?.insert(word)} />

@@ -90,6 +90,14 @@ export const TableBrowser = ({
           <p class="quiet">
             {table.description} {servedText(table)}
           </p>
+          {table.rules?.map(({ vault, lines }) => (
+            <div class="quiet">
+              <b>Your rule in {vault}</b>
+              {lines.map((line) => (
+                <p>{line}</p>
+              ))}
+            </div>
+          ))}
           <ul class="entries">
             {table.columns.map((column) => (
               <Column key={column.name} column={column} search={search} insert={insert} />

@@ -16,6 +16,8 @@ export interface TableView extends Pick<ColumnView, 'name' | 'sqlName' | 'descri
   readonly columns: readonly ColumnView[];
   /** Absent if no cluster shows them. */
   readonly vaults?: readonly { readonly vault: string; readonly period?: string | undefined }[] | undefined;
+  /** Your own rule in each Vault that has one for you. */
+  readonly rules?: readonly { readonly vault: string; readonly lines: readonly string[] }[] | undefined;
 }
 
 /** Empty fields take the defaults of `kubectl symphony sql`. */
@@ -133,6 +135,24 @@ export interface SavedQuestions {
   readonly unreadable: readonly string[];
 }
 
+/** A day that is empty leaves that end of the period open. */
+export interface DashboardChoice {
+  /** The names of the saved questions that are not wanted. */
+  readonly without: readonly string[];
+  readonly first: string;
+  readonly last: string;
+  /** The period applies to this column, or else to a table's first date. */
+  readonly column: string;
+}
+export interface Dashboard {
+  /** One report, whose first line is its title. Empty if no question is left. */
+  readonly sql: string;
+  readonly leftOut: readonly { readonly name: string; readonly why: string }[];
+  /** The columns that the period could apply to, and those that it does. */
+  readonly dates: readonly string[];
+  readonly filtered: readonly string[];
+}
+
 export interface JoinStarterView {
   readonly kind: string;
   readonly asks: string;
@@ -147,6 +167,7 @@ export interface SqlApi {
   /** The page chooses `id`, and the console asks once for each. */
   ask(question: SqlQuestion & { readonly id: string; readonly maxFee: string }): Asking;
   asking(which: { readonly id: string }): Asking | null;
+  dashboard(choice: DashboardChoice): Dashboard;
   saved(): SavedQuestions;
   save(question: SavedQuestion & { readonly replace: boolean }): SavedQuestions;
   forget(question: Pick<SavedQuestion, 'name'>): SavedQuestions;

@@ -46,6 +46,19 @@ export interface BudgetView {
   /** Absent if two masters must approve each replenishment. */
   readonly returnsAt?: string | undefined;
 }
+export interface OwnBudget {
+  readonly usages: readonly {
+    readonly usage: string;
+    /** The Vault with the least left comes first. Percentages are rounded down. */
+    readonly vaults: readonly {
+      readonly vault: string;
+      readonly percent: number;
+      /** Set if the Vault follows only every nth return. */
+      readonly replenishEvery?: number | undefined;
+    }[];
+  }[];
+  readonly returnsAt: BudgetView['returnsAt'];
+}
 export interface QuestionEstimate {
   readonly quotes: readonly { readonly amount: string; readonly over: string }[];
   readonly noise: readonly { readonly figure: string; readonly meaning: string }[];
@@ -70,6 +83,8 @@ export interface TaskRow extends TaskName {
   readonly version: string;
   readonly created: string;
   readonly about: string;
+  readonly title: string;
+  readonly usage: string;
   readonly state: string;
   readonly mine: boolean;
   readonly note?: string | undefined;
@@ -78,6 +93,8 @@ export interface TaskRow extends TaskName {
   readonly charged?: string | undefined;
   /** For a round, the uid of its training. */
   readonly parent?: string | undefined;
+  /** For a task that finds bounds or keys, the name of the task that answers with them. */
+  readonly prepares?: string | undefined;
 }
 export interface TaskChanges {
   /** The page sends this as `since` in its next request. */
@@ -191,6 +208,7 @@ export interface ConsoleApi extends SqlApi {
     readonly trial?: string;
   };
   rights(): { readonly health: boolean };
+  budget(): OwnBudget;
   choices(): Choices;
   preview(question: ConsoleQuestion): Preview;
   submit(question: ConsoleQuestion): TaskName;
@@ -204,6 +222,8 @@ export interface ConsoleApi extends SqlApi {
   challenges(named: TaskName): ChallengesView;
   challenge(objection: ConsoleChallenge): TaskName;
   proof(named: TaskName): ProofView;
+  /** The file that `result --save` writes. */
+  sealed(named: TaskName): string;
   account(): Readonly<Record<'balance' | 'escrow' | 'claimable' | 'debt', string>>;
   spending(): { readonly locked: string; readonly total: string; readonly months: readonly LabelledSum[] };
   earnings(): Earnings;

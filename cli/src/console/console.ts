@@ -1,13 +1,15 @@
 /** Assembles the console from the routes of `ConsoleApi`, the page, and the task feed. */
 import * as z from 'zod';
 import { usages } from '@scs/protocol/governance';
+import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { readAccount } from '../money/account-view.ts';
 import { openChain } from '../money/money.ts';
-import { proofView } from './proof-view.ts';
+import { proofView, sealedResult } from './proof-view.ts';
 import { openResultView, resultFile } from './result-view.ts';
 import type { ConsoleApi } from './api.ts';
 import { spendingOf } from './bills.ts';
+import { budgetView } from './budget-view.ts';
 import { challengeOnce, challengesOf } from './challenges.ts';
 import { choicesOf } from './choices.ts';
 import { earningsOf } from './earnings.ts';
@@ -37,6 +39,11 @@ const routesOf = (sources: ConsoleSources, feed: TaskFeed): RoutesOf<ConsoleApi>
     }),
     rights: async () => ({ health: await seesHealth(sources) }),
     ...sqlRoutes(sources, defectPrinter(sources.invocation)),
+    budget: async () => {
+      const [group, { address }] = await Promise.all([now(), sources.actor()]);
+      if (group.problem) throw new ScsError(group.problem.code, group.problem.message);
+      return budgetView(group, address);
+    },
     choices: async () => choicesOf(await now()),
     preview: async (input) => previewOf(sources, await now(), input),
     submit: (input) => submitOnce(sources, input),
@@ -54,6 +61,7 @@ const routesOf = (sources: ConsoleSources, feed: TaskFeed): RoutesOf<ConsoleApi>
     challenges: (input) => challengesOf(sources, named(input)),
     challenge: (input) => challengeOnce(sources, input),
     proof: (input) => proofView(sources, named(input)),
+    sealed: (input) => sealedResult(sources, named(input)),
     account: async () =>
       readAccount((await openChain(sources.invocation, () => sources.kube)).ledger, (await sources.actor()).address),
     spending: async () => spendingOf(await feed.bills(), (await sources.actor()).address),

@@ -1,8 +1,8 @@
-/** Writes the form's question in SQL, so that a user can go on from there in the editor. */
-import { queryAttributeOf, type Catalogue } from '@scs/protocol/catalogue';
+/** Writes the form's question in SQL. Counts and averages are asked so. */
 import type { TaskSpec } from '@scs/protocol/resources';
-import type { Preview } from './api.ts';
 import { quoteLiteral } from '@scs/client/postgres';
+import type { Preview } from './api.ts';
+import { capitalizeFirst, humanize } from './titles.ts';
 
 type Conditions = NonNullable<TaskSpec['query']>['where'];
 type Quoter = (name: string) => string;
@@ -21,10 +21,16 @@ const sourceLines = (domain: string, where: Conditions, quoted: Quoter): string[
 const perSubject = (inner: readonly string[], outer: readonly string[]): string =>
   ['WITH person AS (', `  ${inner.join('\n  ')})`, ...outer].join('\n');
 
+/** A comment such as "People by age group: coffee, tea". */
+const titleLine = (what: string, { where, groupBy }: NonNullable<TaskSpec['query']>): string => {
+  const values = where.flatMap((condition) => condition.in ?? []).join(', ');
+  const title = `${what}${groupBy ? ` by ${groupBy}` : ''}${values ? `: ${values}` : ''}`;
+  return `-- ${capitalizeFirst(humanize(title)).replaceAll(/\s/g, ' ')}`;
+};
+
 /** Undefined for a model, and for what the form can't ask. */
 export const sqlOfQuestion = (
   { query, compute }: Pick<TaskSpec, 'query' | 'compute'>,
-  catalogue: Catalogue,
   quoted: Quoter,
 ): Preview['sql'] => {
   const [rule, ...otherRules] = compute?.rule ?? [];
@@ -38,12 +44,16 @@ export const sqlOfQuestion = (
   const source = sourceLines(query.domain, query.where, quoted);
   const [key, groupBy] = query.groupBy ? [`${quoted(query.groupBy)}, `, ['GROUP BY 1']] : ['', []];
   if (!measure) {
-    const text = [`SELECT ${key}count(DISTINCT subject) AS people`, ...source, ...groupBy].join('\n');
+    const text = [
+      titleLine('people', query),
+      `SELECT ${key}count(DISTINCT subject) AS people`,
+      ...source,
+      ...groupBy,
+    ].join('\n');
     return { text, ...(query.audience && { note: AUDIENCE }) };
   }
-  const range = queryAttributeOf(catalogue, query.domain, measure.attribute)?.measure;
-  const sum = `sum(${quoted(measure.attribute)})`;
-  const total = range ? `least(greatest(${sum}, ${range.low}), ${range.high})` : sum;
-  const inner = [`SELECT subject, ${key}${total} AS total`, ...source, key ? 'GROUP BY 1, 2' : 'GROUP BY 1'];
-  return { text: perSubject(inner, [`SELECT ${key}avg(total) AS mean, count(*) AS people FROM person`, ...groupBy]) };
+  const total = `sum(${quoted(measure.attribute)}) AS total`;
+  const inner = [`SELECT subject, ${key}${total}`, ...source, key ? 'GROUP BY 1, 2' : 'GROUP BY 1'];
+  const outer = [`SELECT ${key}avg(total) AS average, count(*) AS people FROM person`, ...groupBy];
+  return { text: `${titleLine(`average ${measure.attribute} of a person`, query)}\n${perSubject(inner, outer)}` };
 };

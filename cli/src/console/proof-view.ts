@@ -1,8 +1,13 @@
 /** Checks a Task's proof for the page, as `verify` does. */
+import { connect } from '@scs/client/cluster';
 import { withTexts } from '@scs/client/core';
 import { Session } from '@scs/client/sql';
+import { readProof, savedResultText } from '@scs/client/tasks';
 import type { ProofView, TaskName } from './api.ts';
 import { problemOf, valueOf, type ConsoleSources } from './sources.ts';
+
+export const sealedResult = async ({ invocation }: ConsoleSources, { namespace, name }: TaskName): Promise<string> =>
+  savedResultText(await readProof(connect(withTexts(invocation, { namespace })), name, invocation.signal));
 
 /** If the chain is unreachable, all other checks still run. */
 export const proofView = async (sources: ConsoleSources, named: TaskName): Promise<ProofView> => {

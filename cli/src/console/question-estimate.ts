@@ -3,17 +3,12 @@ import { formatSym, parseSym } from '@scs/protocol/core';
 import { domainsRead } from '@scs/protocol/plan';
 import { deltaText, personText, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
-import { replenishmentTime } from '@scs/protocol/rules';
 import { availabilityOf, quorumOfAll, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
 import { vaultRequirementsOf, budgetFrom } from '../task/cluster-state.ts';
 import { resolveTask, withAvailability, type ResolvedTask } from '../task/resolve-task.ts';
 import type { BudgetView, QuestionEstimate } from './api.ts';
+import { returnOf } from './budget-view.ts';
 import type { ConsoleGroupView } from './in-force.ts';
-
-const returnOf = ({ genesis: { policy }, epoch }: ConsoleGroupView): string | undefined => {
-  const time = epoch && replenishmentTime({ number: epoch.number, start: Date.parse(epoch.start) }, policy);
-  return time === undefined ? undefined : new Date(time).toISOString();
-};
 
 export const lossView = (loss: PrivacyLoss, vaults: number): QuestionEstimate['privacyLoss'] => ({
   figure: `epsilon ${loss.epsilon}`,

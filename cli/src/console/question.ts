@@ -79,7 +79,7 @@ export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, 
     question,
     yaml: yamlOf(shown),
     outlook: estimate,
-    sql: sqlOfQuestion(spec, now.genesis.catalogue, await nameQuoter()),
+    sql: sqlOfQuestion(spec, await nameQuoter()),
   };
 };
 

@@ -4,7 +4,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { PrintableAnswer, Quote, QuoteOptions, ShownTable } from '@scs/client/sql';
-import { SqlError, type SqlSource } from '@scs/client/planner';
+import { SqlError, type Report, type SqlSource } from '@scs/client/planner';
 import type { Invocation } from '../shell/command.ts';
 import type { ApiReply } from './api.ts';
 import type { Asking, SqlApi, SqlQuestion } from './api-sql.ts';
@@ -17,6 +17,9 @@ export interface SqlSources {
   readonly session: {
     rules(): Promise<{ readonly catalogue: Catalogue }>;
     tables(): Promise<ShownTable[]>;
+    /** A trial lets a text name its table. */
+    catalogueFor?(text: string): Promise<Catalogue>;
+    plan(source: SqlSource): Promise<Report>;
     quote(source: SqlSource, options: QuoteOptions): Promise<Quote>;
     ask(source: SqlSource, options: QuoteOptions): Promise<PrintableAnswer>;
   };

@@ -1,6 +1,7 @@
 /** The routes of the console's SQL screen. A group's session or a trial answers them. */
 import { nameQuoter } from '@scs/client/postgres';
 import type { SqlApi } from './api-sql.ts';
+import { dashboardOf } from './dashboard.ts';
 import { forgetQuestion, questionFolder, savedQuestions, saveQuestion } from './saved-questions.ts';
 import { Askings, quoteOf, type SqlSources } from './sql-asking.ts';
 import { joinStarterViews, tableView } from './sql-view.ts';
@@ -27,6 +28,7 @@ export const sqlRoutes = (sources: SqlSources, onDefect: (cause: unknown) => voi
     quote: (input) => quoteOf(sources, input),
     ask: async (input) => askings.begin(input),
     asking: async (input) => askings.find(input),
+    dashboard: async (input) => dashboardOf(session, (await savedQuestions(folder)).questions, input),
     saved: () => savedQuestions(folder),
     save: (input) => saveQuestion(folder, input),
     forget: (input) => forgetQuestion(folder, input),

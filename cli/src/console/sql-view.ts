@@ -51,7 +51,7 @@ export const unitsIn = (catalogue: Catalogue, ...domains: readonly string[]): Un
 };
 
 const SUBJECT = { name: 'subject', sqlName: 'subject', type: 'key', description: 'The person or household.' };
-export const tableView = ({ table, vaults }: ShownTable, quoted: (name: string) => string): TableView => ({
+export const tableView = ({ table, vaults, rules }: ShownTable, quoted: (name: string) => string): TableView => ({
   name: table.name,
   sqlName: quoted(table.name),
   description: table.description,
@@ -82,6 +82,7 @@ export const tableView = ({ table, vaults }: ShownTable, quoted: (name: string) 
     }),
   ],
   vaults: vaults?.map(({ vault, period }) => ({ vault, period: period && `${period.first} to ${period.last}` })),
+  rules,
 });
 
 export const joinStarterViews = (

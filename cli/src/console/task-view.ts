@@ -4,8 +4,10 @@ import { describeTask } from '@scs/protocol/rules';
 import { coverageWarning } from '@scs/protocol/task';
 import { printYaml } from '@scs/client/core';
 import { describePlan } from '@scs/client/sql';
+import { PRESENTATION, unverifiedPresentation } from '@scs/client/tasks';
 import { coverageNote, coverageOfStatus, taskSummary } from '../task/task-summary.ts';
 import type { StatusTone, TaskRow, TaskView } from './api.ts';
+import { capitalizeFirst, firstComment, titleOfColumns } from './titles.ts';
 
 /** Returns a description such as "count for coffee, tea by age group". */
 export const describeQuestion = (spec: TaskSpec): string => {
@@ -16,11 +18,9 @@ export const describeQuestion = (spec: TaskSpec): string => {
 };
 
 const MAX_ABOUT = 90;
+const shortened = (line: string): string => (line.length > MAX_ABOUT ? `${line.slice(0, MAX_ABOUT - 1)}…` : line);
 /** Returns the comment that the text begins with, or else its beginning. */
-const describeSql = (sql: string): string => {
-  const line = /^\s*--\s*(\S.*)/.exec(sql)?.[1] ?? sql.trim().replaceAll(/\s+/g, ' ');
-  return line.length > MAX_ABOUT ? `${line.slice(0, MAX_ABOUT - 1)}…` : line;
-};
+const describeSql = (sql: string): string => shortened(firstComment(sql) ?? sql.trim().replaceAll(/\s+/g, ' '));
 
 /** The masters never compare the SQL text with the plan, so only its own submitter sees it. */
 const foreignPlanOf = ({ sql, sqlPlan = '', submitter }: TaskSpec, me: string | undefined) =>
@@ -29,22 +29,47 @@ const foreignPlanOf = ({ sql, sqlPlan = '', submitter }: TaskSpec, me: string | 
 const aboutOf = (spec: TaskSpec, me: string | undefined): string =>
   spec.sql === undefined ? describeQuestion(spec) : (foreignPlanOf(spec, me)?.summary ?? describeSql(spec.sql));
 
+/** A report is named by a comment that stands above all of it, or else by its statements. */
+const titleOfOwnSql = ({ metadata, spec }: Task): string | undefined => {
+  const statements = unverifiedPresentation(metadata.annotations?.[PRESENTATION] ?? '')?.statements ?? [];
+  const [first, second, ...others] = statements.map(
+    ({ title, columns }) =>
+      title ?? titleOfColumns(columns.map(({ name, measures }) => ({ name, noised: measures.length > 0 }))),
+  );
+  if (first === undefined || (firstComment(spec.sql ?? '') ?? first) !== first) return undefined;
+  return shortened(
+    others.length > 0 ? `${first}, and ${others.length + 1} more` : [first, second ?? []].flat().join(' · '),
+  );
+};
+
+/** Reverses the naming of client/src/sql/asking/cluster-runner.ts. */
+const preparedBy = ({ metadata, spec }: Task): string | undefined => {
+  const [, name, suffix] = /^(.+)-([0-9a-f]{8})-(?:bounds|keys|sketch)$/.exec(metadata.name) ?? [];
+  if (spec.sql === undefined) return undefined;
+  return name === 'sql' ? `sql-${suffix}` : name;
+};
+
 export const rowOf = (task: Task, me: string | undefined): TaskRow => {
   const { metadata, spec, status } = task;
   const { namespace = '', name, uid = '', resourceVersion: version = '', creationTimestamp: created = '' } = metadata;
+  const about = spec.round ? `round ${spec.round.number}` : aboutOf(spec, me);
+  const isOwnSql = spec.sql !== undefined && spec.submitter === me;
   return {
     namespace,
     name,
     uid,
     version,
     created,
-    about: spec.round ? `round ${spec.round.number}` : `${aboutOf(spec, me)} · ${spec.usage}`,
+    about: spec.round ? about : `${about} · ${spec.usage}`,
+    title: (isOwnSql ? titleOfOwnSql(task) : undefined) ?? capitalizeFirst(about),
+    usage: spec.usage,
     state: status?.state ?? 'submitted',
     mine: spec.submitter === me,
     note: status?.state === 'completed' ? undefined : (taskSummary(task).waitingFor ?? status?.reason),
     incomplete: coverageNote(coverageOfStatus(status)),
     charged: status?.fee?.charged,
     parent: spec.round?.of,
+    prepares: preparedBy(task),
   };
 };
 

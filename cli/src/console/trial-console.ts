@@ -1,4 +1,4 @@
-/** The console of `try`. It has the SQL screen alone, and asks a trial. */
+/** The console of `try`. It has the SQL screen and the dashboard, and asks a trial. */
 import { once } from 'node:events';
 import { usages } from '@scs/protocol/governance';
 import { ScsError } from '@scs/client/core';

@@ -1,6 +1,7 @@
 /** Plans SQL against a catalogue. It needs no cluster. */
 export { findTable } from '../sql/find-table.ts';
 export { lookupOfTexts } from '../sql/lookup-rows.ts';
+export { withConditions } from '../sql/table-conditions.ts';
 export { overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
 export { assemble } from '../sql/planner/assemble/assemble.ts';
 export { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';

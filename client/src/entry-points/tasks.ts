@@ -3,8 +3,8 @@ export { approvalError, ApprovalPending, MAX_APPROVALS, waitForOwners } from '..
 export { factsOf, type ResultFacts } from '../result/facts.ts';
 export { openProof } from '../result/open-proof.ts';
 export { decodeSavedResult, readProof, readRound, type TaskProof } from '../result/proof.ts';
-export { readSavedResult, saveResult } from '../result/saved-result.ts';
-export { fitsKubectlApply } from '../sql/presentation-annotation.ts';
+export { readSavedResult, savedResultText, saveResult } from '../result/saved-result.ts';
+export { fitsKubectlApply, PRESENTATION, unverifiedPresentation } from '../sql/presentation-annotation.ts';
 export {
   estimateBudget,
   estimateJson,

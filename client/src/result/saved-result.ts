@@ -66,21 +66,25 @@ const itemsOf = ({ task, files }: SavedResult): object[] => {
   return [taskItem(task), { apiVersion: 'v1', kind: 'ConfigMap', metadata, binaryData }];
 };
 
+export const savedResultText = ({ task, files, training }: SavedResult): string => {
+  const others = training ? [...training.earlier.flatMap(itemsOf), taskItem(training.parent)] : [];
+  const list = { apiVersion: 'v1', kind: 'List', items: [...itemsOf({ task, files }), ...others] };
+  return `${JSON.stringify(list, null, 2)}\n`;
+};
+
 /**
  * Throws ScsError when the file can't be written, or holds anything but an earlier save of the same
  * task.
  */
-export const saveResult = async (path: string, { task, files, training }: SavedResult): Promise<void> => {
-  if (!(await canOverwrite(path, task.metadata.uid)))
+export const saveResult = async (path: string, saved: SavedResult): Promise<void> => {
+  if (!(await canOverwrite(path, saved.task.metadata.uid)))
     throw new ScsError(
       'FileExists',
       `${path} exists and is no earlier save of this task. Nothing was overwritten: choose another file.`,
     );
-  const others = training ? [...training.earlier.flatMap(itemsOf), taskItem(training.parent)] : [];
-  const list = { apiVersion: 'v1', kind: 'List', items: [...itemsOf({ task, files }), ...others] };
   try {
     // The rename keeps an earlier save intact until the new one is complete.
-    await writeFile(`${path}.part`, `${JSON.stringify(list, null, 2)}\n`);
+    await writeFile(`${path}.part`, savedResultText(saved));
     await rename(`${path}.part`, path);
   } catch (cause) {
     throw new ScsError(

@@ -21,6 +21,7 @@ export const accessibilityViolationsOn = async (page: Page, name: string): Promi
     await page.emulateMedia({ colorScheme: device === 'phone' ? 'dark' : 'light' });
     found.push(...(await page.evaluate<string[]>(FIND)));
     if (!pictures) continue;
+    await page.evaluate('scrollTo(0, 0)');
     for (const colorScheme of ['dark', 'light'] as const) {
       await page.emulateMedia({ colorScheme });
       await page.screenshot({ path: join(pictures, `${name}-${device}-${colorScheme}.png`), fullPage: true });
