@@ -31,6 +31,8 @@ export interface Weight {
   readonly record: number;
   /** The bytes of a report's groups, for so many subjects and records. */
   readonly groups?: (people: number, records: number) => number;
+  /** The bytes that one subject's pairs can take. No split makes them fewer. */
+  readonly pairs?: (records: number) => number;
 }
 
 /** Upper bounds on DuckDB's bytes per subject, per subject in a cell, and per measure in a cell. */
@@ -115,6 +117,9 @@ export const forEachRange = async (
     await countParquetRows(database, files.eligible),
     await countParquetRows(database, ...segmentPaths(files)),
   ];
+  // A condition could decide whether a subject's pairs fit, so the worst case decides beforehand.
+  if ((weight?.pairs?.(band(records)) ?? 0) > memoryBytes / 2)
+    throw new Error("Out of Memory: one subject's pairs may not fit");
   execution.onSplit?.((sizes) => rangesFor(plan, { ...sizes, memoryBytes }, weight));
   const waiting = [...(await splitRange(execution, {}, rangesFor(plan, { subjects, records, memoryBytes }, weight)))];
   for (let next = waiting.shift(); next; next = waiting.shift())

@@ -12,7 +12,7 @@ import { named } from './open-text.ts';
 import { chunksOf, numberAt, WORDS, type WordColumn } from './person-rows.ts';
 import { peopleQuery, recordsQuery, type Input, type SubjectRange } from './records.ts';
 import { Compiler } from './relations.ts';
-import { boundedResult, groupBytes } from './report.ts';
+import { boundedResult, groupBytes, pairBytes } from './report.ts';
 import type { Terms } from './terms.ts';
 import { choose, clamp, codesOf, literal, lookUp, widthOf, type Value, type Whole } from './values.ts';
 
@@ -124,7 +124,8 @@ const addPartialAggregate = (
       putGroups(chunk, shape, rows);
   };
   const groups = (people: number, records: number): number => groupBytes({ compiler, rowBytes }, people, records);
-  return forEachRange(execution, addRange, { subject: 0, record: 0, groups });
+  const pairs = (records: number): number => pairBytes({ compiler, rowBytes }, records);
+  return forEachRange(execution, addRange, { subject: 0, record: 0, groups, pairs });
 };
 
 /** The rows are the result's `features`. Its numbers are zeros, to which the sidecar adds noise. */

@@ -1,7 +1,8 @@
 /**
  * Compiles a product (ADR 0110). The right side becomes a table with columns of its own, so a table
  * can be paired with itself. DuckDB pairs all its rows, live or not, so no condition decides the
- * number of pairs (rule B4). Under a limit, the live rows come first.
+ * number of pairs (rule B4). Under a limit, the live rows come first. A condition can then decide
+ * the number of groups, so one subject's pairs have a public bound that must fit into memory.
  */
 import type { Relation } from '@scs/protocol/sql';
 import { dateAttribute } from './dates.ts';
@@ -107,6 +108,7 @@ export const compileProduct = (
       ? undefined
       : {
           limit,
+          left,
           within: keys.map(([, b]) => b.attribute!),
           live: right.live,
           order: [...new Set([...copies.dates, ...copies.values])],

@@ -42,6 +42,10 @@ export class Compiler {
     this.#part = part;
   }
 
+  get hasLimitedProduct(): boolean {
+    return this.#tables.some((table) => 'cap' in table && table.cap !== undefined);
+  }
+
   relation(index: number): Frame {
     if (!this.#frames.has(index)) this.#frames.set(index, this.#compile(this.#part.relations[index]!));
     return this.#frames.get(index)!;

@@ -1,6 +1,12 @@
 /** Runs the statements of a report over a snapshot. */
 import type { DuckDBMaterializedResult } from '@duckdb/node-api';
-import { clippedCounts, outputSize, type ResolvedSql, type Statement as PlanStatement } from '@scs/protocol/sql';
+import {
+  clippedCounts,
+  MAX_SUBJECT_PAIRS,
+  outputSize,
+  type ResolvedSql,
+  type Statement as PlanStatement,
+} from '@scs/protocol/sql';
 import type { LockedDatabase } from '../locked-database.ts';
 import type { PlanResult, ExecutionContext } from '../execution-context.ts';
 import { SqlParameters, type Columns, type SqlStatement } from '../statement.ts';
@@ -92,6 +98,11 @@ export const runStatements = async <T>(
   return taken;
 };
 
+interface Grouped {
+  readonly compiler: Compiler;
+  readonly rowBytes: number;
+}
+
 /** A value of a product's right side is sorted, and then stands in a hash table. */
 const PRODUCT_COLUMN_BYTES = 48;
 
@@ -99,11 +110,7 @@ const PRODUCT_COLUMN_BYTES = 48;
  * Allows for a group for each record. With less, the records would decide whether a range runs out
  * of memory and is halved, and that would show in the time (rule B4).
  */
-export const groupBytes = (
-  { compiler, rowBytes }: { readonly compiler: Compiler; readonly rowBytes: number },
-  people: number,
-  records: number,
-): number => {
+export const groupBytes = ({ compiler, rowBytes }: Grouped, people: number, records: number): number => {
   const groupings = compiler.groupings.map(({ memory }) => ({
     count: Math.min(Math.max(people, records) * memory.perRecord, people * memory.groups),
     bytes: memory.bytes,
@@ -113,11 +120,23 @@ export const groupBytes = (
   return Math.max(ofGroups + ofProducts, rowBytes * (groupings.at(-1)?.count ?? 0));
 };
 
+/** The bytes of the groups that one subject's pairs can make, if a limit chooses among rows. */
+export const pairBytes = ({ compiler, rowBytes }: Grouped, records: number): number => {
+  if (!compiler.hasLimitedProduct) return 0;
+  const groupings = compiler.groupings.map(({ memory: { perRecord, groups, bytes } }) => ({
+    count: perRecord === 1 ? 0 : Math.min(MAX_SUBJECT_PAIRS, records * perRecord, groups),
+    bytes,
+  }));
+  const ofGroups = groupings.reduce((sum, { count, bytes }) => sum + count * bytes, 0);
+  return Math.max(ofGroups, rowBytes * (groupings.at(-1)?.count ?? 0));
+};
+
 /** Statements run one after the other, so the one with the most groups decides. */
 const weightOf = (plan: ResolvedSql, { before, statements }: CompiledReport): Weight => ({
   subject: 0,
   record: before.length > 0 ? 8 + 6 * plan.sources.length : 0,
   groups: (people, records) => Math.max(...statements.map((statement) => groupBytes(statement, people, records))),
+  pairs: (records) => Math.max(...statements.map((statement) => pairBytes(statement, records))),
 });
 
 /** Runs the statements on each range of subjects in turn, and passes their outputs to `add`. */

@@ -2,6 +2,7 @@
  * The WITH clause of a statement. Tables and columns that nothing reads are left out, and groupings
  * of the records share a pass where they can. Both follow from the plan alone (rule B4).
  */
+import { MAX_SUBJECT_PAIRS } from '@scs/protocol/sql';
 import { groupsQuery, type Grouping, type NamedAggregate } from './grouping.ts';
 import type { RowSource, Terms } from './terms.ts';
 
@@ -16,6 +17,8 @@ export type Table = { readonly name: string; readonly input: RowSource } & (
 /** Keeps so many rows for each subject and each value of the columns `within`. */
 interface Cap {
   readonly limit: number;
+  /** The rows that the kept ones are paired with. A subject with very many of them keeps fewer. */
+  readonly left: RowSource;
   readonly within: readonly string[];
   readonly live: string;
   /** The columns that are compared, in this order. The others only tell groups apart. */
@@ -28,7 +31,9 @@ const cappedQuery = (terms: Terms, input: RowSource, columns: readonly (readonly
   const order = ['is_live', ...cap.order.filter((name) => others.includes(name))];
   const rows = terms.select(input, [...columns.map(([sql, alias]) => `${sql} AS ${alias}`), `${cap.live} AS is_live`]);
   const window = `PARTITION BY ${[subject, ...cap.within].join(', ')} ORDER BY ${order.map((name) => `${name} DESC`).join(', ')}`;
-  return `SELECT ${[subject, ...others].join(', ')} FROM (${rows}) QUALIFY row_number() OVER (${window}) <= ${cap.limit}`;
+  const limits = `SELECT subject AS ${subject}, least(${cap.limit}, ${MAX_SUBJECT_PAIRS} // count(*)) AS most FROM ${cap.left.from} GROUP BY 1`;
+  const limited = `(${rows}) JOIN (${limits}) USING (${subject})`;
+  return `SELECT ${[subject, ...others].join(', ')} FROM ${limited} QUALIFY row_number() OVER (${window}) <= most`;
 };
 
 interface RecordGroups {

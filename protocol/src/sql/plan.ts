@@ -29,6 +29,8 @@ export const MAX_WINDOW_OFFSET = 1_000_000;
 /** A plan, or a side of a join, reads at most this many tables. */
 export const MAX_TABLES = 8;
 export const MAX_PRODUCT_LIMIT = 128;
+/** A product with a limit gives one subject at most so many pairs. */
+export const MAX_SUBJECT_PAIRS = 2 ** 17;
 
 /** Rows for which it is not true are left out, as by FILTER (WHERE ...). */
 const filter = Expression.exactOptional();
@@ -133,7 +135,8 @@ export const Relation = z.discriminatedUnion('op', [
    *
    * The pairs must have a public bound. So either `left` comes from an aggregate whose keys `on`
    * names, or only `limit` rows of `right` count for each subject and value of `on`. These are the
-   * greatest rows, with dates compared first.
+   * greatest rows, with dates compared first. Fewer count if the subject has so many rows in `left`,
+   * filtered or not, that the pairs could exceed `MAX_SUBJECT_PAIRS`.
    *
    * With `paired`, each row of `left` stands once more, beside NULLs. The boolean of that name is
    * false in this row alone. A left join keeps the row where no pair meets its condition.

@@ -212,13 +212,16 @@ const product = (
   left: Frame,
   right: Frame,
   prefix: string,
+  sizes: PublicSizes,
 ): Frame => {
   const ties = [left, right].flatMap(
     ({ scanned: own, uniqueBy }) => own ?? Array.from(uniqueBy ?? [], () => step(0, [])),
   );
   const values = [...right.columns.values()];
   const columns = 1 + values.length + attributesOf(values).size;
-  const ranking = limit === undefined ? 0 : COSTS.rank + COSTS.rankColumn * columns;
+  const ranking = limit === undefined ? 0 : COSTS.join + COSTS.rank + COSTS.rankColumn * columns;
+  // A subject's limit follows from their number of rows on the left.
+  const counted = limit === undefined ? left : grouped(left, [], [step(0, [])], sizes);
   const cost =
     COSTS.table +
     COSTS.column * columns +
@@ -246,7 +249,7 @@ const product = (
     columns: new Map([...left.columns, ...brought, ...flag]),
     conditions: [...left.conditions, pairing],
     scanned: [...ties, pairing],
-    tables: [{ cost, inputs: [...left.tables, ...right.tables] }],
+    tables: [{ cost, inputs: [...counted.tables, ...right.tables] }],
     products: limit === undefined ? [] : [...(left.products ?? []), { attributes, factor: limit + alone }],
   };
 };
@@ -258,7 +261,7 @@ export const framesOf = ({ relations, sources = [] }: PersonPart, sizes: PublicS
     if (relation.op === 'anybody')
       return { rows: sizes.subjects, uniqueBy: new Map(), columns: new Map(), conditions: [], tables: [] };
     if (relation.op === 'product')
-      return product(relation, frames[relation.left]!, frames[relation.right]!, `${frames.length} `);
+      return product(relation, frames[relation.left]!, frames[relation.right]!, `${frames.length} `, sizes);
     if (relation.op === 'scan') {
       const sourceOf = new Map(sources.filter(({ table }) => table === relation.table).map((one) => [one.name, one]));
       const columns = new Map(relation.columns.map((name) => [name, scanned(name, sourceOf.get(name), sizes.days)]));
