@@ -127,10 +127,12 @@ describe('a table file', () => {
     expect(semanticVersion(read(text))).toBe('6936646a83277ca58c457010a45e03553244e431bb23ff626773f08cd161ca5f');
   });
 
-  test('all tables of one list of joins go together, and two lists do not merge', () => {
-    const catalogue = read('table: a\njoins: [b, c]\n---\ntable: b\n---\ntable: c\n---\ntable: d\njoins: [c]');
-    expect(unapprovedTables(catalogue, ['a', 'b', 'c'])).toBeUndefined();
-    expect(unapprovedTables(catalogue, ['b', 'c', 'd'])).toEqual(['b', 'd']);
+  test('tables that joins connects go together, whichever of them names the other', () => {
+    const catalogue = read(
+      'table: a\njoins: [b, c]\n---\ntable: b\n---\ntable: c\n---\ntable: d\njoins: [c]\n---\ntable: e',
+    );
+    expect(unapprovedTables(catalogue, ['a', 'b', 'c', 'd'])).toBeUndefined();
+    expect(unapprovedTables(catalogue, ['b', 'd', 'e'])).toEqual(['b', 'e']);
   });
 
   test.each(['demo', 'retail'])('holds all of the %s catalogue', (example) => {

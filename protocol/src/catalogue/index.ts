@@ -19,7 +19,7 @@ export {
   semanticVersion,
 } from './catalogue.ts';
 export { identifierName, identifiersOf, unapprovedJoin, type Identifier } from './identifiers.ts';
-export { goTogether, unapprovedTables } from './joined-tables.ts';
+export { connectedTables, unapprovedTables } from './joined-tables.ts';
 export { queryAttributeOf, recordAttributesOf } from './lookup.ts';
 export { scaledNumber } from './numbers.ts';
 export { OwnAttribute } from './own-attribute-spec.ts';

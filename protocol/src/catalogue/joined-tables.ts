@@ -3,13 +3,25 @@ import { lineageOf, type Catalogue } from './catalogue.ts';
 
 type Domains = Pick<Catalogue, 'domains'>;
 
-/** A table and all that its `joins` lists go together. A family stands for the tables below it. */
-export const goTogether = (catalogue: Domains, first: string, second: string): boolean => {
-  const lineages = [first, second].map((table) => lineageOf(catalogue, table));
-  return catalogue.domains.some(
-    ({ name, joins }) =>
-      joins !== undefined && lineages.every((lineage) => [name, ...joins].some((listed) => lineage.includes(listed))),
-  );
+/**
+ * The sets of tables that `joins` connects, directly or through others. Each is sorted. A family
+ * stands for the tables below it.
+ */
+export const connectedTables = (catalogue: Domains): readonly (readonly string[])[] => {
+  const lineages = catalogue.domains.map(({ name }) => ({ name, lineage: lineageOf(catalogue, name) }));
+  let sets: (readonly string[])[] = [];
+  for (const { name, joins } of catalogue.domains) {
+    if (!joins) continue;
+    const listed = new Set([name, ...joins]);
+    const tables = new Set(
+      lineages.filter(({ lineage }) => lineage.some((one) => listed.has(one))).map((one) => one.name),
+    );
+    const { met = [], apart = [] } = Object.groupBy(sets, (set) =>
+      set.some((one) => tables.has(one)) ? 'met' : 'apart',
+    );
+    sets = [...apart, [...new Set([...tables, ...met.flat()])].toSorted()];
+  }
+  return sets;
 };
 
 /** Returns the first two of the tables that don't go together. */
@@ -17,8 +29,9 @@ export const unapprovedTables = (
   catalogue: Domains,
   tables: readonly string[],
 ): readonly [string, string] | undefined => {
-  const distinct = [...new Set(tables)].toSorted();
-  return distinct
-    .flatMap((first, i) => distinct.slice(i + 1).map((second) => [first, second] as const))
-    .find(([first, second]) => !goTogether(catalogue, first, second));
+  const [first, ...others] = [...new Set(tables)].toSorted();
+  if (first === undefined || others.length === 0) return undefined;
+  const together = connectedTables(catalogue).find((set) => set.includes(first));
+  const apart = others.find((other) => !together?.includes(other));
+  return apart === undefined ? undefined : [first, apart];
 };

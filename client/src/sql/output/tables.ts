@@ -1,5 +1,5 @@
 /** The tables of a catalogue and the Vaults behind them, for `tables` and `describe`. */
-import { goTogether, type Catalogue } from '@scs/protocol/catalogue';
+import { connectedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { overlapOf, type Policy } from '@scs/protocol/governance';
 import { bandSubjects } from '@scs/protocol/rules';
 import { isTime, tableOf, type Table, type TableColumn } from '@scs/protocol/sql';
@@ -62,10 +62,9 @@ export const shownTable = (
 ): ShownTable => {
   const present = places?.filter(({ state }) => state !== 'Gone');
   const bounded = policy ? { ...table, overlapBound: overlapOf(policy, table.overlapBound) } : table;
-  const joins = catalogue.domains
-    .map(({ name }) => name)
-    .filter((name) => name !== table.name && goTogether(catalogue, table.name, name))
-    .filter((name) => tableOf(catalogue, name)?.columns.length);
+  const joins = (connectedTables(catalogue).find((set) => set.includes(table.name)) ?? []).filter(
+    (name) => name !== table.name && tableOf(catalogue, name)?.columns.length,
+  );
   return {
     ...withHeldColumns(bounded, present ?? []),
     ...(joins.length > 0 && { joins }),

@@ -3,6 +3,7 @@ import { equalBytes } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { isServed, type Catalogue } from '../catalogue.ts';
 import { identifierName, identifiersOf } from '../identifiers.ts';
+import { connectedTables } from '../joined-tables.ts';
 import { mendingsOf, publishesRange, publishesValues } from './column-difference.ts';
 
 const isSame = (a: unknown, b: unknown): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
@@ -14,9 +15,7 @@ const statementsOn = (catalogue: Catalogue, table: string): readonly string[] =>
   const served = catalogue.canonicalAttributes.filter(isServed);
   return [
     ...(domain.rows ? ['has one row for each subject'] : []),
-    ...(domain.joins
-      ? [`lets one statement read any of these within a Vault: ${[...new Set([table, ...domain.joins])].join(', ')}`]
-      : []),
+    ...(domain.joins ?? []).map((other) => `joins ${other}`),
     ...identifiersOf(catalogue, table).map(({ column, kind }) => `has the identifier ${column} (${kind})`),
     ...served.flatMap(({ name, joins = [] }) =>
       joins
@@ -92,4 +91,26 @@ export const tableDifference = (before: Catalogue, after: Catalogue, table: stri
     ...attributeLines(before, after, table),
   ];
   return lines.length > 0 ? lines : [`${table} stays as it is, but for descriptions`];
+};
+
+/** A status cuts a line after 1,000 characters, and a table's name has up to 100. */
+const TABLES_IN_A_LINE = 8;
+
+/** One `joins` can connect tables that it does not name, so voters read each whole set. */
+export const connectionDifference = (before: Catalogue, after: Catalogue): string[] => {
+  const lines = (sentence: string, of: Catalogue, unless: Catalogue): string[] => {
+    const others = connectedTables(unless);
+    return connectedTables(of)
+      .filter((set) => set.length > 1 && !others.some((other) => set.every((table) => other.includes(table))))
+      .flatMap((set) =>
+        Array.from({ length: Math.ceil(set.length / TABLES_IN_A_LINE) }, (_, i) => {
+          const tables = set.slice(i * TABLES_IN_A_LINE, (i + 1) * TABLES_IN_A_LINE);
+          return `${i === 0 ? sentence : 'and with them'}: ${tables.join(', ')}`;
+        }),
+      );
+  };
+  return [
+    ...lines('lets one statement read any of these together', after, before),
+    ...lines('no longer lets one statement read all of these together', before, after),
+  ];
 };

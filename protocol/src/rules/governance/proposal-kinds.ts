@@ -3,7 +3,7 @@
  * approve by hand.
  */
 import { tryChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
-import { tableDifference } from '../../catalogue/tables/difference.ts';
+import { connectionDifference, tableDifference } from '../../catalogue/tables/difference.ts';
 import { INTRODUCED_IN } from '../../core/protocol-version.ts';
 import { fromUtf8 } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -48,11 +48,18 @@ const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, {
 
 const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[], policy: Policy): string[] => {
   const before = catalogueOf(state, state.must('semantics').staged ?? state.must('meta').semanticVersion);
-  const after = changes.some(({ kind }) => kind === 'setTable') ? tryChanges(before, changes).catalogue : before;
-  return changes.flatMap((change) =>
-    change.kind === 'setTable' ? tableDifference(before, after, change.table.name) : catalogueLine(change, policy),
-  );
+  const after = has(state, 'tables') ? tryChanges(before, changes).catalogue : before;
+  return [
+    ...connectionDifference(before, after),
+    ...changes.flatMap((change) =>
+      change.kind === 'setTable' ? tableDifference(before, after, change.table.name) : catalogueLine(change, policy),
+    ),
+  ];
 };
+
+/** Two proposals of one epoch could connect tables that neither of them shows together. */
+const connecting = ({ joins }: { readonly joins?: readonly string[] }): string[] =>
+  joins ? ['which tables go together'] : [];
 
 const membership = ({ enterprise }: { readonly enterprise: string }): string[] => [`the membership of ${enterprise}`];
 
@@ -99,7 +106,8 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
   catalogue: withClosing({
     about: ({ changes }) =>
       changes.flatMap((change) => {
-        if (change.kind === 'setTable') return [`the table ${change.table.name}`];
+        if (change.kind === 'setTable') return [`the table ${change.table.name}`, ...connecting(change.table)];
+        if (change.kind === 'addDomain') return connecting(change.domain);
         return 'why' in change ? [`whether ${change.name} may cross domains`] : [];
       }),
     enact: (draft, { changes }, ctx) => {

@@ -81,6 +81,25 @@ test('S4: a name that another table has means the column of the table that is as
   });
 });
 
+test('S4, G5: voters read all tables that go together, also those that no change names', () => {
+  const world = new World();
+  const joining = (name: string, ...joins: string[]): CatalogueChange => ({
+    kind: 'setTable',
+    table: { name, columns: [], ...(joins.length > 0 && { joins }) },
+  });
+  enacted(world, joining('patient'));
+  enacted(world, joining('diagnosis', 'patient'));
+  expect(enacted(world, joining('drug', 'patient')).difference[0]).toBe(
+    'lets one statement read any of these together: diagnosis, drug, patient',
+  );
+  const domain = { name: 'bill', parent: 'global', overlapBound: 1, joins: ['drug'], description: '' };
+  expect(enacted(world, { kind: 'addDomain', domain }).difference[0]).toMatch(/: bill, diagnosis, drug, patient$/);
+  expect(enacted(world, joining('diagnosis')).difference).toEqual([
+    'no longer lets one statement read all of these together: bill, diagnosis, drug, patient',
+    'diagnosis no longer joins patient',
+  ]);
+});
+
 test('X4: neither a block nor a genesis of version 4 holds what came with tables', () => {
   const world = new World(aGenesis({ protocolVersion: 4 }));
   const domain = { name: 'bank', parent: 'global', overlapBound: 1, rows: 'one-per-subject', description: '' } as const;
