@@ -135,8 +135,8 @@ export const Relation = z.discriminatedUnion('op', [
    *
    * The pairs must have a public bound. So either `left` comes from an aggregate whose keys `on`
    * names, or only `limit` rows of `right` count for each subject and value of `on`. These are the
-   * greatest rows, with dates compared first. Fewer count if the subject has so many rows in `left`,
-   * filtered or not, that the pairs could exceed `MAX_SUBJECT_PAIRS`.
+   * greatest rows, with dates compared first. Fewer count if the subject has so many rows in
+   * `left`, filtered or not, that the pairs could exceed `MAX_SUBJECT_PAIRS`.
    *
    * With `paired`, each row of `left` stands once more, beside NULLs. The boolean of that name is
    * false in this row alone. A left join keeps the row where no pair meets its condition.
