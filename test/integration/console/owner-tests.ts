@@ -1,11 +1,13 @@
 /**
- * Tests `vault console` on alder's Vault, whatever was asked of it before. A script
+ * Tests `vault console` and `vault log` on alder's Vault, whatever was asked of it before. A script
  * stands in for `kubectl exec`, and runs the Vault's own program against its admin socket.
  */
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { ShownUse } from '@scs/cli/internal/vault/log/shown-use.ts';
+import { symphony } from '@scs/cli/testing/cli.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import { activationCommands } from '@scs/vault/internal/activation/commands.ts';
@@ -14,10 +16,15 @@ import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { activate } from '../browser/activate.ts';
+import { until } from '../masters/group.ts';
 import { accessibilityViolationsOn } from './screen-checks.ts';
 import type { ConsoleSystem } from './system.ts';
 
 const MAIN = join(import.meta.dirname, '../../../vault/src/main.ts');
+const HOSTILE = String.raw`U&"<img src=x>\001B[2J\202E"`;
+const SHOPPERS = `SELECT age_group, count(DISTINCT subject) AS ${HOSTILE} FROM purchase
+  WHERE purchase_day >= '2017-02-06' AND purchase_day < '2017-03-06' GROUP BY 1`;
+const COFFEE = "SELECT count(DISTINCT subject) FROM purchase WHERE product_group = 'coffee'";
 
 const serveAdmin = async (system: ConsoleSystem, ending: AsyncDisposableStack): Promise<void> => {
   const { store, manifest, approvals, uses } = system.contexts.get('alder')!;
@@ -51,6 +58,13 @@ export const ownerTests = (rig: () => { system: ConsoleSystem; visit: (url: stri
   };
   const expectUsable = async (page: Page, name: string) =>
     expect.soft(await accessibilityViolationsOn(page, `owner-${name}`)).toEqual([]);
+  const ask = (text: string, name: string): Promise<string> =>
+    rig().system.command(['sql', text, '--usage', 'personal', '--budget', '5%', '--name', name]).catch(String);
+  const vaultLog = (...args: string[]) => {
+    const { kubeconfig, at } = rig().system;
+    const environment = { SCS_GENESIS: at('genesis.bin'), PATH: at('.') };
+    return symphony(['vault', 'log', 'shoppers', '-n', 'alder', '--kubeconfig', kubeconfig, ...args], { environment });
+  };
 
   beforeAll(async () => {
     await serveAdmin(rig().system, ending);
@@ -66,5 +80,69 @@ export const ownerTests = (rig: () => { system: ConsoleSystem; visit: (url: stri
     await using stranger = await rig().visit(page.url());
     await expectText(stranger.locator('main'), 'This page needs its link');
     expect(await stranger.content()).not.toContain('shoppers');
+  });
+
+  test('C5: one statement is approved and another is declined, and their text stays text', async () => {
+    expect(await ask(SHOPPERS, 'owner-first')).toContain('ApprovalPending');
+    expect(await ask(COFFEE, 'owner-second')).toContain('ApprovalPending');
+    await using page = await open('Requests', /Request 1 of roastery.*Request 2 of roastery/s);
+    const card = (number: number) => page.getByRole('region', { name: `Request ${number} of roastery` });
+    await expectText(card(1), String.raw`<img src=x>\u{1b}[2J\u{202e}`);
+    await expectText(card(1), /retail\.purchase: .*age_group.*% of this Vault's budget for personal.*SYM/s);
+    expect(await page.locator('main img').count()).toBe(0);
+    await card(1).getByRole('checkbox', { name: 'purchase_day' }).check();
+    await activate(card(2).getByRole('button', { name: 'Decline' }));
+    await card(2).getByLabel('Reason').fill('=1+1 is not in our contract.');
+    await expectUsable(page, 'requests');
+    await activate(card(2).getByRole('button', { name: 'Decline' }));
+    await activate(card(1).getByRole('button', { name: 'Approve' }));
+    await expectText(page.locator('main'), /No request waits.*Declined.*Approved/s);
+    await activate(page.locator('summary', { hasText: 'Approved' }));
+    await expectUsable(page, 'decided');
+    expect(await ask(SHOPPERS.replace('02-06', '02-13'), 'owner-approved')).toContain('under_45');
+  });
+
+  test('vault log has all four uses, verified, and prints no control character', async () => {
+    const { system } = rig();
+    const isSettled = async () =>
+      (await system.tasks()).some(
+        ({ metadata, status }) => metadata.name === 'owner-approved' && status?.state === 'completed',
+      );
+    await until('the task is settled', isSettled, 120_000);
+    const { code, out, err } = await vaultLog('--limit', '4', '--submitter', 'roastery', '--verify', '-o', 'json');
+    expect([code, err]).toEqual([0, 'Verified: 4. Not final yet: 0.']);
+    const uses = JSON.parse(out) as ShownUse[];
+    expect(uses).toMatchObject([
+      { task: 'roastery/owner-approved', submitter: 'roastery', outcome: 'answered' },
+      { task: expect.stringMatching(/owner-approved.*bounds/), outcome: 'answered', budgetPercent: 1 },
+      { task: expect.stringContaining('owner-second'), outcome: 'declined', request: 2, microRho: '0', earnings: '0' },
+      { task: expect.stringContaining('owner-first'), outcome: 'needs-approval', reason: 'request 1 is approved' },
+    ]);
+    expect(uses[0]?.columns?.toSorted()).toEqual(['retail.purchase.age_group', 'retail.purchase.purchase_day']);
+    expect(Number(uses[0]?.earnings)).toBeGreaterThan(0);
+    const printed = (await vaultLog('--limit', '3', '--verify')).out;
+    expect(printed).toMatch(/^\S+ {2}roastery {2}answered {2}roastery\/owner-approved\n +statement +SELECT age_group/);
+    expect(printed).toContain(String.raw`\u{1b}[2J\u{202e}`);
+  });
+
+  test('the log is filtered, verified and downloaded, and the overview adds it up', async () => {
+    await using page = await open('Log', 'Answered');
+    await activate(page.locator('summary').first());
+    await expectText(page.getByRole('status'), 'Verified: the masters certified');
+    await expectUsable(page, 'log');
+    await page.getByLabel('Outcome').selectOption('declined');
+    await expect.poll(() => page.locator('.entry').count()).toBe(1);
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      activate(page.getByRole('button', { name: 'CSV' })),
+    ]);
+    expect(await readFile(await file.path(), 'utf8')).toMatch(/^time,.*\n.*,declined,.*coffee.*,'=1\+1 is not.*\n$/);
+    await page.getByLabel('Reads the column').fill('nothing');
+    await expectText(page.locator('main'), 'No use fits');
+    await activate(page.getByRole('link', { name: 'Overview' }));
+    await expectText(page.getByRole('region', { name: 'Privacy budget' }), /Personal.*?roastery\s+[1-9][\d.]* % used/s);
+    await expectText(page.getByRole('region', { name: 'Earnings' }), /roastery\s+\d+\s+[\d.]*[1-9][\d.]* SYM/);
+    await expectText(page.getByRole('region', { name: 'People who consent' }), '300');
+    await expectUsable(page, 'overview');
   });
 };
