@@ -176,9 +176,7 @@ const sumsToSize = (aim: Aim, limit: AggregateBudget, knowledge: Knowledge): str
   const { aggregate, sums } = limit;
   const errorOfAll = leastError(aggregate, rhoOf([limit]), aim.people?.fewest ?? 0, knowledge.setting);
   const isWorthIt =
-    aim.isRequired ||
-    sums.some(({ source }) => source === 'unknown') ||
-    errorOfAll < aim.error / WORTH_SIZING;
+    aim.isRequired || sums.some(({ source }) => source === 'unknown') || errorOfAll < aim.error / WORTH_SIZING;
   const isUnsized = (index: number): boolean => {
     if (!isMeasured(aggregate, index) || sums[index]!.source === 'unknown') return false;
     const size = expectedCellSize(aggregate, index, knowledge);
