@@ -52,6 +52,7 @@ const AskSchema = z
       z.array(z.record(text, z.union([z.string(), z.number(), z.bigint(), z.boolean()]).nullish())),
     ),
     fresh: z.boolean(),
+    waitForApproval: z.boolean(),
     today: text,
     usage: z.enum(usages),
     vaults: z.string(),
