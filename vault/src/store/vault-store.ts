@@ -79,7 +79,7 @@ import {
   type ReserveRequest,
   type StoreOutputOutcome,
 } from './task-steps.ts';
-import { saveUse, type UseToSave } from './uses/use-table.ts';
+import { saveUse, type UseToSave } from './uses/save-use.ts';
 import { Writer } from './writer.ts';
 
 /** These steps take as long as their file is large, so they run beside the writer. */

@@ -6,17 +6,9 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
 import { VaultUse } from '@scs/protocol/rules';
 import type { Sql } from '../database/database.ts';
-import type { WriterTransaction } from '../writer.ts';
 
 export const UseEntry = z.object({ task: z.string(), packed: z.string() });
 export type UseEntry = z.infer<typeof UseEntry>;
-
-export interface UseToSave {
-  readonly use: VaultUse;
-  readonly proof?: string;
-  /** False for a line that the Vault can make again from a reservation. */
-  readonly isJournaled: boolean;
-}
 
 /** JSON has no line break, so the first one ends the line. */
 export const useEntry = (use: VaultUse, proof = ''): UseEntry => ({
@@ -44,7 +36,7 @@ export const useRow = (use: VaultUse, sequence: bigint | null) => ({
   line: JSON.stringify(use),
 });
 
-const putUse = (sql: Sql, use: VaultUse, sequence: bigint | null): Promise<void> =>
+export const putUse = (sql: Sql, use: VaultUse, sequence: bigint | null): Promise<void> =>
   sql.run(
     `INSERT OR REPLACE INTO uses VALUES ($task, $time::BIGINT, $submitter, $name, $tables, $columns, $outcome,
        $earnings::BIGINT, $isFinal, $sequence::BIGINT, $line)`,
@@ -53,17 +45,6 @@ const putUse = (sql: Sql, use: VaultUse, sequence: bigint | null): Promise<void>
 
 export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<void> =>
   putUse(sql, VaultUse.parse(JSON.parse(unpackUse(entry).line)), sequence);
-
-/** A final line stays as it is. */
-export const saveUse = async (
-  { sql, cache, journal }: WriterTransaction,
-  { use, proof, isJournaled }: UseToSave,
-): Promise<void> => {
-  const [known] = await sql.rows('SELECT is_final, line FROM uses WHERE task = $task', { task: use.uid });
-  if (known?.['is_final'] === true || known?.['line'] === JSON.stringify(use)) return;
-  if (isJournaled) journal('use', useEntry(use, proof));
-  await putUse(sql, use, isJournaled ? cache.head.sequence : null);
-};
 
 export const hasUse = async (sql: Sql, task: string): Promise<boolean> =>
   (await sql.rows('SELECT 1 FROM uses WHERE task = $task', { task })).length > 0;
