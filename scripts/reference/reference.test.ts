@@ -23,13 +23,10 @@ test('plain text keeps its characters in Markdown', () =>
     'Writes \\<kind>/\\*.json for `--out`, `a*b`, `$SCS_KEYS` and `spec.maxFee`.',
   ));
 
-const aCommand = (help: string) => ({
-  words: ['go'],
-  summary: 'start',
-  help,
-  options: { file: { type: 'string' as const } },
-  run: async () => {},
-});
+const aCommand = (help: string) => {
+  const command = { help, options: { file: { type: 'string' as const } }, run: async () => {} };
+  return { ...command, words: ['go'], summary: 'start', load: async () => command };
+};
 
 test('a flag becomes a row with all of its lines', () =>
   expect(commandsPage([aCommand('go\n\n  -f, --file FILE   a|b\n                    or c')])).toContain(

@@ -66,6 +66,7 @@ const contextOf = (): VaultContext => ({
   }),
   events: { record: () => undefined },
   enterprise: { address: enterprise, seed: '1'.repeat(64) },
+  founders: [],
   genesisDigest: '0'.repeat(64),
   genesisFileDigest: '1'.repeat(64),
   sizeBands: 4,

@@ -2,6 +2,7 @@
 import {
   binCount,
   cellCount,
+  isKeyBits,
   isSigned,
   replacementFactor,
   type Aggregate,
@@ -175,6 +176,7 @@ const contributionOf = (
       throw new Refusal('SqlUnsupported', message, origins.get(of));
     };
   }
+  if (isKeyBits(of)) throw new Error('A join across Vaults searches no keys.');
   const merge = merging.add(of);
   const isPositive = of.fn !== 'sum' || valuesOf(of.value, assuming(facts, filter)).low >= 0;
   return (parts) => {
