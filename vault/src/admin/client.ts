@@ -113,14 +113,23 @@ export const importFrom = async ({
   say,
 }: ImportArguments): Promise<AdminOutcome> => {
   await awaitStart(data, say);
-  const file = upload ? UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping])) : randomUUID();
+  const file = randomUUID();
   const path = join(data, 'incoming', file);
   const given = new URLSearchParams({ file });
   for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, value);
   const call = () => callAdminSocket(data, `/${kind}?${given.toString()}`, mapping, say);
-  // Only the serving process removes an upload, so it stays if that process stops.
-  if (upload) return receiveUpload(path, upload, input, say).then(call);
   try {
+    if (upload) {
+      const name = UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping]));
+      const part = join(data, 'incoming', name);
+      const keyed = await callAdminSocket(data, '/upload-key', undefined, say);
+      if (!keyed.ok) return keyed;
+      await receiveUpload(path, { ...upload, part, key: String(keyed['key']) }, input, say);
+      // The call throws if the Vault stops, and then the part stays.
+      const outcome = await call();
+      await rm(part, { force: true });
+      return outcome;
+    }
     say('receiving the file');
     await pipeline(input, bounded(MAX_FILE_BYTES), createWriteStream(path, { mode: 0o600 }));
     return await call();

@@ -2,7 +2,7 @@
  * The admin socket's import routes. The client puts the file into the folder `incoming`, and it is
  * removed afterwards.
  */
-import { stat } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import type http from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,11 +27,10 @@ import type { Catalogues } from '../tasks/catalogues.ts';
 import { readLimitedBody } from './documents.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { withProgressReports } from './progress.ts';
-import { useIncoming } from './uploads.ts';
 
 const text = (most: number) => z.string().min(1).max(most).optional();
 const FileQuery = z.strictObject({
-  file: z.string().regex(/^([0-9a-f-]{36}|upload-[0-9a-f]{64})$/),
+  file: z.string().regex(/^[0-9a-f-]{36}$/),
   format: z.enum(fileFormats).optional(),
   domain: text(100),
   timeZone: text(64),
@@ -132,7 +131,7 @@ export const importFile = async (
   const query = FileQuery.parse(Object.fromEntries(url.searchParams));
   const { file: id, format, timeZone, encoding, name } = query;
   const path = join(store.folders.incoming, id);
-  await using _file = useIncoming(path);
+  await using _file = { [Symbol.asyncDispose]: () => rm(path, { force: true }) };
   const ofConsents = kind === 'consents' || kind === 'check-consents';
   const found = await stat(path).catch(() => undefined);
   if (!found) throw new ImportError('FileMissing', 'there is no such file');

@@ -9,6 +9,7 @@
  *   POST /check?...   like /records, but stores nothing; both take a mapping as their body
  *   POST /consents?format=...&file=<name>[&timeZone=<zone>]   with a mapping of consents, or none
  *   POST /check-consents?...   like /consents, but stores nothing
+ *   POST /upload-key   gives the key with which the client encrypts an upload's kept part
  *   POST /undo?id=<number of an import>
  *   POST /backup, /backups, /rotate-key, /imports, /receipts, /audiences
  *   POST /sources[?compare=true&confirm=<name of a source>]
@@ -52,6 +53,7 @@ import { LogError, type UseLog } from '../uses/use-log.ts';
 import { answerDocuments, readLimitedBody } from './documents.ts';
 import { importFile, takeImportBack, type ImportServices } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
+import { uploadKeyOf } from './uploads.ts';
 
 export const socketPath = (data: string): string => join(data, 'admin.sock');
 
@@ -141,6 +143,8 @@ const answer = async (
       return importFile({ store, catalogues }, 'consents', request, url, say);
     case 'POST /check-consents':
       return importFile({ store, catalogues }, 'check-consents', request, url, say);
+    case 'POST /upload-key':
+      return { ok: true, key: uploadKeyOf(store.keys) };
     case 'POST /undo':
       return takeImportBack(store, url, say);
     case 'POST /backup':

@@ -2,13 +2,13 @@
 import { fork } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { readdir, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { aFolder, DOMAIN, PRODUCER } from '../testing/a-store.ts';
-import { importFrom, runVaultCommand } from './client.ts';
-import { removeAbandonedUploads, useIncoming } from './uploads.ts';
+import { importFrom, runSubjectCommand, runVaultCommand } from './client.ts';
+import { receiveUpload, removeAbandonedUploads } from './uploads.ts';
 
 const ROWS = Array.from({ length: 300 }, (_, i) => `c${i},${PRODUCER},tea\n`);
 const FILE = Buffer.from(`subject,producer,purchase.commodity\n${ROWS.join('')}`);
@@ -27,14 +27,14 @@ const aVault = async () => {
       return { ended };
     },
     /** Sends `content` from where the Vault asks for it, and returns how many bytes that took. */
-    send: async (content = FILE) => {
+    send: async (content = FILE, meanwhile = (): Promise<unknown> => Promise.resolve()) => {
       const input = new PassThrough();
       let sent = 0;
       const say = (line: string): void => {
         if (!line.startsWith('resume at ')) return;
         const rest = content.subarray(Number(line.split(' ')[2]));
         sent = rest.length;
-        input.end(rest);
+        void meanwhile().then(() => input.end(rest));
       };
       const upload = { digest: hash('sha256', FILE), bytes: FILE.length };
       const outcome = await importFrom({ data, kind: 'records', query: { domain: DOMAIN }, input, upload, say }).catch(
@@ -58,6 +58,7 @@ test('no byte is sent twice and no row is stored twice, though the connection br
   await second.ended;
 
   await start();
+  expect(await readdir(join(data, 'incoming'))).toEqual([expect.stringMatching(/^upload-/)]);
   expect(await send()).toEqual({ ok: true, fresh: false, rows: '0', sent: 0 });
   const reports: unknown[] = [];
   await runVaultCommand(data, 'imports', (line) => reports.push(JSON.parse(line)));
@@ -65,19 +66,46 @@ test('no byte is sent twice and no row is stored twice, though the connection br
   expect(await readdir(join(data, 'incoming'))).toEqual([]);
 });
 
-test('an upload stays for a day, and for as long as any import reads it', async () => {
+test('a kept part is unreadable, and an erasure removes it without stopping a running upload', async () => {
+  const { data, start, send } = await aVault();
+  const incoming = join(data, 'incoming');
+  const erase = () => runSubjectCommand(data, 'erase', { subject: 'nobody yet' });
+  await start();
+  await send(FILE.subarray(0, 1000));
+  const [name = '', ...others] = await readdir(incoming);
+  expect(others).toEqual([]);
+  expect(await readFile(join(incoming, name), 'latin1')).not.toContain(PRODUCER);
+  await erase();
+  expect(await readdir(incoming)).toEqual([]);
+
+  expect(await send(FILE, erase)).toEqual({ ok: true, fresh: true, rows: '300', sent: FILE.length });
+});
+
+test('a part stays for a day', async () => {
   const { folder, remove } = await aFolder();
   onTestFinished(remove);
-  for (const name of ['upload-left', 'upload-read']) await writeFile(join(folder, name), '');
+  await writeFile(join(folder, 'upload-left'), '');
   const after = async (hours: number) => {
     await removeAbandonedUploads(folder, Date.now() + hours * 3_600_000);
     return readdir(folder);
   };
-  {
-    await using _first = useIncoming(join(folder, 'upload-read'));
-    await useIncoming(join(folder, 'upload-read'))[Symbol.asyncDispose]();
-    expect(await after(23)).toEqual(['upload-left', 'upload-read']);
-    expect(await after(25)).toEqual(['upload-read']);
-  }
-  expect(await readdir(folder)).toEqual([]);
+  expect(await after(23)).toEqual(['upload-left']);
+  expect(await after(25)).toEqual([]);
+});
+
+test('a file of several chunks is whole after it went on in the middle of a block', async () => {
+  const { folder, remove } = await aFolder();
+  onTestFinished(remove);
+  const content = Buffer.alloc(2_500_000, FILE);
+  const path = join(folder, 'whole');
+  const upload = {
+    digest: hash('sha256', content),
+    bytes: content.length,
+    part: join(folder, 'part'),
+    key: 'ab'.repeat(32),
+  };
+  const receive = (bytes: Buffer) => receiveUpload(path, upload, Readable.from([bytes]), () => undefined);
+  await expect(receive(content.subarray(0, 1_100_003))).rejects.toMatchObject({ code: 'FormatInvalid' });
+  await receive(content.subarray(1_100_003));
+  expect(content.equals(await readFile(path))).toBe(true);
 });

@@ -1,84 +1,107 @@
 /**
  * A file that comes with its digest outlives a broken connection and a restart of the Vault, so
- * that the same command sends only the rest. It is removed when its import ends, or after a day.
+ * that the same command sends only the rest. This kept part is a nonce and the bytes in
+ * AES-256-CTR, which can go on at any byte. The digest shows any damage. The part is removed when
+ * its import ends, by any erasure, or after a day.
  */
-import { createHash } from 'node:crypto';
-import { constants, createReadStream } from 'node:fs';
-import { open, readdir, rm, stat } from 'node:fs/promises';
+import { createCipheriv, createHash, hkdfSync, randomBytes, type Cipheriv } from 'node:crypto';
+import { constants } from 'node:fs';
+import { open, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fromHex } from '@scs/protocol/core';
 import { ImportError, MAX_FILE_BYTES } from '@scs/ingest';
 import { storageFullError } from '../store/database/disk-space.ts';
 import { UPLOAD_PREFIX } from '../store/database/files.ts';
+import type { VaultKeys } from '../store/keys.ts';
 
 export interface Upload {
   /** The SHA-256 of the whole file, in hex. */
   readonly digest: string;
   readonly bytes: number;
 }
+export interface KeptUpload extends Upload {
+  /** The path of the kept part. */
+  readonly part: string;
+  readonly key: string;
+}
 const KEPT_MS = 24 * 3_600_000;
 const PROGRESS_MS = 10_000;
+const NONCE_BYTES = 12;
+const BLOCK_BYTES = 16;
+const CHUNK_BYTES = 1024 ** 2;
 
-const digestOf = async (path: string): Promise<string> => {
-  const hash = createHash('sha256');
-  for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
-  return hash.digest('hex');
+/** The key of all kept parts, in hex. It stays the same when the data key is rotated. */
+export const uploadKeyOf = ({ journalKey }: VaultKeys): string =>
+  Buffer.from(hkdfSync('sha256', fromHex(journalKey), '', 'SCS::upload', 32)).toString('hex');
+
+/** Encrypts a file from this byte on, and decrypts it too. */
+const cipherAt = (key: string, nonce: Uint8Array, position: number): Cipheriv => {
+  const counter = Buffer.concat([nonce], BLOCK_BYTES);
+  counter.writeUInt32BE(Math.floor(position / BLOCK_BYTES), NONCE_BYTES);
+  const cipher = createCipheriv('aes-256-ctr', fromHex(key), counter);
+  cipher.update(Buffer.alloc(position % BLOCK_BYTES));
+  return cipher;
 };
 
 /**
  * Says `resume at N`, on which the sender begins its input at that byte. Throws ImportError or
- * StoreError unless the whole file is there afterwards.
+ * StoreError unless the whole file is at `path` afterwards, decrypted for its import.
  */
 export const receiveUpload = async (
   path: string,
-  { digest, bytes }: Upload,
+  { digest, bytes, part, key }: KeptUpload,
   input: AsyncIterable<Uint8Array>,
   say: (line: string) => void,
 ): Promise<void> => {
   if (bytes > MAX_FILE_BYTES)
     throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
-  await using file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
-  let { size } = await file.stat();
+  const write = async (file: FileHandle, chunk: Uint8Array, position: number): Promise<void> => {
+    const { bytesWritten } = await file.write(chunk, 0, chunk.length, position).catch(() => ({ bytesWritten: -1 }));
+    if (bytesWritten === chunk.length) return;
+    await rm(part, { force: true });
+    throw storageFullError();
+  };
+  // The part is read through this handle alone, so an erasure does not stop a running command.
+  await using kept = await open(part, constants.O_RDWR | constants.O_CREAT, 0o600);
+  if ((await kept.stat()).size < NONCE_BYTES) await write(kept, randomBytes(NONCE_BYTES), 0);
+  const { buffer: nonce } = await kept.read(Buffer.alloc(NONCE_BYTES), 0, NONCE_BYTES, 0);
+  let size = (await kept.stat()).size - NONCE_BYTES;
   say(`resume at ${size}`);
   say(size === 0 ? 'receiving the file' : `going on: ${size} of ${bytes} bytes arrived before`);
-  using _progress = setInterval(() => say(`received ${size} of ${bytes} bytes`), PROGRESS_MS);
-  for await (const chunk of input) {
-    if (size > bytes) break;
-    const { bytesWritten } = await file.write(chunk, 0, chunk.length, size).catch(() => ({ bytesWritten: -1 }));
-    if (bytesWritten < chunk.length) {
-      await rm(path, { force: true });
-      throw storageFullError();
+  {
+    using _progress = setInterval(() => say(`received ${size} of ${bytes} bytes`), PROGRESS_MS);
+    const cipher = cipherAt(key, nonce, size);
+    for await (const chunk of input) {
+      if (size > bytes) break;
+      await write(kept, cipher.update(chunk), NONCE_BYTES + size);
+      size += chunk.length;
     }
-    size += bytesWritten;
   }
   if (size < bytes)
     throw new ImportError(
       'FormatInvalid',
       `${size} of ${bytes} bytes arrived, so nothing was stored; run the same command again, and it goes on from there`,
     );
-  if ((await digestOf(path)) === digest) return;
-  await rm(path, { force: true });
-  throw new ImportError('FileChanged', 'the file was changed or damaged while it was sent; import it again');
-};
 
-/** A repeated command may find the first one's import still running, on the same file. */
-const users = new Map<string, number>();
-/** Keeps a file in `incoming` until its last user is done, and then removes it. */
-export const useIncoming = (path: string): AsyncDisposable => {
-  users.set(path, (users.get(path) ?? 0) + 1);
-  return {
-    [Symbol.asyncDispose]: async () => {
-      const others = (users.get(path) ?? 1) - 1;
-      if (others > 0) return void users.set(path, others);
-      users.delete(path);
-      await rm(path, { force: true });
-    },
-  };
+  await using whole = await open(path, 'w', 0o600);
+  const decipher = cipherAt(key, nonce, 0);
+  const hash = createHash('sha256');
+  const buffer = Buffer.alloc(CHUNK_BYTES);
+  for (let position = 0; position < size; position += CHUNK_BYTES) {
+    const { bytesRead } = await kept.read(buffer, 0, CHUNK_BYTES, NONCE_BYTES + position);
+    const chunk = decipher.update(buffer.subarray(0, bytesRead));
+    hash.update(chunk);
+    await write(whole, chunk, position);
+  }
+  if (hash.digest('hex') === digest) return;
+  await rm(part, { force: true });
+  throw new ImportError('FileChanged', 'the file was changed or damaged while it was sent; import it again');
 };
 
 export const removeAbandonedUploads = async (folder: string, now: number): Promise<void> => {
   for (const name of (await readdir(folder)).filter((file) => file.startsWith(UPLOAD_PREFIX))) {
     const path = join(folder, name);
     const found = await stat(path).catch(() => undefined);
-    if (found && found.mtimeMs < now - KEPT_MS && !users.has(path)) await rm(path, { force: true });
+    if (found && found.mtimeMs < now - KEPT_MS) await rm(path, { force: true });
   }
 };

@@ -43,7 +43,7 @@ import {
 } from './budget/reservations.ts';
 import { RevocationHolds } from './subjects/revocations.ts';
 import { storageFullError, isDiskFull, diskSpaceOf, type DiskSpace } from './database/disk-space.ts';
-import { FIRST_FILE, nextFile, removeIncoming, removeOtherFiles } from './database/files.ts';
+import { FIRST_FILE, nextFile, removeIncoming, removeOtherFiles, removeUploads } from './database/files.ts';
 import { Mutex } from './database/mutex.ts';
 import {
   addDomain,
@@ -420,6 +420,7 @@ export class VaultStore {
       eraseSubject(sql, subject, this.#recordTables(), this.#now(), this.keys.subjectKey),
     );
     await this.removeOrphans();
+    await removeUploads(this.folders.incoming);
     return known;
   }
   /** Lets a key sign requests for the subject (C4). */

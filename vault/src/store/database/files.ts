@@ -26,8 +26,11 @@ export const removeOtherFiles = async (folder: string, file: string): Promise<vo
  * can resume.
  */
 export const FETCHED_PREFIX = 'object-';
-/** The name prefix of files that a command has begun to send. They survive a restart too. */
+/** The name prefix of the encrypted parts of files that commands send. They survive it too. */
 export const UPLOAD_PREFIX = 'upload-';
+/** Nobody knows whose rows a part holds, so an erasure removes all. */
+export const removeUploads = (folder: string): Promise<void> =>
+  removeFiles(folder, (name) => name.startsWith(UPLOAD_PREFIX));
 /** Removes the leftovers of a killed import. */
 export const removeIncoming = (folder: string): Promise<void> =>
   removeFiles(folder, (name) => !name.startsWith(FETCHED_PREFIX) && !name.startsWith(UPLOAD_PREFIX));
