@@ -156,6 +156,19 @@ test.each([
   ["SELECT date_trunc('month', seen), count(*) FROM visit GROUP BY 1", /Add WHERE seen/],
 ])('%s is refused', (sql, message) => expect(() => reportOf(sql)).toThrow(message));
 
+test.each([
+  ["stage > '9'", "'10' comes before '9'. To compare numbers, write stage::int > 9."],
+  ["'10' <= stage", "'9' comes after '10'. To compare numbers, write 10 <= stage::int."],
+  ["stage NOT BETWEEN '1' AND '9'", "'10' comes before '9'. To compare numbers, write stage::int NOT BETWEEN 1 AND 9."],
+])('%s orders digits as text, and gets a warning', (condition, warning) =>
+  expect(reportOf(counts(condition)).statements[0]!.warnings).toEqual([`stage holds digits as text, where ${warning}`]),
+);
+
+test('an order that is the same for texts and numbers gets no warning', () => {
+  const sql = counts("stage > '1'", "stage = '9'", "stage < 'x'", 'stage::int > 9', "grade > '9'", "sex > '9'");
+  expect(reportOf(sql).statements[0]!.warnings).toEqual([]);
+});
+
 test('a stored number outside of its range is clamped, and one outside of its list is NULL', async () => {
   using odd = await snapshotOfVisits([{ subject: 'a', creatinine: 99, age: 3, grade: 11, ward: 1, dose: 0.75 }]);
   const report = reportOf('SELECT sum(creatinine), sum(age), count(grade), count(ward), count(dose) FROM visit');

@@ -53,3 +53,29 @@ export const listedItems = (
   const at = places[items.findIndex((item) => unlistedText(item) === first)] ?? places[0];
   throw new Refusal('SqlUnknownName', `${lacks}. ${nearest === undefined ? all : `Did you mean ${nearest}?`}`, at);
 };
+
+const isDigits = (text: unknown): text is string => typeof text === 'string' && /^-?\d+$/.test(text);
+const isMisplaced = (value: string, limit: string): boolean =>
+  BigInt(value) < BigInt(limit) ? value > limit : value < limit;
+
+/**
+ * Release 4 lists integers as texts, so `grade > '9'` misses 10. This warns if the two orders put a
+ * value on different sides of a limit. `advice` writes the condition for the column as a number.
+ */
+export const warnOfTextOrder = (
+  { source }: Value,
+  limits: readonly unknown[],
+  advice: (column: string) => string,
+  { context }: Pick<Scope, 'context'>,
+): void => {
+  if (source?.type !== 'text' || !source.values?.every(isDigits) || !limits.every(isDigits)) return;
+  for (const limit of limits) {
+    const misplaced = source.values.find((value) => isMisplaced(value, limit));
+    if (misplaced === undefined) continue;
+    const order = `'${misplaced}' comes ${misplaced < limit ? 'before' : 'after'} '${limit}'`;
+    context.warnings.add(
+      `${source.name} holds digits as text, where ${order}. To compare numbers, write ${advice(`${source.name}::int`)}.`,
+    );
+    return;
+  }
+};

@@ -3,7 +3,7 @@ import type { A_Expr, Node } from 'libpg-query';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
 import { as, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
-import { listedItems } from './listed-values.ts';
+import { listedItems, warnOfTextOrder } from './listed-values.ts';
 import { isOpenValue, openTextPattern } from './open-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
@@ -215,9 +215,15 @@ const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Va
   const left = translate(lexpr, scope);
   const right = limitOf(left, operator, rexpr!, scope);
   if (ARITHMETIC[operator]) return arithmetic(ARITHMETIC[operator], left, right, scope, node);
+  const orders = operator !== '=' && operator !== '<>';
+  if (orders) {
+    const before = constantIn(left.expression);
+    const after = constantIn(right.expression);
+    warnOfTextOrder(left, [after], (column) => `${column} ${operator} ${after}`, scope);
+    warnOfTextOrder(right, [before], (column) => `${before} ${operator} ${column}`, scope);
+  }
   const ordersText =
-    operator !== '=' &&
-    operator !== '<>' &&
+    orders &&
     [left, right].some(({ type }) => type === 'unknown') &&
     [left, right].some((value) => value.type === 'text' && !isOpenValue(value, scope));
   return ordersText
@@ -227,7 +233,12 @@ const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Va
 
 const between = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
   const value = translate(lexpr!, scope);
-  if (value.type === 'text' && !isOpenValue(value, scope)) return undefined;
+  if (value.type === 'text' && !isOpenValue(value, scope)) {
+    const limits = as('List', rexpr)!.items!.map((item) => as('A_Const', item)?.sval?.sval);
+    const words = kind!.replace('AEXPR_', '').replace('SYM', 'SYMMETRIC').replaceAll('_', ' ');
+    warnOfTextOrder(value, limits, (column) => `${column} ${words} ${limits.join(' AND ')}`, scope);
+    return undefined;
+  }
   const [low, high] = as('List', rexpr)!.items!.map((item, i) =>
     kind!.endsWith('_SYM') ? translate(item, scope) : limitOf(value, i === 0 ? '>=' : '<=', item, scope),
   ) as [Value, Value];
