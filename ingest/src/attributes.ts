@@ -32,6 +32,8 @@ export interface ImportAttribute {
   readonly local?: string;
   /** Another attribute has superseded it, so no file is expected to have it. */
   readonly isReplaced?: boolean;
+  /** All columns that read it have left the table. It is still stored if a file has it. */
+  readonly isDropped?: boolean;
   readonly limits?: readonly ValueLimit[];
 }
 
@@ -51,13 +53,16 @@ const limitsOf = ({ name: column, derivation: rule }: QueryAttribute): readonly 
 
 export const importAttributesOf = (catalogue: Catalogue, domain: string): readonly ImportAttribute[] => {
   const lineage = lineageOf(catalogue, domain);
-  const columns = catalogue.queryAttributes.filter(
-    ({ domain: home, state }) => lineage.includes(home) && (state === 'active' || state === 'deprecated'),
-  );
+  const allColumns = catalogue.queryAttributes.filter(({ domain: home }) => lineage.includes(home));
+  const columns = allColumns.filter(({ state }) => state === 'active' || state === 'deprecated');
+  const hasLostItsColumns = (name: string): boolean => {
+    const readers = allColumns.filter(({ derivation }) => derivation.from === name);
+    return readers.length > 0 && readers.every(({ state }) => state === 'retired' || state === 'superseded');
+  };
   const attributes = recordAttributesOf(catalogue, domain);
   // In an older table, a column such as `email` stays unread until a mapping names it.
   const hasShortNames = attributes.some(({ field }) => field !== undefined);
-  return attributes.map(({ name, type, places, field, identifier, tables, state }) => ({
+  return attributes.map(({ name, type, places, field, identifier, tables, state, directlyQueryable }) => ({
     name,
     type,
     places,
@@ -65,6 +70,7 @@ export const importAttributesOf = (catalogue: Catalogue, domain: string): readon
     field:
       field ?? (hasShortNames && tables?.some((table) => lineage.includes(table)) ? identifierName(name) : undefined),
     isReplaced: state === 'superseded',
+    isDropped: !directlyQueryable && hasLostItsColumns(name),
     limits: columns.filter(({ derivation }) => derivation.from === name).flatMap(limitsOf),
   }));
 };

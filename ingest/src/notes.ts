@@ -51,6 +51,7 @@ export const columnNotes = (
 export const absentNotes = (fields: readonly ImportField[], found: readonly unknown[]): readonly string[] => {
   const absent = fields
     .filter(({ optional, identifier }, i) => optional === 'unmapped' && !identifier && found[i] === undefined)
+    .filter(({ of }) => !of?.isDropped)
     .map(({ from }) => from);
   return absent.length === 0
     ? []

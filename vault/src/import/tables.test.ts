@@ -144,6 +144,14 @@ test('the same file fills a column that its table has gained', async () => {
   expect(await held('h1', PATIENT, 'age', 'ward')).toEqual([['30', 'east']]);
 });
 
+test('a column that its table has lost is not missed in a file', async () => {
+  await store.learn(withTables(store.catalogue, ['rare']), true);
+  await load(PATIENT, 'subject,cause,grade,serum_level,died,smoker\ni1,rare,8,1.5,true,yes\n');
+  expect((await importReports(store)).at(-1)?.notes).toEqual([
+    'the file has no column for age: missing in all its records',
+  ]);
+});
+
 test('C4, B8: a stated ground undoes no revocation and no erasure, and outlives a restore', async () => {
   const revoke = async (subject: string) =>
     importConsents(
