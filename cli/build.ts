@@ -15,9 +15,9 @@ const VERSION_CHECK = `if (!process.getBuiltinModule) {
 }
 `;
 
-/** Returns the plugin's code without its shebang. Tests name another `entry`. */
-export const bundlePlugin = async (entry = 'cli/src/main.ts'): Promise<Bundle> => {
-  const { code, metafile } = await bundleProgram(entry);
+/** Returns the plugin's code without its shebang. */
+export const bundlePlugin = async (): Promise<Bundle> => {
+  const { code, metafile } = await bundleProgram('cli/src/main.ts');
   return { code: VERSION_CHECK + code, metafile };
 };
 

@@ -25,11 +25,8 @@ export interface DatabaseOptions {
   readonly file?: string;
   /** The encryption key: 32 bytes in hex. */
   readonly key: string;
-  /**
-   * The path of `httpfs.duckdb_extension`, which must match DuckDB's version. With false, DuckDB's
-   * own cipher writes, whose nonces are not fit to protect anything. That is for a trial alone.
-   */
-  readonly httpfs: string | false;
+  /** The path of `httpfs.duckdb_extension`, which must match DuckDB's version. */
+  readonly httpfs: string;
   /** Further folders that queries may read and write. */
   readonly folders: readonly string[];
   readonly memoryLimitBytes?: number;
@@ -185,9 +182,7 @@ export class Database {
     });
     const [writer, aside] = [await instance.connect(), await instance.connect()];
     try {
-      await writer.run(
-        options.httpfs === false ? "SET force_mbedtls_unsafe = 'true'" : `LOAD ${quoteLiteral(options.httpfs)}`,
-      );
+      await writer.run(`LOAD ${quoteLiteral(options.httpfs)}`);
       await writer.run('SET temp_file_encryption = true');
       // DuckDB reports a running statement's progress only with this setting, which belongs to a
       // connection and cannot be made once the configuration is locked.
