@@ -28,8 +28,9 @@ const withCommonestKeys = async (report: Report, terms: LocalTerms): Promise<Rep
 };
 
 /**
- * A statement with a LIMIT gets the true commonest keys, so that a missed one shows. Any other gets
- * those of the noised `answer`, so that the row of all others means the same in both.
+ * A statement whose LIMIT cuts rows gets the true commonest keys, so that a missed one shows. Any
+ * other, also a plain top list, gets those of the noised `answer`, so that the row of all others
+ * means the same in both.
  */
 export const withTrueKeys = async (report: Report, terms: LocalTerms, answer?: ReportAnswer): Promise<Report> => {
   const statements = report.statements.map((statement) => {

@@ -1,5 +1,8 @@
 /** How many of the commonest values of an open text a private search finds (ADR 0115). */
+import { searchesKeys } from '@scs/protocol/sql';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { findingsIn } from '@scs/client/internal/sql/asking/keys/search.ts';
+import { OTHER_KEY } from '@scs/client/internal/sql/found-keys.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import type { StatementResult } from '@scs/client/sql';
@@ -14,7 +17,7 @@ const CODES = 5000;
 const TOP_TEN = 'SELECT code, count(DISTINCT subject) FROM diagnosis GROUP BY 1 ORDER BY 2 DESC LIMIT 10';
 const TITLES = { codes: 'codes of 5 bytes', names: 'names of 27 to 46 bytes' };
 
-const keysOf = ({ rows }: StatementResult) => rows.map(([key]) => key!.text);
+const keysOf = ({ rows }: StatementResult) => rows.map(([key]) => key!.text).filter((key) => key !== OTHER_KEY);
 
 const measure = async (population: Population, runs: number): Promise<string[]> => {
   const postgres = await loadPostgres();
@@ -33,9 +36,10 @@ const measure = async (population: Population, runs: number): Promise<string[]> 
     const runner = group.runner({ seed, noise: 'normal' });
     const request = { rho: RHO, maxRho: RHO, fresh: true };
     const answer = await ask(await prepare(report, request, group.settingOf(report), runner), runner, postgres);
-    const { result, statement } = answer.statements[0]!;
+    const { result } = answer.statements[0]!;
     hits.push(keysOf(result).filter((key) => keysOf(truth!).includes(key)).length);
-    found.push(statement.aggregates[0]!.dimensions[0]!.cells.slice(0, -2));
+    const searches = answer.paid.filter(({ plan }) => plan.statements.some(searchesKeys));
+    found.push(searches.flatMap(findingsIn).flatMap(({ keys }) => keys ?? []));
   }
   const madeUp = found.flat().filter((key) => !present.has(key));
   const figures = [median(hits), Math.min(...hits), median(found.map(({ length }) => length)), madeUp.length];

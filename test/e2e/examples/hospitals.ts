@@ -25,16 +25,28 @@ const tablesIn = (folder: string): string =>
     ),
   ].join(';\n');
 
+/** The fifth has half as many patients again as the sixth, so noise does not swap them. */
+const COMMONEST = ['E11.9', 'E78.5', 'F32.9', 'I10', 'M54.5'];
+const TOP_LIST = `SELECT CASE WHEN code IN ('${COMMONEST.join("', '")}') THEN code ELSE '(other)' END,
+  count(DISTINCT subject) FROM study.diagnosis WHERE code IS NOT NULL GROUP BY 1`;
+
+interface Expected {
+  readonly cells: readonly string[];
+  readonly errors: Readonly<Record<string, number>>;
+  /** The SQL of the truth, where DuckDB gives other rows for the statement. */
+  readonly sql?: string;
+}
+
 /**
  * Each statement's cells, and for each column how far a number may be from the truth. That is at
  * least six standard deviations of its usual noise, which 32 numbers exceed once in ten million
  * runs. The third statement's deviation is mostly noise, so only the cohort's is really tested.
  */
-const EXPECTED: readonly { cells: readonly string[]; errors: Readonly<Record<string, number>> }[] = [
+const EXPECTED: readonly Expected[] = [
   { cells: ['F', 'M'], errors: { patients: 500, age: 0.5, died: 0.012, creatinine: 0.015, deviation: 0.035 } },
   { cells: ['diabetes', 'hypertension', 'kidney disease', 'lung disease'], errors: { patients: 600, percent: 0.65 } },
   { cells: ['F', 'M'], errors: { count: 450, avg: 0.2, stddev: 0.5 } },
-  { cells: ['E11.9', 'E78.5', 'F32.9', 'I10', 'M54.5'], errors: { patients: 650 } },
+  { cells: [...COMMONEST, '(other)'], errors: { patients: 650 }, sql: TOP_LIST },
   { cells: ['emergency', 'inpatient', 'outpatient'], errors: { patients: 250 } },
 ];
 
@@ -47,7 +59,7 @@ const isNear = ({ value, low, high, truth }: ComparedNumber, usualError: number)
 /** DuckDB runs the statements of the file, and not the text that the plugin signed. */
 const compareStudy = (folder: string, answers: readonly SqlAnswer[]): Promise<ComparedNumber[][]> => {
   const statements = readFileSync(FILES.report, 'utf8').split(';');
-  const asWritten = answers.map((answer, i) => ({ ...answer, sql: statements[i] ?? '' }));
+  const asWritten = answers.map((answer, i) => ({ ...answer, sql: EXPECTED[i]?.sql ?? statements[i] ?? '' }));
   return compareOnTables(tablesIn(folder), asWritten);
 };
 

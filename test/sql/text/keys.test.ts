@@ -3,8 +3,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { ask, plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
 import { presentationOf } from '@scs/client/internal/sql/asking/present.ts';
+import { foundKeysIn } from '@scs/client/internal/sql/found-keys.ts';
 import { withKeysOf } from '@scs/client/internal/sql/planner/assemble/key-searches.ts';
 import { planMismatch } from '@scs/client/internal/sql/planner/assemble/plan-mismatch.ts';
+import type { PlannedStatement } from '@scs/client/internal/sql/planner/model.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
@@ -40,7 +42,8 @@ test('the commonest long and non-ASCII keys are found within the quote, are kept
   const [truth] = await names.truth(reportOf(TOP), postgres);
   expect(keysOf(truth!)).toContain('急性気管支炎 2 (disorder)');
   expect(keysOf(answer.statements[0]!.result)).toEqual(keysOf(truth!));
-  expect(answer.tables[0]!.notes.join()).toMatch(/A private search found.* without the LIMIT/);
+  expect(keysOf(truth!).indexOf('(other)')).toBe(5);
+  expect(answer.tables[0]!.notes.join()).toMatch(/A private search chose 5 values/);
   for (const requests of [quoted, runner.requests, answer.tasks])
     expect(requests.map(({ purpose }) => purpose)).toEqual(['keys', 'keys', 'bounds', 'answer']);
   expect(totalOf(runner.requests)).toBeLessThanOrEqual(totalOf(quoted) + 1e-5);
@@ -55,6 +58,7 @@ test('the commonest long and non-ASCII keys are found within the quote, are kept
   }
   const later = await answerOfTask(runner.requests.at(-1)!.presentation, answer.paid.at(-1)!);
   expect(later.statements[0]!.result.rows).toEqual(answer.statements[0]!.result.rows);
+  expect(later.tables[0]!.notes).toEqual(answer.tables[0]!.notes);
 
   expect((await asked(TOP, names, runner)).paid).toEqual([]);
   const byWard = await asked('SELECT code, ward, count(*) FROM diagnosis GROUP BY 1, 2', names, runner);
@@ -73,6 +77,48 @@ test('the row of all others comes last, and makes the total whole', async () => 
   expect(new Set(keysOf(truths[0]!))).toEqual(new Set(codes));
   expect(truths[0]!.rows.reduce((sum, [, count]) => sum + Number(count!.text), 0)).toBe(23_997);
   expect(initials).toEqual(['Ch', 'Di', 'Es', '急性']);
+});
+
+test('a top list leaves nobody out, also beside a longer table of the same text', async () => {
+  const codes = Object.entries({ a: 900, b: 600, c: 300, d: 200 });
+  using snapshot = await snapshotOf([
+    ...codes.flatMap(([code, people]) => Array.from({ length: people }, (_, i) => ({ subject: `s${i}`, code }))),
+    ...Array.from({ length: 700 }, (_, i) => ({ subject: `n${i}`, cause: 'unknown' })),
+  ]);
+  const group = groupOf(snapshot);
+  const sql = `${TOP.replace('LIMIT 5', 'LIMIT 2')}; ${TOP} OFFSET 1`;
+  const runner = group.runner({ seed: 1, noise: 'normal' });
+  const answer = await asked(sql, group, runner);
+  const [truth] = await group.truth(reportOf(sql), postgres, answer);
+  expect(truth!.rows.flat().map(({ text }) => text)).toEqual(['a', '900', null, '700', 'b', '600', '(other)', '300']);
+  expect(answer.statements.map(({ result }) => keysOf(result))).toEqual([keysOf(truth!), [null, 'b', 'c', 'd']]);
+  expect(answer.tables[1]!.notes.join()).toMatch(/A private search found 4 .* without the LIMIT/);
+  for (const { plan, text } of runner.requests)
+    expect(planMismatch(encodeSqlPlan(plan), reportOf(text), tablesOf(catalogue))).toBeUndefined();
+});
+
+const BY_CODE = 'FROM diagnosis GROUP BY code';
+test.each([
+  [5, `SELECT code, count(*) AS n ${BY_CODE} ORDER BY n DESC, code LIMIT 5`],
+  [1, `SELECT d.code FROM diagnosis d GROUP BY code ORDER BY count(DISTINCT subject) DESC FETCH FIRST ROW ONLY`],
+  [100, `SELECT code, count(*) ${BY_CODE} ORDER BY 2 LIMIT 5`],
+  [100, `SELECT code, count(*) ${BY_CODE} ORDER BY 1 DESC LIMIT 5`],
+  [100, `SELECT code, count(*) ${BY_CODE} ORDER BY 2 DESC LIMIT 0`],
+  [100, `${TOP} OFFSET 0`],
+  [100, `SELECT code, count(*) ${BY_CODE} ORDER BY 2 DESC LIMIT 1000`],
+  [100, `SELECT code, count(*) ${BY_CODE} ORDER BY 2 DESC FETCH FIRST 5 ROWS WITH TIES`],
+  [100, `SELECT code, count(*) ${BY_CODE} HAVING code <> '(other)' ORDER BY 2 DESC LIMIT 5`],
+  [100, `SELECT code, count(*) FILTER (WHERE ward = 'east') ${BY_CODE} ORDER BY 2 DESC LIMIT 5`],
+  [100, `SELECT code, count(cause) ${BY_CODE} ORDER BY 2 DESC LIMIT 5`],
+  [100, `SELECT code, count(*), sum(count(*)) OVER () ${BY_CODE} ORDER BY 2 DESC LIMIT 5`],
+  [100, `SELECT count(*) ${BY_CODE} ORDER BY 1 DESC LIMIT 5`],
+  [100, `SELECT code, count(*) ${BY_CODE}, ward ORDER BY 2 DESC LIMIT 5`],
+  [100, `SELECT code, count(*) FROM diagnosis GROUP BY ROLLUP (code) ORDER BY 2 DESC LIMIT 5`],
+  [100, `SELECT sum(count) FROM (${TOP}) top`],
+])('there is room for %i keys in %s', (room, sql) => {
+  const [{ aggregates, postProcessing }] = reportOf(sql).statements as [PlannedStatement];
+  expect(foundKeysIn(aggregates[0]!.dimensions[0]!)!.keys).toHaveLength(room);
+  expect(/LIMIT|FETCH/.test(postProcessing.sql)).toBe(room === 100);
 });
 
 test('equally common keys are all found, though some share a bucket', async () => {

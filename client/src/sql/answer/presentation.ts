@@ -76,6 +76,8 @@ const PresentedAggregate = z.strictObject({
   keys: list(index),
   /** One for each sum of the plan's statement. */
   sums: list(PresentedSum),
+  /** Set if its cells are only the first found keys, which take the place of a LIMIT. */
+  isTopList: z.boolean().optional(),
   /** In a join, how many events of each table a person's row has room for. */
   clipped: z
     .strictObject({ partials: list(z.strictObject({ domain: z.string(), limit: z.int() })).check(z.minLength(1)) })

@@ -43,6 +43,7 @@ export const presentedStatement = (
           ...(perRow && { perRow }),
           isGuessed: guessed.includes(index),
         })),
+        ...(aggregate.isTopList && { isTopList: true }),
         clipped: aggregate.clipped && {
           partials: aggregate.clipped.partials.map(({ domain, limit }) => ({ domain, limit })),
         },

@@ -99,14 +99,18 @@ const foundKeysNotes = ({ statement, result }: AnsweredStatement): string[] => {
     postProcessing.sql === unlimitedPostProcessing.sql || showsOthers
       ? 'which ORDER BY puts last'
       : 'which you see without the LIMIT';
-  const counts = aggregates.flatMap(({ dimensions }) =>
-    dimensions.flatMap((one) => foundKeysIn(one)?.keys.length ?? []),
+  const noteOn = (count: number, isTopList = false): string => {
+    if (count === 0)
+      return `No value of the open text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`;
+    const values = count === 1 ? 'value' : 'values';
+    return isTopList
+      ? `A private search chose ${count} ${values} for this list. All others are in the row ${OTHER_KEY}. The search goes by people, not by rows, and can miss a value, above all a long one or one near the end of the list. Without the LIMIT you see all that it found.`
+      : `A private search found ${count} common ${values} of the open text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`;
+  };
+  const notes = aggregates.flatMap(({ dimensions, isTopList }) =>
+    dimensions.flatMap((one) => foundKeysIn(one) ?? []).map(({ keys }) => noteOn(keys.length, isTopList)),
   );
-  return [...new Set(counts)].map((count) =>
-    count === 0
-      ? `No value of the open text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`
-      : `A private search found ${count} common ${count === 1 ? 'value' : 'values'} of the open text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`,
-  );
+  return [...new Set(notes)];
 };
 
 /** The gravest note comes first. */

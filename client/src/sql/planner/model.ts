@@ -70,6 +70,8 @@ export interface Grouping {
   readonly dimensions: readonly Dimension[];
   /** The indices of the dimensions whose cells are stand-ins for keys that a search must find. */
   readonly searched?: readonly number[];
+  /** Set if its cells are only the first found keys, which take the place of a LIMIT. */
+  readonly isTopList?: boolean;
   /** For each dimension, its index among the block's keys. */
   readonly keys: readonly number[];
   /** The first counts people, for suppression. */

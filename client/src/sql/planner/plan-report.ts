@@ -65,10 +65,11 @@ const postProcessingOf = (select: SelectStmt, postgres: Postgres): PostProcessin
 type Base = Pick<Context, 'postgres' | 'tables'>;
 
 /** The context in which a statement begins. It hands the earlier phases their way back in. */
-export const contextOf = ({ choices }: ParsedStatement, base: Base, report: Context['report']): Context => ({
+export const contextOf = ({ choices, select }: ParsedStatement, base: Base, report: Context['report']): Context => ({
   ...base,
   report,
   choices,
+  outermost: select,
   blocks: [],
   selection: { measures: [], isAggregated: false },
   warnings: new Set(),

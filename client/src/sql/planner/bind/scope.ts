@@ -77,6 +77,8 @@ export interface Context {
    */
   readonly report: { table?: Table; reads?: readonly TableRead[]; readonly matching?: Matching };
   readonly choices: TableChoices;
+  /** The SELECT whose rows are shown. */
+  readonly outermost: SelectStmt;
   /** Collects the statement's aggregations across people. */
   readonly blocks: Block[];
   /** Collects the measures that choose rows, and whether chosen rows are aggregated again. */

@@ -22,7 +22,7 @@ import { as, columnNode, locationOf, rewrite } from '../../syntax-tree.ts';
 import { missingRange } from '../lower/evaluate.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { anyOverflow, overflowsIn } from '../algebra/product.ts';
-import { isSearched, othersLast, withStandIns } from './searched-dimensions.ts';
+import { isSearched, othersLast, topListLength, withStandIns } from './searched-dimensions.ts';
 import { Measures } from './statistics-to-sums.ts';
 import type { Block, Grouping, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
@@ -201,6 +201,14 @@ const groupingOf = (
   return { ...grouping, clipped: { relation: anyOverflow(overflows), partials } };
 };
 
+/** Whether the measure counts a cell's people or rows, without a condition of its own. */
+const countsAll = ({ measures, sums }: Measures, index: number | undefined): boolean => {
+  const measure = index === undefined ? undefined : measures[index];
+  if (measure?.statistic.kind !== 'count') return false;
+  const { of } = sums[measure.sums[0]!]!;
+  return (of.fn === 'people' || (of.fn === 'count' && !of.value)) && !of.filter;
+};
+
 export const planBlock = (
   select: SelectStmt,
   scope: Scope,
@@ -216,10 +224,14 @@ export const planBlock = (
     dimensions.filter((_, index) => sets.every((set) => set.includes(index))).map(({ value }) => value),
   );
   const measureOf = new Map(calls.map((functionCall) => [functionCall, measures.add(functionCall)]));
+  const key = keys.length === 1 && sets.length === 1 && searched.length === 1 ? keys[0] : undefined;
+  const top = key && topListLength(select, scope, { key, targets }, (call) => countsAll(measures, measureOf.get(call)));
+  const cells = top ? withStandIns(keys, listed, top) : dimensions;
   const block: Block = {
     groupings: sets.map((set) => ({
-      ...groupingOf(set, dimensions, measures, scope, select.groupClause ?? select.targetList!),
+      ...groupingOf(set, cells, measures, scope, select.groupClause ?? select.targetList!),
       ...(searched.length > 0 && { searched: [...set.keys()].filter((i) => searched.includes(set[i]!)) }),
+      ...(top && { isTopList: true }),
     })),
     keyCount: keys.length,
     measures: measures.measures,
@@ -248,8 +260,10 @@ export const planBlock = (
     distinctClause,
     ...kept
   } = select;
+  const { limitCount: _count, limitOption: _option, ...unlimited } = kept;
   const overTable: SelectStmt = {
-    ...kept,
+    // A top list has no further keys to cut, and each row that it cut would be missing from all.
+    ...(top ? unlimited : kept),
     targetList: targets.map(({ name, node }) => ({ ResTarget: { name, val: rewrite(node, withValues) } })),
     fromClause: cellTable(context.blocks.push(block), keys, block, scope),
     ...(havingClause && { whereClause: rewrite(havingClause, withShown) }),

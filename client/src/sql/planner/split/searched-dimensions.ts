@@ -1,11 +1,11 @@
 /** Makes room in GROUP BY for the values of open texts, which a search finds later (ADR 0115). */
-import type { Node } from 'libpg-query';
+import type { FuncCall, Node, SelectStmt } from 'libpg-query';
 import { cellCount, type Dimension } from '@scs/protocol/sql';
-import { as, locationOf } from '../../syntax-tree.ts';
+import { as, findOwn, locationOf } from '../../syntax-tree.ts';
 import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../../found-keys.ts';
 import { VAULT } from '../algebra/relation.ts';
 import { columnsIn, withOrigin, type Value } from '../algebra/value.ts';
-import type { Scope } from '../bind/scope.ts';
+import { fingerprint, namedTarget, type Scope, type Target } from '../bind/scope.ts';
 import { isOpenValue } from '../lower/open-text.ts';
 import { Refusal } from '../refusal.ts';
 import { quoteLiteral } from '../../names.ts';
@@ -29,14 +29,41 @@ export const isSearched = ({ node, value }: Key, scope: Scope): boolean => {
 };
 
 /** `listed` has the dimension of each key, and undefined where the key is searched. */
-export const withStandIns = (keys: readonly Key[], listed: readonly (Dimension | undefined)[]): Dimension[] => {
+export const withStandIns = (
+  keys: readonly Key[],
+  listed: readonly (Dimension | undefined)[],
+  most = MAX_FOUND_KEYS,
+): Dimension[] => {
   const dimensions = listed.filter((dimension) => dimension !== undefined);
   const cells = (USUAL_CELLS / cellCount({ dimensions })) ** (1 / (keys.length - dimensions.length));
-  const room = Math.max(MIN_FOUND_KEYS, Math.min(MAX_FOUND_KEYS, Math.floor(cells) - 2));
+  const room = Math.min(most, Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2));
   return keys.map(
     ({ node, value }, i) =>
       listed[i] ?? withOrigin(dimensionWith({ text: value.expression, keys: standInKeys(room) }), locationOf(node)),
   );
+};
+
+/**
+ * The LIMIT of a plain top list, and undefined for any other SELECT. Such a list shows its only
+ * key, and is ordered by a count of all people or rows, which is nearest to the search's own order.
+ */
+export const topListLength = (
+  select: SelectStmt,
+  scope: Scope,
+  { key, targets }: { readonly key: Key; readonly targets: readonly Target[] },
+  countsAll: (call: FuncCall) => boolean,
+): number | undefined => {
+  const { limitCount, limitOption, limitOffset, havingClause, distinctClause, sortClause } = select;
+  if (select !== scope.context.outermost || limitOption !== 'LIMIT_OPTION_COUNT') return undefined;
+  if (limitOffset || havingClause || distinctClause) return undefined;
+  if (findOwn('FuncCall', [select.targetList, sortClause]).some(({ over }) => over)) return undefined;
+  const print = fingerprint(key.node, scope.bindings);
+  if (!targets.some(({ node }) => fingerprint(node, scope.bindings) === print)) return undefined;
+  const { node, sortby_dir: direction } = as('SortBy', sortClause?.[0]) ?? {};
+  const call = node && as('FuncCall', namedTarget(node, targets)?.node ?? node);
+  if (direction !== 'SORTBY_DESC' || !call || !countsAll(call)) return undefined;
+  const length = as('A_Const', limitCount)?.ival?.ival ?? 0;
+  return length > 0 && length <= MAX_FOUND_KEYS ? length : undefined;
 };
 
 /**
