@@ -31,7 +31,10 @@ const CHARACTER = 6;
 const FLOATING_PLACE = 1000;
 
 /** The cost of finding a text among so many, by halving the list. */
-export const searchCost = (texts: number): number => TEXT_COSTS.compare * (2 + Math.log2(texts + 1));
+export const searchCost = (texts: number): number => {
+  const halvings = 32 - Math.clz32(texts);
+  return TEXT_COSTS.compare * (2 + halvings);
+};
 
 const patternCost = (pattern: string): number => {
   const parts = patternParts(pattern) ?? [];
