@@ -117,7 +117,8 @@ const startServer = async (): Promise<Pick<Postgres, 'query' | 'exchange'>> => {
   return { query, exchange };
 };
 
-const start = async (): Promise<Postgres> => {
+/** A new instance, for a caller that changes its state. */
+export const startPostgres = async (): Promise<Postgres> => {
   const parser = await startParser();
   const server = await startServer();
   server.query(SAMPLE_AVG);
@@ -128,7 +129,7 @@ const start = async (): Promise<Postgres> => {
 let started: Promise<Postgres> | undefined;
 
 /** One instance serves the whole thread. It starts with no table and no state. */
-export const loadPostgres = (): Promise<Postgres> => (started ??= start());
+export const loadPostgres = (): Promise<Postgres> => (started ??= startPostgres());
 
 /**
  * The same instance for SQL that comes from a file or a cluster. It runs only a SELECT, in a

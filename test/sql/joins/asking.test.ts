@@ -22,7 +22,7 @@ import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
 import { planMismatch } from '@scs/client/internal/sql/planner/assemble/plan-mismatch.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { loadPostgres, startPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { joinStarter } from '@scs/client/internal/sql/starters.ts';
 import type { LocalGroup } from '@scs/trial';
 import { groupOf, MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
@@ -233,9 +233,9 @@ test('S4: two tables need the approval of governance, and an alias makes no join
   expect(plan('SELECT count(*) AS email FROM purchase ORDER BY email').join).toBeUndefined();
 });
 
-// The engine changes this thread's PostgreSQL, so it comes last.
-test("serve describes and plans a client's join", () => {
-  const engine = new Engine(postgres);
+test("serve describes and plans a client's join", async () => {
+  // The engine changes its PostgreSQL's role, and later files share this thread's.
+  const engine = new Engine(await startPostgres());
   engine.install(catalogue);
   for (const sql of [starter('lift'), starter('attribution').replace('FROM retail.purchase', '$&(events => 4)')]) {
     const { key } = plan(sql).statements[0]!.aggregates[0]!;

@@ -20,7 +20,7 @@ const reportOf = (text: string, catalogue = free) => planReport({ text, name: 's
 
 /** The table exists only for this statement, so that no post-processing can read it. */
 const inPostgres = (sql: string) => {
-  postgres.query('BEGIN READ WRITE');
+  postgres.query('BEGIN');
   try {
     for (const statement of VISIT_TABLE.split(';')) postgres.query(statement);
     postgres.query('INSERT INTO visit SELECT * FROM json_populate_recordset(NULL::visit, $1)', [
