@@ -147,6 +147,6 @@ libraryScenes(() => system);
 weeklyReportScene(() => system);
 serveScenes(() => system);
 manyVaultsScenes(() => system);
-// These add people and a Vault, so they come last.
-joinScenes(() => system, ending);
 pythonScene(() => system);
+// These add people and a Vault, and leave a joiner that lies, so they come last.
+joinScenes(() => system, ending);

@@ -1,6 +1,8 @@
 /** The Python package against a real group. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parseSym } from '@scs/protocol/core';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { tryRun } from '../../../scripts/host/run.ts';
 import { repository } from '../../demo/folders.ts';
 import { pythonEnvironment } from '../../python/environment.ts';
@@ -9,6 +11,7 @@ import type { ConsoleSystem } from '../console/system.ts';
 export const pythonScene = (system: () => ConsoleSystem): void => {
   test("Python asks, explains and verifies under a cap, by the notebook's cells", async () => {
     const { at, kubeconfig } = system();
+    system().group.chain.deposit(actorKey('roastery').address, parseSym('50'));
     const group = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
     const env = { ...(await pythonEnvironment(at('kubectl-symphony'))), ...group };
     const file = join(repository, 'python/tests/with_group.py');
