@@ -18,9 +18,11 @@ node_modules: package.json package-lock.json
 	@(while sleep 10; do echo "    ... $$SECONDS s" >&2; done) & trap "kill $$!" EXIT; npm install --no-save --no-audit --no-fund --loglevel=error
 	@touch node_modules
 
-.PHONY: demo
-demo: node_modules ## The main job: a query over three Vaults on a real cluster, settled on chain
+.PHONY: demo tour
+demo: node_modules ## The main job: a report over three Vaults on a real cluster, beside the truth
 	@node test/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
+tour: node_modules ## The scenes after the demo: settlement, joins across Vaults, a new member, refusals
+	@node test/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
 
 .PHONY: quick
 quick: node_modules ## The checks, and the unit tests nearest to what is not pushed yet (or changed SINCE=commit)

@@ -69,8 +69,7 @@ export const imageSpec = async (name: string): Promise<ImageSpec> => {
   return { name, ...(await make()) };
 };
 /** The images that the charts install. */
-export const imageSpecs = (): Promise<readonly ImageSpec[]> =>
-  Promise.all(imageNames.filter((name) => name !== 'scs-plugin').map(imageSpec));
+export const chartImageNames = imageNames.filter((name) => name !== 'scs-plugin');
 
 /** Compiled here, so that no compiler is in the image. */
 const compiledFramework = async (): Promise<string> => {

@@ -1,4 +1,4 @@
-# The Vault of the roastery's loyalty club. `make demo` fills in the addresses.
+# The Vault of the roastery's loyalty club. `make tour` fills in the addresses.
 #
 # Purchases, campaigns, their days and their recipients are those of The Complete Journey. Made up are
 # the e-mail addresses, who is a member, the consents, and who shops at two retailers. The data have no

@@ -44,6 +44,7 @@ export type ImageSpec = {
 
 const repository = resolve(import.meta.dirname, '../..');
 export const userId = 65532;
+export const localRef = (name: string): string => `scs.local/${name}:dev`;
 
 /** Only undeclared globals are replaced, so a module keeps its own `__dirname`. */
 const banner = `import { createRequire as scsCreateRequire } from 'node:module';
@@ -190,7 +191,7 @@ export const buildImage = async (
     [base, ...(native.length > 0 ? [native] : []), app].map((entries) => storeLayer(entries)),
   );
   const image = storeImage(
-    spec.ref ?? `scs.local/${spec.name}:dev`,
+    spec.ref ?? localRef(spec.name),
     {
       architecture,
       entrypoint: ['/usr/local/bin/node', '/app/main.mjs'],

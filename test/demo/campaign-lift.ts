@@ -1,6 +1,6 @@
 /**
  * examples/campaign-lift: the roastery's loyalty club opens a Vault, and the roastery asks four
- * questions that match its members with the retailers' shoppers. The demo shows it, and e2e asserts
+ * questions that match its members with the retailers' shoppers. The tour shows it, and e2e asserts
  * it.
  */
 import { readFileSync } from 'node:fs';

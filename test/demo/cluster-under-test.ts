@@ -6,9 +6,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hash } from 'node:crypto';
-import { imageSpecs } from '../../images/specs.ts';
+import { chartImageNames, imageSpec } from '../../images/specs.ts';
 import { down, ensureKubectl, isRunning, loadImages, up, userKubeconfig } from '../cluster/cluster.ts';
-import { buildImage, bundleProgram, type Image } from '../../images/oci/build-image.ts';
+import { buildImage, bundleProgram, localRef, type Image } from '../../images/oci/build-image.ts';
 import { writeArchive } from '../cluster/load.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
@@ -130,31 +130,22 @@ const certifiedUser = async (kubectl: string, kubeconfig: string, user: string, 
   return mine;
 };
 
-/**
- * Builds our images without Docker. Also returns the sidecar's measurement, which the genesis must
- * allow (A2).
- */
-export const buildImages = async (): Promise<{ built: readonly Image[]; images: Images; measurement: string }> => {
-  const specs = await imageSpecs();
-  const built = await Promise.all(specs.map((spec) => buildImage(spec)));
-  const ref = (name: string): string => {
-    const index = specs.findIndex((spec) => spec.name === name);
-    const image = built[index];
-    if (!image) throw new Error(`images/specs.ts has no ${name}`);
-    return image.ref;
-  };
-  const sidecar = specs.find((spec) => spec.name === 'scs-enclave-sidecar')!;
-  return {
-    built,
-    images: {
-      master: ref('scs-master'),
-      agent: ref('scs-agent'),
-      vault: ref('scs-vault'),
-      sidecar: ref('scs-enclave-sidecar'),
-      executor: ref('scs-executor'),
-      reader: ref('scs-reader'),
-      devnet: ref('scs-devnet'),
-    },
-    measurement: hash('sha384', await bundleProgram(sidecar), 'hex'),
-  };
+export const IMAGES: Images = {
+  master: localRef('scs-master'),
+  agent: localRef('scs-agent'),
+  vault: localRef('scs-vault'),
+  sidecar: localRef('scs-enclave-sidecar'),
+  executor: localRef('scs-executor'),
+  reader: localRef('scs-reader'),
+  devnet: localRef('scs-devnet'),
 };
+
+/** Builds the charts' images without Docker. No image waits for another's downloads. */
+export const buildImages = (unused: readonly string[] = []): Promise<readonly Image[]> =>
+  Promise.all(
+    chartImageNames.filter((name) => !unused.includes(name)).map(async (name) => buildImage(await imageSpec(name))),
+  );
+
+/** The genesis must allow this measurement (A2). */
+export const sidecarMeasurement = async (): Promise<string> =>
+  hash('sha384', await bundleProgram(await imageSpec('scs-enclave-sidecar')), 'hex');

@@ -80,6 +80,13 @@ export const makeGroup = async (
   return groupOf(folder, launcher, genesisFile);
 };
 
+/** Returns the group that `makeGroup` made earlier, if there is one. */
+export const existingGroup = (name: string): DemoGroup | undefined => {
+  const folder = groupFolder(name);
+  const genesisFile = join(folder, 'genesis.bin');
+  return existsSync(genesisFile) ? groupOf(folder, join(folder, 'bin', 'kubectl-symphony'), genesisFile) : undefined;
+};
+
 const inProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<RunResult> => {
   const set = Object.entries(environment).filter((entry): entry is [string, string] => entry[1] !== undefined);
   const { code, out, err } = await symphony(args, { environment: Object.fromEntries(set), now: new Date() });

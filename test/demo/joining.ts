@@ -1,4 +1,4 @@
-/** A fourth enterprise joins by vote while a task runs. The demo shows it, and e2e asserts it. */
+/** A fourth enterprise joins by vote while a task runs. The tour shows it, and e2e asserts it. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';

@@ -1,24 +1,30 @@
-/** `make demo` narrates the main job step by step. `--context NAME` uses an existing cluster. */
+/**
+ * `make demo` installs a group and narrates its first answer. With `--tour`, the other scenes
+ * follow. `--context NAME` uses an existing cluster.
+ */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import type { ProofCheck } from '@scs/client/tasks';
 import { interrupt, Interrupted } from '../../scripts/host/interrupt.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { stopCommands } from '../../scripts/host/run.ts';
-import { askJoined, JOINED_QUESTIONS, openClub, optionsOf, withClub, type JoinedQuestion } from './campaign-lift.ts';
-import { joinByVote, leaveInOrder, releasedBy, withFreePlace } from './joining.ts';
+import { withClub } from './campaign-lift.ts';
+import { withFreePlace } from './joining.ts';
+import { say, title } from './narration.ts';
 import { ownQuestion } from './own-question.ts';
-import { refusals } from './refusals.ts';
+import { proofSummary } from './proof-summary.ts';
 import { asRoastery, besideTruth, REPORT_BUDGET, REPORT_FILE, REPORT_TASK } from './report.ts';
-import { campaign, demoScript, followToEnd, setUp, slicePods, type DemoScene } from './scenario.ts';
-import { SYSTEM } from './system.ts';
-import { joinedTables } from './truth.ts';
+import { resumeDemo } from './resume.ts';
+import { demoScript, setUp, type DemoScene } from './scenario.ts';
+import { TOUR } from './tour.ts';
 
-const say = (line = ''): void => void process.stdout.write(`${line}\n`);
-const title = (text: string): void => say(`\n\u001b[1m${text}\u001b[0m`);
+const GROUP = 'demo';
+
+/** The genesis has room for the enterprises that the tour adds. */
+const install = async (context: string | undefined): Promise<DemoScene> =>
+  setUp(GROUP, context, { ...demoScript, files: withClub(await withFreePlace()), unusedImages: ['scs-reader'] });
 
 const askReport = async (scene: DemoScene): Promise<void> => {
-  title('kubectl symphony tables: what can be asked');
-  say((await scene.group.symphonyAs(scene.as.roastery, 'tables')).stdout.trimEnd());
   title(`kubectl symphony sql -f examples/sql/report.sql ${REPORT_BUDGET.join(' ')}: two questions in one Task`);
   say(readFileSync(REPORT_FILE, 'utf8'));
   const answer = await step('a small Task finds the bounds, and a second one answers', () =>
@@ -30,97 +36,40 @@ const askReport = async (scene: DemoScene): Promise<void> => {
   say(await besideTruth(scene, REPORT_TASK));
 };
 
-const showSettlement = async (scene: DemoScene): Promise<void> => {
-  title(`The states of task/${REPORT_TASK}, until it is settled on chain`);
-  const { status } = await followToEnd(scene, REPORT_TASK, 300_000, ({ state, height }) =>
-    say(`${state.padEnd(20)} height ${height}`),
-  );
-  if (status?.state !== 'completed') throw new Error(`the task ended ${status?.state}: ${status?.message}`);
-  say(`settled in batch ${status.settlement?.batch}, transaction ${status.settlement?.transaction}`);
-  say('pods of slices:');
-  for (const pod of await slicePods(scene))
-    say(`  ${pod.namespace}/${pod.name}  ${pod.role}: ${pod.containers.join(' + ')}`);
-  title('kubectl symphony verify: the chain of proof, from SQL to transaction');
-  say(await asRoastery(scene, 'verify', `task/${REPORT_TASK}`, '--chain-url', `${scene.chainUrl}/v1`));
+/** `verify` fails, and the demo with it, if any check does. */
+const summarizeProof = async (scene: DemoScene): Promise<void> => {
+  title(`kubectl symphony verify task/${REPORT_TASK}: the proof in short, without waiting for the chain`);
+  const printed = await asRoastery(scene, 'verify', `task/${REPORT_TASK}`, '-o', 'json');
+  say(proofSummary((JSON.parse(printed) as { checks: ProofCheck[] }).checks));
 };
 
-const showFees = async (scene: DemoScene): Promise<void> => {
-  const { group, chainUrl, kubectl } = scene;
-  title('The fee');
-  const fee = JSON.parse(
-    await kubectl('get', 'task', '-n', 'roastery', REPORT_TASK, '-o', 'jsonpath={.status.fee}'),
-  ) as Record<string, string>;
-  say(
-    `locked at most ${fee['maximum']} SYM, quoted ${fee['quoted']}, charged ${fee['charged']}, freed ${fee['freed']}`,
-  );
-  for (const identity of ['submitter-roastery', 'enterprise-alder', 'enterprise-birch', 'enterprise-cedar']) {
-    const { stdout } = await group.trySymphony(
-      ['account', '--keys', group.keys(identity), '--chain-url', `${chainUrl}/v1`, '-o', 'json'],
-      {
-        KUBECONFIG: scene.kubeconfig,
-      },
-    );
-    const account = JSON.parse(stdout) as Record<string, string>;
-    say(`${identity.padEnd(20)} escrow ${account['escrow']?.padEnd(14)} claimable ${account['claimable']}`);
-  }
+const announceTour = (context: string | undefined): void => {
+  title(`\`make tour${context ? ` CONTEXT=${context}` : ''}\` goes on from here, and shows:`);
+  for (const { about } of TOUR) say(`- ${about}`);
 };
 
-/** Together they fit into one epoch's budget. Few people buy in two weeks, so those need more. */
-const JOINED_EPSILON = { overlap: '0.25', reach: '0.2', attribution: '0.7', lift: '0.6' } as const;
-const showCampaign = async (scene: DemoScene): Promise<void> => {
-  title("The same person in two Vaults: the roastery's loyalty club measures its campaigns (examples/campaign-lift)");
-  say(
-    'The campaigns and purchases are real. Addresses, members, consents and who shops at several retailers are made up.',
-  );
-  say('The data have no hold-out: "held out" are the members who were not chosen, so the lift includes that choice.');
-  say(
-    await step('the masters approve joins of two domains, and the club opens a Vault with hashed addresses', () =>
-      openClub(scene),
-    ),
-  );
-  for (const [name, file] of Object.entries(JOINED_QUESTIONS) as [JoinedQuestion, string][]) {
-    const options = optionsOf(name, JOINED_EPSILON[name]).map((word) => (word.includes('(') ? `'${word}'` : word));
-    title(`kubectl symphony sql -f examples/campaign-lift/${name}.sql ${options.join(' ')}`);
-    say(readFileSync(file, 'utf8'));
-    say(await step('four Vaults seal their rows to the joiner', () => askJoined(scene, name, JOINED_EPSILON[name])));
-    say(
-      `\nBeside the truth, on the pooled rows of those who consent to matching:\n${await besideTruth(scene, name, joinedTables)}`,
-    );
-  }
-};
-
-const showJoining = async (scene: DemoScene): Promise<void> => {
-  title('A fourth retailer applies, is voted in while a task runs, serves, and leaves');
-  const { during, after } = await joinByVote(scene, campaign(), say);
-  for (const task of [during, after]) say(`task ${task.metadata.name} was answered by ${releasedBy(task).join(', ')}`);
-  if (releasedBy(after).length !== 4) throw new Error(`expected four Vaults to answer: ${after.status?.message}`);
-  await leaveInOrder(scene, after, say);
+const handOver = async (scene: DemoScene, context: string | undefined): Promise<void> => {
+  const seconds = Math.round(process.uptime());
+  title(`Done in ${seconds} s. The cluster goes on until \`make clean-cluster\`, which removes every trace.`);
+  say(`To look around as its administrator: kubectl --kubeconfig ${scene.kubeconfig} get scp -A`);
+  title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
+  say(await ownQuestion(scene, context === undefined));
 };
 
 const main = async (): Promise<void> => {
-  const { values } = parseArgs({ options: { context: { type: 'string' } } });
-  const started = Date.now();
-  const scene = await setUp('demo', values.context, { ...demoScript, files: withClub(await withFreePlace()) });
+  const { context, tour } = parseArgs({ options: { context: { type: 'string' }, tour: { type: 'boolean' } } }).values;
+  const resumed = tour ? await resumeDemo(GROUP, context) : undefined;
+  if (tour && !resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
+  const scene = resumed ?? (await install(context));
   try {
-    await askReport(scene);
-    await showSettlement(scene);
-    await showFees(scene);
-    await showCampaign(scene);
-    await showJoining(scene);
-    title('What is refused, and what it says');
-    for (const refusal of refusals) {
-      const seen = await step(refusal.what, () => refusal.show(scene));
-      for (const line of seen.lines) say(`    ${line}`);
-      if (!seen.asExpected) throw new Error(`expected ${refusal.expected}`);
+    if (!resumed) await askReport(scene);
+    if (tour) {
+      for (const { show } of TOUR) await show(scene);
+    } else {
+      await summarizeProof(scene);
+      announceTour(context);
     }
-    title('kubectl symphony masters: how far each is, and who proposes next');
-    say((await scene.group.trySymphony(['masters', '-n', SYSTEM], { KUBECONFIG: scene.kubeconfig })).stdout.trimEnd());
-    title(
-      `Done in ${Math.round((Date.now() - started) / 1000)} s. The cluster goes on until \`make clean-cluster\`, which removes every trace.`,
-    );
-    say(`To look around as its administrator: kubectl --kubeconfig ${scene.kubeconfig} get scp -A`);
-    title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
-    say(await ownQuestion(scene, values.context === undefined));
+    await handOver(scene, context);
   } finally {
     scene.stop();
   }

@@ -1,5 +1,5 @@
 /**
- * Rejected requests, each with its reason and advice. The demo shows them last, and e2e asserts
+ * Rejected requests, each with its reason and advice. The tour shows them, and e2e asserts
  * them.
  */
 import type { Task } from '@scs/protocol/resources';

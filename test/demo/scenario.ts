@@ -8,7 +8,14 @@ import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import type { Task, TaskState, TaskStatus } from '@scs/protocol/resources';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../../scripts/host/progress.ts';
-import { buildImages, embeddedCluster, namedCluster, type ClusterUnderTest } from './cluster-under-test.ts';
+import {
+  buildImages,
+  embeddedCluster,
+  IMAGES,
+  namedCluster,
+  sidecarMeasurement,
+  type ClusterUnderTest,
+} from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
 import { demoFiles, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
@@ -44,6 +51,8 @@ export interface SceneScript<Data> {
   readonly files: GroupFiles;
   /** Additional Helm arguments for each enterprise. */
   readonly enterpriseValues: readonly string[];
+  /** Images that no pod of the scene runs. They are neither built nor loaded. */
+  readonly unusedImages?: readonly string[];
   /** Returns the YAML of the Vault and of the objects that it needs to start. */
   readonly manifest: (group: DemoGroup, enterprise: Enterprise) => string;
   readonly load: (kubectl: DemoSystem['kubectl'], enterprise: Enterprise, data: Data) => Promise<void>;
@@ -76,22 +85,21 @@ export const setUp = async <Data>(
   script: SceneScript<Data>,
 ): Promise<DemoScene<Data>> => {
   // These steps mostly wait for downloads and program starts, so they run concurrently.
-  const [data, { group, images, built }, cluster] = await Promise.all([
+  const [data, group, cluster] = await Promise.all([
     step(script.records, script.prepare),
-    imagesAndGroup(name, script.files),
-    context ? namedCluster(context) : embeddedCluster(true),
+    step('keys and genesis: masters, enterprises and submitters', async () =>
+      makeGroup(name, await sidecarMeasurement(), true, script.files),
+    ),
+    clusterWithImages(context, script.unusedImages),
   ]);
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
-  await Promise.all([
-    step('images into the cluster', () => cluster.load(built)),
-    step('namespaces and Secrets', async () => {
-      if (context) await removeSystem(kubectl);
-      await prepareNamespaces(kubectl, group);
-    }),
-  ]);
+  await step('namespaces and Secrets', async () => {
+    if (context) await removeSystem(kubectl);
+    await prepareNamespaces(kubectl, group);
+  });
   await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', () =>
-    installMasters(kubeconfig, group, images),
+    installMasters(kubeconfig, group, IMAGES),
   );
   await step('the devnet starts', () => waitForPod(kubectl, SYSTEM, 'scs-devnet-0'));
   const system = await openSystem(kubeconfig, group);
@@ -102,15 +110,11 @@ export const setUp = async <Data>(
       ),
       step('masters agree, and refuse a forged submitter', () => mastersReady(system)),
       step('helm install scs-enterprise, and a Vault with records and consents, three times', () =>
-        Promise.all(enterprises.map((enterprise) => openEnterprise(system, images, script, enterprise, data))),
+        Promise.all(enterprises.map((enterprise) => openEnterprise(system, script, enterprise, data))),
       ),
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
-    const as = {
-      roastery: await cluster.userKubeconfig('roastery'),
-      stranger: await cluster.userKubeconfig('stranger'),
-    };
-    return { ...system, cluster, data, images, as };
+    return { ...system, cluster, data, images: IMAGES, as: await submittersOf(cluster) };
   } catch (cause) {
     process.stderr.write(`${await diagnose(kubeconfig)}\n`);
     system.stop();
@@ -118,16 +122,24 @@ export const setUp = async <Data>(
   }
 };
 
-/** The genesis names an image's measurement, so the images are built before the group. */
-const imagesAndGroup = async (name: string, files: GroupFiles) => {
-  const { built, images, measurement } = await step('images of the programs, without Docker', buildImages);
-  const group = await step('keys and genesis: masters, enterprises and submitters', () =>
-    makeGroup(name, measurement, true, files),
-  );
-  return { built, images, group };
+const clusterWithImages = async (
+  context: string | undefined,
+  unused?: readonly string[],
+): Promise<ClusterUnderTest> => {
+  const [built, cluster] = await Promise.all([
+    step('images of the programs, without Docker', () => buildImages(unused)),
+    context ? namedCluster(context) : embeddedCluster(true),
+  ]);
+  await step('images into the cluster', () => cluster.load(built));
+  return cluster;
 };
 
-const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> => {
+export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScene['as']> => ({
+  roastery: await cluster.userKubeconfig('roastery'),
+  stranger: await cluster.userKubeconfig('stranger'),
+});
+
+export const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> => {
   for (const submitter of submitterNamespaces)
     await group.symphony(
       'fund',
@@ -141,12 +153,11 @@ const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> => {
 
 const openEnterprise = async <Data>(
   { kubeconfig, kubectl, group }: DemoSystem,
-  images: Images,
   script: SceneScript<Data>,
   enterprise: Enterprise,
   data: Data,
 ): Promise<void> => {
-  await installEnterprise(kubeconfig, group, images, enterprise, script.enterpriseValues);
+  await installEnterprise(kubeconfig, group, IMAGES, enterprise, script.enterpriseValues);
   await kubectl.applyText(script.manifest(group, enterprise));
   await waitForVault(kubectl, enterprise);
   await script.load(kubectl, enterprise, data);

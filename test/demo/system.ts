@@ -91,9 +91,11 @@ export const prepareNamespaces = async (kubectl: Kubectl, group: DemoGroup): Pro
       })),
     })),
   );
-  for (const i of identities.masters) await applySecrets(kubectl, group, `master-${i}`, SYSTEM);
-  for (const name of enterprises) await applySecrets(kubectl, group, `agent-${name}`, name);
-  await kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`);
+  await Promise.all([
+    ...identities.masters.map((i) => applySecrets(kubectl, group, `master-${i}`, SYSTEM)),
+    ...enterprises.map((name) => applySecrets(kubectl, group, `agent-${name}`, name)),
+    kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
+  ]);
 };
 
 export const applySecrets = async (

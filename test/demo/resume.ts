@@ -1,0 +1,36 @@
+/** Finds the system that `make demo` left, so that the tour can go on with it. */
+import { readFileSync } from 'node:fs';
+import { step } from '../../scripts/host/progress.ts';
+import { isRunning } from '../cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
+import { embeddedCluster, IMAGES, namedCluster } from './cluster-under-test.ts';
+import { prepareData } from './data.ts';
+import { existingGroup, type DemoGroup } from './group.ts';
+import { REPORT_TASK } from './report.ts';
+import { fundAll, submittersOf, type DemoScene } from './scenario.ts';
+import { CLUB, openSystem, SYSTEM } from './system.ts';
+
+/** Tests install other groups on the same cluster, and a tour's votes can't be cast twice. */
+const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
+  const [genesis, report, club] = await Promise.all([
+    kubectl.attempt('get', 'configmap', 'scs-genesis', '-n', SYSTEM, '-o', 'jsonpath={.data.genesis\\.bin}'),
+    kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery'),
+    kubectl.attempt('get', 'namespace', CLUB),
+  ]);
+  const isOurGroup = genesis.stdout.trim() === readFileSync(group.genesisFile, 'utf8').trim();
+  return isOurGroup && report.code === 0 && club.code !== 0;
+};
+
+/** Returns undefined unless the demo has asked its report there, and no tour has followed. */
+export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScene | undefined> => {
+  const group = existingGroup(name);
+  if (!group || (!context && !isRunning('default'))) return undefined;
+  const cluster = await (context ? namedCluster(context) : embeddedCluster(false));
+  if (!(await awaitsTour(await kubectlOf(cluster.kubeconfig), group))) return undefined;
+  return step("going on with the demo's group", async () => {
+    const system = await openSystem(cluster.kubeconfig, group);
+    // The reader's own questions may have emptied the escrow.
+    await fundAll(system);
+    return { ...system, cluster, data: await prepareData(), images: IMAGES, as: await submittersOf(cluster) };
+  });
+};
