@@ -100,8 +100,8 @@ test('what would fail is refused before anything is paid', async () => {
   expect(await taskCount()).toBe(before);
 });
 
-test("the guide's manifest is resolved, signed after its bounds are found, applied, and read", async () => {
-  const guide = readFileSync(join(import.meta.dirname, '../../docs/guides/sql.md'), 'utf8');
+test("the manual's manifest is resolved, signed after its bounds are found, applied, and read", async () => {
+  const guide = readFileSync(join(import.meta.dirname, '../../docs/reference/sql.md'), 'utf8');
   const manifest = /```yaml\n([^]+?)```/.exec(guide)![1]!;
   const before = await taskCount();
   expect(await system.command(['resolve', '-f', '-'], manifest)).toContain('a small one finds the bounds');
