@@ -135,6 +135,8 @@ export interface Statement<R = Row> {
     readonly noised: boolean;
   }[];
   readonly rows: readonly R[];
+  /** Only `sample_avg` and `sample_median` hold sampling. Beside other aggregates it is `mixed`. */
+  readonly intervalsCover: 'noise' | 'sampling and noise' | 'mixed';
   readonly cells: number;
   /** The keys of each cell that is missing from `rows`, because too few people are in it. */
   readonly suppressed: readonly (readonly Key[])[];

@@ -15,6 +15,7 @@ from ._errors import UsageError, warn
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+UNSAMPLED = "Intervals cover noise, not sampling: they are about these people alone."
 MAX_DRAWN_COLUMNS = 4
 MAX_DRAWN_BARS = 40
 MAX_DRAWN_LINES = 10
@@ -87,7 +88,8 @@ class Answer(pd.DataFrame):
         needed = {*self._keys, *(name for one in self._noised for name in (one.name, *one.parts.values()))}
         # The user may have renamed or dropped columns in place.
         picture = self._picture() if needed <= set(self.columns) else ""
-        notes = "".join(f"<li>{html.escape(note)}</li>" for note in self.notes)
+        unsampled = [UNSAMPLED] if self.json.get("intervalsCover") == "noise" else []
+        notes = "".join(f"<li>{html.escape(note)}</li>" for note in (*self.notes, *unsampled))
         return table and f"{table}{picture}<ul>{notes}</ul>"
 
 

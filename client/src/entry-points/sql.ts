@@ -70,6 +70,7 @@ export {
 } from '../sql/output/tables.ts';
 export { answerLines, tableLines } from '../sql/output/text.ts';
 export { figuresOf, formatNumber, formatRoughly, isMarked, plainText, typeName } from '../sql/output/values.ts';
+export { cohortStarter } from '../sql/cohort-starter.ts';
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
 export { answerOfTask, foundBoundsOnly, presentationOfTask } from '../sql/task-answer.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';

@@ -45,8 +45,9 @@ const JSON_OID = 114;
 const FUNCTIONS = `SELECT proname, CASE WHEN bool_and(prokind = 'a') THEN 'aggregate' WHEN bool_and(provolatile = 'v') THEN 'volatile' END
   FROM pg_proc GROUP BY 1`;
 
-/** The planner gives it its meaning. PostgreSQL must only know its name and its types. */
-const SAMPLE_AVG = `CREATE AGGREGATE pg_catalog.sample_avg(numeric)
+/** The planner gives them their meaning. PostgreSQL must only know their names and types. */
+const SAMPLE_AGGREGATES = ['sample_avg', 'sample_median'];
+const declarationOf = (name: string): string => `CREATE AGGREGATE pg_catalog.${name}(numeric)
   (SFUNC = numeric_avg_accum, STYPE = internal, FINALFUNC = numeric_avg)`;
 
 const unpacked = async (name: PostgresFile): Promise<Uint8Array<ArrayBuffer>> =>
@@ -121,7 +122,7 @@ const startServer = async (): Promise<Pick<Postgres, 'query' | 'exchange'>> => {
 export const startPostgres = async (): Promise<Postgres> => {
   const parser = await startParser();
   const server = await startServer();
-  server.query(SAMPLE_AVG);
+  for (const name of SAMPLE_AGGREGATES) server.query(declarationOf(name));
   const kinds = server.query(FUNCTIONS).rows.map(([name, kind]) => [name!, (kind ?? 'plain') as FunctionKind] as const);
   return { ...parser, ...server, functions: new Map(kinds) };
 };

@@ -1,6 +1,7 @@
-/** `new` prints a commented starter manifest, or the statements of a join. */
+/** `new` prints a commented starter manifest, or the statements of a join or a cohort. */
 import { tablesOf } from '@scs/protocol/sql';
-import { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '@scs/client/sql';
+import { cohortStarter, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '@scs/client/sql';
+import { nameQuoter } from '@scs/client/postgres';
 import { ScsError, UsageError } from '@scs/client/core';
 import { rulesInForce, tryFindGenesis, withCatalogueHint } from '@scs/client/cluster';
 import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts';
@@ -14,13 +15,17 @@ const isKind = (word: string): word is Starter['kind'] => KINDS.includes(word);
 
 const isJoinKind = (word: string): word is JoinStarter => Object.hasOwn(JOIN_QUESTIONS, word);
 
-const printJoin = async (invocation: Invocation, kind: JoinStarter): Promise<void> => {
+const printStatements = async (invocation: Invocation, kind: JoinStarter | 'cohort'): Promise<void> => {
   if (invocation.positionals.length > 1)
     throw new UsageError(`A statement has no name. Write new ${kind} > ${kind}.sql.`);
   const inUse = await catalogueInUse(invocation);
   const { catalogue } = inUse;
   const tables = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, inUse)));
-  const statements = joinStarter(kind, catalogue, tables, { domain: invocation.text('domain') });
+  const domain = invocation.text('domain');
+  const statements =
+    kind === 'cohort'
+      ? cohortStarter(tablesOf(catalogue), domain, await nameQuoter())
+      : joinStarter(kind, catalogue, tables, { domain });
   invocation.out(
     `-- Ask it with: kubectl symphony sql -f ${kind}.sql, and see its price first with --explain.\n\n${statements}`,
   );
@@ -43,6 +48,10 @@ ${Object.entries(JOIN_QUESTIONS)
 
 These match people across Vaults by an identifier. kubectl symphony sql -f question.sql asks them.
 
+kubectl symphony new cohort > cohort.sql
+
+  cohort                two groups' shares, means, deviations and medians, with their differences
+
   --domain DOMAIN       the domain to ask (default: the one with most attributes; for a join, that of the purchases)
 ${CATALOGUE_HELP}
 ${GENESIS_HELP}
@@ -52,12 +61,12 @@ ${KUBE_HELP}`,
   run: async (invocation) => {
     const { text, out, err } = invocation;
     const [kind = '', name = `my-${kind}`] = invocation.positionals;
-    if (isJoinKind(kind)) return printJoin(invocation, kind);
+    if (kind === 'cohort' || isJoinKind(kind)) return printStatements(invocation, kind);
     if (['catalogue', 'table', 'domain'].includes(kind))
       throw new UsageError('To describe a table, run kubectl symphony table new NAME --from FILE.');
     if (kind === 'vault') throw new UsageError('For the manifest of a Vault, run kubectl symphony vault new.');
     if (!isKind(kind))
-      throw new UsageError(`What kind of task? Give one of ${[...KINDS, ...JOIN_STARTERS].join(', ')}.`);
+      throw new UsageError(`What kind of task? Give one of ${[...KINDS, ...JOIN_STARTERS, 'cohort'].join(', ')}.`);
     const genesis = await tryFindGenesis(invocation);
     const rules = genesis && (await rulesInForce(invocation, genesis));
     const base = async () => {

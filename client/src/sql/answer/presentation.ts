@@ -30,6 +30,8 @@ export const Statistic = z.discriminatedUnion('kind', [
     fraction: z.number(),
     edges: list(extendedNumber),
     whole: z.boolean(),
+    /** Set if its interval also holds the error of sampling. */
+    sample: z.literal(true).optional(),
   }),
 ]);
 export type Statistic = z.infer<typeof Statistic>;

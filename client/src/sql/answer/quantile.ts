@@ -18,13 +18,22 @@ const binRange = ({ edges, whole }: Quantile, bin: number): Interval => ({
 /**
  * The percentile lies below an edge exactly if (1 - p) * below - p * above is positive. That is a
  * sum of Gaussians, so each edge can be tested. The slack of one row covers interpolation.
+ * In a sample, the count below the true percentile is binomial, which adds its variance.
  */
-const intervalAt = (statistic: Quantile, p: number, counts: readonly number[], deviation: number): Interval => {
+const intervalAt = (
+  statistic: Quantile,
+  p: number,
+  counts: readonly number[],
+  deviation: number,
+  z: number,
+): Interval => {
   const all = total(counts);
+  const sampling = statistic.sample ? Math.sqrt(Math.max(0, all) * p * (1 - p)) : 0;
   let below = 0;
   const verdicts = counts.slice(0, -1).map((count, i) => {
     below += count;
-    const margin = Z95 * deviation * Math.sqrt((1 - p) ** 2 * (i + 1) + p ** 2 * (counts.length - i - 1)) + 1;
+    const noise = deviation * Math.sqrt((1 - p) ** 2 * (i + 1) + p ** 2 * (counts.length - i - 1));
+    const margin = z * Math.hypot(noise, sampling) + 1;
     const excess = below - p * all;
     return below === 0 && deviation === 0
       ? -1
@@ -43,17 +52,19 @@ const UNLIKE_ODDS = 9;
 /**
  * `lostShare` is the weight that scaling took from heavy people's rows, over the weight that it
  * left. Their rows may lie mostly on one side, which moves the percentile to another fraction.
+ * The interval reaches `z` standard errors to each side.
  */
 export const quantileInterval = (
   statistic: Quantile,
   counts: readonly number[],
   deviation: number,
   lostShare = 0,
+  z = Z95,
 ): Interval => {
   const p = statistic.fraction;
   const intervalWith = (odds: number): Interval => {
     const lostBelow = (odds * p) / (odds * p + 1 - p);
-    return intervalAt(statistic, Math.min(1, Math.max(0, p + lostShare * (p - lostBelow))), counts, deviation);
+    return intervalAt(statistic, Math.min(1, Math.max(0, p + lostShare * (p - lostBelow))), counts, deviation, z);
   };
   return { low: intervalWith(UNLIKE_ODDS).low, high: intervalWith(1 / UNLIKE_ODDS).high };
 };

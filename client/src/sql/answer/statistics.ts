@@ -93,7 +93,11 @@ const quantileValue = (
   const interval = quantileInterval(statistic, counts, deviation, lostShare);
   const value = Math.min(interval.high, Math.max(interval.low, quantileEstimate(statistic, counts, deviation)));
   // Nothing is known about the inside of a bin, so a draw is one of the two ends.
-  const draws = once(() => Array.from({ length: SIMULATIONS }, () => (normal() < 0 ? interval.low : interval.high)));
+  const draw = (z: number): number => {
+    const ends = statistic.sample ? quantileInterval(statistic, counts, deviation, lostShare, Math.abs(z)) : interval;
+    return z < 0 ? ends.low : ends.high;
+  };
+  const draws = once(() => Array.from({ length: SIMULATIONS }, () => draw(normal())));
   return { value, interval: () => interval, draws };
 };
 

@@ -2,6 +2,7 @@
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
+import { intervalsCover } from '../output/sampling.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import type { ReleasedTask } from './runner.ts';
 
@@ -47,6 +48,7 @@ const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask
     bounds: statement.aggregates.flatMap(({ sums }, i) =>
       sums.map(({ label }, j) => ({ sum: label, bound: answers[i]!.bounds[j]! })),
     ),
+    intervalsCover: intervalsCover(statement),
     notes: statementNotes(answered),
     tasks: releasesOf([answered]).map((release) => printableTask(release, paid)),
   };

@@ -24,7 +24,8 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
   return type === 'number' ? Number(text) : type === 'boolean' ? text === 't' : plainText(column, text);
 };
 
-const statementJson = ({ title, sql, result, bounds, tasks, notes }: PrintableTable): Statement => {
+const statementJson = (table: PrintableTable): Statement => {
+  const { title, sql, result, bounds, tasks, notes, intervalsCover = 'noise' } = table;
   const { columns, rows, cells, suppressed, scaledDown, clipped } = result;
   const names = distinctNames(columns);
   return {
@@ -37,6 +38,7 @@ const statementJson = ({ title, sql, result, bounds, tasks, notes }: PrintableTa
       noised: column.noised,
     })),
     rows: rows.map((row) => Object.fromEntries(row.map((value, i) => [names[i]!, valueJson(columns[i]!, value)]))),
+    intervalsCover,
     cells,
     suppressed,
     scaledDown: scaledDown ? { value: scaledDown.value, ...scaledDown.interval } : null,

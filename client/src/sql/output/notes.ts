@@ -11,6 +11,7 @@ import type { PrintableStatement } from '../answer/printable.ts';
 import { foundKeysIn, OTHER_KEY } from '../found-keys.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
+import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';
 
 const MAX_NAMED_CELLS = 6;
@@ -74,11 +75,6 @@ const matchingNote = ({ answers: [first], result: { suppressed, cells } }: Answe
   ];
 };
 
-const samplingNote = ({ statement: { blocks } }: AnsweredStatement): string[] =>
-  blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'sampleMean'))
-    ? ['The intervals that follow from sample_avg hold the error of sampling as well as the noise.']
-    : [];
-
 const dominanceNote = ({ statement: { aggregates }, answers }: AnsweredStatement): string[] => {
   const [part] = answers.flatMap((answer, i) => dominantPart(aggregates[i]!, answer, answer.release.plan) ?? []);
   if (!part) return [];
@@ -122,7 +118,7 @@ export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...suppressionNote(answered),
   ...dominanceNote(answered),
   ...estimateNotes(answered.result),
-  ...samplingNote(answered),
+  ...samplingNotes(answered.statement),
   ...matchingNote(answered),
   ...derivationNote(answered),
 ];
@@ -181,8 +177,9 @@ export const PROVISIONAL = 'Provisional: the challenge window is still open.';
 const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): string =>
   `A group would take ${budget} of your budget for this, at a privacy loss of ${personLossText(privacyLoss, vaults)}.`;
 
-/** One line for each Task behind the answer, or one for a trial. */
-export const taskNotes = ({ tasks, trial }: PrintableAnswer, now: Date): string[] => [
-  ...(trial ? [trialNote(trial)] : tasks.map((task) => taskNote(task, now))),
-  ...(tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
+/** The meaning of the intervals, and a line for each Task behind the answer or one for a trial. */
+export const taskNotes = (answer: PrintableAnswer, now: Date): string[] => [
+  ...unsampledNote(answer),
+  ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now))),
+  ...(answer.tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
 ];

@@ -4,6 +4,7 @@
  */
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
+import type { Statement } from '../../api.ts';
 import type { TaskFacts } from '../../result/facts.ts';
 import type { StatementResult } from '../answer/result.ts';
 
@@ -31,6 +32,8 @@ export interface PrintableTable {
   /** Undefined unless all cells come from one grouping. */
   readonly groupBy: readonly GroupKey[] | undefined;
   readonly bounds: readonly { readonly sum: string; readonly bound: number }[];
+  /** Absent means noise. */
+  readonly intervalsCover?: Statement['intervalsCover'];
   readonly notes: readonly string[];
   /** The Tasks that hold its numbers. */
   readonly tasks: readonly PrintableTask[];

@@ -44,6 +44,7 @@ export type Statistic =
       readonly fraction: number;
       readonly edges: readonly number[];
       readonly whole: boolean;
+      readonly sample?: true;
     };
 
 /** An aggregate function of the statement, such as avg(spend). */

@@ -51,6 +51,7 @@ const OF_TWO: Readonly<Record<string, Statistic>> = {
   regr_slope: { kind: 'slope' },
   regr_intercept: { kind: 'intercept' },
 };
+const OF_SAMPLES = ['sample_avg', 'sample_median'];
 const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [
     /^(min|max)$/,
@@ -216,7 +217,13 @@ export class Measures {
         'Give a fraction above 0 and below 1, or ARRAY[0.25, 0.75], as in percentile_cont(0.5) WITHIN GROUP (ORDER BY x).',
         functionCall,
       );
-    const input = aggregateInput(functionCall, order.node, this.#scope);
+    return this.#quantile(functionCall, order.node, {
+      fraction: order.sortby_dir === 'SORTBY_DESC' ? 1 - fraction : fraction,
+    });
+  }
+
+  #quantile(functionCall: FuncCall, argument: Node | undefined, which: { fraction: number; sample?: true }): Measure {
+    const input = aggregateInput(functionCall, argument, this.#scope);
     const value = numberInput(input, functionCall);
     const set = this.#values(value, input.filter);
     const edges = percentileGrid(set, value.source?.grid, this.#cells, isDeclaredRange(set, this.#scope.relation));
@@ -226,15 +233,10 @@ export class Measures {
       edges: edges.slice(1, -1).map(decimalText),
       ...filterField(input.filter),
     };
-    const label = this.#label('histogram', this.#text(order.node), functionCall);
+    const label = this.#label('histogram', this.#text(argument), functionCall);
     const isDiscrete = functionName(functionCall) === 'percentile_disc';
     return {
-      statistic: {
-        kind: 'quantile',
-        fraction: order.sortby_dir === 'SORTBY_DESC' ? 1 - fraction : fraction,
-        edges,
-        whole: set.type === 'integer',
-      },
+      statistic: { kind: 'quantile', ...which, edges, whole: set.type === 'integer' },
       sums: [this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: this.#isPerPerson ? 1 : Infinity })],
       type: isDiscrete ? value.type : 'float8',
       unit: value.unit,
@@ -272,11 +274,6 @@ export class Measures {
 
   /** The sums are those of 1, x and xx. Zero and one are their own squares, and need no third. */
   #sampleMean(functionCall: FuncCall, value: Value, filter: Expression, text: string): Measure {
-    if (!isPerPerson(this.#scope.relation, this.#keys)) {
-      const message =
-        "People are the units of a sample, so sample_avg() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY subject.";
-      throw new Refusal('SqlUnsupported', message, functionCall);
-    }
     const set = this.#values(value, filter);
     const centring = isShare(set) ? {} : this.#rangesOf([value], filter);
     const factor = { value, text, range: centring.ranges?.[0] };
@@ -298,7 +295,7 @@ export class Measures {
   #measure(functionCall: FuncCall): Measure {
     const name = functionName(functionCall);
     if (name.startsWith('percentile_')) return this.#percentile(functionCall);
-    if (!['count', 'sum', 'avg', 'sample_avg'].includes(name) && !SPREADS[name] && !OF_TWO[name]) {
+    if (!['count', 'sum', 'avg', ...OF_SAMPLES].includes(name) && !SPREADS[name] && !OF_TWO[name]) {
       const why =
         INSTEAD.find(([names]) => names.test(name))?.[1] ??
         'has no noised form. Use count, sum, avg, stddev, corr or percentile_cont';
@@ -310,6 +307,12 @@ export class Measures {
         `${name}() takes ${OF_TWO[name] ? 'two arguments' : 'one argument'}.`,
         functionCall,
       );
+    if (OF_SAMPLES.includes(name) && !isPerPerson(this.#scope.relation, this.#keys)) {
+      const message = `People are the units of a sample, so ${name}() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY subject.`;
+      throw new Refusal('SqlUnsupported', message, functionCall);
+    }
+    if (name === 'sample_median')
+      return this.#quantile(functionCall, functionCall.args?.[0], { fraction: 0.5, sample: true });
     if (OF_TWO[name]) return this.#ofTwo(functionCall, OF_TWO[name]);
     const input = aggregateInput(functionCall, functionCall.args?.[0], this.#scope);
     if (name === 'count') return this.#countMeasure(functionCall, input);

@@ -1,0 +1,92 @@
+/** Writes the statement that compares two groups of a cohort, column by column (ADR 0125). */
+import { MAX_SUMS, type Table, type TableColumn } from '@scs/protocol/sql';
+import { ScsError } from '../errors.ts';
+import { quoteLiteral } from './names.ts';
+
+/** One row of the cohort's table. */
+interface Characteristic {
+  readonly label: string;
+  readonly aggregate: string;
+  /** The most noised sums that it adds to the rows before it. */
+  readonly sums: number;
+  /** A difference is shown only if its interval holds the error of sampling. */
+  readonly isCompared: boolean;
+}
+
+type Quoter = (name: string) => string;
+
+const MAX_LISTED_VALUES = 6;
+const PEOPLE: Characteristic = { label: 'people', aggregate: 'count(*)', sums: 1, isCompared: false };
+
+const percentage = (label: string, condition: string): Characteristic => ({
+  label: `${label} %`,
+  aggregate: `100 * sample_avg(${condition}::int)`,
+  sums: 2,
+  isCompared: true,
+});
+
+const characteristicsOf = ({ name, type, values, range }: TableColumn, quoted: Quoter): Characteristic[] => {
+  const column = quoted(name);
+  if (type === 'boolean') return [percentage(name, column)];
+  if (type === 'text' && values && values.length <= MAX_LISTED_VALUES)
+    return values.map((value) => percentage(`${name} ${value}`, `(${column} = ${quoteLiteral(value)})`));
+  if ((type !== 'integer' && type !== 'decimal') || !(range ?? values)) return [];
+  return [
+    { label: `${name} mean`, aggregate: `sample_avg(${column})`, sums: 3, isCompared: true },
+    { label: `${name} SD`, aggregate: `stddev(${column})`, sums: 0, isCompared: false },
+    { label: `${name} median`, aggregate: `sample_median(${column})`, sums: 1, isCompared: true },
+  ];
+};
+
+const hasTwoValues = ({ type, values }: TableColumn): boolean =>
+  type === 'boolean' || (type === 'text' && values?.length === 2);
+
+/** The condition for the second group, and the headings of both. */
+const groupsBy = ({ name, values }: TableColumn, quoted: Quoter) => {
+  const second = values?.[1];
+  return second === undefined
+    ? { condition: quoted(name), headings: [`not ${name}`, name] }
+    : { condition: `${quoted(name)} = ${quoteLiteral(second)}`, headings: values ?? [] };
+};
+
+const inQuotes = (text: string): string => `"${text.replaceAll('"', '""')}"`;
+
+const rowText = ({ label, isCompared }: Characteristic): string => {
+  const name = inQuotes(label);
+  return `(${quoteLiteral(label)}, a.${name}, b.${name}, ${isCompared ? `b.${name} - a.${name}` : 'NULL'})`;
+};
+
+/** Takes the first table that fits, unless `domain` names one. Throws ScsError. */
+export const cohortStarter = (tables: readonly Table[], domain: string | undefined, quoted: Quoter): string => {
+  const table = tables.find(
+    ({ name, onePerSubject, columns }) => name === (domain ?? name) && onePerSubject && columns.some(hasTwoValues),
+  );
+  const by = table?.columns.find(hasTwoValues);
+  if (!table || !by)
+    throw new ScsError(
+      'UnknownAttribute',
+      `A cohort needs a table of rows: one-per-subject with a column of two values, and ${domain ? `${domain} is none` : 'the catalogue has none'}. For other tables, ask sample_avg and sample_median of a subquery with GROUP BY subject.`,
+    );
+  const rows = [PEOPLE];
+  const leftOut: string[] = [];
+  for (const column of table.columns.filter((one) => one !== by)) {
+    const own = characteristicsOf(column, quoted);
+    const sums = [...rows, ...own].reduce((sum, row) => sum + row.sums, 0);
+    if (own.length > 0 && sums <= MAX_SUMS) rows.push(...own);
+    else leftOut.push(column.name);
+  }
+  const { condition, headings } = groupsBy(by, quoted);
+  const omissions = leftOut.length > 0 ? `-- These columns are left out: ${leftOut.join(', ')}.\n` : '';
+  return `${omissions}-- For other groups, change is_second, its WHERE and the headings at the end.
+-- Each aggregate that you delete leaves less noise in the others.
+-- The cohort by ${by.name}
+WITH cohort AS (
+  SELECT ${condition} AS is_second,
+    ${rows.map(({ label, aggregate }) => `${aggregate} AS ${inQuotes(label)}`).join(',\n    ')}
+  FROM ${quoted(table.name)} WHERE ${quoted(by.name)} IS NOT NULL GROUP BY 1
+)
+SELECT line.* FROM cohort a, cohort b, LATERAL (VALUES
+  ${rows.map(rowText).join(',\n  ')}
+) line (characteristic, ${headings.map(inQuotes).join(', ')}, difference)
+WHERE b.is_second AND NOT a.is_second;`;
+};
