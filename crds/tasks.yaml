@@ -298,8 +298,8 @@ spec:
                   required:
                     - domain
                 sql:
-                  description: One or more SELECT statements; for class query, in place of spec.query. The masters do not check it against
-                    spec.sqlPlan. kubectl symphony status shows what runs.
+                  description: One or more SELECT statements, in place of spec.query. For an audience or a model, one SELECT of people.
+                    The masters do not check it against spec.sqlPlan. kubectl symphony status shows what runs.
                   type: string
                   minLength: 1
                   maxLength: 32768
@@ -335,6 +335,24 @@ spec:
                       description: Each must name all others as its partners, and all must deliver.
                   required:
                     - vaults
+                audience:
+                  description: Each Vault keeps the people whom spec.sql selects; for class compute and usage marketing, in place of
+                    spec.compute.
+                  type: object
+                  properties:
+                    expiresSeconds:
+                      type: integer
+                      minimum: 60
+                      maximum: 7776000
+                      description: How long Vaults keep it.
+                      format: int64
+                    best:
+                      description: About this part of the people in each Vault, the first by the ORDER BY of spec.sql; "0.1" is a tenth.
+                      type: string
+                      maxLength: 8
+                      pattern: ^0[.][0-9]{1,6}$
+                  required:
+                    - expiresSeconds
                 compute:
                   description: What is computed; for class compute.
                   type: object
@@ -1196,8 +1214,8 @@ spec:
                   reason: FieldValueForbidden
                 - rule: self.class != 'query' || has(self.query) || has(self.sql)
                   message: a task of class query needs spec.query or spec.sql
-                - rule: "!has(self.sql) || self.class == 'query' && !has(self.query)"
-                  message: spec.sql is for tasks of class query, in place of spec.query
+                - rule: "!has(self.sql) || self.class != 'parse' && !has(self.query) && !has(self.compute) && !has(self.train)"
+                  message: spec.sql stands in place of spec.query, spec.compute or spec.train
                 - rule: has(self.sql) == has(self.sqlPlan)
                   message: spec.sql and spec.sqlPlan go together; kubectl symphony submit and sign fill in the plan
                 - rule: "!has(self.join) || has(self.sql)"
@@ -1209,6 +1227,8 @@ spec:
                   message: spec.train and spec.round are for tasks of class train
                 - rule: self.class == 'compute' || !has(self.compute)
                   message: spec.compute is for tasks of class compute
+                - rule: "!has(self.audience) || self.class == 'compute' && self.usage == 'marketing' && has(self.sql)"
+                  message: spec.audience goes with spec.sql, class compute and usage marketing
                 - rule: self.usage == 'marketing' || !has(self.query) || !has(self.query.audience)
                   message: an audience is for usage marketing
             status:

@@ -135,7 +135,7 @@ export const featureFault = (
   columns: Columns,
 ): ExecutorOutcome<never> | undefined => {
   const fault = whereFault(where, columns);
-  if (fault || kind === 'count') return fault;
+  if (fault || kind === 'count' || kind === 'column') return fault;
   return kind === 'sum' ? measureFault({ column }, columns) : dateFault(column, columns, until);
 };
 

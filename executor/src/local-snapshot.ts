@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
-import type { Plan } from '@scs/protocol/plan';
+import { reportOf, type Plan } from '@scs/protocol/plan';
 import { isJoin, TABLE_COLUMN, type ResolvedSql } from '@scs/protocol/sql';
 import type { ExecutionContext, PlanResult } from './execution-context.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
@@ -98,11 +98,15 @@ export class LocalSnapshot implements Disposable {
     return new LocalSnapshot(database, input, limits.memoryBytes, closing);
   }
 
-  /** Runs a plan as a slice's executor does, but without a time limit. */
-  run(plan: Plan): Promise<ExecutorOutcome<PlanResult>> {
+  /**
+   * Runs a plan as a slice's executor does, but without a time limit. `parameters` are those that a
+   * round of training starts from.
+   */
+  run(plan: Plan, parameters: readonly number[] = []): Promise<ExecutorOutcome<PlanResult>> {
     return this.#inTurn(plan, async (given) => {
-      if (!plan.sql || isJoin(plan.sql)) return evaluate(given);
-      const report = await this.#report(given, plan.sql);
+      const sql = reportOf(plan);
+      if (!sql || isJoin(sql)) return evaluate({ ...given, files: { ...given.files, parameters } });
+      const report = await this.#report(given, sql);
       return report.ok ? done(report.value.result) : report;
     });
   }
@@ -113,10 +117,11 @@ export class LocalSnapshot implements Disposable {
    */
   unboundedSums(plan: Plan): Promise<ExecutorOutcome<number[][][]>> {
     return this.#inTurn(plan, async (given) => {
-      if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report that matches nobody has such sums.');
-      const kept = keysOf(plan.sql).map((key) => this.#sums.get(key));
+      const sql = reportOf(plan);
+      if (!sql || isJoin(sql)) return failed('PlanUnfit', 'Only a report that matches nobody has such sums.');
+      const kept = keysOf(sql).map((key) => this.#sums.get(key));
       if (kept.every((sums) => sums !== undefined)) return done(kept);
-      const report = await this.#report(given, plan.sql);
+      const report = await this.#report(given, sql);
       return report.ok ? done(report.value.sums) : report;
     });
   }
@@ -124,9 +129,10 @@ export class LocalSnapshot implements Disposable {
   /** For each statement of a plan that searches keys, the people who have each text. */
   peopleByKey(plan: Plan): Promise<ExecutorOutcome<Map<string, number>[]>> {
     return this.#inTurn(plan, async (given) => {
-      if (!plan.sql || isJoin(plan.sql)) return failed('PlanUnfit', 'Only a report that matches nobody has keys.');
+      const sql = reportOf(plan);
+      if (!sql || isJoin(sql)) return failed('PlanUnfit', 'Only a report that matches nobody has keys.');
       const execution = await executionOf(given);
-      return execution.ok ? done(await peopleByKey(execution.value, plan.sql)) : execution;
+      return execution.ok ? done(await peopleByKey(execution.value, sql)) : execution;
     });
   }
 

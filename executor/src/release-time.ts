@@ -3,7 +3,7 @@
  * plan's worst-case cost, the padded sizes of the files, and the machine's speed.
  */
 import { paddedCount } from '@scs/protocol/core';
-import { programMs, type Plan } from '@scs/protocol/plan';
+import { programMs, reportOf, type Plan } from '@scs/protocol/plan';
 import { ALL_DAYS, vaultCost, type PublicSizes } from '@scs/protocol/sql';
 import { sourcesOf } from './column-checks.ts';
 import { builtInCost } from './compute/built-in.ts';
@@ -20,8 +20,9 @@ export const paddedSizes = (records: number, subjects: number, days = 0): Public
 });
 
 const costOf = (plan: Plan, sizes: PublicSizes): number => {
-  const { sql, compute } = plan;
-  if (sql) return vaultCost(sql, plan.domain, sizes);
+  const { compute } = plan;
+  const report = reportOf(plan);
+  if (report) return vaultCost(report, plan.domain, sizes);
   if (!compute) return queryCost(plan, sizes);
   const { program } = compute;
   return program.kind === 'module' ? recordsCost(plan, program.inputs, sizes) : builtInCost(plan, program, sizes);

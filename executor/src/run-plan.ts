@@ -3,7 +3,7 @@
  * or features for the Vault to keep (S8, B4, B7, T1, X3).
  */
 import { stat } from 'node:fs/promises';
-import { outputLength, type Plan } from '@scs/protocol/plan';
+import { outputLength, reportOf, type Plan } from '@scs/protocol/plan';
 import { isJoin } from '@scs/protocol/sql';
 import { runBuiltIn } from './compute/built-in.ts';
 import { runModule } from './compute/module.ts';
@@ -94,8 +94,8 @@ export const evaluate = async (given: Omit<ExecutionContext, 'columns'>): Promis
   if (!checked.ok) return checked;
   const execution = checked.value;
   const { plan } = execution;
-  if (plan.sql && isJoin(plan.sql)) return done(await runJoinSide(execution, plan.sql));
-  if (plan.sql) return done(await runReport(execution, plan.sql));
+  const report = reportOf(plan);
+  if (report) return done(await (isJoin(report) ? runJoinSide(execution, report) : runReport(execution, report)));
   if (plan.compute) return computed(execution, plan.compute);
   return done({ cells: await cellsOf(execution), audience: await audienceOf(execution) });
 };

@@ -5,6 +5,7 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, sideOf } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql.ts';
 import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { reportOf } from '@scs/protocol/plan';
 import { exactLoss, leaksIn, type Observation } from './exact-loss.ts';
 import { certifiedPlan, JoinAudit, type JoinedRecords } from './joins.ts';
 import { sampledLeak } from './measured-loss.ts';
@@ -112,7 +113,7 @@ test.each(Object.keys(PEOPLE))(
 
 const withoutReplacement = ({ plan, ...seen }: Observation): Observation => ({
   ...seen,
-  plan: { ...plan, sql: { domain: DOMAIN, relations: [], sources: [], statements: plan.sql!.statements } },
+  plan: { ...plan, sql: { domain: DOMAIN, relations: [], sources: [], statements: reportOf(plan)!.statements } },
 });
 const ofOneVault = (seen: Observation): Observation => ({ ...seen, vaults: seen.vaults.slice(0, 1) });
 

@@ -10,6 +10,7 @@ import {
   measureBound,
   measureScale,
   outputParts,
+  reportOf,
   sharedRuns,
   vectorVariance,
   type OutputPart,
@@ -52,7 +53,7 @@ const mechanismOf = (plan: Plan, { measure, vector }: OutputPart): Mechanism => 
 };
 
 const mechanismsOf = (plan: Plan): readonly Mechanism[] => {
-  const { sql } = plan;
+  const sql = reportOf(plan);
   if (!sql) return outputParts(plan).map((part) => mechanismOf(plan, part));
   return noisedVectors(sql, rhoOfEpsilon(plan.epsilon)).map((vector) => ({
     sampler: 'fastGaussian',

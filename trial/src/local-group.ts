@@ -20,7 +20,7 @@
  */
 import { createHash, hash, randomUUID } from 'node:crypto';
 import { rhoOfEpsilon } from '@scs/protocol/core';
-import { noiseDraws, noiseSharesOf, roundedSums } from '@scs/protocol/plan';
+import { noiseDraws, noiseSharesOf, reportOf, roundedSums } from '@scs/protocol/plan';
 import { noisedVectors } from '@scs/protocol/sql';
 import type { ReleasedTask, ReportAnswer, Setting, StatementResult, TaskRequest, TaskRunner } from '@scs/client/sql';
 import type { Report } from '@scs/client/planner';
@@ -74,7 +74,7 @@ const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string
   const uniform = (at: number): number => (bytes.readUInt32LE(4 * at) + 0.5) / 2 ** 32;
   const normal = (at: number): number =>
     Math.sqrt(-2 * Math.log(uniform(2 * at))) * Math.cos(2 * Math.PI * uniform(2 * at + 1));
-  return noisedVectors(task.plan.sql!, rhoOfEpsilon(epsilon)).flatMap(({ offset, size, variance }) =>
+  return noisedVectors(reportOf(task.plan)!, rhoOfEpsilon(epsilon)).flatMap(({ offset, size, variance }) =>
     exact
       .slice(offset, offset + size)
       .map((number, i) => number + BigInt(Math.round(Math.sqrt(draws * Number(variance)) * normal(offset + i)))),

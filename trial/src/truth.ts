@@ -10,6 +10,7 @@ import {
   type Report,
 } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
+import { reportOf } from '@scs/protocol/plan';
 import { exactNumbers, valueOf, zerosOf } from './exact.ts';
 import { resolveTask, type LocalTask, type LocalTerms } from './resolve.ts';
 
@@ -44,7 +45,7 @@ export const taskFor = (
   resolveTask({ text: report.source.text, plan: planWith(report, aggregates, bounds), epsilon: EPSILON }, terms);
 
 const answersOf = ({ plan }: LocalTask, numbers: readonly bigint[]): readonly StatementAnswer[] =>
-  readAnswers(plan.sql!, { epsilon: EPSILON, vaults: 0, numbers });
+  readAnswers(reportOf(plan)!, { epsilon: EPSILON, vaults: 0, numbers });
 
 const totalsOfVaults = async (task: LocalTask): Promise<readonly Totals[]> => {
   let totals: readonly Totals[] = answersOf(task, zerosOf(task.plan));

@@ -1,6 +1,7 @@
 /** Predicts an answer's noise from the plan alone, for `resolve` and the console. */
 import {
   hasThreshold,
+  reportOf,
   trainingOf,
   vectorOf,
   type NoisedSum,
@@ -137,7 +138,7 @@ export const expectedError = (
   sum: NoisedSum,
   subjectsAtMost = 0,
 ): { readonly errors: readonly ExpectedError[]; readonly warnings: readonly string[] } => {
-  if (plan.sql || trainingOf(plan.compute)) return { errors: [], warnings: [] };
+  if (reportOf(plan) || trainingOf(plan.compute)) return { errors: [], warnings: [] };
   const errors = errorsOf(plan, sum);
   const inCell = subjectsAtMost / plan.group.cells.length;
   const drowned = errors.filter(({ subjects }) => subjects >= MIN_DROWNED_SUBJECTS && AMPLE_FACTOR * subjects > inCell);

@@ -5,7 +5,7 @@ import { sign } from '@scs/protocol/core';
 import { genesisDigest, type Genesis, type Policy } from '@scs/protocol/governance';
 import { API_VERSION, parseVaultChoice, TaskSpec, type Task } from '@scs/protocol/resources';
 import { authorizationMessage } from '@scs/protocol/task';
-import { decodeReportPlan, isJoin } from '@scs/protocol/sql';
+import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
 import type { Presentation } from '../sql/answer/presentation.ts';
@@ -78,7 +78,7 @@ export const longestDeadline = ({ windows }: Policy): number =>
 
 /** For a join, it is the domain of the first side. */
 export const domainOf = ({ query, compute, train, sqlPlan }: TaskSpec): string => {
-  const asked = sqlPlan === undefined ? (query ?? compute ?? train) : decodeReportPlan(sqlPlan);
+  const asked = sqlPlan === undefined ? (query ?? compute ?? train) : decodeSignedPlan(sqlPlan);
   return (asked && isJoin(asked) ? asked.sides[0] : asked)?.domain ?? '';
 };
 

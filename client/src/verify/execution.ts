@@ -4,7 +4,7 @@
  */
 import { verifyStatement, versionHas } from '@scs/protocol/core';
 import { sideOf, type Policy } from '@scs/protocol/governance';
-import { noiseSharesOf, vectorOf, type Plan } from '@scs/protocol/plan';
+import { noiseSharesOf, reportOf, vectorOf, type Plan } from '@scs/protocol/plan';
 import { outputSize, suppressCells } from '@scs/protocol/sql';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import {
@@ -146,7 +146,8 @@ const vectorMatchesPlan = ({ vector, cells }: TaskResult, plan: Plan): boolean =
 /**
  * A report shows all numbers of the cells whose count reaches the minimum, and none of the others.
  */
-const reportFits = ({ numbers }: TaskResult, { sql }: Plan, least: bigint): boolean => {
+const reportFits = ({ numbers }: TaskResult, plan: Plan, least: bigint): boolean => {
+  const sql = reportOf(plan);
   if (!sql || !numbers) return !sql && !numbers;
   const filled = numbers.map((number) => number ?? -1n);
   return numbers.length === outputSize(sql) && isCanonicallyEqual(numbers, suppressCells(sql, filled, least));

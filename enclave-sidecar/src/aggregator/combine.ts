@@ -2,7 +2,15 @@
  * Builds the result from the slices' noised outputs (rules S5, S8, B7, M2). Outputs are added
  * element by element, and cells below the minimum are suppressed. All functions are pure.
  */
-import { hasThreshold, outputParts, vectorOf, type OutputPart, type Plan, type PlanVector } from '@scs/protocol/plan';
+import {
+  hasThreshold,
+  outputParts,
+  reportOf,
+  vectorOf,
+  type OutputPart,
+  type Plan,
+  type PlanVector,
+} from '@scs/protocol/plan';
 import { quantileOfHistogram } from '@scs/protocol/privacy';
 import { suppressCells } from '@scs/protocol/sql';
 import type { SliceOutput, TaskResult } from '@scs/protocol/task';
@@ -47,7 +55,7 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
   const values = sums.map((sum, i) => {
     const feature = program.kind === 'features' ? program.features[i] : undefined;
     // A feature without a condition describes all who take part, whose count has been tested.
-    if (feature?.where.length === 0) return sum;
+    if (feature?.where.length === 0 && feature.kind !== 'column') return sum;
     const most = Math.min(vector.bound, program.kind === 'rule' ? 1 : (feature?.most ?? Infinity));
     const size = program.kind === 'module' && sum < 0n ? -sum : sum;
     return isSuppressed(size / BigInt(most), plan) ? null : sum;
@@ -56,9 +64,10 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
 };
 
 export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], vaults: number): TaskResult => {
-  const { epsilon, cellsPerSubject, sql } = plan;
-  if (sql) {
-    const numbers = suppressCells(sql, sums, minShownCount(plan));
+  const { epsilon, cellsPerSubject } = plan;
+  const report = reportOf(plan);
+  if (report) {
+    const numbers = suppressCells(report, sums, minShownCount(plan));
     return {
       envelope,
       cells: plan.group.cells.map(({ label }) => ({ label })),

@@ -1,22 +1,15 @@
 /** The built-in programs: SQL computes each subject's features, and a function makes its row. */
-import { columnsOf, roundOf, scorer, type Plan, type PlanFeature, type PlanProgram } from '@scs/protocol/plan';
-import type { PublicSizes } from '@scs/protocol/sql';
+import { featuresOf, roundOf, scorer, type BuiltInProgram, type Plan } from '@scs/protocol/plan';
+import { rowsCost, type PublicSizes } from '@scs/protocol/sql';
 import { featureFault } from '../column-checks.ts';
 import { done, type ExecutorOutcome } from '../fault.ts';
 import type { PlanResult, ExecutionContext } from '../execution-context.ts';
-import { forEachRange } from '../subject-ranges.ts';
 import type { RowCollector } from './outputs.ts';
-import { featuresCost, featuresStatement } from '../sql/programs.ts';
-
-type BuiltIn = Exclude<PlanProgram, { kind: 'module' }>;
-
-export const featuresOf = (program: BuiltIn): readonly PlanFeature[] => {
-  if (program.kind === 'training') return columnsOf(program.training);
-  return program.kind === 'score' ? program.model.features : program.features;
-};
+import { featureRows } from '../sql/programs.ts';
+import { readRows } from '../sql/rows.ts';
 
 /** Returns the function that scores a subject, or undefined if the features are the output. */
-const subjectScorerOf = (program: BuiltIn): ((features: Int32Array) => number) | undefined => {
+const subjectScorerOf = (program: BuiltInProgram): ((features: Int32Array) => number) | undefined => {
   if (program.kind === 'score') return scorer(program.model);
   if (program.kind !== 'rule') return undefined;
   return (features) =>
@@ -28,7 +21,7 @@ const subjectScorerOf = (program: BuiltIn): ((features: Int32Array) => number) |
 };
 
 /** The worst-case cost of one subject's row, outside of the database. */
-const rowCost = ({ compute }: Plan, program: BuiltIn): number => {
+const rowCost = ({ compute }: Plan, program: BuiltInProgram): number => {
   const { length: features } = featuresOf(program);
   if (program.kind === 'score') return 200 * features + 3 * program.model.parameters.length;
   if (program.kind !== 'training') return 40 * features;
@@ -36,15 +29,15 @@ const rowCost = ({ compute }: Plan, program: BuiltIn): number => {
   return 5_000 + 40 * roundOf(program.training, compute?.round?.index ?? 0).length + 20 * pairs;
 };
 
-export const builtInCost = (plan: Plan, program: BuiltIn, sizes: PublicSizes): number =>
-  featuresCost(plan, featuresOf(program), sizes) + sizes.subjects * rowCost(plan, program);
+export const builtInCost = (plan: Plan, program: BuiltInProgram, sizes: PublicSizes): number =>
+  rowsCost(featureRows(plan, featuresOf(program)), sizes) + sizes.subjects * rowCost(plan, program);
 
 export const runBuiltIn = async (
   execution: ExecutionContext,
-  program: BuiltIn,
+  program: BuiltInProgram,
   output: RowCollector,
 ): Promise<ExecutorOutcome<PlanResult>> => {
-  const { database, plan, columns, files } = execution;
+  const { plan, columns } = execution;
   const features = featuresOf(program);
   const unfit = features.map((feature) => featureFault(feature, columns)).find(Boolean);
   if (unfit) return unfit;
@@ -57,12 +50,6 @@ export const runBuiltIn = async (
       if (verdict) row.values[0] = verdict(values);
       output.take(part, row);
     });
-  const days = features.filter(({ kind }) => kind === 'days').length;
-  const bytes = { subject: 40 * features.length, record: days === 0 ? 0 : 40 + 8 * days };
-  await forEachRange(
-    execution,
-    (subjects) => database.integers(featuresStatement(plan, features, columns, { ...files, subjects }), take),
-    bytes,
-  );
+  await readRows(execution, featureRows(plan, features), take);
   return done(output.found());
 };

@@ -1,12 +1,13 @@
 /**
- * The statements that feed the programs of `spec.compute` and of a training (rules B4, X3). Both
- * give 32-bit integers, none missing, with the eligible subjects in ascending order.
+ * The inputs of the programs of `spec.compute` and of a training (rules B4, X3). A built-in program
+ * takes a row of each subject, and a module its records. Both are 32-bit integers, none missing.
  */
 import { MISSING, type Plan, type PlanFeature, type PlanInput, type PlanPredicate } from '@scs/protocol/plan';
-import { fetchCost, type Aggregate, type Expression, type PublicSizes } from '@scs/protocol/sql';
+import { fetchCost, givesRows, type Aggregate, type Expression, type PublicSizes } from '@scs/protocol/sql';
 import type { Columns, SqlStatement } from '../statement.ts';
 import { call, column, date, integer, Lowering } from './lowering.ts';
 import type { Input } from './records.ts';
+import type { RowsPart } from './rows.ts';
 
 type Where = Pick<Plan, 'where'>;
 
@@ -19,10 +20,9 @@ const aggregateOf = ({ kind, column: from = '', where }: PlanFeature, name: stri
   if (kind === 'sum') return { name, fn: 'sum', value: lowering.number(from), filter };
   return { name, fn: kind === 'days' ? 'countDistinct' : 'max', value: lowering.day(from), filter };
 };
-const withoutRecords = ({ kind, most }: PlanFeature): number => (kind === 'recency' ? most : 0);
 
-/** `subjects` is the relation with a row for each subject, from which `values` follow. */
-const featureOperators = ({ where }: Where, features: readonly PlanFeature[]) => {
+/** Lowers the features of a spec to the rows that SQL would give. */
+const loweredFeatures = ({ where }: Where, features: readonly PlanFeature[]): RowsPart => {
   const lowering = new Lowering();
   const matching = lowering.matching(where);
   const aggregates = features.map((feature, i) => aggregateOf(feature, `f${i}`, lowering));
@@ -37,37 +37,19 @@ const featureOperators = ({ where }: Where, features: readonly PlanFeature[]) =>
     (left, some, i) => lowering.add({ op: 'join', left, right: grouped(some), on: [], matched: `matched${i}` }),
     grouped(others),
   );
-  const values = features.map((feature, i) => {
-    const found =
-      feature.kind === 'recency' ? call('subtract', date(feature.until!), column(`f${i}`)) : column(`f${i}`);
-    return clamped(call('coalesce', found, integer(withoutRecords(feature))), 0, feature.most);
-  });
-  return { lowering, subjects, values };
-};
-
-export const featuresCost = (plan: Where, features: readonly PlanFeature[], sizes: PublicSizes): number => {
-  const { lowering, subjects, values } = featureOperators(plan, features);
-  return fetchCost(lowering.part, [{ input: subjects, counts: values }], sizes);
-};
-
-/** A row for each subject: 1 if it takes part, and then its features. */
-export const featuresStatement = (
-  plan: Where,
-  features: readonly PlanFeature[],
-  columns: Columns,
-  input: Input,
-): SqlStatement => {
-  const { lowering, subjects, values: expressions } = featureOperators(plan, features);
-  const compiler = lowering.compiler();
-  const frame = compiler.relation(subjects);
-  const values = expressions.map((expression, i) => `${compiler.value(frame, expression).sql} AS f${i}`);
-  const filled = features.map((feature, i) => `CAST(coalesce(f${i}, ${withoutRecords(feature)}) AS INTEGER)`);
-  const rows = compiler.terms.select(frame, ['subject', `${frame.live} AS part`, ...values]);
-  return compiler.statement(
-    `SELECT ${['coalesce(part, 0)', ...filled].join(', ')} FROM people LEFT JOIN (${rows}) USING (subject) ORDER BY place`,
-    columns,
-    input,
+  const columns = features.map(({ kind, until, most }, i) =>
+    kind === 'recency'
+      ? call('coalesce', call('subtract', date(until!), column(`f${i}`)), integer(most))
+      : column(`f${i}`),
   );
+  return { ...lowering.part, rows: { input: subjects, columns } };
+};
+
+/** The noise rests on each feature's bound, so no plan's SQL is trusted to keep it (rule B7). */
+export const featureRows = (plan: Pick<Plan, 'where' | 'sql'>, features: readonly PlanFeature[]): RowsPart => {
+  const part = plan.sql && givesRows(plan.sql) ? plan.sql : loweredFeatures(plan, features);
+  const columns = features.map(({ most }, i) => clamped(call('coalesce', part.rows.columns[i]!, integer(0)), 0, most));
+  return { ...part, rows: { ...part.rows, columns } };
 };
 
 type Listing = Extract<PlanPredicate, { op: 'in' | 'notIn' }>;

@@ -1,13 +1,13 @@
 /** For tests: how much work a plan is, in rows and not in time. */
-import type { Plan } from '@scs/protocol/plan';
+import { featuresOf, reportOf, type Plan } from '@scs/protocol/plan';
 import { isJoin } from '@scs/protocol/sql';
 import { compile } from '../sql/query.ts';
-import { featuresOf } from '../compute/built-in.ts';
-import { featuresStatement, recordsStatement } from '../sql/programs.ts';
+import { featureRows, recordsStatement } from '../sql/programs.ts';
 import { compileReport } from '../sql/report.ts';
 import { StartedDatabase } from '../locked-database.ts';
 import type { PlanInputs } from '../run-plan.ts';
 import { segmentPaths } from '../subject-ranges.ts';
+import { rowsStatement } from '../sql/rows.ts';
 
 const MEMORY_BYTES = 256 * 1024 * 1024;
 
@@ -29,14 +29,15 @@ const statementOf: typeof compile = (plan, columns, input) => {
   if (!program) return compile(plan, columns, input);
   return program.kind === 'module'
     ? recordsStatement(plan, program.inputs, columns, input)
-    : featuresStatement(plan, featuresOf(program), columns, input);
+    : rowsStatement(featureRows(plan, featuresOf(program)), columns, input);
 };
 /** Each step of the plan's statement, with the rows that it gave. */
 export const workOf = async (plan: Plan, files: PlanInputs): Promise<readonly Step[]> => {
   const limits = { memoryBytes: MEMORY_BYTES, threads: 1 };
   using database = await (await StartedDatabase.start()).lock([...segmentPaths(files), files.eligible], limits);
   const columns = await database.columns(files.snapshot);
-  const report = plan.sql && !isJoin(plan.sql) && compileReport(plan.sql, columns, files);
+  const planned = reportOf(plan);
+  const report = planned && !isJoin(planned) && compileReport(planned, columns, files);
   const statements = report
     ? [...report.before, ...report.statements.map(({ statement }) => statement)]
     : [statementOf(plan, columns, files)];

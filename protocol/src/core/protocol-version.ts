@@ -110,6 +110,8 @@ export const INTRODUCED_IN = {
   tables: 5,
   /** A Vault's offer can say which fields it has. */
   offeredFields: 5,
+  /** An audience or a model can take its people from SQL, one row for each (ADR 0124). */
+  sqlRows: 5,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

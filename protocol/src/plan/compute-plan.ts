@@ -4,7 +4,7 @@
  * subject a row of integers, and the output says how the rows are used.
  */
 import * as z from 'zod';
-import { PlanFeature, PlanModel, PlanTraining } from './models/plan.ts';
+import { columnsOf, PlanFeature, PlanModel, PlanTraining } from './models/plan.ts';
 import { PlanPredicate } from './predicate.ts';
 import { ProgramLimits } from './programs/limits.ts';
 
@@ -96,6 +96,14 @@ export type PlanProgram = z.infer<typeof PlanProgram>;
 export type PlanVector = z.infer<typeof PlanVector>;
 export type PlanOutput = z.infer<typeof PlanOutput>;
 export type PlanCompute = z.infer<typeof PlanCompute>;
+
+export type BuiltInProgram = Exclude<PlanProgram, { kind: 'module' }>;
+
+/** Returns the numbers that a built-in program takes of each subject, in order. */
+export const featuresOf = (program: BuiltInProgram): readonly PlanFeature[] => {
+  if (program.kind === 'training') return columnsOf(program.training);
+  return program.kind === 'score' ? program.model.features : program.features;
+};
 
 /** Returns the column of a kept feature. It cannot collide with an attribute's name. */
 export const keptColumn = (feature: string): string => `kept/${feature}`;

@@ -2,6 +2,7 @@
  * The resolved plan of a task, the layout of its output, and the models and programs that it runs.
  */
 export {
+  featuresOf,
   featuresToKeep,
   hasThreshold,
   keptColumn,
@@ -13,6 +14,7 @@ export {
   PlanVector,
   rowLength,
   trainingOf,
+  type BuiltInProgram,
 } from './compute-plan.ts';
 export { ONE, range, total } from './models/fixed-point.ts';
 export { itemWeights, recommendationCount } from './models/items.ts';
@@ -41,6 +43,7 @@ export {
   encodePlan,
   keepsInVault,
   MAX_CELLS,
+  reportOf,
   tablesRead,
   Plan,
   planDigest,

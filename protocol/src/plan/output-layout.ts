@@ -5,7 +5,7 @@
  */
 import { MAX_SQL_OUTPUT_VALUES, outputVectors } from '../sql/layout.ts';
 import type { PlanVector } from './compute-plan.ts';
-import type { Plan, PlanMeasure } from './plan.ts';
+import { reportOf, type Plan, type PlanMeasure } from './plan.ts';
 
 /** The most numbers in one output. The pairs of 100 items in a round of training fit, too. */
 export const MAX_OUTPUT_VALUES = MAX_SQL_OUTPUT_VALUES;
@@ -29,7 +29,8 @@ const widthOf = (measure: PlanMeasure): number => (measure.kind === 'quantile' ?
 
 /** Returns the parts in output order, counts first. A round of training has only its vector. */
 export const outputParts = (plan: Shape): readonly OutputPart[] => {
-  if (plan.sql) return outputVectors(plan.sql).map(({ offset, size }) => ({ offset, width: 1, length: size }));
+  const report = reportOf(plan);
+  if (report) return outputVectors(report).map(({ offset, size }) => ({ offset, width: 1, length: size }));
   const { group, measures = [] } = plan;
   const vector = vectorOf(plan);
   const sums = vector && { vector, width: vector.length, length: vector.length };

@@ -15,7 +15,7 @@ import { rhoOfEpsilon, type MicroEpsilon, type MicroRho } from '../core/amounts.
 import { discreteLaplace, queryScale, type Scale } from '../privacy/laplace.ts';
 import { outputParts, vectorOf, type OutputPart } from './output-layout.ts';
 import { hasThreshold, type PlanVector } from './compute-plan.ts';
-import type { Plan, PlanMeasure } from './plan.ts';
+import { reportOf, type Plan, type PlanMeasure } from './plan.ts';
 import { sumScale } from '../privacy/laplace.ts';
 import { gaussianVariance, integerSqrt, noiseVector, type Variance } from '../privacy/gaussian.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
@@ -93,6 +93,7 @@ export const noiseOutput = (seed: Uint8Array, exact: readonly bigint[], plan: No
   const parts = outputParts(plan);
   const last = parts.at(-1)!;
   if (exact.length !== last.offset + last.length) throw new RangeError('not the numbers of the plan');
-  if (plan.sql) return addSqlNoise(seed, exact, plan.sql, rhoOfEpsilon(plan.epsilon));
+  const report = reportOf(plan);
+  if (report) return addSqlNoise(seed, exact, report, rhoOfEpsilon(plan.epsilon));
   return parts.flatMap((part) => noisePart(seed, exact.slice(part.offset, part.offset + part.length), part, plan));
 };

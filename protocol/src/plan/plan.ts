@@ -3,6 +3,7 @@
  * terms and without the names of query attributes. It has one digest.
  */
 import { isJoin, ResolvedJoin } from '../sql/join/plan.ts';
+import { givesRows, ResolvedRows } from '../sql/rows-plan.ts';
 import { ResolvedSql } from '../sql/sources.ts';
 import * as z from 'zod';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
@@ -81,10 +82,10 @@ export const Plan = z.strictObject({
   /** For class compute, the program that processes each subject's records, and its output. */
   compute: PlanCompute.exactOptional(),
   /**
-   * A SQL report, which has conditions and cells of its own. `where` is then empty, and `group` one
-   * cell.
+   * A SQL report, or the rows that `compute` takes. Both have conditions of their own, so `where`
+   * is then empty, and `group` one cell.
    */
-  sql: z.union([ResolvedSql, ResolvedJoin]).exactOptional(),
+  sql: z.union([ResolvedSql, ResolvedJoin, ResolvedRows]).exactOptional(),
   /**
    * The number k of cells that a subject may enter (S8). The noise scale is k * bound / epsilon.
    */
@@ -112,6 +113,10 @@ export const Plan = z.strictObject({
 });
 export type Plan = z.infer<typeof Plan>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;
+
+/** Returns the plan's SQL if its statements make the output. */
+export const reportOf = ({ sql }: Pick<Plan, 'sql'>): ResolvedSql | ResolvedJoin | undefined =>
+  sql && !givesRows(sql) ? sql : undefined;
 
 /** Returns the tables whose records the plan reads, its domain first (ADR 0110). */
 export const tablesRead = ({ domain, sql }: Pick<Plan, 'domain' | 'sql'>): readonly [string, ...string[]] => {

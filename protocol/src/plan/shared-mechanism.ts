@@ -17,7 +17,7 @@ import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { noisedVectors } from '../sql/mechanism.ts';
 import { outputLength, outputParts } from './output-layout.ts';
 import { cellsVariance, countEpsilon, epsilonShare, measureBound, noiseOutput } from './output-noise.ts';
-import type { Plan } from './plan.ts';
+import { reportOf, type Plan } from './plan.ts';
 
 export const MIN_SHARE_VARIANCE = 1n << 12n;
 /** A result holds the bits that rounding dropped in two bytes a number. */
@@ -36,8 +36,9 @@ export interface SharedRun extends Run {
 }
 
 const wholeVariances = (plan: Plan): readonly (Run & { readonly variance: Variance })[] => {
-  if (plan.sql)
-    return noisedVectors(plan.sql, rhoOfEpsilon(plan.epsilon)).map(({ offset, size, variance }) => ({
+  const report = reportOf(plan);
+  if (report)
+    return noisedVectors(report, rhoOfEpsilon(plan.epsilon)).map(({ offset, size, variance }) => ({
       offset,
       length: size,
       variance: { numerator: variance, denominator: 1n },

@@ -1,10 +1,10 @@
 /** The privacy that a plan spends (rule B7). */
 import { outputParts } from './output-layout.ts';
-import type { Plan } from './plan.ts';
+import { reportOf, type Plan } from './plan.ts';
 import { type Spending } from '../privacy/privacy-loss.ts';
 
 const hasOnlyLaplaceNoise = (plan: Plan): boolean => {
-  if (plan.sql || plan.sharedNoise) return false;
+  if (reportOf(plan) || plan.sharedNoise) return false;
   const output = plan.compute?.output;
   if (output?.kind === 'audience' && output.bestPerMillion !== undefined) return false;
   return outputParts(plan).every(({ measure, vector }) => !vector && measure?.kind !== 'quantile');

@@ -120,5 +120,15 @@ export const Compute = z.object({
   program: Program.optional().describe("The submitter's own program, which sees one subject at a time."),
   output: Output.describe('What comes out: one of vector, audience and features.'),
 });
+
+/** The scores of an audience in SQL are whole numbers from 0 to this. */
+export const MAX_AUDIENCE_SCORE = 1_000_000_000;
+export const Audience = z.object({
+  expiresSeconds,
+  best: share
+    .optional()
+    .describe('About this part of the people in each Vault, the first by the ORDER BY of spec.sql; "0.1" is a tenth.'),
+});
+export type Audience = z.infer<typeof Audience>;
 export type Program = z.infer<typeof Program>;
 export type Compute = z.infer<typeof Compute>;

@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { taskClasses, usages } from '../governance/policy.ts';
 import { Condition, GROUP, Proof, type Resource } from './common.ts';
 import { Address, Decimal, DigestHex, Hex, PublicKey, Timestamp } from '../core/schemas.ts';
-import { Compute, ModuleCode } from './compute.ts';
+import { Audience, Compute, ModuleCode } from './compute.ts';
 import { JoinedVault } from '../plan/join.ts';
 import { MAX_JOINED_VAULTS } from '../sql/join/plan.ts';
 import { attribute, Predicate } from '../catalogue/predicate-spec.ts';
@@ -84,7 +84,7 @@ export const TaskTerms = z.object({
     .max(MAX_SQL_TEXT_LENGTH)
     .optional()
     .describe(
-      'One or more SELECT statements; for class query, in place of spec.query. The masters do not check it against spec.sqlPlan. kubectl symphony status shows what runs.',
+      'One or more SELECT statements, in place of spec.query. For an audience or a model, one SELECT of people. The masters do not check it against spec.sqlPlan. kubectl symphony status shows what runs.',
     ),
   sqlPlan: z
     .string()
@@ -102,6 +102,9 @@ export const TaskTerms = z.object({
     })
     .optional()
     .describe('The Vaults whose people spec.sql matches. kubectl symphony sql fills it in.'),
+  audience: Audience.optional().describe(
+    'Each Vault keeps the people whom spec.sql selects; for class compute and usage marketing, in place of spec.compute.',
+  ),
   compute: Compute.optional().describe('What is computed; for class compute.'),
   train: Train.optional().describe('What is trained; for class train.'),
   privacy: z

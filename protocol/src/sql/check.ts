@@ -47,6 +47,7 @@ import {
 } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import { commonType, isNumber } from './types.ts';
+import type { RowsPlan } from './rows-plan.ts';
 
 /**
  * A slice groups its records once for each aggregate and each statement, so this bounds its work.
@@ -184,20 +185,24 @@ const checkSums = ({ sums, scaledDown }: SumsStatement, path: PlanPath): void =>
       throw malformed('there is no such sum', [...path, 'scaledDown', i]);
 };
 
+/** Checks the granularity of values that apply to the same rows. `valuesPath` leads to them. */
+const checkTogether = (values: readonly Checked[], input: CheckedRelation, path: PlanPath, valuesPath: PlanPath) => {
+  const conditions = [...input.conditions, ...values];
+  for (const condition of conditions) countSteps(input, condition, path);
+  const cuts = cutsWhere(conditions);
+  checkCuts(cuts);
+  if (input.size.followsGaps) checkGaps(cuts);
+  checkSources(union(conditions.map(({ reads }) => reads)), valuesPath);
+};
+
 export const checkStatement = (statement: Statement, input: CheckedRelation, path: PlanPath): void => {
   const dimensions = statement.dimensions.map((dimension, i) =>
     checkDimension(dimension, input, [...path, 'dimensions', i]),
   );
   const [list, vectors] = statement.kind === 'sums' ? ['sums', statement.sums] : ['histograms', statement.histograms];
   const contributions = vectors.map(({ of }, i) => checkContribution(of, statement, input, [...path, list, i, 'of']));
-  for (const [i, contribution] of contributions.entries()) {
-    const conditions = [...input.conditions, ...dimensions, ...contribution];
-    for (const condition of conditions) countSteps(input, condition, path);
-    const cuts = cutsWhere(conditions);
-    checkCuts(cuts);
-    if (input.size.followsGaps) checkGaps(cuts);
-    checkSources(union(conditions.map(({ reads }) => reads)), [...path, list, i]);
-  }
+  for (const [i, contribution] of contributions.entries())
+    checkTogether([...dimensions, ...contribution], input, path, [...path, list, i]);
   if (statement.kind === 'sums') return checkSums(statement, path);
   for (const [i, { edges }] of statement.histograms.entries())
     if (checkEdges(edges, [...path, list, i, 'edges'])[0]! <= 0n)
@@ -238,6 +243,21 @@ export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_P
     for (const count of clippedCounts({ statements: [statement] }))
       checkStatement(count, relations[count.input]!, ['statements', index, 'clipped']);
   }
+};
+
+/** The same for a plan of rows. A model combines the columns, so their cuts count together. */
+export const checkRowsPlan = (plan: RowsPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
+  checkGraph(plan.relations, inputsOf, [plan.rows], []);
+  const input = checkRelations(plan, tables, emptySize([tables].flat(), version), [])[plan.rows.input]!;
+  if (input.uniqueBy?.length !== 0)
+    throw malformed('a person could have several rows; group them by subject alone', ['rows']);
+  const columns = plan.rows.columns.map((expression, i) => {
+    const path = ['rows', 'columns', i];
+    const value = checkExpression(expression, input, path);
+    if (value.type !== 'integer') throw malformed(`a row holds integers, and no ${value.type}`, path);
+    return { ...value, ranges: [] };
+  });
+  checkTogether(columns, input, ['rows'], ['rows', 'columns']);
 };
 
 /**

@@ -25,6 +25,7 @@ import {
 } from './relation-cost.ts';
 import type { ColumnSource, ResolvedSql } from './sources.ts';
 import { BIT_OUTPUT_COST, keyBitsCost, searchCost, TEXT_COSTS } from './text-cost.ts';
+import { givesRows, type ResolvedRows, type RowsPlan } from './rows-plan.ts';
 
 export type { PublicSizes };
 
@@ -161,6 +162,9 @@ const fetchedBy = (statement: Statement): Fetched => {
 export const reportCost = (plan: PersonPart & Pick<SqlPlan, 'statements'>, sizes: PublicSizes): number =>
   fetchCost(plan, [...plan.statements, ...clippedCounts(plan)].map(fetchedBy), sizes);
 
+export const rowsCost = (plan: PersonPart & Pick<RowsPlan, 'rows'>, sizes: PublicSizes): number =>
+  fetchCost(plan, [{ input: plan.rows.input, counts: plan.rows.columns }], sizes);
+
 /** A side reads its records once for the identifiers, and once for each partial aggregate. */
 export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }, sizes: PublicSizes) => {
   const carried = side.carries.map(({ input, limit }) => {
@@ -173,8 +177,13 @@ export const sideCost = (side: PersonPart & { readonly carries: readonly Partial
   return records * (passes * (COSTS.record + COSTS.key) + COSTS.fetchCell) + sumOf(carried);
 };
 
-/** The cost of a report, or of a join's side, in a Vault of that domain. */
-export const vaultCost = (plan: ResolvedSql | ResolvedJoin, domain: string, sizes: PublicSizes): number => {
+/** The cost of a report, of rows, or of a join's side, in a Vault of that domain. */
+export const vaultCost = (
+  plan: ResolvedSql | ResolvedJoin | ResolvedRows,
+  domain: string,
+  sizes: PublicSizes,
+): number => {
+  if (givesRows(plan)) return rowsCost(plan, sizes);
   if (!isJoin(plan)) return reportCost(plan, sizes);
   const side = plan.sides.find((of) => of.domain === domain)!;
   return sideCost(side, sizes);

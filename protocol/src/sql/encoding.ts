@@ -8,6 +8,7 @@ import { decodeCanonicalAs, encodeCanonical } from '../core/encoding/canonical.t
 import { JoinPlan } from './join/plan.ts';
 import { MAX_EXPRESSION_DEPTH, MAX_PLAN_BYTES, SqlPlan } from './plan.ts';
 import { PlanError } from './problem.ts';
+import { RowsPlan } from './rows-plan.ts';
 
 /** An expression's level is an object and a list, and the plan around it has a few more. */
 const MAX_JSON_DEPTH = 2 * MAX_EXPRESSION_DEPTH + 8;
@@ -28,8 +29,10 @@ const nestingDepth = (json: string): number => {
 
 /** The plan of a report, which reads each Vault alone or matches people across Vaults. */
 export type ReportPlan = SqlPlan | JoinPlan;
+/** Any plan that `spec.sqlPlan` can hold. */
+export type SignedPlan = ReportPlan | RowsPlan;
 
-export const encodeSqlPlan = (plan: ReportPlan): string => fromUtf8(encodeCanonical(plan));
+export const encodeSqlPlan = (plan: SignedPlan): string => fromUtf8(encodeCanonical(plan));
 
 export const NO_PLAN = 'it is not a plan in canonical JSON; let kubectl symphony submit or sign write it';
 
@@ -49,9 +52,15 @@ const decodeAs = <Plan>(parse: (value: unknown) => Plan, text: string): Plan => 
   }
 };
 
+const parseReport = (value: unknown): ReportPlan =>
+  (Object.hasOwn(Object(value), 'sides') ? JoinPlan : SqlPlan).parse(value);
+
 /** Throws a PlanError on anything but what `encodeSqlPlan` writes. */
-export const decodeReportPlan = (text: string): ReportPlan =>
-  decodeAs((value) => (Object.hasOwn(Object(value), 'sides') ? JoinPlan : SqlPlan).parse(value), text);
+export const decodeSignedPlan = (text: string): SignedPlan =>
+  decodeAs((value) => (Object.hasOwn(Object(value), 'rows') ? RowsPlan.parse(value) : parseReport(value)), text);
+
+/** The same, but it refuses a plan of rows. */
+export const decodeReportPlan = (text: string): ReportPlan => decodeAs(parseReport, text);
 
 /** The same, but it refuses a join too. */
 export const decodeSqlPlan = (text: string): SqlPlan => decodeAs((value) => SqlPlan.parse(value), text);

@@ -2,7 +2,7 @@
  * The typed plan of a SQL report: its schema, its checks, and the layout and noise of its output.
  */
 export { readAnswers, type Estimate, type StatementAnswer } from './answer.ts';
-export { checkBudget, checkPlan } from './check.ts';
+export { checkBudget, checkPlan, checkRowsPlan } from './check.ts';
 export {
   compareTexts,
   constantNumber,
@@ -21,9 +21,16 @@ export {
   parseDecimal,
   parseTimestamp,
 } from './constants.ts';
-export { ALL_DAYS, daysOfPeriod, fetchCost, vaultCost, type PublicSizes } from './cost.ts';
+export { ALL_DAYS, daysOfPeriod, fetchCost, rowsCost, vaultCost, type PublicSizes } from './cost.ts';
 export { costProblem, priceFactorOf } from './dear-plans.ts';
-export { decodeReportPlan, decodeSqlPlan, encodeSqlPlan, type ReportPlan } from './encoding.ts';
+export {
+  decodeReportPlan,
+  decodeSignedPlan,
+  decodeSqlPlan,
+  encodeSqlPlan,
+  type ReportPlan,
+  type SignedPlan,
+} from './encoding.ts';
 export { MAX_COMPARED_NUMBERS } from './expression-cost.ts';
 export { resolveJoin } from './join/check.ts';
 export { circuitOf, joinWork, type Circuit, type CircuitStatement } from './join/circuit.ts';
@@ -111,6 +118,7 @@ export {
 } from './plan.ts';
 export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
+export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { tableOf, tablesOf, type Table, type TableColumn } from './tables.ts';
 export { caseParts, commonType, isTime, resultType } from './types.ts';

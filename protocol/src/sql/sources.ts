@@ -51,9 +51,9 @@ export const sourcesOf = (
     }),
   );
 
-/** The plan must have passed `checkPlan` with these tables. */
-export const withSources = (
-  plan: SqlPlan,
+/** The plan must have passed its checks with these tables. */
+export const withSources = <Plan extends Scanning>(
+  plan: Plan,
   known: KnownTables,
   hashKeyOf: (attribute: string) => string,
-): ResolvedSql => ({ ...plan, sources: sourcesOf(plan, known, hashKeyOf) });
+): Plan & Pick<ResolvedSql, 'sources'> => ({ ...plan, sources: sourcesOf(plan, known, hashKeyOf) });

@@ -19,7 +19,7 @@ import type { State } from '../log/state.ts';
 import type { EnclaveRecord, TaskRecord } from '../task/task-record.ts';
 import { identityOf } from '../rules/execution/enclave-ready.ts';
 import { outputLength } from '../plan/output-layout.ts';
-import { keepsInVault } from '../plan/plan.ts';
+import { keepsInVault, reportOf } from '../plan/plan.ts';
 import { IDENTITY_POINT } from '../task/masked-sums/curve.ts';
 import { releasedSum, setDigest } from '../task/masked-sums/public-check.ts';
 import type { MaskSet, SetReport, SumProof } from '../task/masked-sums/statements.ts';
@@ -166,7 +166,7 @@ const startOf = (task: string, subject: string, signKey: string): number => {
  */
 export const outputOf = ({ uid, parts, plan, masked }: TaskRecord, vault: string): SliceOutput => {
   // A report counts in fractions of a person.
-  const unit = plan!.sql ? 1n << BigInt(unitsOf('1').shift) : 1n;
+  const unit = reportOf(plan!) ? 1n << BigInt(unitsOf('1').shift) : 1n;
   const cells = [412n, 388n, 3n, 123_456n, 123_456n]
     .slice(0, outputLength(plan!))
     .map((count) => count * unit)

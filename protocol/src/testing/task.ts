@@ -7,9 +7,8 @@ import type { Usage } from '../governance/policy.ts';
 import { TaskSpec, type Query } from '../resources/task.ts';
 import { parseVaultChoice } from '../resources/vault-choice.ts';
 import { instantMs } from '../core/dates.ts';
-import { encodeSqlPlan } from '../sql/encoding.ts';
+import { encodeSqlPlan, type SignedPlan } from '../sql/encoding.ts';
 import type { JoinMember, JoinPlan } from '../sql/join/plan.ts';
-import type { SqlPlan } from '../sql/plan.ts';
 import { actorKey, digestOf, testKey } from './keys.ts';
 import { nextTaskName } from './task-names.ts';
 
@@ -49,8 +48,11 @@ export class TaskBuilder {
   asking(query: Partial<Query>): this {
     return this.with({ query: { ...(this.#spec['query'] as object), ...query } });
   }
-  sql(plan: SqlPlan | JoinPlan): this {
+  sql(plan: SignedPlan): this {
     return this.with({ query: undefined, sql: 'SELECT', sqlPlan: encodeSqlPlan(plan) });
+  }
+  audience(plan: SignedPlan, best?: string): this {
+    return this.sql(plan).with({ class: 'compute', audience: { expiresSeconds: 3600, ...(best && { best }) } });
   }
   join(plan: JoinPlan, vaults: readonly JoinMember[]): this {
     return this.sql(plan).with({ join: { vaults } }).quorum(vaults.length);

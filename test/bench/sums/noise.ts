@@ -7,6 +7,7 @@ import {
   noiseOfVault,
   noiseSharesOf,
   outputLength,
+  reportOf,
   roundedSums,
   sharedNoiseOf,
   withSharedNoise,
@@ -75,13 +76,16 @@ const widened = (plan: Plan): Plan => {
   const cells = Array.from({ length: CELLS }, (_, i) => String(i));
   if (!plan.sql) return { ...plan, group: { cells: cells.map((label) => ({ label })) } };
   const dimensions = [{ value: { op: 'column', name: 'age_group' }, cells }];
-  return { ...plan, sql: { ...plan.sql, statements: [{ ...plan.sql.statements[0]!, dimensions }] } as ResolvedSql };
+  return {
+    ...plan,
+    sql: { ...plan.sql, statements: [{ ...reportOf(plan)!.statements[0]!, dimensions }] } as ResolvedSql,
+  };
 };
 
 const measuredError = (design: Design, count: number, samples: number): number => {
   const plan = widened(planFor(design, count));
   const zeros = Array.from({ length: outputLength(plan) }, () => 0n);
-  const unit = plan.sql ? 2 ** noisedVectors(plan.sql, plan.microRho)[0]!.shift : 1;
+  const unit = plan.sql ? 2 ** noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift : 1;
   const errors = Array.from({ length: Math.ceil(samples / CELLS) }, (_, release) => {
     const sums = namesOf(design.adding ?? count)
       .values()

@@ -18,7 +18,7 @@ import {
   type Question,
   type StatementRequest,
 } from '@scs/protocol/rules';
-import { decodeReportPlan, isJoin, PlanError, scannedColumns, tablesIn } from '@scs/protocol/sql';
+import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn } from '@scs/protocol/sql';
 import { CodedError } from '@scs/runtime';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -45,7 +45,7 @@ const waitingUntil = (deadline: number): Refusal =>
   );
 
 const scannedBy = (sqlPlan: string, { domains }: VaultSpec): Pick<StatementRequest, 'tables' | 'reads'> => {
-  const plan = decodeReportPlan(sqlPlan);
+  const plan = decodeSignedPlan(sqlPlan);
   const scanned = (isJoin(plan) ? plan.sides : [plan])
     .filter((part) => domains.some(({ name }) => name === part.domain))
     .flatMap((part) => tablesIn(part).map((table) => ({ table, columns: scannedColumns(part, table) })));

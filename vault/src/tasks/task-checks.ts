@@ -135,7 +135,7 @@ export const joinRefusal = (
 export const nonceOf = ({ spec, uid }: TaskRecord): string =>
   `${spec.authorization?.nonce ?? uid}${spec.round ? `/${spec.round.number}` : ''}`;
 const roundRefusal = ({ spec }: TaskRecord): Refusal | undefined =>
-  (spec.train ? TrainingRound.safeParse(spec.round).success : spec.round === undefined)
+  (spec.class === 'train' ? TrainingRound.safeParse(spec.round).success : spec.round === undefined)
     ? undefined
     : refusal('PlanMismatch', 'a training is asked round by round, and no other task has rounds');
 

@@ -17,6 +17,7 @@ import {
   type ResolvedSql,
 } from '@scs/protocol/sql';
 import { sleep } from '@scs/runtime';
+import { reportOf } from '@scs/protocol/plan';
 import type { WaitOptions } from '../../api.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube/api-errors.ts';
@@ -133,7 +134,7 @@ const opened = async (given: Task, connection: Connection): Promise<Opened> => {
     const openedProof = await openProof(proof, connection.keys);
     const { record } = openedProof;
     const release = releaseOf(proof.task, openedProof);
-    return { release, vaults: record?.survivors ?? [], resolved: record?.plan?.sql };
+    return { release, vaults: record?.survivors ?? [], resolved: record?.plan && reportOf(record.plan) };
   };
   return connection.opened?.of(task, open) ?? open();
 };

@@ -4,7 +4,8 @@
  */
 import {
   cellCount,
-  decodeReportPlan,
+  decodeSignedPlan,
+  givesRows,
   isJoin,
   PlanError,
   tablesIn,
@@ -15,7 +16,7 @@ import {
   type Expression,
   type JoinerRelation,
   type Relation,
-  type ReportPlan,
+  type SignedPlan,
   type Statement,
 } from '@scs/protocol/sql';
 
@@ -161,7 +162,15 @@ const statementLines = (statement: Statement): string[] => [
   ...indented([...cellLines(statement.dimensions), ...releasedLines(statement)]),
 ];
 
-export const planLines = (plan: ReportPlan): string[] => {
+export const planLines = (plan: SignedPlan): string[] => {
+  if (givesRows(plan)) {
+    const { input, columns } = plan.rows;
+    return [
+      ...relationLines(plan.relations),
+      `a row for each person of #${input}`,
+      ...indented(columns.map(expressionText)),
+    ];
+  }
   const own = [...relationLines(plan.relations), ...plan.statements.flatMap(statementLines)];
   if (!isJoin(plan)) return own;
   const sides = plan.sides.flatMap(({ domain, relations, carries }, side) => [
@@ -172,7 +181,7 @@ export const planLines = (plan: ReportPlan): string[] => {
   return [...sides, 'in the joiner', ...indented(own)];
 };
 
-const summaryOf = (plan: ReportPlan): string => {
+const summaryOf = (plan: SignedPlan): string => {
   const tables = (isJoin(plan) ? plan.sides : [plan]).flatMap((part) =>
     tablesIn(part).map((table) => {
       const scans = part.relations
@@ -182,6 +191,7 @@ const summaryOf = (plan: ReportPlan): string => {
       return `${nameText(table)}${read.size > 0 ? ` (${namesText([...read])})` : ''}`;
     }),
   );
+  if (givesRows(plan)) return `a row for each person from ${tables.join(' and ')}`;
   const cells = plan.statements.reduce((all, statement) => all + cellCount(statement), 0);
   const what = isJoin(plan) ? `join by ${nameText(plan.identifier)} of` : 'report on';
   return `${what} ${tables.join(' and ')}, in ${cells === 1 ? 'one cell' : `${cells.toLocaleString('en-US')} cells`}`;
@@ -196,7 +206,7 @@ export interface PlanDescription {
 /** `sqlPlan` is that of any Task, also of one that the masters refuse. */
 export const describePlan = (sqlPlan: string): PlanDescription => {
   try {
-    const plan = decodeReportPlan(sqlPlan);
+    const plan = decodeSignedPlan(sqlPlan);
     return { summary: summaryOf(plan), lines: planLines(plan) };
   } catch (error) {
     if (error instanceof PlanError) return { summary: 'report whose plan is not valid', lines: [] };

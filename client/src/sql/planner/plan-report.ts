@@ -27,11 +27,9 @@ import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
 import { SUBJECT_LEAVES_VAULT } from './split/federated/partial-aggregate.ts';
 import { planOutermost, planQuery } from './split/query.ts';
-import { located, Refusal, type SqlSource } from './refusal.ts';
+import { Refusal, type SqlSource } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
-import type { EditedText } from './parse/edits.ts';
-import { withLookups } from './parse/lookup-text.ts';
-import { withToday } from './parse/today.ts';
+import { signedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
 
 /** Runs the post-processing over no cells, so that its mistakes show before anything is paid. */
@@ -178,12 +176,9 @@ const planStatement = (
 export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, today?: string): Report => {
   const base = { postgres, tables: tablesOf(catalogue) };
   let start = 0;
-  let dated: EditedText | undefined;
-  let complete: EditedText | undefined;
+  const signed = signedText(given, postgres, today);
+  const { source } = signed;
   try {
-    dated = today === undefined ? undefined : withToday(given.text, today, postgres);
-    complete = withLookups((dated ?? given).text, given.lookups, postgres);
-    const source = { name: given.name, text: (complete ?? dated ?? given).text };
     const planned = parseStatements(source.text, postgres).map((parsed) => {
       start = parsed.tokens[0]!.start;
       const { statement, reads = [], matching } = planStatement(parsed, base);
@@ -203,10 +198,8 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
     const aggregates = distinctAggregates(statements);
     if (aggregates.length > 0) checkAggregates(aggregates, over, base.tables, source.text);
     const vaults = join ? undefined : commonChoice(asking);
-    return { source, today: dated && today, table: tables[0], tables, join, vaults, statements };
+    return { source, today: signed.today, table: tables[0], tables, join, vaults, statements };
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    const offset = complete?.originOf(error.location ?? start) ?? error.location ?? start;
-    throw located(error, given, dated?.originOf(offset) ?? offset);
+    throw error instanceof Refusal ? signed.locate(error, start) : error;
   }
 };

@@ -10,10 +10,11 @@ import { Feature, ModelSpec, MAX_ITEMS, MAX_ROUNDS, ModelParameters } from './sp
  *   days      the distinct days in `column`
  *   sum       the total of `column`
  *   recency   the days from the last day in `column` to `until`; `most` without a record
+ *   column    the column at the feature's place in the rows of the plan's SQL; 0 for NULL
  */
 export const PlanFeature = z.strictObject({
   name: Feature.shape.name,
-  kind: Feature.shape.kind,
+  kind: z.enum([...Feature.shape.kind.options, 'column']),
   column: z.string().max(100).exactOptional(),
   where: PlanWhere,
   most: Feature.shape.most,

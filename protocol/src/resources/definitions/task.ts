@@ -77,8 +77,8 @@ export const Task: Definition = {
         message: 'a task of class query needs spec.query or spec.sql',
       },
       {
-        rule: "!has(self.sql) || self.class == 'query' && !has(self.query)",
-        message: 'spec.sql is for tasks of class query, in place of spec.query',
+        rule: "!has(self.sql) || self.class != 'parse' && !has(self.query) && !has(self.compute) && !has(self.train)",
+        message: 'spec.sql stands in place of spec.query, spec.compute or spec.train',
       },
       {
         rule: 'has(self.sql) == has(self.sqlPlan)',
@@ -95,6 +95,10 @@ export const Task: Definition = {
         message: 'spec.train and spec.round are for tasks of class train',
       },
       { rule: "self.class == 'compute' || !has(self.compute)", message: 'spec.compute is for tasks of class compute' },
+      {
+        rule: "!has(self.audience) || self.class == 'compute' && self.usage == 'marketing' && has(self.sql)",
+        message: 'spec.audience goes with spec.sql, class compute and usage marketing',
+      },
       {
         rule: "self.usage == 'marketing' || !has(self.query) || !has(self.query.audience)",
         message: 'an audience is for usage marketing',

@@ -26,7 +26,7 @@ import { instantMs } from '../../core/dates.ts';
 import { keepModule, withoutModule } from './modules.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 import { enqueue } from '../common/queue.ts';
-import { isServed, rulesOfClass } from '../classes/task-classes.ts';
+import { isServed, rowsSectionOf, rulesOfClass } from '../classes/task-classes.ts';
 import { specProblem } from './task-spec.ts';
 import { beginRound, nextRound, parentOf } from '../execution/training.ts';
 
@@ -171,6 +171,8 @@ export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | unde
   // A master of an earlier release can't read these fields, so not even a rejection may hold them.
   if ((task.spec.sql ?? task.spec.sqlPlan) !== undefined && !has(draft, 'sqlReports'))
     return featureInactiveFault('spec.sql', 'sqlReports');
+  const overRows = rowsSectionOf(task.spec);
+  if (overRows && !has(draft, 'sqlRows')) return featureInactiveFault(`spec.${overRows}`, 'sqlRows');
   if (task.spec.join && !has(draft, 'joins')) return featureInactiveFault('spec.join', 'joins');
   if (task.spec.coordination.vaults && !has(draft, 'chosenVaults'))
     return featureInactiveFault('spec.coordination.vaults', 'chosenVaults');

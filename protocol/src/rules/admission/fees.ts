@@ -23,8 +23,13 @@ const FUEL_PER_UNIT = 1_000_000_000n;
 export const ceilDiv = (a: bigint, b: bigint): bigint => (a + b - 1n) / b;
 export const totalOf = ({ result, work }: Price): bigint => result + work;
 
-/** Each Vault costs a fixed fee plus the fee of its public size band. */
-export const vaultsPrice = ({ fees }: Policy, vaults: readonly PricedVault[]): bigint =>
+/** Each Vault costs a fixed fee plus the fee of its public size band. A dear plan multiplies both. */
+export const vaultsPrice = (
+  { fees }: Policy,
+  vaults: readonly PricedVault[],
+  { priceFactor = 1 }: PricedPlan,
+): bigint =>
+  BigInt(priceFactor) *
   vaults.reduce((sum, { sizeBand }) => {
     const band = fees.query.perSizeBand[sizeBand];
     if (band === undefined) throw new RangeError(`size band ${sizeBand} has no price`);

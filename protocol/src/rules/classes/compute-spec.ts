@@ -40,12 +40,20 @@ const vectorValid: Check = ({ output: { vector }, program, score }) => {
     ? undefined
     : "a program's output.vector needs bound, and either names or length";
 };
+export const audienceProblem = (
+  { best, chance }: NonNullable<Compute['output']['audience']>,
+  usage: Usage,
+): string | undefined => {
+  if (usage !== 'marketing') return `an audience is for usage marketing, not ${usage}`;
+  return [best, chance].some((share) => share !== undefined && !/[1-9]/.test(share))
+    ? "an audience's best and chance must be above 0"
+    : undefined;
+};
 const audienceValid: Check = ({ output: { audience }, features = [], rule, score }, usage) => {
   if (!audience) return undefined;
+  const problem = audienceProblem(audience, usage);
+  if (problem !== undefined) return problem;
   const { best, chance } = audience;
-  if (usage !== 'marketing') return `an audience is for usage marketing, not ${usage}`;
-  if ([best, chance].some((share) => share !== undefined && !/[1-9]/.test(share)))
-    return "an audience's best and chance must be above 0";
   if (score?.model.kind === 'items' && chance !== undefined)
     return 'a model of kind items gives no chance; select by best';
   if (score) return countDefined(best, chance) > 0 ? undefined : 'an audience by score needs best or chance';

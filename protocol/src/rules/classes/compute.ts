@@ -1,11 +1,11 @@
-/** The class `compute`: a module, a rule, features or a model applied to each subject (rule T1). */
+/** The class `compute`: a module, a rule, features, a model or SQL applied to each subject (T1). */
 import type { Compute } from '../../resources/compute.ts';
 import { termsOf } from '../../task/authorization.ts';
 import { epsilonPrice, fuelPrice, vaultsPrice } from '../admission/fees.ts';
 import { codeProblem } from '../admission/modules.ts';
-import { resolveCompute } from '../resolution/compute-plan.ts';
+import { resolveAudience, resolveCompute } from '../resolution/compute-plan.ts';
 import { semanticsOf } from '../resolution/query-plan.ts';
-import { computeProblem } from './compute-spec.ts';
+import { audienceProblem, computeProblem } from './compute-spec.ts';
 import { predicatesProblem, submittedRoundProblem } from './shared-checks.ts';
 import type { TaskClassRules } from './task-class.ts';
 
@@ -16,22 +16,27 @@ const conditionsProblem = (compute: Compute): string | undefined => {
 
 export const computeClass: TaskClassRules = {
   servedFrom: 'allTaskClasses',
-  sections: ['compute'],
+  sections: ['compute', 'audience'],
+  rowsSection: 'audience',
   validate: (spec) =>
-    computeProblem(spec.compute!, spec.usage) ??
-    conditionsProblem(spec.compute!) ??
+    (spec.audience
+      ? audienceProblem(spec.audience, spec.usage)
+      : (computeProblem(spec.compute!, spec.usage) ?? conditionsProblem(spec.compute!))) ??
     submittedRoundProblem(spec) ??
     codeProblem(spec),
-  resolve: (spec, { catalogue, policy, epoch, own }) => {
+  resolve: (spec, { catalogue, policy, epoch, own, version }) => {
     const terms = termsOf(spec);
-    return resolveCompute(terms, terms.compute!, semanticsOf(catalogue, epoch, own), policy);
+    const semantics = semanticsOf(catalogue, epoch, own);
+    return terms.audience
+      ? resolveAudience(terms, terms.audience, { ...semantics, version }, policy)
+      : resolveCompute(terms, terms.compute!, semantics, policy);
   },
   price: (policy, vaults, plan) => ({
     result: policy.fees.query.base,
-    work: vaultsPrice(policy, vaults) + fuelPrice(policy, vaults, plan) + epsilonPrice(policy, plan.epsilon),
+    work: vaultsPrice(policy, vaults, plan) + fuelPrice(policy, vaults, plan) + epsilonPrice(policy, plan.epsilon),
   }),
-  describe: ({ compute }) => {
-    if (!compute) return { kind: 'compute', where: [] };
+  describe: ({ compute, audience }) => {
+    if (!compute) return { kind: audience ? 'audience' : 'compute', where: [] };
     return { kind: compute.rule ? 'eligibility' : compute.score ? 'scoring' : 'computation', where: compute.where };
   },
 };

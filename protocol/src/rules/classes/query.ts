@@ -42,9 +42,9 @@ export const queryClass: TaskClassRules = {
     spec.sqlPlan === undefined
       ? resolveQuery(termsOf(spec), catalogue, policy, epoch, own)
       : resolveSql(termsOf(spec), spec.sqlPlan, { ...semanticsOf(catalogue, epoch, own), version }, policy),
-  price: (policy, vaults, { epsilon, priceFactor = 1 }) => ({
+  price: (policy, vaults, plan) => ({
     result: policy.fees.query.base,
-    work: BigInt(priceFactor) * vaultsPrice(policy, vaults) + epsilonPrice(policy, epsilon),
+    work: vaultsPrice(policy, vaults, plan) + epsilonPrice(policy, plan.epsilon),
   }),
   describe: ({ query, sql, join }) => {
     if (join) return { kind: 'join', where: [] };

@@ -31,6 +31,8 @@ export interface TaskClassRules {
   readonly servedFrom?: ProtocolFeature;
   /** The fields of the spec that belong to this class. Its tasks need one, and others have none. */
   readonly sections: readonly (keyof TaskSpec)[];
+  /** The one of its sections that takes its people from `spec.sql` (ADR 0124). */
+  readonly rowsSection?: keyof TaskSpec;
   /**
    * Returns the first problem that the schema can't detect, as a sentence. The sentence is stored
    * in the log, so the order of the checks is part of the protocol.

@@ -33,15 +33,28 @@ export const isServed = (name: TaskClass, protocolVersion: number): boolean => {
   return rules !== undefined && (rules.servedFrom === undefined || versionHas(protocolVersion, rules.servedFrom));
 };
 
+/** Returns the name of the spec's section that takes its people from `spec.sql`, if it has one. */
+export const rowsSectionOf = (spec: TaskSpec): keyof TaskSpec | undefined =>
+  Object.values(classes)
+    .flatMap((rules) => rules?.rowsSection ?? [])
+    .find((section) => spec[section] !== undefined);
+
 /** Checks that the spec has a section of its own class and none of another. */
 export const sectionProblem = (spec: TaskSpec): string | undefined => {
+  const overRows = rowsSectionOf(spec);
+  const borrowed: readonly (keyof TaskSpec)[] = overRows && spec.class !== 'query' ? ['sql', 'sqlPlan'] : [];
   for (const [name, rules] of Object.entries(classes)) {
     if (!rules) continue;
-    const given = rules.sections.find((section) => spec[section] !== undefined);
+    const [given, second] = rules.sections.filter(
+      (section) => spec[section] !== undefined && !borrowed.includes(section),
+    );
     if (name === spec.class && given === undefined) return `class ${name} needs spec.${name}`;
     if (name !== spec.class && given !== undefined) return `spec.${given} is for tasks of class ${name}`;
+    if (rules.rowsSection && second) return `a task has spec.${given} or spec.${second}, not both`;
   }
-  return undefined;
+  return borrowed.some((section) => spec[section] === undefined)
+    ? `spec.${overRows} needs spec.sql and spec.sqlPlan; kubectl symphony submit and sign fill in the plan`
+    : undefined;
 };
 
 export const describeTask = (spec: TaskSpec): TaskDescription =>

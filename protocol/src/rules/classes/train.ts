@@ -30,7 +30,7 @@ const roundPrice: TaskClassRules['price'] = (policy, vaults, plan) => {
   const privacy = output.kind === 'vector' ? ceilDiv(whole * output.microRho, rhoOfEpsilon(plan.epsilon)) : whole;
   return {
     result: (round!.index === 0 ? base : 0n) + perVault,
-    work: vaultsPrice(policy, vaults) + fuelPrice(policy, vaults, plan) + privacy,
+    work: vaultsPrice(policy, vaults, plan) + fuelPrice(policy, vaults, plan) + privacy,
   };
 };
 

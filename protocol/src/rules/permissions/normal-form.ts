@@ -11,12 +11,13 @@
  */
 import { hex, utf8 } from '../../core/encoding/bytes.ts';
 import { taggedHash } from '../../core/encoding/hash.ts';
-import type { ReportPlan } from '../../sql/encoding.ts';
+import type { SignedPlan } from '../../sql/encoding.ts';
 import { isJoin, type JoinerRelation, type JoinPlan } from '../../sql/join/plan.ts';
 import { isKeyBits, searchesKeys } from '../../sql/key-search.ts';
 import { tablesIn, type Scanning } from '../../sql/plan-tables.ts';
 import type { Constant, Expression } from '../../sql/plan-expressions.ts';
 import type { Contribution, Relation, Statement } from '../../sql/plan.ts';
+import { givesRows, type RowsPlan } from '../../sql/rows-plan.ts';
 
 /** Says whether these constants, which are compared with a table's column, are left open. */
 export type IsParameter = (column: string, constants: readonly Constant[]) => boolean;
@@ -248,6 +249,12 @@ class NormalForm {
     return amount ? { ...rest, value: amount } : { ...rest, fn: 'count' };
   }
 
+  /** Rows and their use are one part, so that two approvals don't add up to a third. */
+  handOver({ input, columns }: RowsPlan['rows'], use: unknown, at: (index: number) => Rows): void {
+    const values = columns.map((column) => this.#value(column, at(input)).id);
+    this.parts.push(digestOf('rows', idOf(at(input)), values, use));
+  }
+
   release(statement: Statement, at: (index: number) => Rows): void {
     const rows = at(statement.input);
     const dimensions = statement.dimensions.map(({ value }) => this.#dimension(value, rows)).toSorted();
@@ -277,10 +284,14 @@ const isLeaf = <R extends { readonly op: string }>(relation: R): relation is R &
   relation.op === 'scan' || relation.op === 'anybody' || relation.op === 'carried';
 const byText = (a: Constant, b: Constant): number => (String(a) < String(b) ? -1 : 1);
 
-/** Returns what the plan reads and releases. Number and order of the parts follow from it alone. */
-export const partsOfPlan = (plan: ReportPlan, isParameter: IsParameter): readonly string[] => {
+/**
+ * Returns what the plan reads and releases. Number and order of the parts follow from it alone.
+ * `use` is the section of the spec that takes a plan's rows.
+ */
+export const partsOfPlan = (plan: SignedPlan, isParameter: IsParameter, use?: unknown): readonly string[] => {
   const form = new NormalForm(isParameter);
   const at = isJoin(plan) ? form.inJoiner(plan) : form.inVault(plan);
-  for (const statement of plan.statements) form.release(statement, at);
+  if (givesRows(plan)) form.handOver(plan.rows, use, at);
+  else for (const statement of plan.statements) form.release(statement, at);
   return form.parts;
 };

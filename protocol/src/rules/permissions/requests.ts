@@ -4,10 +4,11 @@ import { Address } from '../../core/schemas.ts';
 import { taskClasses, usages } from '../../governance/policy.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import { SubmitterRule } from '../../resources/vault-rules.ts';
-import { decodeReportPlan } from '../../sql/encoding.ts';
+import { decodeSignedPlan } from '../../sql/encoding.ts';
 import type { Constant } from '../../sql/plan-expressions.ts';
 import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH } from '../../sql/plan.ts';
 import { digestOf, partsOfPlan, type IsParameter } from './normal-form.ts';
+import { rowsSectionOf } from '../classes/task-classes.ts';
 
 const constant = z.string().min(1).max(128);
 
@@ -48,7 +49,7 @@ export const StatementRequest = z.object({
   sql: sql.optional(),
   isTextChecked: z.boolean().optional(),
   sqlPlan: sqlPlan.optional(),
-  /** For a Task without SQL, its `query`, `compute` or `train` as JSON. */
+  /** For a Task that is no report, the section of its class as JSON, such as `audience`. */
   terms: z.string().optional(),
   parameters,
   tables: z.array(z.string()),
@@ -81,17 +82,25 @@ export const stateAt = (
 /** A task as one Vault compares it with its requests. */
 export type Question = Pick<StatementRequest, 'usage' | 'partners' | 'sqlPlan' | 'terms'>;
 
-export const questionOf = (
-  { usage, sqlPlan: plan, query, compute, train, join }: TaskSpec,
-  vault: string,
-): Question => ({
-  usage,
-  partners: (join?.vaults ?? []).map((joined) => joined.vault).filter((name) => name !== vault),
-  ...(plan === undefined ? { terms: JSON.stringify({ query, compute, train }) } : { sqlPlan: plan }),
+/** A report has no terms beside its plan. */
+const termsAsked = (spec: TaskSpec): Pick<Question, 'terms'> => {
+  const { sqlPlan: plan, query, compute, train } = spec;
+  const section = rowsSectionOf(spec);
+  if (section) return { terms: JSON.stringify({ [section]: spec[section] }) };
+  return plan === undefined ? { terms: JSON.stringify({ query, compute, train }) } : {};
+};
+
+export const questionOf = (spec: TaskSpec, vault: string): Question => ({
+  usage: spec.usage,
+  partners: (spec.join?.vaults ?? []).map((joined) => joined.vault).filter((name) => name !== vault),
+  ...(spec.sqlPlan !== undefined && { sqlPlan: spec.sqlPlan }),
+  ...termsAsked(spec),
 });
 
 const partsWith = ({ sqlPlan: plan, terms = '{}' }: Question, isParameter: IsParameter): readonly string[] =>
-  plan === undefined ? [digestOf('terms', JSON.parse(terms))] : partsOfPlan(decodeReportPlan(plan), isParameter);
+  plan === undefined
+    ? [digestOf('terms', JSON.parse(terms))]
+    : partsOfPlan(decodeSignedPlan(plan), isParameter, JSON.parse(terms));
 
 const isNumber = (text: string): boolean => /^-?\d+(\.\d+)?$/.test(text);
 /** Dates and times are ordered as their texts are. */

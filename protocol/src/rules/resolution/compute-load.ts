@@ -3,8 +3,7 @@
  * follow from the task's declarations and the Vault's public size band, never from its data.
  */
 import { economyOf } from '../../economy/parameters.ts';
-import { columnsOf } from '../../plan/models/plan.ts';
-import { MAX_KEPT_VALUES, type PlanCompute, type PlanProgram } from '../../plan/compute-plan.ts';
+import { featuresOf, MAX_KEPT_VALUES, type PlanCompute, type PlanProgram } from '../../plan/compute-plan.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -26,8 +25,7 @@ export const bandSubjects = (policy: Policy, sizeBand: number): number =>
 /** Returns the fuel that is charged per subject. */
 export const fuelOf = (program: PlanProgram): number => {
   if (program.kind === 'module') return program.fuel + FUEL_PER_PAGE * program.pages;
-  if (program.kind === 'training') return FUEL_PER_FEATURE * columnsOf(program.training).length;
-  return FUEL_PER_FEATURE * (program.kind === 'score' ? program.model : program).features.length;
+  return FUEL_PER_FEATURE * featuresOf(program).length;
 };
 
 const loadProblem = ({ program, output }: PlanCompute, subjects: number, allowedMs: number): string | undefined => {

@@ -18,7 +18,7 @@ import {
 } from '../../plan/compute-plan.ts';
 import { encodePlan, type Plan } from '../../plan/plan.ts';
 import type { Policy } from '../../governance/policy.ts';
-import type { Compute, Program } from '../../resources/compute.ts';
+import { MAX_AUDIENCE_SCORE, type Audience, type Compute, type Program } from '../../resources/compute.ts';
 import type { Predicate, Query, TaskTerms } from '../../resources/task.ts';
 import { inputOf, MAX_INPUT } from './program-inputs.ts';
 import {
@@ -32,6 +32,7 @@ import {
   type Semantics,
 } from './query-plan.ts';
 import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
+import { resolveRows, type Checking } from './sql-plan.ts';
 
 interface Using<T> {
   readonly value: T;
@@ -232,4 +233,20 @@ export const resolveCompute = (
       ...(audience && { audience: { expiresSeconds: audience.expiresSeconds } }),
     },
   );
+};
+
+/** The row's one column is the score by which the best are chosen. Without `best`, 1 selects. */
+export const resolveAudience = (
+  terms: TaskTerms,
+  audience: Audience,
+  semantics: Checking,
+  policy: Policy,
+): Resolved<Resolution> => {
+  const score: PlanFeature = { name: 'score', kind: 'column', where: [], most: MAX_AUDIENCE_SCORE, scale: 'linear' };
+  const program: PlanProgram = { kind: 'features', features: [score] };
+  const epsilon = parseEpsilon(terms.privacy.epsilon);
+  const microRho = rhoOfEpsilon(epsilon);
+  const compute = { program, output: outputOf({ audience }, program, microRho) };
+  const { expiresSeconds } = audience;
+  return resolveRows(terms, semantics, policy, compute, { epsilon, microRho, audience: { expiresSeconds } });
 };

@@ -48,7 +48,7 @@ test.each([
 test("K1: a dear plan pays the Vaults' fees several times, and an ordinary one once", () => {
   const [ordinary, dear] = [1, 5].map((statements) => ended(5, dividing(statements)));
   expect([ordinary!.plan!.priceFactor, dear!.plan!.priceFactor]).toEqual([undefined, 3]);
-  expect(dear!.charge! - ordinary!.charge!).toBe(2n * vaultsPrice(aPolicy(), dear!.parts));
+  expect(dear!.charge! - ordinary!.charge!).toBe(2n * vaultsPrice(aPolicy(), dear!.parts, ordinary!.plan!));
 });
 
 test('K1: a plan beyond the limit is rejected for free, with the way that works', () => {

@@ -1,41 +1,44 @@
-/**
- * Checks the plan of a SQL report against the catalogue, and adds its columns' sources (rules S2,
- * S6).
- */
+/** Checks a plan of SQL against the catalogue, and adds its columns' sources (rules S2, S6). */
 import { identifiersOf } from '../../catalogue/identifiers.ts';
 import { unapprovedTables } from '../../catalogue/joined-tables.ts';
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
+import { featuresOf, type PlanCompute } from '../../plan/compute-plan.ts';
+import type { Plan } from '../../plan/plan.ts';
 import type { TaskTerms } from '../../resources/task.ts';
-import { checkBudget, checkPlan } from '../../sql/check.ts';
-import { decodeReportPlan } from '../../sql/encoding.ts';
+import { checkBudget, checkPlan, checkRowsPlan } from '../../sql/check.ts';
+import { decodeReportPlan, decodeSignedPlan } from '../../sql/encoding.ts';
 import { resolveJoin } from '../../sql/join/check.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
 import { isJoin, type JoinPlan, type ResolvedJoin } from '../../sql/join/plan.ts';
-import { outputSize } from '../../sql/layout.ts';
-import { scannedColumns, tablesIn } from '../../sql/plan-tables.ts';
+import { MAX_SQL_OUTPUT_VALUES, outputSize } from '../../sql/layout.ts';
+import { scannedColumns, tablesIn, type Scanning } from '../../sql/plan-tables.ts';
 import type { SqlPlan } from '../../sql/plan.ts';
 import { PlanError } from '../../sql/problem.ts';
+import { givesRows } from '../../sql/rows-plan.ts';
 import { withSources, type ResolvedSql } from '../../sql/sources.ts';
 import { columnOf, type Table } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
-import { all, refused, type Derived, type Resolved } from './outcome.ts';
+import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
 import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './query-plan.ts';
 
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
 const MAX_RESULT_BYTES = 850 * 1024;
 const BYTES_PER_NUMBER = 72;
 
-/** The plugin calls it before it has all terms, so it takes any that encode. Throws PlanError. */
-export const checkResultSize = (terms: Pick<TaskTerms, 'sql' | 'sqlPlan'>, sql: ResolvedSql | ResolvedJoin): void => {
-  const bytes = 2 * encodeCanonical([terms, sql]).length + BYTES_PER_NUMBER * outputSize(sql);
+const checkProofSize = (terms: object, plan: object, numbers: number): void => {
+  const bytes = 2 * encodeCanonical([terms, plan]).length + BYTES_PER_NUMBER * numbers;
   if (bytes <= MAX_RESULT_BYTES) return;
   const problem = `the result and its proof could take ${bytes} bytes, above ${MAX_RESULT_BYTES}; split the report`;
   throw new PlanError('TooLarge', problem);
 };
 
-interface Checking extends Semantics {
+/** The plugin calls it before it has all terms, so it takes any that encode. Throws PlanError. */
+export const checkResultSize = (terms: Pick<TaskTerms, 'sql' | 'sqlPlan'>, sql: ResolvedSql | ResolvedJoin): void =>
+  checkProofSize(terms, sql, outputSize(sql));
+
+export interface Checking extends Semantics {
   /** The version of the protocol whose checks apply. */
   readonly version: number;
 }
@@ -58,11 +61,13 @@ const checkedJoin = (
   return resolveJoin(plan, tables, keyOf, version);
 };
 
-const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> => {
-  const plan = decodeReportPlan(text);
+/** Looks up the columns that the parts scan. Each part lies in one Vault. Throws PlanError. */
+const resolveScans = (
+  parts: readonly Scanning[],
+  semantics: Semantics,
+): Resolved<{ readonly used: readonly Derived[]; readonly tables: readonly Columns[] }> => {
   const used: Derived[] = [];
   const tables: Columns[] = [];
-  const parts = isJoin(plan) ? plan.sides : [plan];
   for (const { part, domain } of parts.flatMap((part) => tablesIn(part).map((domain) => ({ part, domain })))) {
     const known = resolveWhere(semantics, { domain, where: [] });
     if (!known.ok) return known;
@@ -76,6 +81,15 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, pol
   }
   const apart = parts.map((part) => unapprovedTables(semantics.catalogue, tablesIn(part))).find(Boolean);
   if (apart) throw new PlanError('Malformed', `governance has not let ${apart.join(' and ')} go together`);
+  return resolved({ used, tables });
+};
+
+const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> => {
+  const plan = decodeReportPlan(text);
+  const parts = isJoin(plan) ? plan.sides : [plan];
+  const scans = resolveScans(parts, semantics);
+  if (!scans.ok) return scans;
+  const { used, tables } = scans.value;
   const sql = isJoin(plan) ? checkedJoin(plan, tables, semantics) : checkedReport(plan, tables, semantics);
   const epsilon = parseEpsilon(terms.privacy.epsilon);
   const microRho = rhoOfEpsilon(epsilon);
@@ -97,18 +111,45 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, pol
   return joined;
 };
 
-/** `text` is `spec.sqlPlan`. */
-export const resolveSql = (
-  terms: TaskTerms,
-  text: string,
-  semantics: Checking,
-  policy: Policy,
-): Resolved<Resolution> => {
+const orRefused = (resolve: () => Resolved<Resolution>): Resolved<Resolution> => {
   try {
-    return resolveChecked(terms, text, semantics, policy);
+    return resolve();
   } catch (error) {
     if (error instanceof PlanError)
       return refused({ code: 'SpecInvalid', problem: `spec.sqlPlan is refused: ${error.message}` });
     throw error;
   }
 };
+
+/** Resolves a report. `text` is `spec.sqlPlan`. */
+export const resolveSql = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> =>
+  orRefused(() => resolveChecked(terms, text, semantics, policy));
+
+/**
+ * Builds the plan that runs `compute` over the rows of `spec.sqlPlan`. The program's features are
+ * the rows' columns, by position. `rest` holds the privacy cost.
+ */
+export const resolveRows = (
+  terms: TaskTerms,
+  semantics: Checking,
+  policy: Policy,
+  compute: PlanCompute,
+  rest: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
+): Resolved<Resolution> =>
+  orRefused(() => {
+    const plan = decodeSignedPlan(terms.sqlPlan ?? '');
+    if (!givesRows(plan)) throw new PlanError('Malformed', 'it is a report, and this task takes a row for each person');
+    const { length: given } = plan.rows.columns;
+    const taken = compute.program.kind === 'module' ? 0 : featuresOf(compute.program).length;
+    if (given !== taken)
+      throw new PlanError('Malformed', `its rows have ${given} columns, and the task takes ${taken}`);
+    const scans = resolveScans([plan], semantics);
+    if (!scans.ok) return scans;
+    const { used, tables } = scans.value;
+    checkRowsPlan(plan, tables, semantics.version);
+    const sql = withSources(plan, tables, semantics.keyOf);
+    // The rounds of a training differ in length, and all of them must fit.
+    checkProofSize(terms, { sql, compute }, compute.output.kind === 'vector' ? MAX_SQL_OUTPUT_VALUES : 1);
+    const asked = { domain: plan.domain, where: [], group: ALL, cellsPerSubject: 1, sql, compute, ...rest };
+    return withJoin(resolutionOf(terms, semantics, policy, used, asked), terms, undefined, semantics.catalogue, policy);
+  });

@@ -111,6 +111,7 @@ export const certifiedUse = (
   const { spec, plan } = record;
   const part = record.parts.find((one) => one.vault === vault);
   if (!part) return undefined;
+  const { terms, partners } = questionOf(spec, vault);
   const ending = outcomeOf(record, part);
   const isPaid = record.batch !== undefined || !record.charge;
   const isFinal = part.refusal !== undefined || (isTerminal(record.state) && isPaid);
@@ -126,8 +127,10 @@ export const certifiedUse = (
     task: `${record.namespace}/${record.name}`,
     class: spec.class,
     round: spec.round?.number,
-    ...(spec.sqlPlan === undefined ? { terms: termsOf(record) } : { sql: spec.sql, sqlPlan: spec.sqlPlan }),
-    partners: questionOf(spec, vault).partners,
+    ...(spec.sqlPlan === undefined
+      ? { terms: termsOf(record) }
+      : { sql: spec.sql, sqlPlan: spec.sqlPlan, ...(terms && { terms }) }),
+    partners,
     earnings: isFinal && shares ? String(earningsOf(record, part, shares, genesis)) : undefined,
   };
 };

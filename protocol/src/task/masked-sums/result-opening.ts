@@ -1,7 +1,7 @@
 /** Proves that the numbers shown in a result belong to the committed sum (M3, S5). */
 import type { TaskResult } from '../evidence.ts';
 import { outputParts } from '../../plan/output-layout.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { reportOf, type Plan } from '../../plan/plan.ts';
 import { halfUnit, shiftsOf } from '../../plan/shared-mechanism.ts';
 import type { BlindedVector } from './curve.ts';
 import { verifyOpening, proveOpening, type OpeningClaim } from './opening.ts';
@@ -10,7 +10,7 @@ import { verifyOpening, proveOpening, type OpeningClaim } from './opening.ts';
 const shownNumbers = (plan: Plan, { cells, vector: sums, numbers }: TaskResult): OpeningClaim['shown'] =>
   outputParts(plan).flatMap(({ measure, vector, offset, length }, part) =>
     Array.from({ length }, (_, i) => {
-      if (plan.sql) return numbers?.[offset + i] ?? null;
+      if (reportOf(plan)) return numbers?.[offset + i] ?? null;
       if (vector) return sums?.values?.[i] ?? null;
       if (measure?.kind === 'quantile') return null;
       return (measure ? cells[i]?.values?.[part - 1] : cells[i]?.count) ?? null;

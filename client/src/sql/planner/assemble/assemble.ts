@@ -21,10 +21,12 @@ import {
   encodeSqlPlan,
   isJoin,
   type Contribution,
+  type Expression,
   type JoinerRelation,
   type JoinPlan,
   type Relation,
   type ReportPlan,
+  type RowsPlan,
   type SidePlan,
   type SqlPlan,
   type Statement,
@@ -34,7 +36,7 @@ import { withoutWeights } from '../../cell-weights.ts';
 import { narrowedTo, readerOf, RelationList } from './graph.ts';
 import type { RelationTree } from '../algebra/relation.ts';
 import { withConstantSubject } from '../algebra/tables-read.ts';
-import { origins, withOrigin } from '../algebra/value.ts';
+import { columnsIn, origins, withOrigin } from '../algebra/value.ts';
 
 type WithoutInput<S> = S extends Statement ? Omit<S, 'input' | 'clipped'> : never;
 
@@ -187,6 +189,24 @@ export function assemble(over: Over, drafts: readonly DraftStatement[]): ReportP
   const tables = [over].flat();
   return reducedReport({ domain: tables[0] ?? '', relations: list.relations, statements }, tables);
 }
+
+/** The relation must be grouped by the subject alone. */
+export const assembleRows = (
+  over: readonly string[],
+  relation: RelationTree,
+  columns: readonly Expression[],
+): RowsPlan => {
+  const list = new RelationList<Relation>();
+  const input = list.indexOf(relation);
+  const narrowed = narrowedTo(list.relations, [{ input, reads: columns.flatMap(columnsIn) }]);
+  const [domain = '', ...tables] = over.toSorted();
+  return {
+    domain,
+    ...tablesField(tables),
+    relations: scanning(narrowed.relations, domain, domain),
+    rows: { input: narrowed.indexOf(input), columns: [...columns] },
+  };
+};
 
 const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
   const statements = [statement];

@@ -1,9 +1,11 @@
 /** Applies the masters' own checks, so that a plan which passes here is not refused there. */
+import type { ZodType } from 'zod';
 import { checkResultSize } from '@scs/protocol/rules';
 import {
   checkPlan,
+  checkRowsPlan,
   circuitOf,
-  decodeReportPlan,
+  decodeSignedPlan,
   encodeSqlPlan,
   isJoin,
   JoinPlan,
@@ -12,6 +14,7 @@ import {
   MAX_WEIGHT,
   PlanError,
   resolveJoin,
+  RowsPlan,
   SqlPlan,
   withSources,
   type PlanPath,
@@ -19,6 +22,7 @@ import {
   type ReportPlan,
   type ResolvedJoin,
   type ResolvedSql,
+  type SignedPlan,
   type Table,
 } from '@scs/protocol/sql';
 import { sumsStatement } from './sums-statements.ts';
@@ -42,7 +46,7 @@ const REFUSAL_CODES: Readonly<Record<PlanProblemCode, RefusalCode>> = {
 };
 
 /** The place in the text of the innermost part along the path that has one. */
-const originAt = (plan: ReportPlan, path: PlanPath): number | undefined => {
+const originAt = (plan: SignedPlan, path: PlanPath): number | undefined => {
   let part: unknown = plan;
   let origin: number | undefined;
   for (const step of path) {
@@ -78,7 +82,7 @@ export const sentencesOf = ({ message }: PlanError, tables: readonly Table[]): s
 };
 
 /** The masters' messages are part of their log and can't change, so advice is added here. */
-const hintFor = ({ message }: PlanError, plan: ReportPlan, tables: readonly Table[]): string => {
+const hintFor = ({ message }: PlanError, plan: SignedPlan, tables: readonly Table[]): string => {
   if (isJoin(plan))
     return message.includes('single days apart')
       ? " Such a day can be compared with another table's only if that has a granularity too."
@@ -87,6 +91,32 @@ const hintFor = ({ message }: PlanError, plan: ReportPlan, tables: readonly Tabl
   return key !== undefined && message.includes('can be grouped by or counted as distinct')
     ? ` To ask what else is in a ${key}, join nothing and write WHERE ${key} IN (SELECT ${key} FROM ${plan.domain} WHERE ...).`
     : '';
+};
+
+const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
+  if (!(error instanceof PlanError)) return error;
+  const message = sentencesOf(error, tables) + hintFor(error, plan, tables);
+  return new Refusal(REFUSAL_CODES[error.code], message, originAt(plan, error.path));
+};
+
+/** Throws PlanError unless the masters can decode the result. */
+const encodedAs = (schema: ZodType, plan: SignedPlan): string => {
+  const [issue] = schema.safeParse(plan).error?.issues ?? [];
+  if (issue)
+    throw new PlanError('TooLarge', 'this has more parts than a plan takes; simplify it', issue.path.map(String));
+  const sqlPlan = encodeSqlPlan(plan);
+  decodeSignedPlan(sqlPlan);
+  return sqlPlan;
+};
+
+/** Throws Refusal. */
+export const checkRows = (plan: RowsPlan, tables: readonly Table[]): void => {
+  try {
+    checkRowsPlan(plan, tables);
+    encodedAs(RowsPlan, plan);
+  } catch (error) {
+    throw asRefusal(error, plan, tables);
+  }
 };
 
 /** Throws Refusal. */
@@ -120,11 +150,7 @@ export const checkAggregates = (
   const plan = assemble(over, drafts);
   try {
     const resolved = resolvedPlan(plan, tables);
-    const [issue] = (isJoin(plan) ? JoinPlan : SqlPlan).safeParse(plan).error?.issues ?? [];
-    if (issue)
-      throw new PlanError('TooLarge', 'this has more parts than a plan takes; simplify it', issue.path.map(String));
-    const sqlPlan = encodeSqlPlan(plan);
-    decodeReportPlan(sqlPlan);
+    const sqlPlan = encodedAs(isJoin(plan) ? JoinPlan : SqlPlan, plan);
     const terms = { sql: text, sqlPlan, others: ' '.repeat(MAX_OTHER_TERMS_BYTES) };
     checkResultSize(terms, resolved);
     // The Vaults are chosen later, and each table has one at least.
@@ -134,8 +160,6 @@ export const checkAggregates = (
         resolved.sides.map(({ domain }) => ({ vault: '', domain })),
       );
   } catch (error) {
-    if (!(error instanceof PlanError)) throw error;
-    const hint = hintFor(error, plan, tables);
-    throw new Refusal(REFUSAL_CODES[error.code], sentencesOf(error, tables) + hint, originAt(plan, error.path));
+    throw asRefusal(error, plan, tables);
   }
 };

@@ -1,0 +1,66 @@
+/** Finds out whether a relation has one row for each person at most. */
+import { valuesOf } from './facts.ts';
+import type { PersonRelation } from './relation.ts';
+import { pointsOf } from './value-set.ts';
+import { column, columnsIn } from './value.ts';
+
+interface PerPerson {
+  readonly hasOneRow: boolean;
+  /** The columns that have the same value in all rows of a person. */
+  readonly fixed: readonly string[];
+}
+
+const known = new WeakMap<PersonRelation, PerPerson>();
+
+const fixedColumns = ({ operator, inputs: [input], columns }: PersonRelation): readonly string[] => {
+  if (!input) return [];
+  const isFixed = (name: string): boolean => perPerson(input).fixed.includes(name);
+  if (operator.op === 'aggregate') return operator.keys.filter(isFixed);
+  if (operator.op === 'project')
+    return operator.columns.filter(({ value }) => columnsIn(value).every(isFixed)).map(({ name }) => name);
+  const joinsOneRow = operator.op === 'join' && operator.on.every(({ left }) => isFixed(left));
+  return columns.filter((name) => (input.columns.includes(name) ? isFixed(name) : joinsOneRow));
+};
+
+const addsNoRows = ({ operator }: PersonRelation): boolean =>
+  ['filter', 'project', 'join', 'window'].includes(operator.op);
+
+/** Whether the column counts all rows of a person through, as for DISTINCT ON (subject). */
+const numbersRows = (relation: PersonRelation, name: string): boolean => {
+  const { operator } = relation;
+  const input = relation.inputs[0];
+  if (!input || !addsNoRows(relation)) return false;
+  if (operator.op === 'window' && operator.functions.some((one) => one.name === name && one.fn === 'rowNumber'))
+    return operator.partition.flatMap(columnsIn).every((key) => perPerson(input).fixed.includes(key));
+  const value = operator.op === 'project' ? operator.columns.find((one) => one.name === name)?.value : column(name);
+  return value?.op === 'column' && input.columns.includes(value.name) && numbersRows(input, value.name);
+};
+
+const keepsOneRow = (relation: PersonRelation): boolean => {
+  const { operator, inputs, columns, facts } = relation;
+  if (operator.op === 'product') return operator.paired === undefined && inputs.every(hasOneRowEach);
+  const isPicked = (name: string): boolean =>
+    numbersRows(relation, name) && pointsOf(valuesOf(column(name), facts), 1) !== undefined;
+  return addsNoRows(relation) && (hasOneRowEach(inputs[0]!) || columns.some(isPicked));
+};
+
+const perPerson = (relation: PersonRelation): PerPerson => {
+  const earlier = known.get(relation);
+  if (earlier) return earlier;
+  const fixed = fixedColumns(relation);
+  const isKeyFixed = relation.uniqueBy?.every((name) => fixed.includes(name)) ?? false;
+  const hasOneRow = isKeyFixed || keepsOneRow(relation);
+  const found = { hasOneRow, fixed: hasOneRow ? relation.columns : fixed };
+  known.set(relation, found);
+  return found;
+};
+
+/** GROUP BY subject, age counts too, if the catalogue says that a person has one age. */
+export const hasOneRowEach = (relation: PersonRelation): boolean => perPerson(relation).hasOneRow;
+
+/** Whether the operators show it, so that the masters need not believe the catalogue. */
+export const isGroupedBySubject = (relation: PersonRelation): boolean => {
+  const { operator, inputs } = relation;
+  if (operator.op === 'aggregate') return operator.keys.length === 0;
+  return operator.op === 'anybody' || (addsNoRows(relation) && isGroupedBySubject(inputs[0]!));
+};
