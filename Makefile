@@ -89,6 +89,6 @@ cluster-down: node_modules ## Stop it; it keeps its caches
 	@node test/cluster/cluster.ts down
 
 .PHONY: clean-cluster
-clean-cluster: node_modules ## Remove every trace of cluster and demo (the tool cache stays: rm -r ~/.cache/symphony-scs)
+clean-cluster: node_modules ## Remove the cluster and the demo's keys (the tool cache stays: rm -r ~/.cache/symphony-scs)
 	@node test/cluster/cluster.ts down --purge --all
 	@node test/demo/clean.ts

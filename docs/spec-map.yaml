@@ -802,7 +802,7 @@ M3:
     The aggregator adds up masked outputs and sees none of them alone. Homomorphic commitments let
     anyone check that the sum is right, and the result proves to the submitter each count and sum
     that it shows. A slice that is silent or sends something else is left out unpaid, as long as no
-    sum with it can be opened. This holds for tasks dispatched from version 3 of the protocol on.
+    sum with it can be opened.
   code:
     - protocol/src/task/masked-sums/masking.ts#maskOutput
     - protocol/src/task/masked-sums/add-masked.ts#addMasked
@@ -920,8 +920,7 @@ J5:
 J6:
   says: >-
     A join gives one answer. Each Vault lets its noise be added to one plan and one set of all sides' rows, and
-    remembers which. The joiner gives no result and no finding for any other. This holds from version 5 of the
-    protocol on.
+    remembers which. The joiner gives no result and no finding for any other.
   code:
     - enclave-sidecar/src/join/binding.ts#bindingOf
     - enclave-sidecar/src/join/joiner.ts#joinSet

@@ -50,7 +50,7 @@ const announceTour = (context: string | undefined): void => {
 
 const handOver = async (scene: DemoScene, context: string | undefined): Promise<void> => {
   const seconds = Math.round(process.uptime());
-  title(`Done in ${seconds} s. The cluster goes on until \`make clean-cluster\`, which removes every trace.`);
+  title(`Done in ${seconds} s. The cluster goes on until \`make clean-cluster\` removes it.`);
   say(`To look around as its administrator: kubectl --kubeconfig ${scene.kubeconfig} get scp -A`);
   title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
   say(await ownQuestion(scene, context === undefined));

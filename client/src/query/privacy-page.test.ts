@@ -25,7 +25,7 @@ test.each(rowsOf('What a budget allows'))('B1, B7: a budget means what the page 
 test.each(rowsOf('What a budget allows', 1))('B7: a count has the cost and error that the page says: %j', (row) => {
   const epsilon = row["a Task's epsilon"]!;
   expect(microRhoIn(row['micro-rho in each Vault']!)).toBe(costOf(epsilon));
-  expect(row['95 % error of a count']).toBe(`±${noiseHalfWidth(1, Number(epsilon), VAULTS)}`);
+  expect(row['95 % error of a count by `spec.query`']).toBe(`±${noiseHalfWidth(1, Number(epsilon), VAULTS)}`);
 });
 
 test.each(tablesIn('concepts/privacy.md').rowsOf('What a partner can learn'))(
