@@ -270,7 +270,7 @@ export class Session {
       new ScsError('NoResult', `task/${metadata.name} holds ${holds}. kubectl symphony result shows it.`);
     const findCatalogue = async () => catalogueOf(proof.bundle, (await this.rules()).genesis);
     if (spec.train) throw noTable('a model');
-    if (spec.sql === undefined)
+    if (spec.sql === undefined || spec.audience)
       return queryAnswer(proof.task, record, result, result.measures && (await findCatalogue()));
     const release = releaseOf(proof.task, opened);
     if (foundBoundsOnly(release)) throw noTable('only the bounds or keys for another Task');

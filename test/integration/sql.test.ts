@@ -143,6 +143,24 @@ test('verify holds the plans of both kinds of Task against their text', async ()
   }
 });
 
+test("an audience by a model's score is kept, replays byte for byte, and verifies", async () => {
+  const model = { kind: 'logistic', label: 'bought', terms: [{ column: 'spent', range: [0, 30_000] }], intercept: -3 };
+  writeFileSync(system.at('model.json'), JSON.stringify({ ...model, coefficients: [0.0002] }));
+  const guide = readFileSync(join(import.meta.dirname, '../../docs/guides/audiences.md'), 'utf8');
+  const manifest = /```yaml\n([^]+?)```/.exec(guide)![1]!;
+  writeFileSync(system.at('audience.yaml'), manifest);
+  expect(await system.command(['submit', '-f', system.at('audience.yaml'), '--dry-run'])).toContain('would be');
+  const ask = ['audience', parse(manifest).spec.sql, '--model', `buys=${system.at('model.json')}`, '--best', '50%'];
+  expect(await system.command([...ask, '--explain'])).toContain('kept by each Vault for 604800 s');
+  const { cells } = await json(...ask, '--epsilon', '0.3', '--name', 'likely');
+  expect(Math.abs(Number(cells[0].count) - 450)).toBeLessThan(150);
+  expect(
+    await system.command(['challenge', 'task/likely', '--vault', 'birch/shoppers', '--reason', 'Too few.']),
+  ).toMatch(/^not_confirmed .* byte for byte/m);
+  await until('it is settled', async () => (await system.command(['status', 'likely'])).includes('completed'), 60_000);
+  expect(await system.command(['verify', 'likely'])).toMatch(/^ok +sql +recomputation/m);
+});
+
 libraryScenes(() => system);
 weeklyReportScene(() => system);
 serveScenes(() => system);

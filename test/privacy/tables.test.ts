@@ -2,12 +2,12 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { resolveTerms } from '@scs/protocol/rules';
-import type { SqlPlan } from '@scs/protocol/sql';
+import { decodeSignedPlan, type SqlPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
-import { assemble, overOf, planReport, sumsStatement } from '@scs/client/planner';
+import { assemble, overOf, planAudience, planReport, sumsStatement } from '@scs/client/planner';
 import { loadPostgres, type Postgres } from '@scs/client/postgres';
 import { statementOver } from '../sql/tables/generate.ts';
 import { catalogueOf, generatedTables, snapshotOfTables, type GeneratedTable } from '../sql/tables/schemas.ts';
@@ -60,6 +60,22 @@ test('B4, B7: a whole task over two tables costs Ann no more than the ledger tak
   );
   expect(leak).toBeUndefined();
   expect(Math.min(...losses.values())).toBeGreaterThan(0.5);
+});
+
+test('B7, T1: an audience in SQL costs Ann no more than the ledger takes, and selects no other by her', async () => {
+  const buyers = 'SELECT subject FROM retail.purchase WHERE subject IN (SELECT subject FROM retail.refund)';
+  const audiences = [{ text: buyers }, { text: `${buyers} GROUP BY subject ORDER BY sum(spend) DESC`, best: '0.5' }];
+  const questions = audiences.map(({ text, best }): AuditQuestion => {
+    const { sqlPlan } = planAudience({ text, name: 'statement' }, { best }, aCatalogueWithRefunds(), postgres);
+    return { title: text, task: aTask().audience(decodeSignedPlan(sqlPlan), best), event: 'nothing' };
+  });
+  const { leak, losses } = await audit(
+    { kind: 'no records', sides: [[...hers, ...refunds(hers), ...others], others] },
+    questions,
+  );
+  expect(leak).toBeUndefined();
+  expect(losses.size).toBe(2);
+  expect(losses.get(buyers)).toBeGreaterThan(0.8);
 });
 
 if (LONG_RUN) {

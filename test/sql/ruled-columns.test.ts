@@ -9,7 +9,7 @@ import { temporaryFolder, writeParquet } from '@scs/executor/testing/parquet.ts'
 import { OwnAttribute, ownOfManifest, type Catalogue } from '@scs/protocol/catalogue';
 import type { Plan } from '@scs/protocol/plan';
 import { resolveTerms, ruleRefusal, type ColumnRead } from '@scs/protocol/rules';
-import { tableOf } from '@scs/protocol/sql';
+import { tableOf, type RowsPlan } from '@scs/protocol/sql';
 import { computing } from '@scs/protocol/testing/compute.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { aJoin } from '@scs/protocol/testing/joins.ts';
@@ -141,6 +141,14 @@ const firstOfTies = planOf(
   [],
   [sum({ fn: 'sum', value: column('x') }, '100000')],
 );
+const spenders: RowsPlan = {
+  domain: DOMAIN,
+  relations: [
+    ...firstOfTies.relations,
+    { op: 'aggregate', input: 1, keys: [], aggregates: [{ name: 'x', fn: 'max', value: column('x') }] },
+  ],
+  rows: { input: 2, columns: [column('x')] },
+};
 const model = {
   kind: 'logistic',
   features: [count('a', is('age', 'old'))],
@@ -159,6 +167,7 @@ const TASKS: readonly (readonly [string, TaskBuilder, readonly string[]])[] = [
   ['a column of another table', asking({ groupBy: 'contacted' }), ['contacted']],
   ["the Vault's own column", asking({ groupBy: OWN }), [OWN]],
   ['an audience', asking({ where: is('category', 'TEA'), audience: { expiresSeconds: 60 } }), ['category']],
+  ['the best part of an audience in SQL', aTask().audience(spenders, '0.5'), ['day', 'spend']],
   ['the ties of a window', aTask().sql(firstOfTies), ['day', 'spend']],
   [
     'a module',

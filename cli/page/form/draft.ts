@@ -8,7 +8,7 @@ export const TEMPLATES = [
   { name: 'Eligibility', asks: 'Who did it often enough?', usage: 'marketing' },
   { name: 'Propensity model', asks: 'Who is likely to?', usage: 'training' },
 ] as const;
-/** These are asked in SQL. SQL keeps no audience and trains no model. */
+/** These are asked as a report, which keeps no audience and trains no model. */
 export const asksInSql = ({ template }: QuestionDraft): boolean => template === 'Count' || template === 'Average';
 type Template = (typeof TEMPLATES)[number];
 

@@ -59,13 +59,16 @@ export const resultFile = async (
 const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';
 export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
   const { session, invocation } = sources;
-  const [{ train, sqlPlan, query }, { catalogue }] = await Promise.all([ownSpec(sources, named), session.rules()]);
+  const [{ train, sqlPlan, query, audience }, { catalogue }] = await Promise.all([
+    ownSpec(sources, named),
+    session.rules(),
+  ]);
   if (train) {
     const json = await sources.commandOutput(result, named, { output: 'json' });
     const card = JSON.parse(json.toString()) as ModelCard;
     return { warnings: [coverageWarning(card.coverage) ?? []].flat(), series: modelSeries(card), card: cardView(card) };
   }
-  if (sqlPlan !== undefined && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
+  if (sqlPlan !== undefined && !audience && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
     return { warnings: [FOUND_BOUNDS], series: [] };
   const opened = await session.open(named.name, named);
   const answer = answerView(opened, catalogue, invocation.now());

@@ -1,12 +1,17 @@
-/** `--lookup NAME=FILE`: the submitter's CSV files, read as an import reads them. */
+/** The submitter's files that are written into a statement: `--lookup` and `--model`. */
 import { UsageError } from '@scs/client/core';
-import { lookupOfTexts, type LookupRows } from '@scs/client/planner';
+import { lookupOfTexts, type LookupRows, type SqlSource } from '@scs/client/planner';
 import { MAX_LIST_LENGTH } from '@scs/protocol/sql';
+import { readFittedModel } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 
 export const LOOKUP_HELP =
   '  --lookup NAME=FILE    a CSV file of yours as the table NAME, such as a code list; repeatable. Its rows are signed with the text';
 
+export const MODEL_HELP =
+  '  --model NAME=FILE     a fitted model as the function score(NAME); repeatable. Its formula is signed with the text';
+
+/** A lookup is read as an import reads a CSV file. */
 const readLookup = async (name: string, path: string): Promise<LookupRows> => {
   const { csvLayout, csvRows, ImportError } = await import('@scs/ingest');
   try {
@@ -23,15 +28,28 @@ const readLookup = async (name: string, path: string): Promise<LookupRows> => {
   }
 };
 
-/** Throws UsageError. */
-export const lookupsOption = async ({ texts }: Pick<Invocation, 'texts'>): Promise<ReadonlyMap<string, LookupRows>> => {
-  const lookups = new Map<string, LookupRows>();
-  for (const text of texts('lookup')) {
+type Given = Pick<Invocation, 'texts'>;
+
+const namedFiles = async <T>(
+  { texts }: Given,
+  option: string,
+  example: string,
+  read: (name: string, path: string) => Promise<T>,
+): Promise<ReadonlyMap<string, T>> => {
+  const files = new Map<string, T>();
+  for (const text of texts(option)) {
     const [, name, path] = /^([^=]+)=(.+)$/s.exec(text) ?? [];
-    if (name === undefined || path === undefined)
-      throw new UsageError('--lookup takes a name and a CSV file, such as codes=codes.csv.');
-    if (lookups.has(name)) throw new UsageError(`--lookup gives ${name} twice. Rename one.`);
-    lookups.set(name, await readLookup(name, path));
+    if (name === undefined || path === undefined) throw new UsageError(`--${option} takes a name and ${example}.`);
+    if (files.has(name)) throw new UsageError(`--${option} gives ${name} twice. Rename one.`);
+    files.set(name, await read(name, path));
   }
-  return lookups;
+  return files;
 };
+
+/** Throws UsageError. */
+export const lookupsOption = (given: Given): Promise<ReadonlyMap<string, LookupRows>> =>
+  namedFiles(given, 'lookup', 'a CSV file, such as codes=codes.csv', readLookup);
+
+/** Throws ScsError. */
+export const modelsOption = (given: Given): Promise<SqlSource['models']> =>
+  namedFiles(given, 'model', "a model's file, such as churn=model.json", async (_, path) => readFittedModel(path));

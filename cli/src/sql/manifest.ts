@@ -28,7 +28,7 @@ import {
   type TaskRunner,
   type Terms,
 } from '@scs/client/sql';
-import { planMismatch, planReport, withKeysOf } from '@scs/client/planner';
+import { planAudience, planMismatch, planReport, withKeysOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import type { CompletedSpec } from '@scs/client/tasks';
 import { rulesWithOverride } from '../genesis/catalogue-file.ts';
@@ -44,6 +44,7 @@ export interface SqlManifest {
   readonly namespace: string | undefined;
   /** Whether the manifest says `quorum: all`. */
   readonly asksAll: boolean;
+  readonly models?: SqlSource['models'];
 }
 
 export interface PlannedManifest extends CompletedSpec {
@@ -144,6 +145,11 @@ const withJoined = (spec: TaskSpec, joined: readonly JoinMember[] | undefined, f
   return { ...spec, join: { vaults: [...joined] }, coordination: { ...coordination, quorum: joined.length } };
 };
 
+const withSignedText = ({ spec, file }: SqlManifest, planned: Pick<Report, 'source' | 'vaults'>): TaskSpec => {
+  const vaults = agreedChoice(planned, spec.coordination.vaults, `spec.coordination.vaults of ${file}`);
+  return { ...spec, sql: planned.source.text, coordination: { ...spec.coordination, ...(vaults && { vaults }) } };
+};
+
 /** Throws ScsError. */
 export const planManifest = async (
   given: Invocation,
@@ -156,18 +162,19 @@ export const planManifest = async (
   if (written.sql === undefined) return { spec: written };
   const invocation = isOffline(given) ? given : withTexts(given, { namespace: manifest.namespace });
   const [{ catalogue, policy }, postgres] = await Promise.all([rulesWithOverride(given, genesis), loadPostgres()]);
-  const report = planReport(
-    { text: written.sql, name: `spec.sql of ${file}` },
-    catalogue,
-    postgres,
-    todayOption(given),
-  );
-  const vaults = agreedChoice(report, written.coordination.vaults, `spec.coordination.vaults of ${file}`);
-  const chosen = {
-    ...written,
-    sql: report.source.text,
-    coordination: { ...written.coordination, ...(vaults && { vaults }) },
-  };
+  const source = { text: written.sql, name: `spec.sql of ${file}`, models: manifest.models };
+  if (written.audience) {
+    const audience = planAudience(source, written.audience, catalogue, postgres, todayOption(given));
+    for (const warning of audience.warnings) given.err(`Warning: ${warning}`);
+    return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
+  }
+  if (written.class === 'compute')
+    throw new ScsError(
+      'ManifestInvalid',
+      `${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`,
+    );
+  const report = planReport(source, catalogue, postgres, todayOption(given));
+  const chosen = withSignedText(manifest, report);
   if (!report.table)
     throw new ScsError('ManifestInvalid', `spec.sql of ${file} reads no table. See kubectl symphony tables.`);
   const isPlanned = chosen.sqlPlan !== undefined && !planMismatch(chosen.sqlPlan, report, tablesOf(catalogue));

@@ -49,7 +49,7 @@ export const option = <T>(
   }
 };
 
-const whole = (most: number) => (text: string, problem: string) =>
+export const whole = (most: number) => (text: string, problem: string) =>
   positive(text.includes('.') ? '' : text, problem, most);
 
 /** Throws UsageError. */

@@ -3,7 +3,7 @@ import { percentText } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { personLossText, privacyLoss } from '@scs/protocol/privacy';
 import { stateAt } from '@scs/protocol/rules';
-import { inOneLine, parameterText, type ReviewedRequest } from '@scs/client/sql';
+import { inOneLine, parameterText, useOfRows, type ReviewedRequest } from '@scs/client/sql';
 
 export interface RequestView {
   readonly now: Date;
@@ -48,6 +48,11 @@ const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | und
   ];
 };
 
+const allowedBy = ({ sqlPlan, terms, statement }: ReviewedRequest): string[] => {
+  if (sqlPlan !== undefined && terms !== undefined) return [useOfRows(terms)];
+  return statement === undefined ? [] : [HIDDEN_TOO];
+};
+
 /** All that an owner is told beside the statement and its plan. The texts are not escaped yet. */
 export const requestFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   const { task, partners, parameters, reason } = request;
@@ -56,7 +61,7 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
     return `${table}: ${read.join(', ') || 'no column'}`;
   });
   return [
-    ['allows', request.statement === undefined ? [] : [HIDDEN_TOO]],
+    ['allows', allowedBy(request)],
     ['reads', columns],
     ['parameters', parameters.map(parameterText)],
     ['partners', partners.length > 0 ? [partners.join(', ')] : []],

@@ -9,6 +9,7 @@ export type { PlannedStatement, PrivateAggregate, Report } from '../sql/planner/
 export { equivalentOf } from '../sql/planner/parse/other-dialects.ts';
 export { todayOf } from '../sql/planner/parse/today.ts';
 export { takeChoices, withChoices, type TableChoices } from '../sql/planner/parse/vault-choice.ts';
+export { planAudience, type PlannedAudience } from '../sql/planner/plan-audience.ts';
 export { planReport } from '../sql/planner/plan-report.ts';
 export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } from '../sql/planner/refusal.ts';
 export { OTHER_KEY } from '../sql/found-keys.ts';

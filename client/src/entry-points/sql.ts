@@ -13,6 +13,7 @@ export {
 } from '../sql/answer/result.ts';
 export {
   ask,
+  epsilonFor,
   findBounds,
   guessedSums,
   plannedRequests,
@@ -76,4 +77,4 @@ export { answerOfTask, foundBoundsOnly, presentationOfTask } from '../sql/task-a
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
-export { reviewRequest, wholePlan, type ReviewedRequest } from '../permissions/whole-plan.ts';
+export { plannedForApproval, reviewRequest, useOfRows, type ReviewedRequest } from '../permissions/whole-plan.ts';

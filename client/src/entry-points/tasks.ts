@@ -25,6 +25,7 @@ export {
   withQuorum,
   type CompletedSpec,
 } from '../task/sign-task.ts';
+export { modelsOfManifest, readFittedModel } from '../task/task-files.ts';
 export {
   availabilityOf,
   availabilityWarnings,

@@ -3,14 +3,16 @@ import { runInNewContext } from 'node:vm';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { isCovered, partsOf, type StatementRequest } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
+import { TaskSpec } from '@scs/protocol/resources';
 import { describePlan } from '../sql/output/plan-text.ts';
 import { assemble, type DraftStatement } from '../sql/planner/assemble/assemble.ts';
 import { distinctAggregates, overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
 import { isOfPlainSums, type PrivateAggregate, type Report } from '../sql/planner/model.ts';
 import { planReport } from '../sql/planner/plan-report.ts';
-import { SqlError } from '../sql/planner/refusal.ts';
+import { SqlError, type SqlSource } from '../sql/planner/refusal.ts';
 import { loadPostgres, type Postgres } from '../sql/postgres.ts';
 import { inOneLine } from './own-rules.ts';
+import { planAudience } from '../sql/planner/plan-audience.ts';
 
 /** A centred mean learns its size from a histogram of the values themselves. */
 const sizingStatements = ({ relation, dimensions, sums, block }: PrivateAggregate): DraftStatement[] => {
@@ -40,11 +42,44 @@ export interface ReviewedRequest extends StatementRequest {
   readonly plan: readonly string[];
 }
 
+const RowsTerms = TaskSpec.pick({ audience: true });
+
+/**
+ * Plans a text as a report, or for the use of its rows that `terms` state. Undefined if it reads no
+ * table. Throws SqlError.
+ */
+export const plannedForApproval = (
+  source: SqlSource,
+  { terms = '{}' }: Pick<StatementRequest, 'terms'>,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today?: string,
+): ReviewedRequest['planned'] => {
+  const { audience } = RowsTerms.parse(JSON.parse(terms));
+  if (audience) {
+    const rows = planAudience(source, audience, catalogue, postgres, today);
+    return { sql: rows.source.text, sqlPlan: rows.sqlPlan };
+  }
+  const report = planReport(source, catalogue, postgres, today);
+  const plan = wholePlan(report);
+  return plan && { sql: report.source.text, sqlPlan: encodeSqlPlan(plan) };
+};
+
+/** Says what a Task does with the rows of its statement. `terms` are those of its request. */
+export const useOfRows = (terms: string): string => {
+  const { audience } = RowsTerms.parse(JSON.parse(terms));
+  if (!audience) return inOneLine(terms);
+  const part =
+    audience.best === undefined ? 'all' : `about the first ${Number((100 * Number(audience.best)).toFixed(4))}%`;
+  const hours = Number((audience.expiresSeconds / 3600).toFixed(2));
+  return `an audience of ${part} of these people, kept for ${hours} h, and its noised size`;
+};
+
 type Checked = Pick<ReviewedRequest, 'statement' | 'problem' | 'planned'>;
 
 const checked = (request: StatementRequest, text: string, catalogue: Catalogue, postgres: Postgres): Checked => {
-  const plan = wholePlan(planReport({ text, name: 'The text' }, catalogue, postgres));
-  const whole = plan && { ...request, sqlPlan: encodeSqlPlan(plan), parameters: [] };
+  const planned = plannedForApproval({ text, name: 'The text' }, request, catalogue, postgres);
+  const whole = planned && { ...request, ...planned, parameters: [] };
   if (!whole || !isCovered(request, [{ ...whole, parts: partsOf(whole) }]))
     return { problem: 'the plan asks for something that the text does not' };
   const statements = postgres.parse(text).flatMap(({ stmt }) => (stmt ? [postgres.deparse(stmt)] : []));

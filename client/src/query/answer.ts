@@ -209,7 +209,7 @@ export const queryAnswer = (
 ): PrintableAnswer => {
   const facts = factsOf(record, result);
   const opened: Opened = { ...facts, spec: task.spec, result, catalogue };
-  const domain = (task.spec.query ?? task.spec.compute)?.domain;
+  const domain = (task.spec.query ?? task.spec.compute ?? record?.plan)?.domain;
   const tasks: PrintableTask[] = [
     { ...taskFactsOf(task, record, result), purpose: 'answer', stored: false, domains: domain ? [domain] : [] },
   ];

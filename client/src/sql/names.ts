@@ -5,3 +5,6 @@ export const nameQuoter = async (): Promise<(name: string) => string> => {
 };
 
 export const quoteLiteral = (text: string): string => `'${text.replaceAll("'", "''")}'`;
+
+/** Quotes a name whether or not it needs it. */
+export const quoteAlways = (name: string): string => `"${name.replaceAll('"', '""')}"`;

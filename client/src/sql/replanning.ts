@@ -1,7 +1,8 @@
 /** Plans the signed text of a Task again, with the planner of this release. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { vaultChoiceText, type TaskSpec } from '@scs/protocol/resources';
-import { decodeReportPlan, tablesOf } from '@scs/protocol/sql';
+import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/resources';
+import { decodeReportPlan, PlanError, tablesOf } from '@scs/protocol/sql';
+import { isCovered, partsOf, questionOf } from '@scs/protocol/rules';
 import type { Presentation } from './answer/presentation.ts';
 import { presentationOf } from './asking/present.ts';
 import { withKeysOf } from './planner/assemble/key-searches.ts';
@@ -9,6 +10,7 @@ import { planMismatch } from './planner/assemble/plan-mismatch.ts';
 import { planReport } from './planner/plan-report.ts';
 import { SqlError } from './planner/refusal.ts';
 import { loadPostgres } from './postgres.ts';
+import { planAudience, type PlannedAudience } from './planner/plan-audience.ts';
 
 export interface Replanned {
   /** The reason why the Task's plan or its Vaults don't follow from its text, if they don't. */
@@ -17,18 +19,36 @@ export interface Replanned {
   readonly presentation?: Presentation | undefined;
 }
 
+const OTHER_VAULTS = 'the SQL text chooses other Vaults';
+const asksChosen = ({ coordination }: TaskSpec, chosen: VaultChoice | undefined): boolean =>
+  !chosen || vaultChoiceText(chosen) === vaultChoiceText(coordination.vaults);
+
+/** Such a Task names no planner, so plans are compared in their normal form. Throws PlanError. */
+const rowsProblem = (spec: TaskSpec, { sqlPlan, vaults }: Pick<PlannedAudience, 'sqlPlan' | 'vaults'>) => {
+  if (!asksChosen(spec, vaults)) return OTHER_VAULTS;
+  const signed = questionOf(spec, '');
+  const planned = { ...signed, sqlPlan, parameters: [] };
+  return isCovered(signed, [{ ...planned, parts: partsOf(planned) }])
+    ? undefined
+    : 'the plan gives other rows than the SQL text';
+};
+
 export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Replanned> => {
   const { sql = '', sqlPlan = '' } = spec;
   try {
-    const report = planReport({ text: sql, name: 'spec.sql' }, catalogue, await loadPostgres());
+    const source = { text: sql, name: 'spec.sql' };
+    const postgres = await loadPostgres();
+    if (spec.audience) return { problem: rowsProblem(spec, planAudience(source, spec.audience, catalogue, postgres)) };
+    const report = planReport(source, catalogue, postgres);
     const isChosen = report.join
       ? report.join.namedVaults.every((name) => spec.join?.vaults.some(({ vault }) => vault === name))
-      : !report.vaults || vaultChoiceText(report.vaults) === vaultChoiceText(spec.coordination.vaults);
-    const problem = isChosen ? planMismatch(sqlPlan, report, tablesOf(catalogue)) : 'the SQL text chooses other Vaults';
+      : asksChosen(spec, report.vaults);
+    const problem = isChosen ? planMismatch(sqlPlan, report, tablesOf(catalogue)) : OTHER_VAULTS;
     if (problem) return { problem };
     const plan = decodeReportPlan(sqlPlan);
     return { presentation: presentationOf(withKeysOf(report, plan).statements, plan) };
   } catch (error) {
+    if (error instanceof PlanError) return { problem: `the plan is not valid: ${error.message}` };
     if (!(error instanceof SqlError)) throw error;
     return { problem: `the SQL text can't be planned: ${error.reason}` };
   }

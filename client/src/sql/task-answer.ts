@@ -27,8 +27,9 @@ export const catalogueOf = (bundle: ProofBundle, genesis: Genesis): Catalogue | 
 export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>
   plan.statements.every((statement) => statement.kind === 'lengths' || searchesKeys(statement));
 
-/** A Task without a presentation is one of release 4, or else it has lost its annotation. */
+/** A report without a presentation is one of release 4, or else it has lost its annotation. */
 export const replanWithoutPresentation = async (spec: TaskSpec, catalogue: Catalogue): Promise<Replanned> => {
+  if (spec.class !== 'query') return replan(spec, catalogue);
   const released = await replanAsRelease4(spec, catalogue);
   if (released.problem === undefined) return released;
   const current = await replan(spec, catalogue);

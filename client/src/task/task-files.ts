@@ -9,12 +9,14 @@ import { MAX_MODULE_BYTES, TrainedModel } from '@scs/protocol/plan';
 import { moduleDigest } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
 import { decodeText, fileReadError } from '../files/text-file.ts';
-import { parseWithSchema, parseYaml } from '../files/yaml-file.ts';
+import { parseWithSchema, parseYaml, parseYamlWithSchema } from '../files/yaml-file.ts';
+import { FittedModel } from '../fit/model-file.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 const Filed = z.looseObject({ file: z.string() });
 const WithProgram = z.looseObject({ program: Filed });
 const WithScore = z.looseObject({ score: Filed });
+const WithModels = z.looseObject({ models: z.record(z.string(), z.string()) });
 
 const bytesOf = (path: string, what: string): Buffer => {
   try {
@@ -62,5 +64,21 @@ const withModel = (spec: Fields, folder: string): Fields => {
 };
 
 /** Throws ScsError. */
+export const readFittedModel = (path: string): FittedModel =>
+  parseYamlWithSchema(FittedModel, decodeText(bytesOf(path, 'a model'), path), path, 'ModelInvalid');
+
+/** Reads the files of `spec.audience.models`, for the planner. Throws ScsError. */
+export const modelsOfManifest = (spec: Fields, manifest: string): ReadonlyMap<string, FittedModel> => {
+  const files = Object.entries(WithModels.safeParse(spec['audience']).data?.models ?? {});
+  return new Map(files.map(([name, file]) => [name, readFittedModel(resolve(dirname(manifest), file))]));
+};
+
+/** The planner writes these models into the text, so the signed spec has no field for them. */
+const withoutModels = (spec: Fields): Fields => {
+  const { models, ...audience } = WithModels.safeParse(spec['audience']).data ?? {};
+  return models ? { ...spec, audience } : spec;
+};
+
+/** Throws ScsError. */
 export const withFiles = (spec: Fields, manifest: string): Fields =>
-  withModel(withModule(spec, dirname(manifest)), dirname(manifest));
+  withoutModels(withModel(withModule(spec, dirname(manifest)), dirname(manifest)));

@@ -1,7 +1,7 @@
 /** The schemas of the custom resources. */
 export { ChallengeSpec, ChallengeStatus, challengeTargets, type Challenge } from './challenge.ts';
 export { API_VERSION, Condition, GROUP, Proof, VERSION } from './common.ts';
-export { Compute, Program } from './compute.ts';
+export { Audience, MAX_AUDIENCE_SCORE, Compute, Program } from './compute.ts';
 export { customResourceDefinition, rootSchema, type Schema } from './crd.ts';
 export type { Definition } from './definition.ts';
 export { definitions } from './definitions.ts';

@@ -1,13 +1,20 @@
 /** The executor gives each person the row that plain SQL gives. */
 import { afterAll, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
-import { resolveTerms } from '@scs/protocol/rules';
+import { questionOf, resolveTerms } from '@scs/protocol/rules';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { planRows } from '@scs/client/internal/sql/planner/plan-rows.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { LocalSnapshot } from '@scs/trial';
+import type { TaskSpec } from '@scs/protocol/resources';
+import { decodeSignedPlan, priceFactorOf } from '@scs/protocol/sql';
+import { Chance } from '@scs/protocol/testing/sql-generator.ts';
+import { planAudience } from '@scs/client/planner';
+import { reviewRequest } from '@scs/client/sql';
+import type { FittedModel, ModelTerm, ModelTree } from '@scs/client/internal/fit/model-file.ts';
+import { sqlCheck } from '@scs/client/internal/verify/sql.ts';
 import { aHospitalCatalogue, COLUMNS, someRows, writeTable, type TableName } from './hospital.ts';
 
 const catalogue = aHospitalCatalogue();
@@ -81,4 +88,110 @@ test.each([
   ['SELECT p.subject FROM patient p JOIN purchase USING (email)', /can't be matched by email/],
 ])('the planner refuses the rows of %s', (text, reason) => {
   expect(() => planned(text)).toThrow(reason);
+});
+
+const age: ModelTerm = { column: 'age', range: [2, 60] };
+const terms: ModelTerm[] = [age, { column: 'sex', value: 'M' }, { column: 'dose', range: [0, 50] }];
+const common = { label: 'died', terms, intercept: -0.5 };
+const chance = new Chance(3);
+const aTree = (depth: number): ModelTree => {
+  if (depth === 0) return (chance.below(2001) - 1000) / 4096;
+  const term = chance.below(terms.length);
+  return { term, above: term === 1 ? 0.5 : chance.below(64) + 1 / 3, no: aTree(depth - 1), yes: aTree(depth - 1) };
+};
+const models = new Map<string, FittedModel>([
+  ['line', { ...common, kind: 'linear', coefficients: [0.000_001_234_567, -2, 0.25] }],
+  ['odds', { ...common, kind: 'logistic', coefficients: [-0.04, 1, 0.03] }],
+  ['trees', { ...common, kind: 'trees', trees: Array.from({ length: 32 }, () => aTree(3)) }],
+  ['torn', { ...common, kind: 'linear', coefficients: [1] }],
+]);
+const PEOPLE =
+  'SELECT subject, age, sex, avg(dose) AS dose FROM patient JOIN prescription USING (subject) GROUP BY 1, 2, 3';
+
+const audienceOf = (text: string, best?: string): TaskBuilder => {
+  const { source, sqlPlan } = planAudience({ text, name: 'statement', models }, { best }, catalogue, postgres);
+  return aTask().audience(decodeSignedPlan(sqlPlan), best).with({ sql: source.text });
+};
+
+test.each([
+  "SELECT subject FROM diagnosis WHERE code = 'E11'",
+  "SELECT subject FROM patient EXCEPT SELECT subject FROM prescription WHERE drug = 'insulin'",
+  'SELECT subject FROM patient WHERE age > 5 UNION SELECT subject FROM prescription WHERE dose > 40',
+  'SELECT DISTINCT subject, code FROM diagnosis JOIN prescription USING (subject) WHERE started > seen',
+  `SELECT subject FROM (${PEOPLE}) p WHERE score(odds, p) > 0.5`,
+])('T1: the audience has the people of %s', async (text) => {
+  const task = audienceOf(text);
+  const truth = new Set(plainRows(task.spec().sql!).map(([subject]) => subject));
+  expect(truth.size).toBeGreaterThan(5);
+  expect(new Set((await executed(task)).keys())).toEqual(truth);
+});
+
+test.each([
+  ['dose - 4.5', 'DESC', 'max(dose) DESC'],
+  ['dose * 1000000000000', 'ASC', 'min(dose)'],
+  ['dose / 100000000.0', 'DESC', 'max(dose) DESC'],
+  ['started', 'DESC', 'max(started) DESC'],
+])('T1: the scores for ORDER BY %s %s rank people by their first row', async (key, direction, first) => {
+  const scores = await executed(
+    audienceOf(`SELECT subject, ${key} AS k FROM prescription ORDER BY k ${direction}`, '0.1'),
+  );
+  const rankOf = (own = 0) => String(1 + [...scores.values()].filter((other = 0) => other > own).length);
+  const truth = plainRows(`SELECT subject, rank() OVER (ORDER BY ${first} NULLS LAST) FROM prescription GROUP BY 1`);
+  expect(truth.map(([subject]) => [subject, rankOf(scores.get(subject!))])).toEqual(truth);
+});
+
+/** The prediction as the model's file defines it. `row` has the text of each term's column. */
+const predicted = (model: FittedModel, row: readonly (string | null)[]): number => {
+  const values = model.terms.map((term, i) =>
+    'value' in term ? Number(row[i] === term.value) : Math.max(term.range[0], Math.min(term.range[1], Number(row[i]))),
+  );
+  const leaf = (tree: ModelTree): number =>
+    typeof tree === 'number' ? tree : leaf(values[tree.term]! > tree.above ? tree.yes : tree.no);
+  const parts = model.kind === 'trees' ? model.trees.map(leaf) : model.coefficients.map((one, i) => one * values[i]!);
+  const sum = parts.reduce((a, b) => a + b, model.intercept);
+  return model.kind === 'linear' ? sum : 1 / (1 + Math.exp(-sum));
+};
+
+test.each(['line', 'odds', 'trees'])('score(%s) is the prediction, and NULL if a column is', async (name) => {
+  const text = `SELECT subject, ((score + 10) * 10000000)::bigint FROM (SELECT subject, score(${name}) FROM (${PEOPLE}) p) s`;
+  const { plan, columns } = planRows({ text, name, models }, catalogue, postgres);
+  const scores = await executed(aTask().audience(plan([columns[0]!.expression]), '0.1'));
+  for (const [subject, ...row] of plainRows(PEOPLE))
+    expect(scores.get(subject!)! / 1e7 - 10).toBeCloseTo(
+      row.includes(null) ? -10 : predicted(models.get(name)!, row),
+      6,
+    );
+});
+
+test.each([
+  ['SELECT subject FROM patient ORDER BY age', undefined, /add --best 10%/],
+  ['SELECT subject FROM patient ORDER BY age LIMIT 5', undefined, /push another out/],
+  ['SELECT subject FROM patient', '0.1', /as in ORDER BY/],
+  ['SELECT subject FROM patient ORDER BY sex', '0.1', /column 38:[^]*one number or date/],
+  ['SELECT subject FROM patient ORDER BY subject', '0.1', /one number or date/],
+  ['SELECT subject FROM patient ORDER BY age, enrolled', '0.1', /one number or date/],
+  ['SELECT subject FROM patient ORDER BY score(odds)', '0.1', /column 38:[^]*no column dose/],
+  ['SELECT subject FROM patient ORDER BY score(other)', '0.1', /--model other=FILE/],
+  ["SELECT subject FROM patient ORDER BY score('odds')", '0.1', /Write score\(MODEL\)/],
+  ['SELECT subject FROM patient ORDER BY score(torn)', '0.1', /don't fit its terms/],
+  ["SELECT subject FROM patient WHERE subject = 'p1'", undefined, /pick out or show a person/],
+])('the planner refuses the audience %s with the best part %s', (text, best, reason) => {
+  expect(() => audienceOf(text, best)).toThrow(reason);
+});
+
+test("C5: verify and a Vault's owner take an audience's text only if its plan follows from it", async () => {
+  const task = audienceOf(`SELECT subject FROM (${PEOPLE}) p ORDER BY score(trees) DESC`, '0.1');
+  expect(priceFactorOf(planOf(task).sql!)).toBe(1);
+  const problems = async (spec: TaskSpec) => {
+    const rest = { number: 1, time: 0, parameters: [], tables: [], reads: [] };
+    const request = { ...spec, ...questionOf(spec, 'north/main'), ...rest, state: 'waiting' as const };
+    const found = [
+      await sqlCheck({ metadata: { name: 'it' }, spec }, catalogue),
+      await reviewRequest(request, catalogue),
+    ];
+    return found.flatMap(({ problem }) => problem ?? []);
+  };
+  const spec = task.spec();
+  expect(await problems(spec)).toEqual([]);
+  expect(await problems({ ...spec, sql: spec.sql!.replace('DESC', 'ASC') })).toHaveLength(2);
 });

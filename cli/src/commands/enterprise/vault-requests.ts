@@ -2,12 +2,11 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
 import { isCovered, partsOf, stateAt, type Parameter, type StatementRequest } from '@scs/protocol/rules';
-import { encodeSqlPlan } from '@scs/protocol/sql';
 import { connect, findGenesis, rulesInForce } from '@scs/client/cluster';
 import { readText, ScsError, UsageError } from '@scs/client/core';
-import { planReport, SqlError, type SqlSource } from '@scs/client/planner';
+import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { inOneLine, wholePlan } from '@scs/client/sql';
+import { inOneLine, plannedForApproval } from '@scs/client/sql';
 import { membersOf } from '../../governance/members.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
@@ -64,11 +63,15 @@ const parseParameter = (text: string): Parameter => {
   return { column, ...(from && { from }), ...(to && { to }) };
 };
 
-const plannedText = async (source: SqlSource, catalogue: Catalogue, today?: string) => {
-  const report = planReport(source, catalogue, await loadPostgres(), today);
-  const plan = wholePlan(report);
-  if (!plan) throw new UsageError(`${source.name} reads no table, so there is nothing to approve.`);
-  return { sql: report.source.text, sqlPlan: encodeSqlPlan(plan) };
+const plannedText = async (
+  source: SqlSource,
+  use: Pick<StatementRequest, 'terms'>,
+  catalogue: Catalogue,
+  today?: string,
+) => {
+  const planned = plannedForApproval(source, use, catalogue, await loadPostgres(), today);
+  if (!planned) throw new UsageError(`${source.name} reads no table, so there is nothing to approve.`);
+  return planned;
 };
 
 const approveFile = async (invocation: Invocation, vault: string, file: string, { catalogue, members }: Group) => {
@@ -81,7 +84,7 @@ const approveFile = async (invocation: Invocation, vault: string, file: string, 
   if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
   const text = file === '-' ? await invocation.input() : await readText(file, 'SQL');
   const source = { text, name: file, lookups: await lookupsOption(invocation) };
-  const planned = await plannedText(source, catalogue, todayOption(invocation));
+  const planned = await plannedText(source, {}, catalogue, todayOption(invocation));
   const parameters = invocation.texts('parameter').map(parseParameter);
   return decide(invocation, vault, { kind: 'add', submitter, usage, parameters, planned });
 };
@@ -94,7 +97,7 @@ const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Gr
   for (const request of approved) {
     const { number, sql: text = '' } = request;
     try {
-      const { sqlPlan } = await plannedText({ text, name: `Request ${number}` }, catalogue);
+      const { sqlPlan } = await plannedText({ text, name: `Request ${number}` }, request, catalogue);
       const exact = { ...request, parameters: [] };
       const isCurrent = isCovered({ ...exact, sqlPlan }, [{ ...exact, parts: partsOf(exact) }]);
       if (!isCurrent) await decide(invocation, vault, { kind: 'renew', number, sqlPlan });

@@ -33,6 +33,11 @@ export const forAnalysts: readonly ListedCommand[] = [
     load: async () => (await import('../tasks/console.ts')).consoleCommand,
   },
   {
+    words: ['audience'],
+    summary: 'select people in SQL, whom their Vaults keep for a message',
+    load: async () => (await import('../tasks/audience.ts')).audienceCommand,
+  },
+  {
     words: ['serve'],
     summary: "answer psql, pandas and dashboards, in PostgreSQL's protocol",
     load: async () => (await import('../tasks/serve.ts')).serve,

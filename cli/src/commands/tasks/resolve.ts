@@ -6,6 +6,7 @@ import {
   estimateJson,
   estimateLines,
   longestDeadline,
+  modelsOfManifest,
   quorumOfAll,
   readManifest,
   withQuorum,
@@ -78,6 +79,7 @@ ${KUBE_HELP}`,
       name,
       namespace: invocation.text('namespace') ?? namespace,
       asksAll: asksAllVaults(manifest.spec),
+      models: modelsOfManifest(manifest.spec, file),
     };
     const { spec, sql } = await planManifest(invocation, about, genesis, 'stand-in');
     const planned = await resolveTask(spec, genesis);

@@ -86,7 +86,7 @@ ${KUBE_HELP}`,
     const { task } = proof;
     const openedProof = await openProof(proof, keys);
     const opened = openedProof.result;
-    if (task.spec.sql !== undefined) {
+    if (task.spec.sql !== undefined && task.spec.class === 'query') {
       const release = releaseOf(task, openedProof);
       return printSqlResult(invocation, format, task, release, () => catalogueFor(invocation, proof));
     }

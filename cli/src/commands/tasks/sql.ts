@@ -27,7 +27,7 @@ import {
 } from '../../shell/options.ts';
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
-import { LOOKUP_HELP, lookupsOption } from '../../sql/lookups.ts';
+import { LOOKUP_HELP, lookupsOption, MODEL_HELP, modelsOption } from '../../sql/lookups.ts';
 import {
   accuracyOptions,
   askOptions,
@@ -85,7 +85,11 @@ const run = async (invocation: Invocation): Promise<void> => {
   if (format === 'csv' && (explains || checks)) throw new UsageError('--explain and --check take -o text or json.');
   if (invocation.text('out') !== undefined && (explains || checks))
     throw new UsageError('--out takes an answer, and does not go with --explain or --check.');
-  const source = { ...(await sourceOption(invocation, 'sql')), lookups: await lookupsOption(invocation) };
+  const source = {
+    ...(await sourceOption(invocation, 'sql')),
+    lookups: await lookupsOption(invocation),
+    models: await modelsOption(invocation),
+  };
   if (checks) return check(invocation, source, format);
   if (explains) return explain(invocation, source, format);
   if (invocation.text('catalogue') !== undefined) throw new UsageError('--catalogue goes with --check or --explain.');
@@ -122,6 +126,7 @@ A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most 
 
   -f, --file FILE       statements, separated by semicolons; - reads standard input
 ${LOOKUP_HELP}
+${MODEL_HELP}
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
 ${QUESTIONS_HELP}
@@ -149,6 +154,7 @@ ${KUBE_HELP}`,
     ...boundOptions,
     file: { type: 'string', short: 'f' },
     lookup: { type: 'string', multiple: true },
+    model: { type: 'string', multiple: true },
     budget: { type: 'string' },
     ...accuracyOptions,
     epsilon: { type: 'string' },

@@ -8,6 +8,7 @@ import {
   checkQuorum,
   quorumOfAll,
   fitsKubectlApply,
+  modelsOfManifest,
   readManifest,
   signTask,
   vaultsByGenesis,
@@ -97,7 +98,9 @@ const signManifest = async (
   const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
     (seen ??= previewSubmission(invocation, spec, resolve(spec, genesis)));
   const manifest = await read();
-  const asksAll = asksAllVaults(readManifest(manifest.yaml, manifest.file).spec);
+  const { spec: written } = readManifest(manifest.yaml, manifest.file);
+  const asksAll = asksAllVaults(written);
+  const models = modelsOfManifest(written, manifest.file);
   const task = await signTask({
     ...manifest,
     keys,
@@ -111,7 +114,7 @@ const signManifest = async (
     name: invocation.text('name'),
     deadlineSeconds: await fetchLongestDeadline(invocation, genesis),
     complete: (spec, metadata) =>
-      planManifest(invocation, { ...metadata, spec, file: manifest.file, asksAll }, genesis, missingBounds),
+      planManifest(invocation, { ...metadata, spec, file: manifest.file, asksAll, models }, genesis, missingBounds),
     countVaults: async (spec) => countQuorumVaults(invocation, await preview(spec), spec, genesis),
   });
   return { task, preview: () => preview(task.spec) };

@@ -6,7 +6,7 @@ import { formatSym } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { ListedUse, useChecker, type UseQuery } from '@scs/protocol/rules';
 import { connect, findGenesis, rulesInForce, withCurrentMasters } from '@scs/client/cluster';
-import { describePlan, inOneLine, reviewRequest } from '@scs/client/sql';
+import { describePlan, inOneLine, reviewRequest, useOfRows } from '@scs/client/sql';
 import { membersOf, type Member } from '../../governance/members.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../exec.ts';
@@ -48,19 +48,16 @@ type Described = Pick<ShownUse, 'statement' | 'runs' | 'plan'>;
 
 const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Described> => {
   const { sql, sqlPlan, terms, round } = use;
-  if (terms !== undefined)
-    return {
-      statement: null,
-      runs: inOneLine(`${use.class}${round === undefined ? '' : `, round ${round}`}: ${terms}`),
-      plan: [],
-    };
-  if (sqlPlan === undefined) return { statement: null, runs: null, plan: [] };
+  const task = `${use.class}${round === undefined ? '' : `, round ${round}`}`;
+  if (sqlPlan === undefined)
+    return { statement: null, runs: terms === undefined ? null : inOneLine(`${task}: ${terms}`), plan: [] };
   // The review compares only the text with the plan, so the rest of a request may be anything.
   const rest = { number: 1, state: 'approved', time: 0, class: 'query', usage: 'analytics' } as const;
   const request = { ...rest, submitter: use.submitter, parameters: [], tables: [], reads: [], partners: [] };
-  const { statement = null } = await reviewRequest({ ...request, sql, sqlPlan }, catalogue);
+  const { statement = null } = await reviewRequest({ ...request, sql, sqlPlan, terms }, catalogue);
   const { summary, lines } = describePlan(sqlPlan);
-  return { statement, runs: inOneLine(summary), plan: lines };
+  const runs = terms === undefined ? summary : `${task}: ${summary}, for ${useOfRows(terms)}`;
+  return { statement, runs: inOneLine(runs), plan: lines };
 };
 
 const MAX_DESCRIBED = 2000;

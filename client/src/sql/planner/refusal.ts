@@ -1,5 +1,6 @@
 /** Why a statement can't be asked, and where in the text the cause lies. */
 import { ScsError } from '../../errors.ts';
+import type { FittedModel } from '../../fit/model-file.ts';
 import { locationOf } from '../syntax-tree.ts';
 
 export type RefusalCode =
@@ -39,6 +40,8 @@ export interface SqlSource {
   readonly name: string;
   /** Tables of the submitter by their names, which are written into the text. */
   readonly lookups?: ReadonlyMap<string, LookupRows> | undefined;
+  /** The models that score(name) stands for, which are written into the text too. */
+  readonly models?: ReadonlyMap<string, FittedModel> | undefined;
 }
 
 export class SqlError extends ScsError {

@@ -9,10 +9,9 @@ import { as, findAll, walk } from '../../syntax-tree.ts';
 import { Refusal, type LookupRows, type SqlSource } from '../refusal.ts';
 import { edited, type Edit, type EditedText } from './edits.ts';
 import { parseTrees } from './parse.ts';
-import { quoteLiteral } from '../../names.ts';
+import { quoteAlways, quoteLiteral } from '../../names.ts';
 
 const MAX_TEXT_LENGTH = 128;
-const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
 /** Others can read the signed text, and it has little room. So unnamed columns stay out of it. */
 const columnsUsed = ({ columns }: LookupRows, select: SelectStmt): readonly number[] => {
@@ -36,8 +35,8 @@ const definitionOf = (name: string, lookup: LookupRows, select: SelectStmt, at: 
     return type === 'date' && row === 0 ? `${value}::date` : value;
   };
   const rows = lookup.rows.map((cells, row) => `(${used.map((i) => cellText(cells[i] ?? null, i, row)).join(',')})`);
-  const names = used.map((i) => quoteName(lookup.columns[i]!.name));
-  return `${quoteName(name)}(${names.join(', ')}) AS (VALUES ${rows.join(',')})`;
+  const names = used.map((i) => quoteAlways(lookup.columns[i]!.name));
+  return `${quoteAlways(name)}(${names.join(', ')}) AS (VALUES ${rows.join(',')})`;
 };
 
 /** Undefined if the text names none of the lookups. Throws Refusal. */

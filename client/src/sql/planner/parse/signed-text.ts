@@ -3,6 +3,7 @@ import type { Postgres } from '../../postgres.ts';
 import { located, Refusal, type SqlError, type SqlSource } from '../refusal.ts';
 import type { EditedText } from './edits.ts';
 import { withLookups } from './lookup-text.ts';
+import { withScores } from './score-text.ts';
 import { withToday } from './today.ts';
 
 export interface SignedText {
@@ -25,6 +26,8 @@ export const signedText = (given: SqlSource, postgres: Postgres, today: string |
   try {
     const dated = today === undefined ? undefined : withToday(text(), today, postgres);
     add(dated);
+    // A lookup keeps only the columns that the text names, and a model may name some.
+    add(withScores(text(), given.models, postgres));
     add(withLookups(text(), given.lookups, postgres));
     return { source: { name: given.name, text: text() }, today: dated && today, locate };
   } catch (error) {

@@ -1,0 +1,182 @@
+/** `audience`: has each Vault keep the people of a SELECT, and prints their noised number. */
+import { randomBytes } from 'node:crypto';
+import { formatEpsilon, formatSym } from '@scs/protocol/core';
+import type { Genesis, Policy } from '@scs/protocol/governance';
+import { API_VERSION, TaskSpec, type Audience } from '@scs/protocol/resources';
+import { vaultLimit } from '@scs/protocol/rules';
+import { connect, findGenesis, isOffline, rulesInForce } from '@scs/client/cluster';
+import { readPublicFile, UsageError, withTexts } from '@scs/client/core';
+import { planAudience, type PlannedAudience } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
+import { agreedChoice, DEFAULT_BUDGET_PERCENT, epsilonFor, Session, vaultsOption } from '@scs/client/sql';
+import { checkQuorum, longestDeadline, quorumOfAll, signTask, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import {
+  formatOf,
+  GENESIS_HELP,
+  genesisOptions,
+  keysIfGiven,
+  keysOf,
+  keysOptions,
+  KUBE_HELP,
+  kubeOptions,
+} from '../../shell/options.ts';
+import { LOOKUP_HELP, lookupsOption, MODEL_HELP, modelsOption } from '../../sql/lookups.ts';
+import { askOptions, option, progressPrinter, sourceOption, todayOption, whole } from '../../sql/options.ts';
+import { FORMATS, printAnswer } from '../../sql/print.ts';
+import { fetchAvailability, PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
+import { resolvedJson, resolvedLines, resolveTask, withAvailability } from '../../task/resolve-task.ts';
+import { createOrReplace } from '../../task/reuse-name.ts';
+
+const USAGE = 'marketing';
+const DEFAULT_DAYS = 7;
+const MAX_DAYS = 90;
+const DAY_SECONDS = 86_400;
+const VALID_SECONDS = 900;
+/** It stands in until the price is known. */
+const ANY_FEE = '1000000000';
+
+const audienceOption = (invocation: Invocation): Audience => {
+  const days = option(invocation, 'days', `a whole number up to ${MAX_DAYS}`, whole(MAX_DAYS)) ?? DEFAULT_DAYS;
+  const best = option(invocation, 'best', 'a share above 0 and below 100%, such as 10%', (text, problem) => {
+    const percent = Number(/^(\d{1,2}(?:\.\d{1,4})?)%$/.exec(text)?.[1] ?? 0);
+    if (percent === 0) throw new UsageError(problem);
+    return (percent / 100).toFixed(6).replace(/0+$/, '');
+  });
+  return { expiresSeconds: days * DAY_SECONDS, ...(best && { best }) };
+};
+
+/** The epsilon that takes this part of a submitter's budget, or the most that one Task may have. */
+const epsilonOfBudget = (percent: number, { tables }: PlannedAudience, policy: Policy): string => {
+  const { actorShareBasisPoints, maxEpsilonPerTask } = policy.privacy;
+  const limit = vaultLimit(policy, USAGE, Math.max(...tables.map(({ overlapBound }) => overlapBound)));
+  const epsilon = epsilonFor((Number(limit) / 1e6) * (actorShareBasisPoints / 10_000) * (percent / 100));
+  return formatEpsilon(epsilon < maxEpsilonPerTask ? epsilon : maxEpsilonPerTask);
+};
+
+/** The spec as far as it follows without the Vaults. */
+const plannedSpec = async (invocation: Invocation, { catalogue, policy }: Genesis): Promise<TaskSpec> => {
+  const { budget = DEFAULT_BUDGET_PERCENT, epsilon, vaults: chosen, maxFee = ANY_FEE } = askOptions(invocation);
+  const audience = audienceOption(invocation);
+  const source = {
+    ...(await sourceOption(invocation, 'audience')),
+    lookups: await lookupsOption(invocation),
+    models: await modelsOption(invocation),
+  };
+  const planned = planAudience(source, audience, catalogue, await loadPostgres(), todayOption(invocation));
+  if (planned.today) invocation.err(`current_date is ${planned.today}.`);
+  for (const warning of planned.warnings) invocation.err(`Warning: ${warning}`);
+  const vaults = agreedChoice(planned, vaultsOption(chosen), '--vaults');
+  const keys = keysIfGiven(invocation);
+  return TaskSpec.parse({
+    ...PLACEHOLDER_SUBMITTER,
+    ...(keys !== undefined && { submitter: (await readPublicFile(keys)).address }),
+    class: 'compute',
+    usage: USAGE,
+    sql: planned.source.text,
+    sqlPlan: planned.sqlPlan,
+    audience,
+    privacy: {
+      epsilon: epsilon ?? epsilonOfBudget(budget, planned, policy),
+      minimumResultCardinality: policy.privacy.minimumResultCardinality,
+    },
+    coordination: { quorum: 1, ...(vaults && { vaults }) },
+    maxFee,
+    deadlineSeconds: longestDeadline(policy),
+  });
+};
+
+/** Sets the quorum and the fee by the Vaults that take the Task. Throws ScsError. */
+const quoted = async (invocation: Invocation, planned: TaskSpec, rules: Genesis) => {
+  const options = askOptions(invocation);
+  const rough = resolveTask(planned, rules, undefined);
+  const vaults = isOffline(invocation) ? undefined : await fetchAvailability(invocation, planned, rough);
+  const quorum = options.quorum ?? (vaults ? quorumOfAll(vaults) : vaultsByGenesis(rules, planned));
+  if (vaults) checkQuorum(vaults, quorum, rough.plan);
+  const resolved = vaults ? withAvailability(rough, vaults, quorum) : { ...rough, quorum };
+  const maxFee = options.maxFee === undefined ? (resolved.price ?? resolved.quotes.at(-1)!).amount : resolved.maxFee;
+  return { spec: { ...withQuorum(planned, quorum), maxFee: formatSym(maxFee) }, resolved: { ...resolved, maxFee } };
+};
+
+/** Returns the name of the new Task. */
+const create = async (invocation: Invocation, { resultKey: _placeholder, ...spec }: TaskSpec, genesis: Genesis) => {
+  const kube = connect(invocation);
+  const metadata = { name: `audience-${randomBytes(4).toString('hex')}` };
+  const task = await signTask({
+    yaml: JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata, spec }),
+    file: 'The audience',
+    name: invocation.text('name'),
+    keys: keysOf(invocation),
+    genesis,
+    namespace: kube.namespace,
+    now: invocation.now(),
+    validSeconds: VALID_SECONDS,
+  });
+  await createOrReplace(kube, task, false);
+  return task.metadata.name;
+};
+
+const run = async (invocation: Invocation): Promise<void> => {
+  const explains = invocation.flag('explain');
+  const format = formatOf(invocation, FORMATS);
+  if (explains && format === 'csv') throw new UsageError('--explain takes -o text or json.');
+  const { genesis } = await findGenesis(invocation, () => connect(invocation));
+  const settings = explains ? invocation : withTexts(invocation, { namespace: connect(invocation).namespace });
+  const { catalogue, policy } = await rulesInForce(settings, genesis);
+  const rules = { ...genesis, catalogue, policy };
+  const { spec, resolved } = await quoted(settings, await plannedSpec(settings, rules), rules);
+  if (explains) return invocation.out(format === 'json' ? resolvedJson(resolved) : resolvedLines(resolved).join('\n'));
+  for (const warning of resolved.warnings) invocation.err(warning);
+  const name = await create(settings, spec, genesis);
+  printAnswer(invocation, format, await new Session(settings).open(name, { onProgress: progressPrinter(invocation) }));
+  invocation.err(
+    `Each Vault keeps its part. Its operator sends it with: kubectl symphony vault activate VAULT --task ${name} --message TEXT`,
+  );
+};
+
+export const audienceCommand: CliCommand = {
+  help: `kubectl symphony audience "SELECT subject FROM ... WHERE ..." --keys FOLDER [--explain]
+kubectl symphony audience "SELECT subject FROM ... ORDER BY score(NAME) DESC" --best 10% --model NAME=FILE --keys FOLDER
+
+Each Vault keeps the people whom the statement selects, if they consent to marketing. You learn only their noised number.
+The Vault's operator sends them your message, with "vault activate".
+
+  -f, --file FILE       the statement; - reads standard input
+  --best PERCENT        keep about this share in each Vault, the first by ORDER BY
+${MODEL_HELP}
+${LOOKUP_HELP}
+  --days N              how long the Vaults keep the audience (default ${DEFAULT_DAYS})
+  --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
+  --budget PERCENT      spend this share of your budget for marketing (default ${DEFAULT_BUDGET_PERCENT}%)
+  --epsilon E           in place of --budget: epsilon in each Vault
+  --explain             pay nothing: show price, privacy loss and the expected error
+  --today DAY           current_date, as a date or a weekday such as monday for the latest (default: today in UTC)
+  --vaults CHOICE       ask only these Vaults: names, labels or the largest, such as "region=north, largest 10"
+  --quorum N            the fewest Vaults that must answer (default all)
+  --max-fee SYM         refuse to pay more
+  --name NAME           the name of the Task
+  -o, --output FORMAT   text, csv or json
+${GENESIS_HELP}
+${KUBE_HELP}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    ...keysOptions,
+    file: { type: 'string', short: 'f' },
+    best: { type: 'string' },
+    model: { type: 'string', multiple: true },
+    lookup: { type: 'string', multiple: true },
+    days: { type: 'string' },
+    budget: { type: 'string' },
+    epsilon: { type: 'string' },
+    explain: { type: 'boolean' },
+    today: { type: 'string' },
+    vaults: { type: 'string' },
+    quorum: { type: 'string' },
+    'max-fee': { type: 'string' },
+    name: { type: 'string' },
+    output: { type: 'string', short: 'o', default: 'text' },
+  },
+  arguments: 1,
+  run,
+};
