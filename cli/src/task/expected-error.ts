@@ -104,24 +104,26 @@ const drowningWarnings = (drowned: readonly NumberError[]): string[] =>
   });
 
 /**
- * A noised threshold is off by about THRESHOLD_MISSES / epsilon subjects. It needs THRESHOLD_NEEDS
- * / epsilon subjects to select any (ADR 0058).
+ * A noised threshold is off by about `misses` / epsilon subjects. It takes `needs` / epsilon
+ * subjects to select any (ADR 0058).
  */
-const THRESHOLD_MISSES = 5;
-const THRESHOLD_NEEDS = 15;
+const THRESHOLD = { misses: 5, needs: 15, instead: 'chance or a rule' };
+/** The scores of SQL lie far apart, so a threshold leans toward the edge of a tie (ADR 0124). */
+const THRESHOLD_IN_SQL = { misses: 15, needs: 20, instead: 'WHERE' };
 const thresholdForecast = (
-  { compute, epsilon }: Plan,
+  { compute, epsilon, sql }: Plan,
   subjectsInVault: number,
 ): { errors: ExpectedError[]; warnings: string[] } => {
   const bestPerMillion = compute?.output.kind === 'audience' ? compute.output.bestPerMillion : undefined;
   if (bestPerMillion === undefined) return { errors: [], warnings: [] };
+  const { misses, needs, instead } = sql ? THRESHOLD_IN_SQL : THRESHOLD;
   const overEpsilon = (subjects: number): number => (subjects * 1e6) / Number(epsilon);
-  const needed = (overEpsilon(THRESHOLD_NEEDS) * 1e6) / bestPerMillion;
-  const warning = `A Vault in which fewer than ${grouped(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by chance or a rule.`;
+  const needed = (overEpsilon(needs) * 1e6) / bestPerMillion;
+  const warning = `A Vault in which fewer than ${grouped(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`;
   return {
     errors: [
       {
-        figure: `±${grouped(overEpsilon(THRESHOLD_MISSES))}`,
+        figure: `±${grouped(overEpsilon(misses))}`,
         meaning: "subjects in the size of each Vault's audience, as a rule",
       },
     ],
