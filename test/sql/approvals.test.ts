@@ -12,7 +12,7 @@ import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { catalogueOf } from '@scs/client/internal/sql/task-answer.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { decodeGenesis } from '@scs/protocol/governance';
-import { isCovered, partsOf, type Parameter, type Question, type StatementRequest } from '@scs/protocol/rules';
+import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
@@ -202,8 +202,9 @@ test('a column that is only scanned, and so could break ties, is not covered', (
 });
 
 describe('an owner is shown what will run', () => {
+  const waiting = { number: 1, submitter: '0x1', state: 'waiting', time: 0, class: 'query' } as const;
   const review = (sql: string, runs = sql) =>
-    reviewRequest({ ...questionOf(planOf(runs)), sql, parameters: [] } as unknown as StatementRequest, catalogue);
+    reviewRequest({ ...questionOf(planOf(runs)), sql, parameters: [], tables: [], reads: [], ...waiting }, catalogue);
 
   test('the text without its comments, and with nothing that steers a terminal', async () => {
     const { statement } = await review(

@@ -2,14 +2,13 @@
 import { expect, test } from 'vitest';
 import { tablesOf } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
-import type { ShownTable } from '@scs/client/sql';
 import { withRulesInComments } from './rule-comments.ts';
 
 test('only a table with a rule gets it in its comment', () => {
   const catalogue = joinCatalogue();
   const table = tablesOf(catalogue)[0]!;
   const shown = { table, rules: [{ vault: 'alder/shoppers', lines: ['All columns.', 'Until 2027-06-30.'] }] };
-  const { domains } = withRulesInComments(catalogue, [shown as unknown as ShownTable]);
+  const { domains } = withRulesInComments(catalogue, [shown]);
   expect(domains.filter((domain) => !catalogue.domains.includes(domain))).toMatchObject([
     {
       name: table.name,

@@ -3,7 +3,10 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { ShownTable } from '@scs/client/sql';
 
 /** A table's description becomes its comment. No plan depends on it. */
-export const withRulesInComments = (catalogue: Catalogue, tables: readonly ShownTable[]): Catalogue => ({
+export const withRulesInComments = (
+  catalogue: Catalogue,
+  tables: readonly Pick<ShownTable, 'table' | 'rules'>[],
+): Catalogue => ({
   ...catalogue,
   domains: catalogue.domains.map((domain) => {
     const rules = tables.find(({ table }) => table.name === domain.name)?.rules ?? [];

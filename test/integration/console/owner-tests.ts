@@ -4,7 +4,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Locator, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ShownUse } from '@scs/cli/internal/vault/log/shown-use.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
@@ -17,8 +17,8 @@ import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { activate } from '../browser/activate.ts';
 import { until } from '../masters/group.ts';
+import { expectText, system, visit } from './rig.ts';
 import { accessibilityViolationsOn } from './screen-checks.ts';
-import type { ConsoleSystem } from './system.ts';
 
 const MAIN = join(import.meta.dirname, '../../../vault/src/main.ts');
 const HOSTILE = String.raw`U&"<img src=x>\001B[2J\202E"`;
@@ -26,7 +26,7 @@ const SHOPPERS = `SELECT age_group, count(DISTINCT subject) AS ${HOSTILE} FROM p
   WHERE purchase_day >= '2017-02-06' AND purchase_day < '2017-03-06' GROUP BY 1`;
 const COFFEE = "SELECT count(DISTINCT subject) FROM purchase WHERE product_group = 'coffee'";
 
-const serveAdmin = async (system: ConsoleSystem, ending: AsyncDisposableStack): Promise<void> => {
+const serveAdmin = async (ending: AsyncDisposableStack): Promise<void> => {
   const { store, manifest, approvals, uses } = system.contexts.get('alder')!;
   const data = system.at('alder/data');
   const common = { store, manifest: {}, log, now: Date.now };
@@ -44,14 +44,11 @@ export NODE_COMPILE_CACHE='${system.at('compiled')}' SCS_DATA='${data}'
   await writeFile(system.at('kubectl'), script, { mode: 0o755 });
 };
 
-const expectText = (on: Locator, text: string | RegExp) =>
-  expect.poll(() => on.innerText(), { interval: 150 }).toMatch(text);
-
-export const ownerTests = (rig: () => { system: ConsoleSystem; visit: (url: string) => Promise<Page> }): void => {
+export const ownerTests = (): void => {
   const ending = new AsyncDisposableStack();
   let link: string;
   const open = async (screen: string, text: string | RegExp): Promise<Page> => {
-    const page = await rig().visit(link);
+    const page = await visit(link);
     await activate(page.getByRole('navigation').getByRole('link', { name: screen }));
     await expectText(page.locator('main'), text);
     return page;
@@ -59,16 +56,16 @@ export const ownerTests = (rig: () => { system: ConsoleSystem; visit: (url: stri
   const expectUsable = async (page: Page, name: string) =>
     expect.soft(await accessibilityViolationsOn(page, `owner-${name}`)).toEqual([]);
   const ask = (text: string, name: string): Promise<string> =>
-    rig().system.command(['sql', text, '--usage', 'personal', '--budget', '5%', '--name', name]).catch(String);
+    system.command(['sql', text, '--usage', 'personal', '--budget', '5%', '--name', name]).catch(String);
   const vaultLog = (...args: string[]) => {
-    const { kubeconfig, at } = rig().system;
+    const { kubeconfig, at } = system;
     const environment = { SCS_GENESIS: at('genesis.bin'), PATH: at('.') };
     return symphony(['vault', 'log', 'shoppers', '-n', 'alder', '--kubeconfig', kubeconfig, ...args], { environment });
   };
 
   beforeAll(async () => {
-    await serveAdmin(rig().system, ending);
-    const { link: its, stop } = await rig().system.startConsole('vault', 'console', 'shoppers', '-n', 'alder');
+    await serveAdmin(ending);
+    const { link: its, stop } = await system.startConsole('vault', 'console', 'shoppers', '-n', 'alder');
     ending.defer(stop);
     link = its;
   });
@@ -77,7 +74,7 @@ export const ownerTests = (rig: () => { system: ConsoleSystem; visit: (url: stri
   test('it shows nothing without its link, and says when no request waits', async () => {
     await using page = await open('Requests', 'No request waits');
     await expectUsable(page, 'no-requests');
-    await using stranger = await rig().visit(page.url());
+    await using stranger = await visit(page.url());
     await expectText(stranger.locator('main'), 'This page needs its link');
     expect(await stranger.content()).not.toContain('shoppers');
   });
@@ -103,7 +100,6 @@ export const ownerTests = (rig: () => { system: ConsoleSystem; visit: (url: stri
   });
 
   test('vault log has all four uses, verified, and prints no control character', async () => {
-    const { system } = rig();
     const isSettled = async () =>
       (await system.tasks()).some(
         ({ metadata, status }) => metadata.name === 'owner-approved' && status?.state === 'completed',
