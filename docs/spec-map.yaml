@@ -497,14 +497,17 @@ C5:
     The enterprise has the last word over its data. Its Vault refuses a task that the masters have
     certified if the Vault's own manifest does not allow the actor, the usage, the enclave or the
     amount. A submitter's rule can also limit tables, columns and its share of the budget, and can
-    require that the owners approve each statement.
+    require that the owners approve each statement. A task then waits for them before it is resolved,
+    and holds no fee and no budget.
   code:
     - protocol/src/rules/members/register-vault.ts#registerVault
     - vault/src/tasks/task-checks.ts#taskRefusal
     - vault/src/store/budget/quotas.ts#quotaProblem
     - protocol/src/rules/permissions/submitter-rule.ts#ruleRefusal
     - protocol/src/rules/permissions/requests.ts#isCovered
+    - protocol/src/rules/permissions/hold.ts#heldTask
   test:
+    - protocol/src/rules/permissions/hold.test.ts
     - protocol/src/rules/members/register-vault.test.ts
     - vault/src/tasks/slice-life.test.ts
     - vault/src/tasks/refuses-certified.test.ts

@@ -13,7 +13,6 @@ import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName } from './kube/client.ts';
 import { kubeConfig } from './kube/kubeconfig.ts';
 import { tryCluster } from './kube/optional-cluster.ts';
-import { ApprovalPending, MAX_APPROVALS, waitForOwners } from './permissions/awaited-approval.ts';
 import { withOwnRules } from './permissions/ruled-quote.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './query/answer.ts';
@@ -25,7 +24,7 @@ import { ask, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
-import { domainObject, slotsOf } from './sql/asking/quote-context.ts';
+import { domainObject } from './sql/asking/quote-context.ts';
 import { quoteOf, type Quote } from './sql/asking/quote.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
@@ -160,7 +159,7 @@ export class Session {
 
   /** Pays nothing. It waits for an equal question that is under way in the cluster. */
   async quote(source: Question, options: QuoteOptions = {}): Promise<Quote> {
-    return (await this.#quoted(await this.#planned(source, options), options)).quote;
+    return (await this.#quoted(await this.#planned(source, options), { ...options, waitForApproval: false })).quote;
   }
 
   async #quoted({ report, rules }: { report: Report; rules: Rules }, options: QuoteOptions) {
@@ -189,6 +188,7 @@ export class Session {
               keys,
               opened: this.#opened,
               onProgress: options.onProgress,
+              waitForApproval: options.waitForApproval === true,
               onCreate: (request) => created.push(request),
             },
             quoteContext,
@@ -210,25 +210,8 @@ export class Session {
       : undefined;
   }
 
-  async ask(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
-    for (let waits = 0; ; waits++) {
-      try {
-        return await this.#askInTurn(source, options);
-      } catch (error) {
-        if (!(error instanceof ApprovalPending) || !options.waitForApproval || waits === MAX_APPROVALS) throw error;
-        const settings = this.#settingsIn(options);
-        const kube = connect(settings);
-        const { tables } = (await this.#planned(source, options)).report;
-        const vaults = async () => (await slotsOf(tables, kube)).flat();
-        await waitForOwners(error, { ...settings, keys: keysOf(settings), vaults, onProgress: options.onProgress });
-        // The rejected Task holds the name that the answer is to have.
-        if (error.task.metadata.name === options.name) await kube.deleteTask(error.task);
-      }
-    }
-  }
-
   /** Questions that share an aggregate take turns, so that the later one finds it stored. */
-  async #askInTurn(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
+  async ask(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
     keysOf(this.#settings);
     const { report, rules } = await this.#planned(source, options);
     const engine = options.answer ?? (await loadPostgres());
@@ -247,7 +230,7 @@ export class Session {
       const settle = this.#tally.reserve(planned);
       return ask(preparation, runner, engine).finally(() => settle(spendingOn(created, quoteContext)));
     });
-    return answer ?? this.#askInTurn(source, options);
+    return answer ?? this.ask(source, options);
   }
 
   async #proof(task: TaskReference, settings: Settings): Promise<TaskProof> {

@@ -7,11 +7,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { decodeRecord } from '@scs/protocol/log';
-import type { SubmitterRule } from '@scs/protocol/resources';
+import { API_VERSION, type SubmitterRule } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { sleep } from '@scs/runtime';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import { activationCommands } from '@scs/vault/internal/activation/commands.ts';
 import { socketPath, startAdmin } from '@scs/vault/internal/admin/socket.ts';
@@ -20,6 +19,7 @@ import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { RuleNotes } from '@scs/vault/internal/permissions/rule-notes.ts';
 import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/tasks/rollback-check.ts';
+import { kubectlOf } from '../cluster/kubectl.ts';
 import type { VaultContext } from '../group/enterprise.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
@@ -37,22 +37,16 @@ const contexts = new Map<string, VaultContext>();
 let system: ConsoleSystem;
 
 /** Registers the Vault's notes as its agent would. */
-const offerNotes = async (context: VaultContext, signal: AbortSignal): Promise<void> => {
+const offerNotes = async (context: VaultContext): Promise<void> => {
   const { masters, store } = context;
   const notes = new RuleNotes(context);
-  let offered: string | undefined;
-  while (!signal.aborted) {
-    await notes.refresh();
-    const { rules } = notes.report!;
-    if (rules[0]?.sealed !== offered) {
-      await refreshedRollbackRefusal(context, 60_000);
-      const leaf = await masters.getLeaf(`vault/${store.vault}`);
-      const { registeredAt: _, ...offer } = decodeRecord('vault', leaf!.value);
-      const next = { ...offer, rules, revision: offer.revision + 1, journal: await peekNextJournalHead(store) };
-      if ((await masters.submit(registerCommand(system.group, next))).ok) offered = rules[0]?.sealed;
-    }
-    await sleep(200, signal);
-  }
+  await notes.refresh();
+  await refreshedRollbackRefusal(context, 60_000);
+  const leaf = await masters.getLeaf(`vault/${store.vault}`);
+  const { registeredAt: _, ...offer } = decodeRecord('vault', leaf!.value);
+  const { rules } = notes.report!;
+  const next = { ...offer, rules, revision: offer.revision + 1, journal: await peekNextJournalHead(store) };
+  expect(await masters.submit(registerCommand(system.group, next))).toMatchObject({ ok: true });
 };
 
 const serveOwner = async (name: string, context: VaultContext): Promise<void> => {
@@ -63,12 +57,7 @@ const serveOwner = async (name: string, context: VaultContext): Promise<void> =>
   const activation = activationCommands({ ...common, keyFolder: undefined });
   const services = { store: context.store, approvals: context.approvals, upkeep, activation };
   ending.adopt(await startAdmin(services, socketPath(data), log), (admin) => admin.close());
-  const stop = new AbortController();
-  const offering = offerNotes(context, stop.signal);
-  ending.defer(() => {
-    stop.abort();
-    return offering;
-  });
+  await offerNotes(context);
 };
 
 const run = (args: readonly string[], input = '') =>
@@ -93,7 +82,11 @@ const asOwner = async (name: string, verb: string, ...more: string[]): Promise<s
 const waitingAt = (name: string): Promise<{ number: number }> =>
   until(
     `a request waits at ${name}`,
-    async () => contexts.get(`${name}/shoppers`)?.approvals.requests.find(({ state }) => state === 'waiting'),
+    async () =>
+      contexts
+        .get(`${name}/shoppers`)
+        ?.approvals.of(rule.actor)
+        .find(({ state }) => state === 'waiting'),
     60_000,
   );
 
@@ -137,10 +130,28 @@ test('a statement waits for both owners, is approved, and completes; so does one
   await asOwner('birch', 'approve', '-f', '-', '--for', 'roastery', '--parameter', 'purchase_day');
   const { code, out, err } = await asking;
   expect(code, err).toBe(0);
-  expect(err).toMatch(/waiting for approval: the owners of .*alder\/shoppers/);
+  expect(err).toMatch(/Waiting for the owners of .*alder\/shoppers/);
   expect(out).toContain('answered by 3 of 3 Vaults');
   expect(await sql(weekly('2017-02-13', '2017-03-13'))).toMatchObject({ code: 0 });
   expect(await asOwner('alder', 'approve', '--renew')).toContain('Request 1 holds as it is');
+});
+
+test('a Task from kubectl apply shows whom it awaits, goes on by itself, and verifies', async () => {
+  const kubectl = await kubectlOf(system.kubeconfig);
+  const { resultKey: _, ...spec } = aTask().epsilon('0.1').quorum(3).spec();
+  const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'applied' }, spec });
+  await writeFile(system.at('applied.yaml'), await system.command(['sign', '-f', '-'], manifest));
+  await kubectl('apply', '-f', system.at('applied.yaml'));
+  const shown = (...more: string[]) =>
+    expect.poll(() => kubectl('get', 'task/applied', '-n', 'roastery', ...more), { interval: 1000, timeout: 120_000 });
+  await shown().toMatch(/accepted +WaitingForOwners/);
+  await asOwner('alder', 'approve', String((await waitingAt('alder')).number));
+  await shown('-o', 'jsonpath={.status.fee.locked} {.status.message}').toMatch(
+    /^0 Waiting for the owners of birch\/shoppers to/,
+  );
+  await asOwner('birch', 'approve', String((await waitingAt('birch')).number));
+  await shown().toContain('completed');
+  expect(await system.command(['verify', 'applied'])).toContain('history');
 });
 
 test('another is declined and costs nothing', async () => {

@@ -3,7 +3,7 @@ import type { Task } from '@scs/protocol/resources';
 import { coverageWarning } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
-import { approvalError } from '@scs/client/tasks';
+import { approvalError, waitsForOwners } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 import { coverageOfStatus } from './task-summary.ts';
 
@@ -36,10 +36,10 @@ export const followTaskToEnd = async (invocation: Invocation, read: () => Promis
       invocation.out(`${elapsed} s  ${step}`);
       shown.add(key);
     }
-    const incomplete = coverageWarning(coverageOfStatus(status));
-    if (incomplete && !shown.has(incomplete)) {
-      invocation.out(incomplete);
-      shown.add(incomplete);
+    const note = waitsForOwners(task) ? status?.message : coverageWarning(coverageOfStatus(status));
+    if (note && !shown.has(note)) {
+      invocation.out(note);
+      shown.add(note);
     }
     if (status?.state && ENDED.has(status.state)) {
       if (status.state !== 'completed')

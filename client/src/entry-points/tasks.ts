@@ -1,5 +1,5 @@
 /** Signs a Task, and opens, saves and verifies its result. */
-export { approvalError, ApprovalPending, MAX_APPROVALS, waitForOwners } from '../permissions/awaited-approval.ts';
+export { approvalError, waitsForOwners } from '../permissions/awaited-approval.ts';
 export { factsOf, type ResultFacts } from '../result/facts.ts';
 export { openProof } from '../result/open-proof.ts';
 export { decodeSavedResult, readProof, readRound, type TaskProof } from '../result/proof.ts';

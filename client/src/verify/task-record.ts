@@ -48,6 +48,7 @@ const part = {
   snapshotCommitment: digest.exactOptional(),
   consentCommitment: digest.exactOptional(),
   refusal: z.strictObject({ code: z.string().max(64), message: z.string().max(1024) }).exactOptional(),
+  missedBefore: z.string().max(64).exactOptional(),
   enclave: EnclaveFile.exactOptional(),
   formerEnclaves: keys.exactOptional(),
   release: z
@@ -95,6 +96,10 @@ const record = {
   locked: amount,
   quote: amount.exactOptional(),
   charge: amount.exactOptional(),
+  hold: z
+    .strictObject({ needed: z.int(), hasWaited: z.boolean(), vaults: z.int(), price: amount, vaultPart: amount })
+    .exactOptional(),
+  resumedAt: time.exactOptional(),
   plan: Plan.exactOptional(),
   training: Training.exactOptional(),
   reservedEpoch: z.int().min(0).exactOptional(),

@@ -6,6 +6,7 @@
 import { parseSym } from '@scs/protocol/core';
 import type { Command, State } from '@scs/protocol/log';
 import { freeBalanceOf, isTerminal } from '@scs/protocol/rules';
+import { awaitsReadmission } from '@scs/protocol/task';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Change } from '../kube/informer.ts';
 import type { Candidates } from './log/log.ts';
@@ -45,6 +46,10 @@ interface WaitingCandidate {
   notBefore: number;
 }
 
+/** A task that is evicted has ended, so this never reads the disk. */
+const isToBeAdmitted = (state: State, uid: string): boolean =>
+  !state.map.has(`task/${uid}`) || (!state.map.isEvicted(`task/${uid}`) && awaitsReadmission(state.head(uid)));
+
 export class CandidateCollector implements Candidates {
   readonly #options: CandidateCollectorOptions;
   readonly #admissions = new Map<string, WaitingCandidate>();
@@ -61,10 +66,26 @@ export class CandidateCollector implements Candidates {
     if (type === 'deleted') {
       this.#admissions.delete(uid);
       void this.checkGone(uid);
-    } else if (
+    } else this.#offer(uid, object);
+  }
+
+  /** Queues the second admission of the tasks whose wait for owners these commands ended. */
+  decided(commands: readonly Command[]): void {
+    for (const command of commands) {
+      if (command.type !== 'vault.answer' || command.statement.answer.kind !== 'willing') continue;
+      const { task } = command.statement;
+      const object = this.#options.tasks().byUid(task);
+      // A master that has not proposed since may still list the first admission.
+      this.#admissions.delete(task);
+      if (object) this.#offer(task, object);
+    }
+  }
+
+  #offer(uid: string, object: TaskObject): void {
+    if (
       !this.#admissions.has(uid) &&
       this.#admissions.size < MAX_WAITING &&
-      !this.#options.state().map.has(`task/${uid}`) &&
+      isToBeAdmitted(this.#options.state(), uid) &&
       !this.#options.mayBeForgotten(object)
     ) {
       const seen = parseTaskObject(object, this.#options.state());
@@ -112,7 +133,7 @@ export class CandidateCollector implements Candidates {
     if (!this.#options.mayAdmit()) return commands;
     for (const [uid, waiting] of this.#admissions) {
       if (commands.length >= MAX_CANDIDATES) break;
-      if (state.get('task', uid)) this.#admissions.delete(uid);
+      if (!isToBeAdmitted(state, uid)) this.#admissions.delete(uid);
       else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(state, waiting, nowMs, isFresh || confirms))
         commands.push(waiting.command);
     }

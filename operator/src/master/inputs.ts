@@ -43,7 +43,7 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
   const maxEscrowAgeMs = (): number => policyInForce({ genesis, state: log().state() }).settlement.maxEscrowAgeMs;
   const accounts = genesis.actors.filter((a) => a.role !== 'producer').map((a) => a.address);
   const mayBeForgotten = ({ metadata }: TaskObject): boolean =>
-    o.archiveBatches.mayHaveForgotten(metadata, log().state());
+    !log().state().map.has(`task/${metadata.uid}`) && o.archiveBatches.mayHaveForgotten(metadata, log().state());
   const shared = { ...o, accounts, mayBeForgotten, state: () => log().state() };
   let isListed = false;
 

@@ -61,6 +61,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
   const { tasks, blobs, streams, projector, effects, gas, archivist, forgetting, events } = consumers;
   log.onDecided(({ block }) => {
     activity.note(block.commands);
+    inputs.proposer.decided(block.commands);
     if (block.commands.some((c) => c.type === 'chain.observed' || c.type === 'actor.register')) reader.drop();
   });
 

@@ -98,6 +98,10 @@ export const INTRODUCED_IN = {
   boundJoins: 5,
   /** A Vault's offer shows each submitter its own rule (ADR 0119). */
   sealedRules: 5,
+  /** A task waits for the owners who must approve it, before it is resolved (ADR 0123). */
+  waitingForOwners: 5,
+  /** A Vault can find the tasks that ended or went on without its answer (ADR 0123). */
+  missedTasks: 5,
   /** A change of the policy can also close the epoch. */
   closingProposals: 5,
   /** A policy can state one privacy limit for a year (ADR 0101). */

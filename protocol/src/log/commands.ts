@@ -134,6 +134,9 @@ export const VaultAnswer = z.strictObject({
       journal: z.strictObject({ sequence: z.bigint().min(0n), head: key }),
     }),
     z.strictObject({ kind: z.literal('refused'), code: z.string().regex(/^[A-Z][A-Za-z]{2,40}$/), message: sentence }),
+    // These two come before a task is resolved (ADR 0123). `until` is in milliseconds since 1970.
+    z.strictObject({ kind: z.literal('willing') }),
+    z.strictObject({ kind: z.literal('waiting'), until: z.int().min(0) }),
   ]),
 });
 const counter = z.bigint().min(0n);

@@ -5,6 +5,7 @@ import { usages } from '../governance/policy.ts';
 
 export const MAX_RULES = 32;
 export const DEFAULT_WAIT_DAYS = 7;
+export const MAX_WAIT_DAYS = 90;
 
 export const SubmitterRule = z.object({
   actor: ActorReference.describe('Name or address of the submitter. The rule permits it, so leave it out of `actors`.'),
@@ -38,7 +39,7 @@ export const SubmitterRule = z.object({
   waitDays: z
     .int()
     .min(0)
-    .max(90)
+    .max(MAX_WAIT_DAYS)
     .optional()
     .describe(`How long a new statement waits for approval; absent = ${DEFAULT_WAIT_DAYS}. With 0 it is refused.`),
 });

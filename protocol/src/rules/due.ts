@@ -16,8 +16,10 @@ const MAX_NEXT = 200;
 const commandOf = ([kind, uid]: readonly string[]): Command =>
   kind === 'resolve' ? { type: 'task.resolve', uid: uid! } : { type: 'task.dispatch', uid: uid! };
 /** False for queued work that a cancel or a deadline has made obsolete. `trimNext` removes it. */
-export const isOpen = (state: Pick<State, 'get'>, [kind, uid]: readonly string[]): boolean =>
-  state.get('task', uid!)?.state === (kind === 'resolve' ? 'accepted' : 'resolving');
+export const isOpen = (state: Pick<State, 'get'>, [kind, uid]: readonly string[]): boolean => {
+  const task = state.get('task', uid!);
+  return task?.state === (kind === 'resolve' ? 'accepted' : 'resolving') && !task.hold;
+};
 
 /**
  * Returns the commands that are due at `now` (log time in milliseconds), in the order to propose

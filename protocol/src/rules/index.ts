@@ -60,6 +60,8 @@ export {
   type Question,
   type Standing,
 } from './permissions/requests.ts';
+export { lastMissedIndex } from './uses/missed-tasks.ts';
+export { APPROVAL_EXPIRED } from './permissions/hold.ts';
 export { allowsColumn, allowsTable, hasEnded, ruleRefusal } from './permissions/submitter-rule.ts';
 export { encodeTaskProof, useChecker } from './uses/use-proof.ts';
 export { shownMonths, VaultSummary } from './uses/vault-summary.ts';

@@ -14,6 +14,7 @@ import type { TaskState } from '../resources/task.ts';
 import type { TaskRecord } from '../task/task-record.ts';
 import {
   aggregatorOf,
+  isHeld,
   isParent,
   isReleased,
   type DispatchedTask,
@@ -46,6 +47,7 @@ import { fixSurvivors } from './execution/release.ts';
 import { adoptCatalogue } from './governance/catalogue-versions.ts';
 import { hasStarted, nextPodDeadline, partsWithoutPod, waitsForPods } from './execution/slice-window.ts';
 import { endUnlessRunning } from './execution/training.ts';
+import { onHoldDeadline } from './permissions/hold.ts';
 import { listedFor } from './resolution/width.ts';
 import { adoptVersion } from './common/versions.ts';
 import { passReviewDeadlines } from './challenges/reviews.ts';
@@ -127,6 +129,7 @@ const taskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
   const task = draft.get('task', uid);
   if (!task || task.deadline > ctx.time || task.readyAt !== undefined) return;
   if (isParent(task)) endUnlessRunning(draft, task, ctx);
+  else if (isHeld(task)) onHoldDeadline(draft, task, ctx);
   else passDeadline(draft, task, task.state, ctx);
 };
 const entryDue = (draft: Draft, entry: string, ctx: RuleContext): void => {

@@ -144,6 +144,9 @@ export { SUBJECT_ID_LIMIT, SubjectSet } from './subject-set.ts';
 export { partStates, type EnclaveRecord, type HistoryEntry, type TaskRecord, type VaultPart } from './task-record.ts';
 export {
   aggregatorOf,
+  awaitsOwners,
+  awaitsReadmission,
+  isHeld,
   isParent,
   isUnreleased,
   mayAggregate,
@@ -151,6 +154,7 @@ export {
   survivingParts,
   wasDispatched,
   type DispatchedTask,
+  type HeldTask,
   type ParentTask,
   type ReleasedPart,
 } from './task-stages.ts';

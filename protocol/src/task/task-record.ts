@@ -40,6 +40,8 @@ export interface VaultPart {
   readonly snapshotCommitment?: string;
   readonly consentCommitment?: string;
   readonly refusal?: { readonly code: string; readonly message: string };
+  /** If the Vault may have missed this task, the uid of the last such task before it. */
+  readonly missedBefore?: string;
   /** Current enclave; a restarted pod replaces it until the part has been used. */
   readonly enclave?: EnclaveRecord;
   /** The seal keys of replaced enclaves, which are never accepted again. */
@@ -63,6 +65,17 @@ export interface HistoryEntry {
   readonly time: number;
   readonly reason?: string;
 }
+/** While a task is held, its parts are the Vaults with a rule that are not willing yet. */
+export interface Hold {
+  /** The quorum needs this many of the parts. With 0, the task is to be admitted again. */
+  readonly needed: number;
+  /** The task has given up its lock, to wait for a Vault's owners. */
+  readonly hasWaited: boolean;
+  /** Owners see their earnings and the privacy loss by these: all Vaults, price and budget. */
+  readonly vaults: number;
+  readonly price: bigint;
+  readonly vaultPart: bigint;
+}
 export interface TaskRecord {
   readonly uid: string;
   readonly namespace: string;
@@ -82,6 +95,9 @@ export interface TaskRecord {
   readonly locked: bigint;
   readonly quote?: bigint;
   readonly charge?: bigint;
+  readonly hold?: Hold;
+  /** The log time at which its hold ended. A task is held once at most (C5). */
+  readonly resumedAt?: number;
   readonly plan?: Plan;
   /** The parent of a training has this in place of a plan, parts, an envelope and a batch (I1). */
   readonly training?: Training;

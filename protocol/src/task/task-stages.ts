@@ -28,6 +28,14 @@ export type TaskIn<S extends TaskState> = Stages[S];
 export type ParentTask = With<TaskRecord, 'training'>;
 export const isParent = (task: TaskRecord): task is ParentTask => task.training !== undefined;
 
+/** The task asks the Vaults that have a rule for its submitter, before it is resolved (C5). */
+export type HeldTask = With<TaskRecord, 'hold'>;
+export const isHeld = (task: TaskRecord): task is HeldTask => task.state === 'accepted' && task.hold !== undefined;
+export const awaitsReadmission = (task: Pick<TaskRecord, 'state' | 'hold'> | undefined): boolean =>
+  task?.state === 'accepted' && task.hold?.needed === 0;
+/** The Vault has put the statement of a held task before its owners. */
+export const awaitsOwners = ({ state, refusal }: VaultPart): boolean => state === 'asked' && refusal !== undefined;
+
 export const isIn = <S extends TaskState>(task: TaskRecord, state: S): task is TaskIn<S> & { readonly state: S } =>
   task.state === state && !isParent(task);
 /** These two predicates stay true for the rest of the task's life. */

@@ -105,7 +105,13 @@ export const answerCommand = (
         consentCommitment: digestOf(`consent ${vault} ${task.uid}`),
         journal: journalAt(vault, sequence),
       } as const);
-  const statement = { task: task.uid, vault, answer };
+  return signedAnswer(group, { task: task.uid, vault, answer });
+};
+export const signedAnswer = (
+  group: Group,
+  statement: CommandOf<'vault.answer'>['statement'],
+): CommandOf<'vault.answer'> => {
+  const { vault } = statement;
   return {
     type: 'vault.answer',
     statement,

@@ -73,6 +73,13 @@ export const approvals = scene("C5: the club's owners decide what may be asked",
       PATIENCE_MS,
       async () => (await club('get', 'events')).includes('ApprovalRequested') || undefined,
     );
+    await until(
+      'kubectl to show that the Task waits',
+      PATIENCE_MS,
+      async () =>
+        /approved\S* .*accepted +WaitingForOwners/.test(await system.kubectl('get', 'tasks', '-n', 'roastery')) ||
+        undefined,
+    );
     await asOwner('approve', String(number));
     expect(await answer).toMatch(/^ *members/m);
     expect(await asOwner('log', '--outcome', 'answered', '--limit', '1', '--verify')).toMatch(
@@ -88,9 +95,10 @@ export const approvals = scene("C5: the club's owners decide what may be asked",
     expect([status?.state, Number(status?.fee?.charged ?? 0)]).toEqual(['rejected', 0]);
   });
 
-  test('a withdrawn rule stops the next Task, and the restart loses no request', async () => {
+  test('a withdrawn rule stops the next Task and ends its approval, and the restart loses no request', async () => {
     await permit([], null);
     expect(await ask(MEMBERS, 'shut-out')).toMatch(/club\/members .*permit/);
-    expect((await requests('--all')).map(({ state }) => state)).toEqual(['approved', 'declined']);
+    const states = async () => (await requests('--all')).map(({ state }) => state);
+    await expect.poll(states, { interval: 2_000, timeout: PATIENCE_MS }).toEqual(['expired', 'declined']);
   });
 });

@@ -3,7 +3,7 @@
  * journaled before it counts, so a restart or a restore loses none.
  *
  *   waiting ──> approved <──> declined
- *      └──> expired, at its deadline
+ *      └──> expired, at its deadline. An approval expires too, when its rule is removed.
  */
 import { identifierName } from '@scs/protocol/catalogue';
 import { DEFAULT_WAIT_DAYS, ruleFor, type SubmitterRule, type VaultSpec } from '@scs/protocol/resources';
@@ -41,7 +41,7 @@ const DAY_MS = 86_400_000;
 const waitingUntil = (deadline: number): Refusal =>
   refusal(
     'ApprovalPending',
-    `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z, at no cost: once they have approved it, ask again, or let kubectl symphony submit replace the task`,
+    `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z`,
   );
 
 const scannedBy = (sqlPlan: string, { domains }: VaultSpec): Pick<StatementRequest, 'tables' | 'reads'> => {
@@ -71,6 +71,8 @@ export class Approvals {
   readonly #now: () => number;
   readonly #requests = new Map<number, KnownRequest>();
   #lastChange: Promise<unknown> = Promise.resolve();
+  /** It is called after each decision of the owners. */
+  onDecision: (() => void) | undefined;
 
   private constructor(store: VaultStore, manifest: VaultSpec, now: () => number) {
     this.#store = store;
@@ -109,6 +111,27 @@ export class Approvals {
     return standing.state === 'approved' ? undefined : NOT_APPROVED;
   }
 
+  /** Returns undefined unless a request for the question waits. */
+  deadlineOf(submitter: string, question: Question): number | undefined {
+    const standing = standingOf(question, this.of(submitter), this.#now());
+    return standing.state === 'waiting' ? standing.deadline : undefined;
+  }
+
+  /** The approved and waiting requests of submitters whose rule was removed. */
+  get unruled(): StatementRequest[] {
+    return this.requests.filter(
+      (request) =>
+        !ruleFor(this.#manifest, request.submitter) && ['approved', 'waiting'].includes(stateAt(request, this.#now())),
+    );
+  }
+
+  /** Lets those expire, so that a later rule does not bring them back. Throws StoreError. */
+  endUnruled(): Promise<void> {
+    return this.#inTurn(async () => {
+      for (const request of this.unruled) await this.#save({ ...request, state: 'waiting', deadline: this.#now() });
+    });
+  }
+
   /** Puts a new statement before the owners. Returns as `refusalOf` does. Throws StoreError. */
   ask(asked: NewRequest, { waitDays = DEFAULT_WAIT_DAYS }: SubmitterRule): Promise<Refusal | undefined> {
     return this.#inTurn(async () => {
@@ -130,6 +153,7 @@ export class Approvals {
         checkParameters(request);
         await this.#save(request);
         await this.#endNeedless(request.submitter);
+        this.onDecision?.();
         return request;
       } catch (error) {
         throw error instanceof PlanError ? new DecisionError('DecisionInvalid', error.message) : error;
@@ -155,6 +179,7 @@ export class Approvals {
         throw new DecisionError('DecisionInvalid', `request ${request.number} has no approved text`);
       return { ...request, sqlPlan: decision.sqlPlan, ...scannedBy(decision.sqlPlan, this.#manifest) };
     }
+    this.#checkRule(request.submitter);
     const { planned, parameters } = decision;
     const approved: StatementRequest = { ...request, state: 'approved', parameters };
     if (!planned) return approved;
@@ -166,11 +191,7 @@ export class Approvals {
   }
 
   #added({ submitter, usage, parameters, planned }: Extract<Decision, { kind: 'add' }>): StatementRequest {
-    if (ruleFor(this.#manifest, submitter)?.statements !== 'approved')
-      throw new DecisionError(
-        'DecisionInvalid',
-        `an approval would have no effect. First add to spec.rules: { actor: '${submitter}', statements: approved }`,
-      );
+    this.#checkRule(submitter);
     return {
       ...this.#next(),
       ...planned,
@@ -183,6 +204,14 @@ export class Approvals {
       parameters,
       partners: [],
     };
+  }
+
+  #checkRule(submitter: string): void {
+    if (ruleFor(this.#manifest, submitter)?.statements !== 'approved')
+      throw new DecisionError(
+        'DecisionInvalid',
+        `an approval would have no effect. First add to spec.rules: { actor: '${submitter}', statements: approved }`,
+      );
   }
 
   #next(): Pick<StatementRequest, 'number' | 'time'> {

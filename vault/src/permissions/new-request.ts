@@ -10,11 +10,11 @@ import { readsOf, vaultBudgetLimit, type TaskCheckContext } from '../tasks/task-
 import type { NewRequest } from './approvals.ts';
 
 /** The earnings as operator and executor, if all Vaults deliver and another one aggregates. */
-const earningsOf = ({ parts }: TaskRecord, plan: Plan, policy: Policy, own: string): bigint => {
-  const operators = parts.map(({ vault }) => vault);
+const earningsOf = ({ parts, hold }: TaskRecord, plan: Plan, policy: Policy): bigint => {
+  const operators = Array.from({ length: hold?.vaults ?? parts.length }, (_, i) => `vault ${i}`);
   const contributors = { operators, executors: [...operators, 'aggregator'], verifiers: [] };
-  const { credits } = splitFee(priceOf(policy, parts, plan), policy.fees.shares, contributors);
-  return credits.find(({ account }) => account === own)?.amount ?? 0n;
+  const { credits } = splitFee(hold?.price ?? priceOf(policy, parts, plan), policy.fees.shares, contributors);
+  return credits.find(({ account }) => account === operators[0])?.amount ?? 0n;
 };
 
 export const newRequest = (record: TaskRecord, plan: Plan, policy: Policy, context: TaskCheckContext): NewRequest => {
@@ -23,7 +23,7 @@ export const newRequest = (record: TaskRecord, plan: Plan, policy: Policy, conte
     manifest,
     store: { vault },
   } = context;
-  const limit = vaultBudgetLimit(plan, { manifest, policy }, record.vaultPart);
+  const limit = vaultBudgetLimit(plan, { manifest, policy }, (record.hold ?? record).vaultPart);
   const percent = ruleFor(manifest, spec.submitter)?.budgetPercent ?? 100;
   const basisPoints = Math.min(100 * percent, policy.privacy.actorShareBasisPoints);
   return {
@@ -39,7 +39,7 @@ export const newRequest = (record: TaskRecord, plan: Plan, policy: Policy, conte
       epsilon: formatEpsilon(plan.epsilon),
       microRho: String(plan.microRho),
       limit: String(limit),
-      earnings: formatSym(earningsOf(record, plan, policy, vault)),
+      earnings: formatSym(earningsOf(record, plan, policy)),
     },
   };
 };

@@ -14,6 +14,7 @@ import type { MastersPort } from '@scs/proto';
 import { errorCode, sleep, type Logger } from '@scs/runtime';
 import { withdrawAudience } from '../activation/activate.ts';
 import { NOT_APPROVED } from '../permissions/approvals.ts';
+import { HeldTasks } from '../permissions/held-tasks.ts';
 import { newRequest } from '../permissions/new-request.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, endedForApproval, isFinished, partOf } from './duty.ts';
@@ -54,11 +55,13 @@ export class TaskFollower {
   /** The latest unprocessed record of each task. Only one worker handles a task at a time. */
   readonly #pending = new Map<string, TaskRecord>();
   readonly #inProgress = new Set<string>();
+  readonly #held: HeldTasks;
   #wake = Promise.withResolvers<void>();
   #progressAt = Date.now();
 
   constructor(options: TaskFollowerOptions) {
     this.#options = options;
+    this.#held = new HeldTasks(options);
   }
 
   /**
@@ -72,6 +75,8 @@ export class TaskFollower {
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     setMaxListeners(0, signal);
+    const { approvals } = this.#options;
+    if (approvals) approvals.onDecision = () => void this.#reviewHeld();
     await Promise.all([
       this.#watch(signal),
       this.#sweepLoop(signal),
@@ -85,6 +90,7 @@ export class TaskFollower {
     if (!partOf(record, store.vault)) return;
     await this.#options.catalogues?.learn(record.semanticVersion);
     await this.#options.policies?.learn(record.policyVersion);
+    await this.#held.follow(record);
     const reservation = await store.reservation(record.uid);
     const stored = reservation ? await store.output(record.uid) : undefined;
     const duty = dutyOf(record, store.vault, reservation, stored !== undefined);
@@ -150,7 +156,7 @@ export class TaskFollower {
       usage: plan.usage,
       ask: plan.microRho,
       limit,
-      time: record.history[0]?.time ?? 0,
+      time: record.resumedAt ?? record.history[0]?.time ?? 0,
       quotas: this.#options.manifest.quotas,
       ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
       timeProblem: (records) => timeProblem(record, this.#options, policy, records),
@@ -223,8 +229,12 @@ export class TaskFollower {
   async #sweepLoop(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#tryLogged('sweep', () => this.#sweep());
+      await this.#reviewHeld();
       await sleep(this.#options.sweepMs ?? 15_000, signal);
     }
+  }
+  #reviewHeld(): Promise<boolean> {
+    return this.#tryLogged('held tasks', () => this.#held.review());
   }
   async #sweep(): Promise<void> {
     const { store, masters } = this.#options;

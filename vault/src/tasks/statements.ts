@@ -34,14 +34,16 @@ const submitStatement = async (
 };
 
 type SignedAnswerBody = VaultAnswer['answer'];
-export type ReservationAnswer =
-  Exclude<SignedAnswerBody, { kind: 'reserved' }> | Omit<Extract<SignedAnswerBody, { kind: 'reserved' }>, 'journal'>;
+export type UnsignedAnswer =
+  | Exclude<SignedAnswerBody, { kind: 'reserved' }>
+  | Omit<Extract<SignedAnswerBody, { kind: 'reserved' }>, 'journal'>;
+export type ReservationAnswer = Extract<UnsignedAnswer, { kind: 'reserved' | 'refused' }>;
 
 /** Throws MastersUnavailable. */
 export const sendAnswer = (
   sender: StatementSender,
   task: string,
-  answer: ReservationAnswer,
+  answer: UnsignedAnswer,
   signal?: AbortSignal,
 ): Promise<SubmitResult> =>
   answer.kind === 'reserved'

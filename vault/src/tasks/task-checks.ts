@@ -157,7 +157,10 @@ const noiseRefusal = (
 };
 
 /** Returns undefined if the Vault lacks the task's catalogue or policy. */
-const ownResolution = (record: TaskRecord, context: TaskCheckContext): ReturnType<typeof resolveTerms> | undefined => {
+export const ownResolution = (
+  record: TaskRecord,
+  context: TaskCheckContext,
+): ReturnType<typeof resolveTerms> | undefined => {
   const { genesis, catalogues, manifest, store } = context;
   const policy = taskPolicy(record, context);
   const catalogue = catalogues ? catalogues.of(record.semanticVersion) : genesis.catalogue;
@@ -234,6 +237,21 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
       );
 };
 
+const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
+  const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
+  const offer = { domains: context.manifest.domains, actors: permittedActors(context.manifest) };
+  // The manifest must allow the use of every record (C1), and so of every domain that is read (S4).
+  const refusals = domainsRead(readingOf(plan, context)).map((domain) => useRefusal(offer, { ...use, domain }));
+  return refusals.find((refused) => refused !== undefined);
+};
+
+/** A held task has no certified plan yet, so `plan` is the Vault's own. */
+export const heldTaskRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined =>
+  offerRefusal(record, plan, context) ??
+  authorizationRefusal(record, context) ??
+  programRefusal(plan, context.manifest) ??
+  submitterRefusal(record, plan, context);
+
 /**
  * Returns undefined if the Vault may reserve budget for the task. The store checks the remaining
  * budget.
@@ -243,12 +261,8 @@ export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refu
   if (!plan) return refusal('PlanMissing', 'the task is not resolved');
   if (!isServed(spec.class, NEWEST_PROTOCOL))
     return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}`);
-  const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
-  const offer = { domains: context.manifest.domains, actors: permittedActors(context.manifest) };
-  // The manifest must allow the use of every record (C1), and so of every domain that is read (S4).
-  const refusals = domainsRead(readingOf(plan, context)).map((domain) => useRefusal(offer, { ...use, domain }));
   return (
-    refusals.find((refused) => refused !== undefined) ??
+    offerRefusal(record, plan, context) ??
     authorizationRefusal(record, context) ??
     roundRefusal(record) ??
     programRefusal(plan, context.manifest) ??

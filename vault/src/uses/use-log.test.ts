@@ -135,6 +135,25 @@ test('B8: an empty volume gets the lines and their proofs back from the journal'
   expect(await restored.lines({ verify: 'journal' })).toEqual(before);
 });
 
+test.each([3, 9])('tasks over %i Vaults that ended while this one was down get their lines', async (vaults) => {
+  const { world, uses, lines, problemOf } = aLog((await aStore({ vault: OURS })).store, vaults);
+  const miss = (quorum: number): string => {
+    world.observe();
+    const uid = world.submit(aTask().quorum(quorum).maxFee('500'));
+    world.answer(uid, world.vaultsIn(uid, 'asked').slice(1));
+    world.advance(world.task(uid).deadline - world.time);
+    return uid;
+  };
+  world.runTo(miss(2), 'completed');
+  miss(vaults);
+  // This round ends in the middle of the list, and another task is missed before the next.
+  await uses.catchUp(undefined, 1);
+  miss(vaults);
+  await uses.catchUp();
+  const all = await lines({ verify: 'journal' });
+  expect(all.map((use) => problemOf(use) ?? use.outcome)).toEqual(['failed', 'failed', 'missed']);
+});
+
 test('the follower leaves a trace of what it refuses and of what it reserves', async () => {
   const { store } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted), OURS);
   const { masters, context } = aGroup(store);

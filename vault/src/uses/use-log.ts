@@ -1,11 +1,13 @@
 /**
  * Keeps the Vault's log of uses (rule C5, ADR 0120). A task leaves a trace before the Vault answers
  * it: its reservation, or else a line. The log then fetches the masters' record of each trace until
- * that is final, so a crash, a restore and an upgrade need no step of their own.
+ * that is final, so a crash, a restore and an upgrade need no step of their own. The masters link
+ * the tasks that the Vault never answered (ADR 0123).
  */
 import {
   certifiedUse,
   encodeTaskProof,
+  lastMissedIndex,
   stateAt,
   type ListedUse,
   type StatementRequest,
@@ -13,17 +15,18 @@ import {
   type VaultSummary,
   type VaultUse,
 } from '@scs/protocol/rules';
-import { taskOfLeaf } from '@scs/protocol/log';
+import { decodeRecord, taskOfLeaf } from '@scs/protocol/log';
 import type { SourceStatus } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
 import { MastersUnavailable, PolicyCache } from '@scs/proto';
 import { CodedError, errorCode, sleep, type Logger } from '@scs/runtime';
 import { proofsOf, wholeLogProblem } from '../store/uses/use-journal.ts';
 import { openUses, readUses, type UseKey } from '../store/uses/use-queries.ts';
-import { hasUse } from '../store/uses/use-table.ts';
+import { hasUse, lastLoggedMiss, setLastLoggedMiss } from '../store/uses/use-table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { Catalogues } from '../tasks/catalogues.ts';
 import type { CertifiedLeafReader } from '../tasks/certified.ts';
+import { partOf } from '../tasks/duty.ts';
 import { cachedRollbackRefusal, rollbackRefusal } from '../tasks/rollback-check.ts';
 import { readsOf, taskPolicy, vaultBudgetLimit, type TaskCheckContext } from '../tasks/task-checks.ts';
 import { vaultSummary } from './summary.ts';
@@ -57,6 +60,8 @@ const requestOf = (use: VaultUse, requests: readonly StatementRequest[]): Listed
 
 export class UseLog {
   readonly #context: UseLogOptions & { readonly catalogues: Catalogues; readonly policies: PolicyCache };
+  /** A walk back through the missed tasks that has not reached its end. */
+  #walk: { readonly newest: string; readonly next: string } | undefined;
 
   constructor(options: UseLogOptions) {
     const { genesis, masters } = options;
@@ -86,7 +91,7 @@ export class UseLog {
         this.#context.log.warn({ code: errorCode(error) }, 'the log is behind; trying again');
         return undefined;
       });
-      await sleep(after ? BUSY_PAUSE_MS : IDLE_PAUSE_MS, signal);
+      await sleep(after || this.#walk ? BUSY_PAUSE_MS : IDLE_PAUSE_MS, signal);
     }
   }
 
@@ -96,20 +101,40 @@ export class UseLog {
    */
   async catchUp(after?: UseKey, limit = TASKS_PER_ROUND): Promise<UseKey | undefined> {
     const { store } = this.#context;
-    const open = await store.database.read((sql) => openUses(sql, after, limit), 'log');
-    if (open.length === 0 || !(await store.hasFreeSpace())) return undefined;
+    if (!(await store.hasFreeSpace())) return undefined;
     if (await cachedRollbackRefusal(this.#context, TIMEOUT_MS)) return undefined;
+    const open = await store.database.read((sql) => openUses(sql, after, limit), 'log');
     for (let i = 0; i < open.length; i += FETCHED_AT_ONCE)
       await Promise.all(open.slice(i, i + FETCHED_AT_ONCE).map(({ uid }) => this.#fetch(uid)));
+    await this.#fetchMissed(limit);
     return open.length === limit ? open.at(-1) : undefined;
   }
 
-  async #fetch(uid: string): Promise<void> {
+  async #fetchMissed(limit: number): Promise<void> {
+    const { store, masters } = this.#context;
+    const logged = await store.database.readOne(lastLoggedMiss);
+    const leaf = await masters.getLeaf(`index/${lastMissedIndex(store.vault)}`, { timeoutMs: TIMEOUT_MS });
+    const newest = this.#walk?.newest ?? (leaf && decodeRecord('index', leaf.value)[0]);
+    if (newest === undefined) return;
+    let next: string | undefined = this.#walk?.next ?? newest;
+    for (let fetched = 0; next !== undefined && next !== logged; fetched++) {
+      this.#walk = { newest, next };
+      if (fetched === limit) return;
+      const record = await this.#fetch(next);
+      next = record && partOf(record, store.vault)?.missedBefore;
+    }
+    this.#walk = undefined;
+    if (newest !== logged) await store.database.write((sql) => setLastLoggedMiss(sql, newest));
+  }
+
+  async #fetch(uid: string): Promise<TaskRecord | undefined> {
     const { store, masters } = this.#context;
     const leaf = await masters.getLeaf(`task/${uid}`, { reading: { vaults: [store.vault] }, timeoutMs: TIMEOUT_MS });
-    const use = leaf && (await this.#lineOf(taskOfLeaf(leaf)));
-    if (!leaf || use?.uid !== uid) return;
+    const record = leaf && taskOfLeaf(leaf);
+    const use = record && (await this.#lineOf(record));
+    if (!leaf || use?.uid !== uid) return undefined;
     await store.saveUse({ use, isJournaled: use.isFinal, ...(use.isFinal && { proof: encodeTaskProof(leaf) }) });
+    return record;
   }
 
   async #lineOf(record: TaskRecord): Promise<VaultUse | undefined> {

@@ -7,14 +7,12 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
-import { API_VERSION, type Task } from '@scs/protocol/resources';
-import { partsOf, questionOf } from '@scs/protocol/rules';
+import { API_VERSION } from '@scs/protocol/resources';
 import { aCatalogueOfNumbers, aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
-import { sealRuleNote } from '@scs/proto';
 import { testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { symphony, type CliRun } from '../../testing/cli.ts';
@@ -217,35 +215,4 @@ test('X4: resolve and submit say that keeping features needs version 4', async (
     code: 0,
     out: expect.not.stringContaining('version 4'),
   });
-});
-
-test('C5: --wait signs and submits the manifest again once the owners have approved it', async () => {
-  const vault = 'cedar/shoppers';
-  const { publicKey, address: actor } = actorKey('roastery');
-  const spec = aTask().spec();
-  const asked = { ...questionOf(spec, vault), parameters: [] };
-  const statements = [{ ...asked, state: 'approved' as const, parts: partsOf(asked) }];
-  const sealed = await sealRuleNote(publicKey, vault, { rule: { statements: 'approved' }, statements });
-  const refusal = { vault, state: 'refused', reason: 'ApprovalPending', message: 'it waits' };
-  const nonces = new Set<string | undefined>();
-  await using server = await testApiServer((path, body) => {
-    if (path.endsWith('/domains/retail.purchase'))
-      return { body: domainOf({ places: [{ rules: [{ actor, sealed }] }] }) };
-    if (path.endsWith('/policyversions')) return { body: { items: [] } };
-    if (path.endsWith('/selfsubjectreviews'))
-      return { status: 201, body: { status: { userInfo: { username: 'roastery' } } } };
-    if (path.endsWith('/tasks/coffee-by-age')) {
-      const status = nonces.size === 1 ? { state: 'rejected', vaults: [refusal] } : { state: 'completed' };
-      const metadata = { name: 'coffee-by-age', namespace: 'roastery' };
-      return { body: { apiVersion: API_VERSION, kind: 'Task', metadata, spec, status } };
-    }
-    if (!path.endsWith('/namespaces/roastery/tasks')) return undefined;
-    nonces.add((body as Task).spec.authorization?.nonce);
-    return { status: 201, body: body as object };
-  });
-  writeFileSync(join(folder, 'kubeconfig'), server.kubeconfig);
-  const environment = { SCS_KEYS: join(folder, 'keys'), SCS_GENESIS: join(folder, 'genesis.bin') };
-  const args = ['submit', '--wait', '-f', '-', '--kubeconfig', join(folder, 'kubeconfig')];
-  const { code, err } = await symphony(args, { input: manifest, environment });
-  expect([code, err, nonces.size]).toEqual([0, '', 2]);
 });

@@ -17,12 +17,11 @@ import {
 import { fetchAvailability, fetchLongestDeadline } from '../../task/cluster-state.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
-import { readManifestFile, type ManifestText } from '../../shell/manifest-file.ts';
+import { readManifestFile } from '../../shell/manifest-file.ts';
 import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 import { RESOLUTION_HELP, resolutionOptions, resolver } from '../../task/resolver.ts';
 import { withAvailability, type ResolvedTask } from '../../task/resolve-task.ts';
 import { createOrReplace } from '../../task/reuse-name.ts';
-import { untilApproved } from '../../task/until-approved.ts';
 import { planManifest, type MissingBounds } from '../../sql/manifest.ts';
 import { accuracyOptions, BOUND_HELP, boundOptions, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
 
@@ -85,7 +84,6 @@ const signManifest = async (
   invocation: Invocation,
   kube: () => KubeAccess,
   missingBounds: MissingBounds,
-  read = (): Promise<ManifestText> => readManifestFile(invocation),
 ): Promise<{ readonly task: Task; readonly preview: () => Promise<SubmitPreview> }> => {
   const resolve = resolver(invocation);
   invocation.required('file');
@@ -97,7 +95,7 @@ const signManifest = async (
   let seen: Promise<SubmitPreview> | undefined;
   const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
     (seen ??= previewSubmission(invocation, spec, resolve(spec, genesis)));
-  const manifest = await read();
+  const manifest = await readManifestFile(invocation);
   const { spec: written } = readManifest(manifest.yaml, manifest.file);
   const asksAll = asksAllVaults(written);
   const models = modelsOfManifest(written, manifest.file);
@@ -139,33 +137,6 @@ ${SIGN_HELP}`,
   },
 };
 
-const submitOnce = async (
-  invocation: Invocation,
-  kube: KubeAccess,
-  read: () => Promise<ManifestText>,
-): Promise<void> => {
-  const dryRun = invocation.flag('dry-run');
-  const { task, preview } = await signManifest(invocation, () => kube, dryRun ? 'stand-in' : 'find', read);
-  const { resolved, refusal, vaults } = await preview();
-  // The masters may have a newer catalogue, so a real submission is left for them to judge. A bad
-  // module is the exception: the masters don't inspect it, and it would waste privacy budget.
-  if (refusal && (dryRun || refusal.code === 'ProgramRefused')) throw refusal;
-  const { quorum } = task.spec.coordination;
-  if (dryRun && resolved && vaults) checkQuorum(vaults, quorum, resolved.plan);
-  const { suppression, warnings = [] } =
-    (resolved && vaults ? withAvailability(resolved, vaults, quorum) : resolved) ?? {};
-  const { created, replaced } = await createOrReplace(kube, task, dryRun);
-  const { metadata, spec } = created;
-  const done = dryRun ? 'would be submitted' : 'submitted';
-  invocation.out(`task/${metadata.name} ${done} to ${metadata.namespace}, at most ${spec.maxFee} SYM`);
-  if (replaced)
-    invocation.out(`It replaces a task of that name that failed (${replaced.status?.reason}) and cost nothing.`);
-  if (suppression?.why !== undefined) invocation.out(suppression.why);
-  for (const warning of warnings) invocation.out(warning);
-  if (invocation.flag('wait') && !dryRun)
-    await followTaskToEnd(invocation, () => kube.task(metadata.name, metadata.namespace));
-};
-
 export const submit: CliCommand = {
   help: `kubectl symphony submit -f task.yaml --keys FOLDER [--wait]
 
@@ -178,10 +149,26 @@ ${RESOLUTION_HELP}
 ${SIGN_HELP}`,
   options: { ...signOptions, ...resolutionOptions, wait: { type: 'boolean' }, 'dry-run': { type: 'boolean' } },
   run: async (invocation) => {
+    const dryRun = invocation.flag('dry-run');
     const kube = connect(invocation);
-    // The same text is signed again after an approval, and standard input can be read only once.
-    let manifest: Promise<ManifestText> | undefined;
-    const attempt = () => submitOnce(invocation, kube, () => (manifest ??= readManifestFile(invocation)));
-    await (invocation.flag('wait') ? untilApproved(invocation, kube, attempt) : attempt());
+    const { task, preview } = await signManifest(invocation, () => kube, dryRun ? 'stand-in' : 'find');
+    const { resolved, refusal, vaults } = await preview();
+    // The masters may have a newer catalogue, so a real submission is left for them to judge. A bad
+    // module is the exception: the masters don't inspect it, and it would waste privacy budget.
+    if (refusal && (dryRun || refusal.code === 'ProgramRefused')) throw refusal;
+    const { quorum } = task.spec.coordination;
+    if (dryRun && resolved && vaults) checkQuorum(vaults, quorum, resolved.plan);
+    const { suppression, warnings = [] } =
+      (resolved && vaults ? withAvailability(resolved, vaults, quorum) : resolved) ?? {};
+    const { created, replaced } = await createOrReplace(kube, task, dryRun);
+    const { metadata, spec } = created;
+    const done = dryRun ? 'would be submitted' : 'submitted';
+    invocation.out(`task/${metadata.name} ${done} to ${metadata.namespace}, at most ${spec.maxFee} SYM`);
+    if (replaced)
+      invocation.out(`It replaces a task of that name that failed (${replaced.status?.reason}) and cost nothing.`);
+    if (suppression?.why !== undefined) invocation.out(suppression.why);
+    for (const warning of warnings) invocation.out(warning);
+    if (invocation.flag('wait') && !dryRun)
+      await followTaskToEnd(invocation, () => kube.task(metadata.name, metadata.namespace));
   },
 };

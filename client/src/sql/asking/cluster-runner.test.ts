@@ -69,7 +69,16 @@ const aRunner = async (quorum?: number, current = catalogue, period?: { first: s
     onCreate,
     now: () => new Date(),
   };
-  return { runner: clusterRunner(connection, quoteContext), task, opened, keys, kube, onCreate };
+  return {
+    runner: clusterRunner(connection, quoteContext),
+    task,
+    opened,
+    keys,
+    kube,
+    onCreate,
+    connection,
+    quoteContext,
+  };
 };
 
 test.each([
@@ -171,4 +180,18 @@ test('the waiting says why the masters have not decided', async () => {
   await waitForResult({ metadata } as Task, { ...waiting, onProgress: (progress) => void said.push(progress) });
   const progress = { task: 't', state: 'waiting for the masters', seconds: 0 };
   expect(said).toEqual([progress, { ...progress, why }]);
+});
+
+test('C5: a caller that does not wait for owners takes its Task back', async () => {
+  const { connection, quoteContext, kube } = await aRunner();
+  const vaults = [{ vault: 'alder/shoppers', state: 'asked' as const, reason: 'ApprovalPending', message: 'it waits' }];
+  const deleteTask = vi.fn<KubeAccess['deleteTask']>();
+  const creator: KubeAccess = {
+    ...kube,
+    createTask: async (task) => ({ ...task, status: { state: 'accepted', reason: 'WaitingForOwners', vaults } }),
+    deleteTask,
+  };
+  const runner = clusterRunner({ ...connection, creator, waitForApproval: false }, quoteContext);
+  await expect(runner.run(request)).rejects.toMatchObject({ code: 'ApprovalPending' });
+  expect(deleteTask).toHaveBeenCalledOnce();
 });

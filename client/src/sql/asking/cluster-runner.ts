@@ -22,7 +22,7 @@ import type { WaitOptions } from '../../api.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube/api-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import { approvalError } from '../../permissions/awaited-approval.ts';
+import { approvalError, waitsForOwners } from '../../permissions/awaited-approval.ts';
 import { taskFactsOf } from '../../result/facts.ts';
 import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
@@ -37,6 +37,8 @@ interface Waiting extends Pick<WaitOptions, 'onProgress'> {
   readonly kube: KubeAccess;
   readonly signal: AbortSignal;
   readonly now: () => Date;
+  /** With false, a Task that waits for owners throws ApprovalPending. */
+  readonly waitForApproval?: boolean;
 }
 
 export interface Connection extends Waiting {
@@ -77,6 +79,7 @@ export class OpenedResults {
 /** An API server that is starting or overloaded answers with an error, which is `Refused`. */
 const OUT_OF_REACH = new Set(['Interrupted', 'ClusterUnreachable', 'Forbidden', 'Refused']);
 const POLL_MS = 250;
+const OWNERS_POLL_MS = 2_000;
 const SIGNATURE_SECONDS = 900;
 const MAX_NAME_LENGTH = 200;
 
@@ -101,8 +104,15 @@ export const releaseOf = (task: Task, { record, result, histograms }: OpenedProo
   };
 };
 
+const whyWaiting = (task: Task): string | undefined => {
+  const { state, message, conditions } = task.status ?? {};
+  if (waitsForOwners(task)) return message;
+  return state ? undefined : conditions?.find(({ type }) => type === 'Accepted')?.message;
+};
+
 /** Returns the Task once it has a result. Throws ScsError. */
-export const waitForResult = async (created: Task, { kube, signal, now, onProgress }: Waiting): Promise<Task> => {
+export const waitForResult = async (created: Task, waiting: Waiting): Promise<Task> => {
+  const { kube, signal, now, onProgress, waitForApproval = true } = waiting;
   const { name } = created.metadata;
   const start = now().getTime();
   const interrupted = () =>
@@ -110,17 +120,19 @@ export const waitForResult = async (created: Task, { kube, signal, now, onProgre
   let [task, shown] = [created, ''];
   while (!task.status?.result || hasFailed(task)) {
     const { state = 'waiting for the masters', reason, message } = task.status ?? {};
-    if (hasFailed(task))
+    const isHeld = waitsForOwners(task);
+    if (hasFailed(task) || (isHeld && !waitForApproval))
       throw approvalError(task) ?? new ScsError(reason ?? state, `task/${name}: ${message ?? `It ended ${state}.`}`);
-    const why = task.status?.state
-      ? undefined
-      : task.status?.conditions?.find(({ type }) => type === 'Accepted')?.message;
+    const why = whyWaiting(task);
     if (`${state} ${why}` !== shown)
       onProgress?.({ task: name, state, ...(why && { why }), seconds: (now().getTime() - start) / 1000 });
     shown = `${state} ${why}`;
-    await sleep(POLL_MS, signal);
+    await sleep(isHeld ? OWNERS_POLL_MS : POLL_MS, signal);
     if (signal.aborted) throw interrupted();
+    const last = task;
     task = await kube.task(name).catch((cause: unknown) => {
+      // Owners may take days, so a cluster that is away for a while ends nothing.
+      if (isHeld && cause instanceof ScsError && cause.code === 'ClusterUnreachable') return last;
       throw signal.aborted ? interrupted() : cause;
     });
   }
@@ -262,7 +274,13 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
         throw cause;
       });
       onCreate?.(request);
-      return (await opened(created, connection)).release;
+      try {
+        return (await opened(created, connection)).release;
+      } catch (error) {
+        // The request stays with the owners. The Task would be paid for when nobody waits for it.
+        if (error instanceof ScsError && error.code === 'ApprovalPending') await creator.deleteTask(created);
+        throw error;
+      }
     },
   };
 };

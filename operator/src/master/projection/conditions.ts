@@ -5,7 +5,7 @@
 import { explain } from '@scs/protocol/core';
 import type { Condition, TaskState } from '@scs/protocol/resources';
 import { hasStarted, isTerminal } from '@scs/protocol/rules';
-import { isParent, type HistoryEntry, type TaskRecord } from '@scs/protocol/task';
+import { awaitsOwners, isHeld, isParent, type HistoryEntry, type TaskRecord } from '@scs/protocol/task';
 import { cutUtf8 } from '../../kube/text.ts';
 import { rfc3339 } from '../../kube/conditions.ts';
 import { parentStageMessage, waitingForRounds } from './training.ts';
@@ -24,6 +24,19 @@ const waitingToDispatch = ({ parts }: TaskRecord): ConditionReason => {
     message: `${parts.length - asked.length} of ${parts.length} Vaults have answered${asked.length > 0 ? `; waiting for ${list(asked)}` : ''}.`,
   };
 };
+/** Returns undefined unless a Vault has put the task's statement before its owners. */
+export const waitingForOwners = (record: TaskRecord): ConditionReason | undefined => {
+  const awaited = isHeld(record) ? record.parts.filter(awaitsOwners).map(({ vault }) => vault) : [];
+  if (awaited.length === 0) return undefined;
+  return {
+    reason: 'WaitingForOwners',
+    message: `Waiting for the owners of ${list(awaited)} to approve it, until ${rfc3339(record.deadline)}. It holds no fee and no budget meanwhile.`,
+  };
+};
+const waitingToResolve = (record: TaskRecord): ConditionReason =>
+  record.parts.length > 0
+    ? (waitingForOwners(record) ?? waitingToDispatch(record))
+    : { reason: 'Resolving', message: 'The masters resolve it next.' };
 const waitingForEvidence = (record: TaskRecord): ConditionReason => {
   const { parts, survivors, aggregatorEnclave, aggregators, aggregator, standbyAggregators = [] } = record;
   const who = [aggregators?.[aggregator ?? 0] ?? 'the aggregator', ...standbyAggregators].join(' or ');
@@ -61,7 +74,7 @@ const waitingForSettlement = (record: TaskRecord): ConditionReason => {
 export const waitingReason = (record: TaskRecord): ConditionReason => {
   switch (record.state) {
     case 'accepted':
-      return { reason: 'Resolving', message: 'The masters resolve it next.' };
+      return waitingToResolve(record);
     case 'resolving':
       return waitingToDispatch(record);
     case 'dispatched':
@@ -93,7 +106,11 @@ interface Stage {
 }
 /** The stages in lifecycle order. A stage's condition is true once its state was entered. */
 const stages: readonly Stage[] = [
-  { type: 'Accepted', state: 'accepted', done: () => 'Signature, actor and escrow fit; maxFee is locked.' },
+  {
+    type: 'Accepted',
+    state: 'accepted',
+    done: ({ hold }) => `Signature, actor and escrow fit${hold?.hasWaited ? '' : '; maxFee is locked'}.`,
+  },
   {
     type: 'Resolved',
     state: 'resolving',

@@ -12,7 +12,7 @@ import {
   type VaultPart,
 } from '@scs/protocol/task';
 import { cutUtf8 } from '../../kube/text.ts';
-import { failureReason, wasRejectedAtAdmission, taskConditions } from './conditions.ts';
+import { failureReason, waitingForOwners, wasRejectedAtAdmission, taskConditions } from './conditions.ts';
 import { shortProofOf } from './proof.ts';
 import { chargeOfRounds, finalRound, stopReason, trainingStatus } from './training.ts';
 
@@ -96,19 +96,19 @@ const vaultsOf = ({ parts, survivors }: TaskRecord): NonNullable<TaskStatus['vau
 };
 
 export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined): TaskStatus => {
-  const end = failureReason(record) ?? (record.training && stopReason(record.training));
+  const why = failureReason(record) ?? waitingForOwners(record) ?? (record.training && stopReason(record.training));
   const [result, training] = [resultOf(record), trainingStatus(record)];
   const settlement = settlementOf(record);
   const aggregator = record.aggregators?.[record.aggregator ?? 0];
   const proof = leaf && shortProofOf(leaf);
   const coverage = result && !result.invalid ? coverageOf(record) : undefined;
   const unconfirmed = record.rejection ? undefined : unansweredWarning(record.reviews);
-  const message = [coverageWarning(coverage), unconfirmed, end?.message]
+  const message = [coverageWarning(coverage), unconfirmed, why?.message]
     .filter((sentence) => sentence !== undefined)
     .join(' ');
   return {
     state: record.state,
-    ...(end && { reason: end.reason }),
+    ...(why && { reason: why.reason }),
     ...(message && { message }),
     observedGeneration: 1,
     ...(record.envelope && { envelopeDigest: record.envelope }),

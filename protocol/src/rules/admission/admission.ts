@@ -15,7 +15,7 @@ import type { Rejection } from '../../core/rejection.ts';
 import { withoutNameSuffix } from '../../task/rounds.ts';
 import type { EscrowRecord, MetaRecord } from '../../log/state.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
-import type { ParentTask } from '../../task/task-stages.ts';
+import { awaitsReadmission, type ParentTask } from '../../task/task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { addDue, slotTime } from '../common/due-index.ts';
@@ -122,9 +122,11 @@ const policies: readonly AdmissionPolicy[] = [
   escrowReadingFresh,
   escrowCoversMaxFee,
 ];
+/** A task that has waited for owners presented its signature in time, and used its own nonce. */
+const readmissionPolicies = policies.filter((policy) => policy !== notExpired && policy !== nonceFresh);
 /** Returns the first reason to reject the task, or undefined if it is accepted. */
-export const admissionRejection = (input: AdmissionInput): Rejection | undefined => {
-  for (const policy of policies) {
+export const admissionRejection = (input: AdmissionInput, checked = policies): Rejection | undefined => {
+  for (const policy of checked) {
     const rejection = policy(input);
     if (rejection) return rejection;
   }
@@ -133,9 +135,12 @@ export const admissionRejection = (input: AdmissionInput): Rejection | undefined
 
 const nonceName = (task: Admit): string => `${task.spec.submitter}/${task.spec.authorization?.nonce ?? ''}`;
 
+export const finalDeadlineOf = ({ deadlineSeconds }: TaskRecord['spec'], policy: Policy, start: number): number =>
+  slotTime(start + Math.min(deadlineSeconds * 1000, policy.windows.maxTaskMs));
+
 const newRecord = (task: Admit, meta: MetaRecord, policy: Policy, ctx: RuleContext): TaskRecord => {
   const { uid, namespace, name, spec } = task;
-  const finalDeadline = slotTime(ctx.time + Math.min(spec.deadlineSeconds * 1000, policy.windows.maxTaskMs));
+  const finalDeadline = finalDeadlineOf(spec, policy, ctx.time);
   const maxFee = parseSym(spec.maxFee);
   return {
     uid,
@@ -163,11 +168,12 @@ const rememberNonce = (draft: Draft, task: Admit): void => {
 
 /**
  * Applies `task.admit`. The nonce is stored only if the task is accepted, so a rejected task can be
- * submitted again once the cause is fixed.
+ * submitted again once the cause is fixed. A task that has waited for owners is admitted a second
+ * time, under the policy, the catalogue and the escrow of that day (ADR 0123).
  */
 export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | undefined => {
   const known = draft.get('task', task.uid);
-  if (known) return admittedBefore(known, task);
+  if (known && !(awaitsReadmission(known) && isSameTask(known, task))) return admittedBefore(known, task);
   // A master of an earlier release can't read these fields, so not even a rejection may hold them.
   if ((task.spec.sql ?? task.spec.sqlPlan) !== undefined && !has(draft, 'sqlReports'))
     return featureInactiveFault('spec.sql', 'sqlReports');
@@ -181,7 +187,7 @@ export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | unde
   const meta = draft.must('meta');
   const policy = policyOf(ctx, meta.policyVersion);
   const { submitter } = task.spec;
-  const rejection = admissionRejection({
+  const input = {
     task,
     actor: draft.get('actor', submitter),
     escrow: draft.get('escrow', submitter),
@@ -189,15 +195,19 @@ export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | unde
     meta,
     policy,
     ctx,
-  });
-  const record = newRecord(task, meta, policy, ctx);
+  };
+  const rejection = admissionRejection(input, known ? readmissionPolicies : policies);
+  const record = {
+    ...newRecord(task, meta, policy, ctx),
+    ...(known && { history: known.history, resumedAt: ctx.time }),
+  };
   if (rejection) saveTask(draft, { ...transitioned(record, 'rejected', ctx, rejection.code), rejection, charge: 0n });
   else accept(draft, task, record);
   return undefined;
 };
 
 const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
-  rememberNonce(draft, task);
+  if (record.resumedAt === undefined) rememberNonce(draft, task);
   keepModule(draft, task.spec, record.finalDeadline);
   changeLock(draft, task.spec.submitter, record.maxFee);
   saveTask(draft, { ...record, locked: record.maxFee });
@@ -220,12 +230,11 @@ const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleCont
   else enqueue(draft, NEXT_BLOCK_QUEUE, ['resolve', task.uid]);
 };
 
-const admittedBefore = (known: TaskRecord, task: Admit): Fault => {
-  const same =
-    known.namespace === task.namespace &&
-    known.name === task.name &&
-    equalBytes(encodeCanonical(known.spec), encodeCanonical(withoutModule(task.spec)));
-  return same
+const isSameTask = (known: TaskRecord, task: Admit): boolean =>
+  known.namespace === task.namespace &&
+  known.name === task.name &&
+  equalBytes(encodeCanonical(known.spec), encodeCanonical(withoutModule(task.spec)));
+const admittedBefore = (known: TaskRecord, task: Admit): Fault =>
+  isSameTask(known, task)
     ? fault('AlreadyDecided', `task ${task.uid} is ${known.state}`)
     : fault('Conflicts', `task ${task.uid} was decided with another spec, name or namespace`);
-};

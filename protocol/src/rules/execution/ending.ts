@@ -14,6 +14,7 @@ import { transitioned, saveTask } from '../common/lifecycle.ts';
 import { settleOdometers, useOf } from '../budget/odometer.ts';
 import { failedPrice } from '../admission/pricing.ts';
 import { readyToSettle } from '../settlement/settlement-queue.ts';
+import { linkMissed } from '../uses/missed-tasks.ts';
 import { roundFailed } from './training.ts';
 import { has } from '../common/versions.ts';
 
@@ -41,7 +42,8 @@ export const withoutReservation = (
     reserved: plan.microRho,
     spent,
   });
-  return { ...part, state: end };
+  const ended = { ...part, state: end };
+  return end === 'absent' ? linkMissed(draft, task.uid, ended) : ended;
 };
 
 /**
@@ -72,7 +74,7 @@ export const endTask = (
   const charge = task.plan ? failedPrice(policy, charged, task.plan) : 0n;
   const parts = wasResolved(task)
     ? task.parts.map((part) => withoutReservation(draft, task, part, part.state === 'asked' ? 'absent' : 'late'))
-    : task.parts;
+    : task.parts.map((part) => linkMissed(draft, task.uid, { ...part, state: part.refusal ? 'refused' : 'absent' }));
   changeLock(draft, task.spec.submitter, charge - task.locked);
   const ended: TaskRecord = {
     ...transitioned({ ...task, parts }, to, ctx, rejection.code),

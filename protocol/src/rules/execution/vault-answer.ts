@@ -7,20 +7,21 @@ import type { Command, VaultAnswer } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
-import { isReserved, wasResolved, type ResolvedTask } from '../../task/task-stages.ts';
+import { isHeld, isReserved, wasResolved, type ResolvedTask } from '../../task/task-stages.ts';
 import { NEXT_BLOCK_QUEUE } from '../admission/admission.ts';
 import { isReturning, recordVaultPresent, waitsForAnswers } from './absent-vaults.ts';
 import { fault, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { endTask, withoutReservation } from './ending.ts';
 import { withGrace } from './grace.ts';
+import { answerHeldTask } from '../permissions/hold.ts';
 import { listedFor } from '../resolution/width.ts';
 import { journalFault, recordJournalHead } from './journal.ts';
 import { saveTask } from '../common/lifecycle.ts';
 import { enqueue } from '../common/queue.ts';
 
 type Answer = Extract<Command, { type: 'vault.answer' }>;
-type Given = VaultAnswer['answer'];
+type Given = Extract<VaultAnswer['answer'], { kind: 'reserved' | 'refused' }>;
 
 const sameAnswer = (part: VaultPart, answer: Given): boolean =>
   answer.kind === 'refused'
@@ -38,10 +39,9 @@ const signatureFault = (part: VaultPart, { statement, signature }: Answer, ctx: 
   verifyStatement(part.key, 'vault.answer', ctx.genesisDigest, statement, signature)
     ? undefined
     : fault('SignatureInvalid', `the answer is not signed by ${part.vault}`);
-const answerFault = (task: ResolvedTask, part: VaultPart, { statement }: Answer): Fault | undefined => {
-  if (part.state !== 'asked') return answeredBefore(part, statement.answer);
+const answerFault = (task: ResolvedTask, part: VaultPart, answer: Given): Fault | undefined => {
+  if (part.state !== 'asked') return answeredBefore(part, answer);
   if (task.state !== 'resolving') return fault('TooLate', `task ${task.uid} is ${task.state}`);
-  const { answer } = statement;
   return answer.kind === 'reserved' && answer.microRho !== task.plan.microRho
     ? fault(
         'ReservationMismatch',
@@ -90,13 +90,16 @@ export const applyVaultAnswer = (draft: Draft, command: Answer, ctx: RuleContext
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   const part = task.parts.find((p) => p.vault === vault);
+  if (part && isHeld(task)) return signatureFault(part, command, ctx) ?? answerHeldTask(draft, task, part, answer, ctx);
+  if (answer.kind === 'willing' || answer.kind === 'waiting')
+    return fault('AlreadyDecided', `task ${uid} is not held for ${vault}`);
   if (!part || !wasResolved(task)) return fault('NotAsked', `task ${uid} does not ask ${vault}`);
   const journal = answer.kind === 'reserved' ? answer.journal : undefined;
   const unsigned = signatureFault(part, command, ctx);
   const isBack = unsigned === undefined && isReturning(draft, task, part, ctx);
   const found =
     unsigned ??
-    (isBack ? undefined : answerFault(task, part, command)) ??
+    (isBack ? undefined : answerFault(task, part, answer)) ??
     (journal && journalFault(draft, vault, journal));
   if (found) return found;
   if (journal) recordJournalHead(draft, vault, journal);

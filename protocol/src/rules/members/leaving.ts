@@ -75,7 +75,7 @@ const busyActors = (state: ReadableState): ReadonlySet<string> =>
   new Set(
     dueBefore(state, Infinity).flatMap((entry) => {
       const task = entry.startsWith('task/') ? state.get('task', entry.slice('task/'.length)) : undefined;
-      if (!task || isTerminal(task.state) || task.readyAt !== undefined) return [];
+      if (!task || isTerminal(task.state) || task.readyAt !== undefined || task.hold?.hasWaited) return [];
       return [task.spec.submitter, ...task.parts.map((part) => part.enterprise), ...(task.aggregators ?? [])];
     }),
   );

@@ -24,6 +24,7 @@ import { catalogueOf } from '../governance/catalogue-versions.ts';
 import { beginTraining } from '../execution/training.ts';
 import { selectJoinedVaults } from '../joins/join-vaults.ts';
 import { laterWordsRejection } from '../legacy/plan-words.ts';
+import { heldTask } from '../permissions/hold.ts';
 import { selectVaults, type VaultSelectionResult } from './vault-selection.ts';
 import { has } from '../common/versions.ts';
 
@@ -79,7 +80,7 @@ const ask = (
 export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault | undefined => {
   const found = draft.get('task', uid);
   if (!found) return fault('TaskUnknown', `there is no task ${uid}`);
-  if (found.state !== 'accepted') return fault('AlreadyDecided', `task ${uid} is ${found.state}`);
+  if (found.state !== 'accepted' || found.hold) return fault('AlreadyDecided', `task ${uid} is ${found.state}`);
   const task = withAffiliation(draft, found);
   const policy = policyOf(ctx, task.policyVersion);
   const tooNew = has(draft, 'widerPlans') ? undefined : laterWordsRejection(task.spec.sqlPlan);
@@ -110,6 +111,8 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
     feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
   if (tooMuch) return end(draft, task, tooMuch, ctx);
   const quotes = roundPlans(plan, policy).map((round) => priceOf(policy, selection.vaults, round));
+  const price = quotes.length > 0 ? quotes.reduce((sum, one) => sum + one) : priceOf(policy, selection.vaults, plan);
+  const held = heldTask(draft, found, selection.vaults.map(askedPart), { price, vaultPart: selection.part });
   const { leftOut, joinHosts } = selection;
   const warned: TaskRecord = {
     ...task,
@@ -120,7 +123,8 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
     ...(has(draft, 'quantileRanges') &&
       plan.measures?.some(({ kind }) => kind === 'quantile') && { quantileRanges: true }),
   };
-  if (quotes.length > 0)
+  if (held) saveTask(draft, held);
+  else if (quotes.length > 0)
     beginTraining(draft, warned, { quotes, vaults: selection.vaults.map(({ vault }) => vault) }, ctx);
   else {
     const asked = ask(draft, warned, planForVaults(plan, task, selection.vaults, ctx), selection);

@@ -5,7 +5,7 @@ import type { Genesis } from '../../governance/genesis.ts';
 import { planOfVault } from '../../plan/join.ts';
 import { tablesRead } from '../../plan/plan.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
-import { isReleased } from '../../task/task-stages.ts';
+import { isHeld, isReleased } from '../../task/task-stages.ts';
 import { isTerminal } from '../common/lifecycle.ts';
 import { questionOf } from '../permissions/requests.ts';
 import { feeSplitOf } from '../settlement/fee-split.ts';
@@ -63,6 +63,7 @@ export type VaultUse = z.infer<typeof VaultUse>;
 
 const REFUSED_AS: Readonly<Record<string, UseOutcome>> = {
   ApprovalPending: 'needs-approval',
+  ApprovalExpired: 'needs-approval',
   ApprovalDeclined: 'declined',
 };
 
@@ -99,8 +100,8 @@ const termsOf = ({ spec: { query, compute, train }, plan }: TaskRecord): string 
 };
 
 /**
- * Returns undefined if the task did not ask this Vault. `shares` are those of the task's policy.
- * Without them the line has no earnings.
+ * Returns undefined if the task did not ask this Vault, or is still held. `shares` are those of the
+ * task's policy. Without them the line has no earnings.
  */
 export const certifiedUse = (
   record: TaskRecord,
@@ -110,7 +111,7 @@ export const certifiedUse = (
 ): VaultUse | undefined => {
   const { spec, plan } = record;
   const part = record.parts.find((one) => one.vault === vault);
-  if (!part) return undefined;
+  if (!part || isHeld(record)) return undefined;
   const { terms, partners } = questionOf(spec, vault);
   const ending = outcomeOf(record, part);
   const isPaid = record.batch !== undefined || !record.charge;

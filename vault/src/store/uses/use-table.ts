@@ -27,7 +27,8 @@ export const useRow = (use: VaultUse, sequence: bigint | null) => ({
   time: BigInt(use.time),
   submitter: use.submitter,
   name: use.task ?? '',
-  tables: use.tables.join('+'),
+  // A task that ended while it was held has no plan, so only its columns name the tables.
+  tables: [...new Set([...use.tables, ...(use.reads ?? []).map(({ table }) => table)])].join('+'),
   columns: (use.reads ?? []).map(({ column }) => column).join('+'),
   outcome: use.outcome,
   earnings: BigInt(use.earnings ?? 0),
@@ -48,3 +49,11 @@ export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<
 
 export const hasUse = async (sql: Sql, task: string): Promise<boolean> =>
   (await sql.rows('SELECT 1 FROM uses WHERE task = $task', { task })).length > 0;
+
+/** The log has this missed task and all before it. A restore may safely turn that back. */
+export const lastLoggedMiss = async (sql: Sql): Promise<string | undefined> => {
+  const [row] = await sql.rows("SELECT decode(value) AS task FROM meta WHERE key = 'log/missed'");
+  return row && String(row['task']);
+};
+export const setLastLoggedMiss = (sql: Sql, task: string): Promise<void> =>
+  sql.run("INSERT OR REPLACE INTO meta VALUES ('log/missed', encode($task))", { task });

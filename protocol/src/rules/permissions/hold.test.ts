@@ -1,0 +1,124 @@
+/** C5: a task waits for the owners who must approve it, and holds nothing meanwhile. */
+import { expect, test } from 'vitest';
+import { formatSym } from '../../core/amounts.ts';
+import type { VaultAnswer } from '../../log/commands.ts';
+import { aTrainTask, aWorldForTraining } from '../../testing/rounds.ts';
+import { registerCommand, signedAnswer } from '../../testing/statements.ts';
+import { aTask } from '../../testing/task.ts';
+import { World } from '../../testing/world.ts';
+
+const ALDER = 'alder/shoppers';
+const BIRCH = 'birch/shoppers';
+const HOUR_MS = 3_600_000;
+const WILLING = { kind: 'willing' } as const;
+const DECLINED = { kind: 'refused', code: 'ApprovalDeclined', message: 'no' } as const;
+
+/** Alder and birch have a rule for the submitter, and cedar has none. */
+const aHeldTask = (task = aTask().quorum(3)) => {
+  const world = task.spec().train ? aWorldForTraining() : World.ready();
+  const actor = world.address('roastery');
+  for (const vault of [ALDER, BIRCH]) {
+    const { registeredAt: _, ...offer } = world.state.must('vault', vault);
+    world.block(registerCommand(world, { ...offer, revision: offer.revision + 1, rules: [{ actor, sealed: '' }] }));
+  }
+  const admission = task.signed(world.genesis);
+  const uid = world.submit(admission);
+  const answerOf = (vault: string, answer: VaultAnswer['answer']) => signedAnswer(world, { task: uid, vault, answer });
+  const say = (vault: string, answer: VaultAnswer['answer']): void => {
+    world.block(answerOf(vault, answer));
+    world.followUp();
+  };
+  const wait = (vault: string) => say(vault, { kind: 'waiting', until: world.time + 3 * HOUR_MS });
+  return { world, uid, admission, answerOf, say, wait, locked: () => world.state.must('escrow', actor).locked };
+};
+
+test.each([
+  [1, []],
+  [2, [BIRCH]],
+  [3, [ALDER, BIRCH]],
+])('with the quorum %i, a task is resolved once %j are willing', (quorum, vaults) => {
+  const { world, uid, say } = aHeldTask(aTask().quorum(quorum));
+  for (const vault of vaults) {
+    expect(world.task(uid).state).toBe('accepted');
+    say(vault, WILLING);
+  }
+  expect(world.vaultsIn(uid, 'asked')).toHaveLength(3);
+  expect(world.runTo(uid, 'completed').state).toBe('completed');
+});
+
+test('it outlasts its signature and its own deadline, holds nothing, and completes', () => {
+  const { world, uid, admission, say, wait, locked } = aHeldTask(aTask().quorum(3).expiring('2026-01-01T01:00:00Z'));
+  const odometers = () => [...world.state.map.keys()].filter((key) => key.startsWith('odometer'));
+  wait(ALDER);
+  say(BIRCH, WILLING);
+  world.advance(2 * HOUR_MS);
+  expect(Date.parse(admission.spec.authorization!.expiry)).toBeLessThan(world.time);
+  expect([world.task(uid).state, locked(), odometers()]).toEqual(['accepted', 0n, []]);
+  expect(world.propose(admission, { type: 'task.resolve', uid })).toEqual(['AlreadyDecided', 'AlreadyDecided']);
+  say(ALDER, WILLING);
+  world.observe();
+  expect(world.faultOf({ ...admission, spec: { ...admission.spec, maxFee: '99' } })).toBe('Conflicts');
+  world.submit(admission);
+  expect([locked(), world.task(uid).epoch]).toEqual([world.task(uid).maxFee, world.state.must('meta').epoch]);
+  expect(odometers()).not.toEqual([]);
+  expect(world.faultOf(admission)).toBe('AlreadyDecided');
+  expect([world.runTo(uid, 'completed').state, locked()]).toEqual(['completed', 0n]);
+});
+
+test('a training waits before its first round', () => {
+  const { world, uid, admission, say, wait } = aHeldTask(aTrainTask().quorum(2));
+  wait(ALDER);
+  say(ALDER, WILLING);
+  world.submit(admission);
+  expect(world.task(uid)).toMatchObject({ state: 'dispatched', parts: [], training: { rounds: [] } });
+});
+
+type Held = ReturnType<typeof aHeldTask>;
+const approve = ({ say }: Held): void => {
+  say(ALDER, WILLING);
+  say(BIRCH, WILLING);
+};
+const refusedAs = (code: string) => ({ code: 'VaultRefused', vaults: [{ code }] });
+
+test.each<[string, (held: Held) => unknown, object]>([
+  ['another owner declines', ({ say }) => say(BIRCH, DECLINED), refusedAs('ApprovalDeclined')],
+  ['nobody decides', ({ world }) => world.advance(4 * HOUR_MS), refusedAs('ApprovalExpired')],
+  ['it is deleted', ({ world, uid }) => world.block({ type: 'task.cancel', uid }), { code: 'Cancelled' }],
+  [
+    'another Vault stays silent',
+    ({ world, say }) => {
+      say(ALDER, WILLING);
+      world.advance(4 * HOUR_MS);
+    },
+    { code: 'DeadlineExceeded', waitingFor: `answers of ${BIRCH}` },
+  ],
+  [
+    'its escrow is gone when it is approved',
+    (held) => {
+      approve(held);
+      const { world, admission } = held;
+      const { balance } = world.state.must('escrow', admission.spec.submitter);
+      world.submit(aTask().quorum(1).maxFee(formatSym(balance)));
+      world.submit(admission);
+    },
+    { code: 'EscrowInsufficient' },
+  ],
+])('a waiting task ends for free if %s', (_, happen, rejection) => {
+  const held = aHeldTask();
+  held.wait(ALDER);
+  happen(held);
+  expect(held.world.task(held.uid)).toMatchObject({ state: 'rejected', rejection, charge: 0n, locked: 0n });
+});
+
+test('only its Vault answers for a part, and it sets a deadline once, within 90 days', () => {
+  const { world, uid, answerOf } = aHeldTask();
+  const forged = { ...answerOf(ALDER, WILLING), signature: answerOf(BIRCH, WILLING).signature };
+  const endless = answerOf(ALDER, { kind: 'waiting', until: Number.MAX_SAFE_INTEGER });
+  const willing = answerOf(BIRCH, WILLING);
+  expect(world.propose(forged, endless, endless, willing, willing)).toEqual([
+    'SignatureInvalid',
+    'AlreadyDecided',
+    'AlreadyDecided',
+  ]);
+  expect(Math.round((world.task(uid).deadline - world.time) / HOUR_MS)).toBe(90 * 24);
+});

@@ -1,0 +1,94 @@
+/** C5: the Vault tells the masters when a held task may go on. */
+import { expect, test } from 'vitest';
+import { useChecker } from '@scs/protocol/rules';
+import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
+import { registerCommand } from '@scs/protocol/testing/statements.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { awaitsReadmission } from '@scs/protocol/task';
+import { silent as log } from '@scs/runtime/testing/loggers.ts';
+import { aGroupForAllClasses, genesisFor, OURS, ROASTERY } from '../testing/a-group.ts';
+import { aStore } from '../testing/store-for-test.ts';
+import { UseLog } from '../uses/use-log.ts';
+import { Approvals } from './approvals.ts';
+import { HeldTasks, MAX_WAITING_TASKS } from './held-tasks.ts';
+
+const APPROVAL = { kind: 'approve' as const, number: 1, parameters: [] };
+
+const aVault = async () => {
+  const { store } = await aStore({ vault: OURS });
+  const rules = [{ actor: ROASTERY, statements: 'approved' }];
+  const { context, masters } = aGroupForAllClasses(store, genesisFor(4), { actors: [], rules });
+  const { world } = masters;
+  const { registeredAt: _, ...offer } = world.state.must('vault', OURS);
+  world.block(registerCommand(world, { ...offer, revision: 2, rules: [{ actor: ROASTERY, sealed: '' }] }));
+  const start = async (manifest = context.manifest) => {
+    const approvals = await Approvals.open(store, manifest, () => world.time);
+    return { approvals, held: new HeldTasks({ ...context, manifest, approvals, log }) };
+  };
+  const { approvals, held } = await start();
+  const submit = async (task = aTask()): Promise<string> => {
+    const uid = world.submit(task.quorum(3));
+    await held.follow(world.task(uid));
+    // The stream brings the record again with the Vault's own answer.
+    await held.follow(world.task(uid));
+    return uid;
+  };
+  const outcomeOf = (uid: string) => `${world.task(uid).state} ${world.task(uid).parts[0]?.refusal?.code}`;
+  return { world, context, approvals, held, start, submit, outcomeOf };
+};
+
+test.each([
+  ['query', aTask],
+  ['training', aTrainTask],
+])('a %s waits through a restart, and goes on once it is approved', async (_, task) => {
+  const { world, context, start, submit, outcomeOf } = await aVault();
+  const uid = await submit(task());
+  const { approvals, held } = await start();
+  await held.follow(world.task(uid));
+  expect([outcomeOf(uid), approvals.waiting, await context.store.unfinished()]).toEqual([
+    'accepted ApprovalPending',
+    1,
+    [],
+  ]);
+  await approvals.decide(APPROVAL);
+  await held.review();
+  expect(awaitsReadmission(world.task(uid))).toBe(true);
+});
+
+test('a declined task ends with the reason, and has a verified line in the log', async () => {
+  const { world, context, approvals, held, submit, outcomeOf } = await aVault();
+  const uid = await submit();
+  await approvals.decide({ kind: 'decline', number: 1, reason: 'Not agreed.' });
+  await held.review();
+  expect(outcomeOf(uid)).toBe('rejected ApprovalDeclined');
+  const { lines } = await new UseLog({ ...context, log }).read({ table: 'retail.purchase', verify: 'journal' });
+  expect(lines).toMatchObject([{ outcome: 'declined', reason: expect.stringContaining('Not agreed.'), microRho: '0' }]);
+  expect(useChecker(OURS, world.genesis, [world.genesis.policy])(lines[0]!, lines[0]!.proof!)).toBeUndefined();
+});
+
+test('a task whose request expires leaves no second request', async () => {
+  const { world, approvals, held, submit, outcomeOf } = await aVault();
+  const uid = await submit();
+  world.time = approvals.requests[0]!.deadline!;
+  await held.review();
+  expect([outcomeOf(uid), approvals.requests.length]).toEqual(['rejected ApprovalExpired', 1]);
+});
+
+test('a removed rule ends its waiting tasks, and its approvals do not come back with it', async () => {
+  const { world, context, approvals, start, submit, outcomeOf } = await aVault();
+  await submit();
+  await approvals.decide(APPROVAL);
+  const uid = await submit(aTrainTask());
+  const unruled = await start({ ...context.manifest, rules: undefined });
+  await unruled.held.follow(world.task(uid));
+  await unruled.held.review();
+  expect(outcomeOf(uid)).toBe('rejected ActorNotPermitted');
+  await expect(unruled.approvals.decide(APPROVAL)).rejects.toThrow('add to spec.rules');
+  expect((await start()).approvals.of(ROASTERY)).toEqual([]);
+});
+
+test('only so many tasks of a submitter wait', async () => {
+  const { submit, outcomeOf } = await aVault();
+  for (let i = 0; i < MAX_WAITING_TASKS; i++) expect(outcomeOf(await submit())).toBe('accepted ApprovalPending');
+  expect(outcomeOf(await submit())).toBe('rejected ApprovalPending');
+});

@@ -1,0 +1,81 @@
+/**
+ * Answers the tasks that the masters hold for this Vault (rule C5, ADR 0123). It stores nothing but
+ * the request, because each new stream brings all held tasks again.
+ */
+import { ruleFor } from '@scs/protocol/resources';
+import { APPROVAL_EXPIRED, questionOf } from '@scs/protocol/rules';
+import { awaitsOwners, isHeld, type TaskRecord } from '@scs/protocol/task';
+import { errorCode, type Logger } from '@scs/runtime';
+import { partOf } from '../tasks/duty.ts';
+import type { Refusal } from '../tasks/refusal.ts';
+import { cachedRollbackRefusal } from '../tasks/rollback-check.ts';
+import { sendAnswer, type UnsignedAnswer, type StatementSender } from '../tasks/statements.ts';
+import { heldTaskRefusal, ownResolution, taskPolicy, type TaskCheckContext } from '../tasks/task-checks.ts';
+import { NOT_APPROVED } from './approvals.ts';
+import { newRequest } from './new-request.ts';
+
+type HeldTasksContext = TaskCheckContext & StatementSender & { readonly log: Logger };
+
+/** Waiting is free, so a submitter's further tasks are refused. Their requests stay. */
+export const MAX_WAITING_TASKS = 32;
+
+export class HeldTasks {
+  readonly #context: HeldTasksContext;
+  readonly #waiting = new Map<string, TaskRecord>();
+
+  constructor(context: HeldTasksContext) {
+    this.#context = context;
+  }
+
+  /** Takes a task's latest record. Throws MastersUnavailable and StoreError. */
+  async follow(record: TaskRecord): Promise<void> {
+    const { store, log } = this.#context;
+    const part = partOf(record, store.vault);
+    if (!isHeld(record) || part?.state !== 'asked') {
+      this.#waiting.delete(record.uid);
+      return;
+    }
+    this.#waiting.set(record.uid, record);
+    const answer = await this.#answerTo(record, awaitsOwners(part));
+    if (answer.kind !== 'waiting') this.#waiting.delete(record.uid);
+    else if (awaitsOwners(part)) return;
+    // The task may have gone on out of this Vault's sight, so only the stream causes another try.
+    const reply = await sendAnswer(this.#context, record.uid, answer).catch((error: unknown) => ({
+      ok: false as const,
+      code: errorCode(error),
+    }));
+    log.info({ task: record.uid, answer: answer.kind, ...(!reply.ok && { code: reply.code }) }, 'answered a held task');
+  }
+
+  /** Acts on decisions, on requests that have expired, and on removed rules. Throws as `follow`. */
+  async review(): Promise<void> {
+    const { approvals } = this.#context;
+    // An older copy of the volume must not add to its journal.
+    if (approvals?.unruled.length && !(await cachedRollbackRefusal(this.#context))) await approvals.endUnruled();
+    for (const record of this.#waiting.values()) await this.follow(record);
+  }
+
+  async #answerTo(record: TaskRecord, hasWaited: boolean): Promise<UnsignedAnswer> {
+    const { approvals, store } = this.#context;
+    const { submitter } = record.spec;
+    const refused = (await cachedRollbackRefusal(this.#context)) ?? (await this.#refusalOrRequest(record, hasWaited));
+    if (!refused) return { kind: 'willing' };
+    const place = [...this.#waiting.values()].filter(({ spec }) => spec.submitter === submitter).indexOf(record);
+    const mayWait = refused.code === 'ApprovalPending' && (hasWaited || place < MAX_WAITING_TASKS);
+    const until = mayWait ? approvals?.deadlineOf(submitter, questionOf(record.spec, store.vault)) : undefined;
+    return until === undefined ? { kind: 'refused', ...refused } : { kind: 'waiting', until };
+  }
+
+  async #refusalOrRequest(record: TaskRecord, hasWaited: boolean): Promise<Refusal | undefined> {
+    const { approvals, manifest } = this.#context;
+    const own = ownResolution(record, this.#context);
+    const policy = taskPolicy(record, this.#context);
+    // The checks of the resolved task will name the reason.
+    if (!own?.ok || !policy) return undefined;
+    const { plan } = own.value;
+    const refused = heldTaskRefusal(record, plan, this.#context);
+    const rule = ruleFor(manifest, record.spec.submitter);
+    if (refused !== NOT_APPROVED || !approvals || !rule) return refused;
+    return hasWaited ? APPROVAL_EXPIRED : approvals.ask(newRequest(record, plan, policy, this.#context), rule);
+  }
+}
