@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
-import type { TaskState } from '@scs/protocol/resources';
+import { API_VERSION, type TaskState } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { compactIfFinished, type TaskObject } from './task-objects.ts';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import { compactIfFinished, parseTaskObject, type TaskObject } from './task-objects.ts';
 
 const identity = {
   name: 'coffee',
@@ -26,4 +28,15 @@ test.each([
   ['claims to have ended, and is not in the log', anObject('completed'), false],
 ])('N5: a Task that %s is kept whole', (_, object, isAdmitted) => {
   expect(compactIfFinished(object, isAdmitted)).toBe(object);
+});
+
+test('X4: under version 4, an audience in SQL is told which version it waits for', () => {
+  const spec = aTask()
+    .with({ audience: { expiresSeconds: 60 } })
+    .spec();
+  const metadata = { uid: 'early', namespace: 'roastery', name: 'early' };
+  const { state } = new World(aGenesis({ protocolVersion: 4 }));
+  expect(parseTaskObject({ apiVersion: API_VERSION, kind: 'Task', metadata, spec }, state)).toContain(
+    'spec.audience needs version 5',
+  );
 });

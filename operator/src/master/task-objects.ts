@@ -6,7 +6,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { encodeCanonical, equalBytes, INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import { Command, MAX_TASK_BYTES, type State } from '@scs/protocol/log';
 import { SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol/resources';
-import { isTerminal } from '@scs/protocol/rules';
+import { isTerminal, rowsSectionOf } from '@scs/protocol/rules';
 import type { Clock, Logger } from '@scs/runtime';
 import type { z } from 'zod';
 import type { Cluster } from '../kube/client.ts';
@@ -37,7 +37,9 @@ const FEATURE_OF_FIELD = [
 ] as const;
 /** Names the field of a valid spec that the group's version of the protocol lacks, if any. */
 const tooEarly = (spec: TaskSpec, state: State): string | undefined => {
+  const overRows = rowsSectionOf(spec);
   const used = [
+    ...(overRows ? [[overRows, 'sqlRows'] as const] : []),
     ...FEATURE_OF_FIELD.filter(([field]) => spec[field] !== undefined),
     ...(spec.coordination.vaults ? [['coordination.vaults', 'chosenVaults'] as const] : []),
   ];

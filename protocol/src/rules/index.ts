@@ -12,7 +12,7 @@ export { budgetShareOfVault } from './budget/vault-share.ts';
 export { hasClosed } from './challenges/lifecycle.ts';
 export { offenceReportFor } from './challenges/offences.ts';
 export { computeProblem } from './classes/compute-spec.ts';
-export { describeTask, isServed } from './classes/task-classes.ts';
+export { describeTask, isServed, rowsSectionOf } from './classes/task-classes.ts';
 export { policyInForce, policyOf, type RuleContext } from './common/context.ts';
 export { offeringIndex } from './common/domain-index.ts';
 export { Draft } from './common/draft.ts';

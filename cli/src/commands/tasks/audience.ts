@@ -5,10 +5,17 @@ import type { Genesis, Policy } from '@scs/protocol/governance';
 import { API_VERSION, TaskSpec, type Audience } from '@scs/protocol/resources';
 import { vaultLimit } from '@scs/protocol/rules';
 import { connect, findGenesis, isOffline, rulesInForce } from '@scs/client/cluster';
-import { readPublicFile, UsageError, withTexts } from '@scs/client/core';
+import { readPublicFile, ScsError, UsageError, withTexts } from '@scs/client/core';
 import { planAudience, type PlannedAudience } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { agreedChoice, DEFAULT_BUDGET_PERCENT, epsilonFor, Session, vaultsOption } from '@scs/client/sql';
+import {
+  agreedChoice,
+  DEFAULT_BUDGET_PERCENT,
+  epsilonFor,
+  Session,
+  vaultsOption,
+  type PrintableAnswer,
+} from '@scs/client/sql';
 import { checkQuorum, longestDeadline, quorumOfAll, signTask, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import {
@@ -116,6 +123,13 @@ const create = async (invocation: Invocation, { resultKey: _placeholder, ...spec
   return task.metadata.name;
 };
 
+/** A session advises asking again after an interruption, which would pay for a second audience. */
+const answerOf = (invocation: Invocation, name: string): Promise<PrintableAnswer> =>
+  new Session(invocation).open(name, { onProgress: progressPrinter(invocation) }).catch((cause: unknown) => {
+    if (!(cause instanceof ScsError) || cause.code !== 'Interrupted') throw cause;
+    throw new ScsError(cause.code, `Stopped waiting. The Task goes on: kubectl symphony result task/${name} shows it.`);
+  });
+
 const run = async (invocation: Invocation): Promise<void> => {
   const explains = invocation.flag('explain');
   const format = formatOf(invocation, FORMATS);
@@ -128,7 +142,7 @@ const run = async (invocation: Invocation): Promise<void> => {
   if (explains) return invocation.out(format === 'json' ? resolvedJson(resolved) : resolvedLines(resolved).join('\n'));
   for (const warning of resolved.warnings) invocation.err(warning);
   const name = await create(settings, spec, genesis);
-  printAnswer(invocation, format, await new Session(settings).open(name, { onProgress: progressPrinter(invocation) }));
+  printAnswer(invocation, format, await answerOf(settings, name));
   invocation.err(
     `Each Vault keeps its part. Its operator sends it with: kubectl symphony vault activate VAULT --task ${name} --message TEXT`,
   );

@@ -23,7 +23,7 @@ const FUEL_PER_UNIT = 1_000_000_000n;
 export const ceilDiv = (a: bigint, b: bigint): bigint => (a + b - 1n) / b;
 export const totalOf = ({ result, work }: Price): bigint => result + work;
 
-/** Each Vault costs a fixed fee plus the fee of its public size band. A dear plan multiplies both. */
+/** Each Vault costs a fixed fee plus the fee of its public size band, times any price factor. */
 export const vaultsPrice = (
   { fees }: Policy,
   vaults: readonly PricedVault[],

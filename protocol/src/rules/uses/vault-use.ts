@@ -48,7 +48,7 @@ export const VaultUse = z.object({
   /** The submitter's claim. Only the plan runs (ADR 0105). */
   sql: z.string().optional(),
   sqlPlan: z.string().optional(),
-  /** For a task without SQL, its terms as JSON, with a program's digest in place of its code. */
+  /** For a task that is no report, its terms as JSON, with a program's digest for its code. */
   terms: z.string().optional(),
   partners: z.array(z.string()).optional(),
   code: z.string().optional(),
