@@ -77,7 +77,7 @@ module.exports = {
       name: 'libraries-by-their-entry-points',
       severity: 'error',
       from: { path: '^([^/]+)/' },
-      to: { path: `^(protocol|${libraries})/src/`, pathNot: '^$1/|/testing/|/index\\.ts$' },
+      to: { path: `^(protocol|${libraries})/src/`, pathNot: '^$1/|/testing/|/(index|protocol-version)\\.ts$' },
     },
     ...phases.slice(0, -1).map((phase, i) => ({
       name: `planner-${phase}-imports-earlier-phases`,

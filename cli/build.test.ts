@@ -1,7 +1,19 @@
 /** Tests the plugin as users get it: one executable file, outside the repository. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -40,6 +52,41 @@ test('every command loads without DuckDB, as completion needs them all', async (
   const env = { PATH: bare, XDG_DATA_HOME: folder };
   await promisify(execFile)(plugin, ['completion', 'bash'], { cwd: folder, env });
   expect(readFileSync(join(folder, 'symphony-scs/kubectl_complete-symphony'), 'utf8')).toContain('--explain');
+});
+test('compiled code is kept, replaced if damaged, and left alone in a folder that others can write', async () => {
+  const home = mkdtempSync(join(folder, 'home-'));
+  const cache = join(home, '.cache/symphony-scs-plugin');
+  const help = async () =>
+    (await promisify(execFile)(plugin, ['sql', '--help'], { env: { PATH: bare, HOME: home } })).stdout;
+  const first = await help();
+  const files = readdirSync(cache).map((name) => join(cache, name));
+  const inodes = () => files.map((file) => statSync(file).ino);
+  const before = inodes();
+  writeFileSync(files[0]!, readFileSync(files[0]!).fill(7, 1000));
+
+  chmodSync(cache, 0o777);
+  expect(await help()).toBe(first);
+  expect(inodes()).toEqual(before);
+
+  chmodSync(cache, 0o700);
+  expect(await help()).toBe(first);
+  expect(inodes().map((inode, i) => inode === before[i])).toEqual([false, true, ...before.slice(2).map(() => true)]);
+});
+test('the Aptos SDK loads when a command asks the chain', async () => {
+  const paths: unknown[] = [];
+  await using node = createServer((request, response) => {
+    paths.push(request.url);
+    response.writeHead(400, { 'content-type': 'application/json' }).end('{"message":"not today"}');
+  }).listen(0, '127.0.0.1');
+  await once(node, 'listening');
+  const fixture = join(import.meta.dirname, 'src/testing/format-4');
+  const group = ['--genesis', join(fixture, 'genesis.bin'), '--keys', join(fixture, 'keys')];
+  const url = `http://127.0.0.1:${(node.address() as AddressInfo).port}/v1`;
+  await expect(execute('deposit', '1', ...group, '--chain-url', url)).rejects.toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('not today'),
+  });
+  expect(paths[0]).toMatch(/^\/v1/);
 });
 test('-f - reads a pipe', async () => {
   const child = execFile(plugin, ['resolve', '-f', '-', '--genesis', 'none'], { cwd: folder, env: { PATH: bare } });

@@ -2,7 +2,9 @@
  * Packs the chunks of a split bundle into one file, which compiles a chunk when it is first
  * imported (ADR 0113). Each lies compressed in a comment, because Node passes over those fastest.
  */
-import { basename } from 'node:path';
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { transform, type Metafile, type OutputFile } from 'esbuild';
 import { inComment, LONG_BASE64 } from './late-loading.ts';
@@ -17,9 +19,10 @@ const scsLoaded = new Map();
 const scsLoad = (name) => {
   if (!Object.hasOwn(scsChunks, name)) return require(name);
   if (!scsLoaded.has(name)) {
-    const code = require('node:zlib').zstdDecompressSync(scsChunks[name]()) + '\\n//# sourceURL=' + name;
+    const [digest, packed] = scsChunks[name]();
+    const code = require('node:zlib').zstdDecompressSync(packed).toString();
     const chunk = { exports: {} };
-    new Function('module', 'require', 'scsBytes', code)(chunk, scsLoad, scsBytes);
+    scsCache.evaluate(code, name, digest)(chunk, scsLoad, scsBytes);
     scsLoaded.set(name, chunk.exports);
   }
   return scsLoaded.get(name);
@@ -40,6 +43,17 @@ const commonJsOf = async ({ text }: OutputFile, wrapsCommonJs: boolean): Promise
   return `'use strict';${code}${wrapsCommonJs ? 'module.exports=module.exports.default;' : ''}`;
 };
 
+const codeCache = async (): Promise<string> => {
+  const source = readFileSync(join(import.meta.dirname, 'code-cache.ts'));
+  const { code } = await transform(source, {
+    loader: 'ts',
+    format: 'iife',
+    globalName: 'scsCache',
+    minifyWhitespace: true,
+  });
+  return code;
+};
+
 const compressed = (code: string): string =>
   zstdCompressSync(code, { params: { [constants.ZSTD_c_compressionLevel]: 9 } }).toString('base64');
 
@@ -58,8 +72,10 @@ export const packChunks = async (files: readonly OutputFile[], { inputs, outputs
   const bytes: string[] = [];
   const packed = chunks.map(({ name, code }) => {
     const lean = code.replaceAll(LONG_BASE64, (_, text: string) => `scsBytes[${bytes.push(text) - 1}]()`);
-    return `"./${name}":()=>${inComment(compressed(lean))}`;
+    const wrapped = `(function(module,require,scsBytes){${lean}\n})`;
+    return `"./${name}":()=>["${hash('sha256', wrapped)}",${inComment(compressed(wrapped))}]`;
   });
-  return `const scsBytes = [${bytes.map((text) => `()=>${inComment(text)}`).join(',\n')}];
+  return `${await codeCache()}
+const scsBytes = [${bytes.map((text) => `()=>${inComment(text)}`).join(',\n')}];
 const scsChunks = {${packed.join(',\n')}};${LOADER}`;
 };

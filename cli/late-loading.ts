@@ -7,8 +7,10 @@ import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
 
+const APTOS_SDK = '@aptos-labs/ts-sdk';
 /** These share no module with the rest, and nothing reads their exports while the plugin starts. */
 const LATE_PACKAGES = [
+  APTOS_SDK,
   '@aws-sdk/client-s3',
   '@electric-sql/pglite',
   '@grpc/grpc-js',
@@ -45,10 +47,14 @@ export const latePackages = (options: BuildOptions, outputs: Metafile['outputs']
       namespace: 'late',
     }));
     bundle.onLoad({ filter: /./, namespace: 'late' }, async ({ path }) => {
+      // `leanBundle` trims the ES modules of the SDK, and `require` would pick its other build.
+      const contents = path === APTOS_SDK ? `export * from '${path}';` : `module.exports = require('${path}');`;
       const { outputFiles, metafile } = await build({
         ...options,
-        stdin: { contents: `module.exports = require('${path}');`, resolveDir: import.meta.dirname },
+        stdin: { contents, resolveDir: import.meta.dirname },
         format: 'cjs',
+        // Code that runs from V8's cache can't call `import()`.
+        supported: { 'dynamic-import': false },
         write: false,
         metafile: true,
       });

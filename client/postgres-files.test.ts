@@ -11,6 +11,6 @@ test('the data folder does not tell when it was made', { timeout: INITDB_MS }, a
   const seconds = Date.UTC(2026, 0, 1) / 1000;
   const timesOfFirstEntry = [136, 476, 488].map((at) => Number.parseInt(tar.toString('latin1', at, at + 11), 8));
   expect(timesOfFirstEntry).toEqual([seconds, seconds, seconds]);
-  // postmaster.pid shows PostgreSQL's own clock.
-  expect(tar.includes(`/pglite/data\n${seconds}\n`)).toBe(true);
+  // The control file shows PostgreSQL's own clock, 24 bytes after its header in the archive.
+  expect(tar.readBigInt64LE(tar.indexOf('/global/pg_control') + 512 + 24)).toBe(BigInt(seconds));
 });

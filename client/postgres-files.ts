@@ -59,6 +59,12 @@ const embedded = async (): Promise<string> => {
   return `export const postgresFile = async (name) => { switch (name) { ${cases.join('\n')} } };`;
 };
 
+/** The bundler would turn the `import()` into a call of the very `require` that it defines. */
+const withoutOwnLoading = (code: string): string =>
+  code
+    .replace(/^instantiate\(\);$/m, '')
+    .replaceAll('import("node:module")', 'process.getBuiltinModule("node:module")');
+
 export const embeddedPostgres: Plugin = {
   name: 'postgres',
   setup: (bundle) => {
@@ -70,7 +76,7 @@ export const embeddedPostgres: Plugin = {
     bundle.onResolve({ filter: /^libpg-query$/ }, () => ({ path: join(packages, 'libpg-query/wasm/index.cjs') }));
     // Both packages look for files beside their code as they load, although we hand them the bytes.
     bundle.onLoad({ filter: /\/(libpg-query\/wasm|@electric-sql\/pglite\/dist)\/[^/]+\.c?js$/ }, ({ path }) => ({
-      contents: `var __filename = process.execPath, __dirname = '.';${readFileSync(path, 'utf8').replace(/^instantiate\(\);$/m, '')}`,
+      contents: `var __filename = process.execPath, __dirname = '.';${withoutOwnLoading(readFileSync(path, 'utf8'))}`,
     }));
   },
 };

@@ -1,8 +1,8 @@
 /** `version` prints the plugin's version. */
-import { NEWEST_PROTOCOL } from '@scs/protocol/core';
+import { NEWEST_PROTOCOL } from '@scs/protocol/version';
 import manifest from '../../package.json' with { type: 'json' };
 import type { CliCommand } from '../shell/command.ts';
-import { formatOf } from '../shell/options.ts';
+import { formatOf } from '../shell/output-format.ts';
 
 export const version: CliCommand = {
   help: `kubectl symphony version

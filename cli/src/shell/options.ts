@@ -3,6 +3,7 @@ import { UsageError } from '@scs/client/core';
 import type { Invocation, CommandOptions } from './command.ts';
 
 export { keysIfGiven, keysOf } from '@scs/client/core';
+export { formatOf } from './output-format.ts';
 
 /** Options of every command that talks to a cluster. */
 export const kubeOptions = {
@@ -22,14 +23,6 @@ export const GENESIS_HELP = `  --genesis FILE        genesis file (or $SCS_GENES
   --system-namespace NS namespace of the masters (default: scs)`;
 
 export const keysOptions = { keys: { type: 'string' } } as const satisfies CommandOptions;
-
-/** Reads `-o`, which must be one of `formats`. Throws UsageError. */
-export const formatOf = <F extends string>(invocation: Invocation, formats: readonly F[]): F => {
-  const given = invocation.text('output');
-  const format = formats.find((f) => f === given);
-  if (format === undefined) throw new UsageError(`-o takes ${formats.join(', ')}, not ${given}.`);
-  return format;
-};
 
 /** Reads `--port`, where 0 stands for any free one. Throws UsageError. */
 export const portOf = (invocation: Invocation): number => {

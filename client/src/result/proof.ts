@@ -24,8 +24,9 @@ export const decodeSavedResult = ({ task, files, training }: SavedResult): TaskP
   ...(training && { training: { parent: training.parent, earlier: training.earlier.map(decodeSavedResult) } }),
 });
 
-const MAX_PROOF_READS = 20;
-const READ_RETRY_MS = 500;
+const MAX_PROOF_READS = 23;
+/** The proof mostly follows within milliseconds. All waits together take about ten seconds. */
+const retryMs = (tries: number): number => Math.min(500, 25 * 2 ** tries);
 /**
  * The masters write the status before the proof, so the proof may briefly lag behind a transition.
  */
@@ -36,7 +37,7 @@ export const readProof = async (kube: KubeAccess, name: string, signal: AbortSig
     const files = await readFiles(kube, task);
     const bundle = decodeBundle(files);
     if (!isBehind(task, bundle) || tries === MAX_PROOF_READS) return { task, files, bundle };
-    await sleep(READ_RETRY_MS, signal);
+    await sleep(retryMs(tries), signal);
   }
 };
 /** The parent also owns a round's result, so the result outlives the round's Task. */
@@ -60,7 +61,7 @@ export const readRound = async (
     const record = bundle && tryDecodeTaskRecord(bundle.task);
     if (files && bundle && record) return { task: roundTaskOf(record), files, bundle };
     // A parent may show a round as verified a moment before the round itself does.
-    await sleep(READ_RETRY_MS, signal);
+    await sleep(retryMs(tries), signal);
   }
   throw new ScsError(
     'NoResult',

@@ -42,16 +42,11 @@ export interface Postgres {
 declare const WebAssembly: { compile(bytes: Uint8Array): Promise<object> };
 
 const JSON_OID = 114;
-const FUNCTIONS = `SELECT proname, CASE WHEN bool_and(prokind = 'a') THEN 'aggregate' WHEN bool_and(provolatile = 'v') THEN 'volatile' END
-  FROM pg_proc GROUP BY 1`;
-
-/** The planner gives them their meaning. PostgreSQL must only know their names and types. */
-const SAMPLE_AGGREGATES = ['sample_avg', 'sample_median'];
-const declarationOf = (name: string): string => `CREATE AGGREGATE pg_catalog.${name}(numeric)
-  (SFUNC = numeric_avg_accum, STYPE = internal, FINALFUNC = numeric_avg)`;
+/** Each file fits into one chunk, so that its bytes are not copied again. */
+const CHUNK_BYTES = 10 * 1024 ** 2;
 
 const unpacked = async (name: PostgresFile): Promise<Uint8Array<ArrayBuffer>> =>
-  zlib.zstdDecompressSync(await postgresFile(name));
+  zlib.zstdDecompressSync(await postgresFile(name), { chunkSize: CHUNK_BYTES });
 
 const startParser = async (): Promise<Pick<Postgres, 'parse' | 'scan' | 'deparse'>> => {
   const { loadModule, parseSync, scanSync, hasSqlDetails } = await import('libpg-query');
@@ -72,25 +67,41 @@ const startParser = async (): Promise<Pick<Postgres, 'parse' | 'scan' | 'deparse
   };
 };
 
-const startServer = async (): Promise<Pick<Postgres, 'query' | 'exchange'>> => {
-  const { PGlite, protocol } = await import('@electric-sql/pglite');
+const startServer = async (): Promise<Pick<Postgres, 'query' | 'exchange' | 'functions'>> => {
+  // Other threads check the module while this one unpacks the rest.
+  const [pgliteWasmModule, { PGlite, protocol }, shared, dataFolder] = await Promise.all([
+    WebAssembly.compile(await unpacked('server')),
+    import('@electric-sql/pglite'),
+    unpacked('shared'),
+    unpacked('dataFolder'),
+  ]);
   const { serialize, messages, Parser } = protocol;
+  class Server extends PGlite {
+    /** Only PGlite's own `query` needs the types of arrays, and finding them slows the start. */
+    override _initArrayTypes(): Promise<void> {
+      return Promise.resolve();
+    }
+  }
   // PGlite sets the exit code of the process while it starts.
   const { exitCode } = process;
-  const database = await PGlite.create({
-    pgliteWasmModule: await WebAssembly.compile(await unpacked('server')),
-    fsBundle: new Blob([await unpacked('shared')]),
-    loadDataDir: new Blob([await unpacked('dataFolder')]),
+  const database = new Server({
+    pgliteWasmModule,
+    fsBundle: new Blob([shared]),
+    loadDataDir: new Blob([dataFolder]),
     startParams: [...PGlite.defaultStartParams, '-c', 'shared_buffers=4MB', '-c', 'timezone=UTC'],
   });
+  await database.waitReady;
   process.exitCode = exitCode;
   // PostgreSQL's timers only flush statistics here, and they would keep a program from ending.
   const stopTimers = Reflect.get(database.Module, '_clear_setitimer') as () => void;
+  stopTimers();
   const exchange = (bytes: Uint8Array): Uint8Array => {
     try {
       return database.execProtocolRawSync(bytes);
     } finally {
       stopTimers();
+      // PGlite keeps every message until the next `execProtocol`. It ignores this request to end.
+      void database.execProtocol(serialize.end(), { syncToFs: false, throwOnError: false });
     }
   };
   const query: Postgres['query'] = (text, values = []) => {
@@ -115,17 +126,12 @@ const startServer = async (): Promise<Pick<Postgres, 'query' | 'exchange'>> => {
     });
     return { fields, rows };
   };
-  return { query, exchange };
+  const kinds = database.Module.FS.readFile(`${PGlite.paths.PGDATA}/functions.json`, { encoding: 'utf8' });
+  return { query, exchange, functions: new Map(JSON.parse(kinds) as [string, FunctionKind][]) };
 };
 
 /** A new instance, for a caller that changes its state. */
-export const startPostgres = async (): Promise<Postgres> => {
-  const parser = await startParser();
-  const server = await startServer();
-  for (const name of SAMPLE_AGGREGATES) server.query(declarationOf(name));
-  const kinds = server.query(FUNCTIONS).rows.map(([name, kind]) => [name!, (kind ?? 'plain') as FunctionKind] as const);
-  return { ...parser, ...server, functions: new Map(kinds) };
-};
+export const startPostgres = async (): Promise<Postgres> => ({ ...(await startParser()), ...(await startServer()) });
 
 let started: Promise<Postgres> | undefined;
 

@@ -21,8 +21,12 @@ export class LineFault extends Error {
   }
 }
 
-/** Returns the documents that are not empty. They mean nothing if there are faults. */
-export const readDocuments = (text: string): { documents: readonly Item[]; faults: readonly LineFault[] } => {
+interface Documents {
+  readonly documents: readonly Item[];
+  readonly faults: readonly LineFault[];
+}
+
+const parseDocuments = (text: string): Documents => {
   const lines = new LineCounter();
   const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false };
   const parsed = [...parseAllDocuments(text.replace(/\r(?!\n)/g, '\n'), options)];
@@ -66,6 +70,15 @@ export const readDocuments = (text: string): { documents: readonly Item[]; fault
     .map(({ contents }) => itemOf(contents, lineOf(contents, 1)))
     .filter((item) => !isEmpty(item));
   return { documents, faults };
+};
+
+/** A command first asks what kind of file it has, and then reads the same text again. */
+let last: { readonly text: string; readonly read: Documents } | undefined;
+
+/** Returns the documents that are not empty. They mean nothing if there are faults. */
+export const readDocuments = (text: string): Documents => {
+  if (last?.text !== text) last = { text, read: parseDocuments(text) };
+  return last.read;
 };
 
 export const isEmpty = (item: Item): boolean => item.kind === 'text' && item.text === '' && item.isPlain;

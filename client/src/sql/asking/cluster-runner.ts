@@ -78,8 +78,9 @@ export class OpenedResults {
 
 /** An API server that is starting or overloaded answers with an error, which is `Refused`. */
 const OUT_OF_REACH = new Set(['Interrupted', 'ClusterUnreachable', 'Forbidden', 'Refused']);
-const POLL_MS = 250;
 const OWNERS_POLL_MS = 2_000;
+/** The wait between two looks grows with the Task's age, so that a quick answer is seen at once. */
+const pollMs = (ageMs: number): number => Math.min(250, 75 + ageMs / 100);
 const SIGNATURE_SECONDS = 900;
 const MAX_NAME_LENGTH = 200;
 
@@ -127,7 +128,7 @@ export const waitForResult = async (created: Task, waiting: Waiting): Promise<Ta
     if (`${state} ${why}` !== shown)
       onProgress?.({ task: name, state, ...(why && { why }), seconds: (now().getTime() - start) / 1000 });
     shown = `${state} ${why}`;
-    await sleep(isHeld ? OWNERS_POLL_MS : POLL_MS, signal);
+    await sleep(isHeld ? OWNERS_POLL_MS : pollMs(now().getTime() - start), signal);
     if (signal.aborted) throw interrupted();
     const last = task;
     task = await kube.task(name).catch((cause: unknown) => {
