@@ -12,6 +12,7 @@ import { FolderCopy } from '../journal/folder-copy.ts';
 import { quoteLiteral } from '../store/database/database.ts';
 import { VaultStore } from '../store/vault-store.ts';
 import type { StoreOptions } from '../store/store-options.ts';
+import { DATA_KEY, provideEmptyDatabase } from './empty-database.ts';
 
 export const DOMAIN = 'retail.purchase';
 export const VAULT = 'enterprise-a/main';
@@ -52,20 +53,23 @@ export const aFolder = async (): Promise<{ readonly folder: string; readonly rem
   const folder = await mkdtemp(join(tmpdir(), 'scs-vault-test-'));
   return { folder, remove: () => rm(folder, { recursive: true, force: true }) };
 };
-export const openStore = async (folder: string, more: Partial<StoreOptions> = {}): Promise<VaultStore> =>
-  VaultStore.open({
+export const openStore = async (folder: string, more: Partial<StoreOptions> = {}): Promise<VaultStore> => {
+  const options: StoreOptions = {
     vault: VAULT,
     enterprise: PRODUCER,
     folder: join(folder, 'data'),
     scratch: join(folder, 'scratch'),
-    key: 'ab'.repeat(32),
+    key: DATA_KEY,
     httpfs: await httpfsExtension(),
     catalogue: CATALOGUE,
     domains: [DOMAIN],
     threads: 1,
     memoryLimitBytes: 512 * 1024 * 1024,
     ...more,
-  });
+  };
+  await provideEmptyDatabase(options);
+  return VaultStore.open(options);
+};
 
 /** Options of a store whose journal is copied into `<folder>/copy` (B8). */
 export const copiedIn = (folder: string, vault = VAULT): Pick<StoreOptions, 'journalCopy'> => {

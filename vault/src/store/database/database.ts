@@ -126,6 +126,12 @@ const attach = (path: string, name: string, key: string, more = ''): string => {
   return `ATTACH ${quoteLiteral(path)} AS ${name} (ENCRYPTION_KEY '${key}', ENCRYPTION_CIPHER 'GCM'${more})`;
 };
 
+/**
+ * The extensions whose signature this process has checked. A library stays loaded, so another check
+ * would hash a file that is not read again.
+ */
+const loadedExtensions = new Set<string>();
+
 export class Database {
   readonly #instance: DuckDBInstance;
   readonly #writer: DuckDBConnection;
@@ -169,6 +175,7 @@ export class Database {
       temp_directory: ownSpill,
       autoinstall_known_extensions: 'false',
       autoload_known_extensions: 'false',
+      allow_unsigned_extensions: String(loadedExtensions.has(options.httpfs)),
       // In DuckDB 1.5.5 this optimizer gives wrong rows when the arms of a UNION ALL share a join.
       disabled_optimizers: 'common_subplan',
       // Row groups that are still buffered are compressed at the commit, while no other can commit.
@@ -183,6 +190,8 @@ export class Database {
     const [writer, aside] = [await instance.connect(), await instance.connect()];
     try {
       await writer.run(`LOAD ${quoteLiteral(options.httpfs)}`);
+      loadedExtensions.add(options.httpfs);
+      await writer.run('SET allow_unsigned_extensions = false');
       await writer.run('SET temp_file_encryption = true');
       // DuckDB reports a running statement's progress only with this setting, which belongs to a
       // connection and cannot be made once the configuration is locked.
