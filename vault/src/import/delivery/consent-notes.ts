@@ -48,14 +48,10 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE strangers AS SELECT DISTINCT id, name FROM people WHERE id NOT IN (${await withRecordsSql(sql, 'SELECT id FROM people')})`,
   );
-  const [strangers, all] = [
-    await countRows(sql, 'strangers'),
-    await countRows(sql, '(SELECT DISTINCT id FROM people)'),
-  ];
-  const notes =
-    strangers === 0n
-      ? []
-      : [`${strangers} of ${all} subjects have no records here, so their consents match nobody yet`];
+  const strangers = await countRows(sql, 'strangers');
+  if (strangers === 0n) return [];
+  const all = await countRows(sql, '(SELECT DISTINCT id FROM people)');
+  const notes = [`${strangers} of ${all} subjects have no records here, so their consents match nobody yet`];
   notes.push(
     ...(await revocationNote(
       sql,
@@ -63,13 +59,10 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
       'name subjects without records here; they are kept, but stop nobody whose records have another name',
     )),
   );
-  const [similar] =
-    strangers === 0n
-      ? []
-      : await sql.rows(
-          `SELECT count(*) AS subjects, min(name) AS name FROM strangers
+  const [similar] = await sql.rows(
+    `SELECT count(*) AS subjects, min(name) AS name FROM strangers
              SEMI JOIN (SELECT ${bare('subject')} AS bare FROM subjects ANTI JOIN strangers USING (id)) ON bare = ${bare('name')}`,
-        );
+  );
   if (similar && similar['subjects'] !== 0n) {
     const kind = guessSubjectKind(String(similar['name']));
     const remedy =
@@ -80,12 +73,15 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
       `${String(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
     );
   }
-  await dropTables(sql, 'strangers');
   return notes;
 };
 
 /** Needs the stored entries, `people`, and `revocations` (number, id, usage, is_undated). */
-export const idleConsentNotes = async (sql: Sql): Promise<readonly string[]> => [
-  ...((await hasRows(sql, 'revocations')) ? await overruledNotes(sql) : []),
-  ...(await strangerNotes(sql)),
-];
+export const idleConsentNotes = async (sql: Sql): Promise<readonly string[]> => {
+  const notes = [
+    ...((await hasRows(sql, 'revocations')) ? await overruledNotes(sql) : []),
+    ...(await strangerNotes(sql)),
+  ];
+  await dropTables(sql, 'strangers');
+  return notes;
+};

@@ -17,6 +17,7 @@ import { dropUndatedRepeats, type UndatedDelivery } from './undated-revocations.
  * subject. It gets no account of its own.
  */
 const applyToOtherCase = async (sql: Sql): Promise<readonly string[]> => {
+  if (!(await hasRows(sql, 'people WHERE id IS NULL'))) return [];
   const revokers = '(FROM people WHERE id IS NULL AND written NOT IN (SELECT written FROM spoken WHERE granted))';
   if ((await namingOf(sql)).kind !== 'code' || !(await hasRows(sql, revokers))) return [];
   const [row] = await sql.rows(

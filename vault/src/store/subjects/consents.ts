@@ -40,21 +40,21 @@ export const addConsents = async (sql: Sql, source: string): Promise<void> => {
  * Batch sizes for queries and journal entries. `MAX_HASHES` in `accounts.ts` explains why entries
  * are small.
  */
-const CONSENTS_PER_QUERY = 40_000;
+const ENTRIES_PER_QUERY = 40;
 const CONSENTS_PER_ENTRY = 1_000;
+/** The order within an entry means nothing, because the time of a consent decides. */
 const encodeConsents = async function* (sql: Sql, source: string): AsyncGenerator<string, void> {
   await sql.run(
-    `CREATE OR REPLACE TEMP TABLE said AS SELECT row_number() OVER (ORDER BY id, usage, time) AS number,
-       id || ' ' || usage || ' ' || granted || ' ' || time AS entry FROM ${source}`,
+    `CREATE OR REPLACE TEMP TABLE said AS SELECT (row_number() OVER () - 1) // ${CONSENTS_PER_ENTRY} AS entry, *
+       FROM (SELECT id, usage, granted, time FROM ${source} ORDER BY id, usage, time)`,
   );
-  const [row] = await sql.rows('SELECT count(*) AS n FROM said');
-  for (let from = 1; from <= Number(row!['n']); from += CONSENTS_PER_QUERY) {
-    const [piece] = await sql.rows(
-      `SELECT string_agg(entry, ',' ORDER BY number) AS said FROM said WHERE number >= ${from} AND number < ${from + CONSENTS_PER_QUERY}`,
+  for (let from = 0; ; from += ENTRIES_PER_QUERY) {
+    const entries = await sql.rows(
+      `SELECT string_agg(concat_ws(' ', id, usage, granted, time), ',') AS said FROM said
+         WHERE entry >= ${from} AND entry < ${from + ENTRIES_PER_QUERY} GROUP BY entry ORDER BY entry`,
     );
-    const said = String(piece!['said']).split(',');
-    for (let at = 0; at < said.length; at += CONSENTS_PER_ENTRY)
-      yield said.slice(at, at + CONSENTS_PER_ENTRY).join(',');
+    for (const { said } of entries) yield String(said);
+    if (entries.length < ENTRIES_PER_QUERY) break;
   }
   await sql.run('DROP TABLE said');
 };
