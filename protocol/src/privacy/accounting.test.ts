@@ -2,11 +2,12 @@
  * B7: compares the accounting with Google's dp-accounting, whose figures come from
  * `test/privacy/dp-accounting.py`.
  */
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { rhoOfEpsilon, type MicroEpsilon } from '../core/amounts.ts';
-import { epsilonOfRho } from './accounting.ts';
+import { epsilonOfRho, orders } from './accounting.ts';
 import { ceilDivide, lnOf } from './interval-arithmetic.ts';
 import { gaussianVariance, type Variance } from './gaussian.ts';
 
@@ -99,4 +100,9 @@ test('B5, B7: the variance bought with an amount of rho costs that amount', () =
     }),
     { seed: 3 },
   );
+});
+
+test('X4: the constant of every order is the one that logarithms of 512 bits give', () => {
+  const constants = orders().map(({ constant }) => constant);
+  expect(hash('sha256', constants.join())).toBe('0a2380f992e5f6128bd1fd37d29fcb4eafcc25dfe667b03589d572f05e36a213');
 });

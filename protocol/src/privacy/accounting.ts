@@ -19,6 +19,8 @@ const STEPS = 256n;
 const MAX_STEP = 1n << 24n;
 /** The number of fractional bits in cached values. */
 const CACHED_FRACTION_BITS = 128n;
+/** Longer series would change no cached value, and each program would wait for them. */
+const SERIES_BITS = 160n;
 const roundUpToCached = (value: bigint): bigint => ceilDivide(value, 1n << (PRECISION - CACHED_FRACTION_BITS));
 
 interface Order {
@@ -27,12 +29,13 @@ interface Order {
   readonly constant: bigint;
 }
 let known: readonly Order[] | undefined;
-const orders = (): readonly Order[] => {
+/** Exported for its test. */
+export const orders = (): readonly Order[] => {
   if (known) return known;
   const list: Order[] = [];
   for (let g = 1n; g <= MAX_STEP; g += 1n + g / 128n) {
-    const share = (g * lnOf(STEPS + g, g).low) / STEPS;
-    list.push({ g, constant: roundUpToCached(-share - lnOf(STEPS + g, STEPS).low) });
+    const share = (g * lnOf(STEPS + g, g, SERIES_BITS).low) / STEPS;
+    list.push({ g, constant: roundUpToCached(-share - lnOf(STEPS + g, STEPS, SERIES_BITS).low) });
   }
   return (known = list);
 };

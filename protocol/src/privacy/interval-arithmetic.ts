@@ -49,10 +49,11 @@ export const expOfMinus = (top: bigint, bottom: bigint): Interval => {
 };
 
 /** Computes 2 artanh(x) = ln((1+x)/(1-x)) by its series, for 0 <= x = top/bottom <= 1/3. */
-const twiceArtanh = (top: bigint, bottom: bigint): Interval => {
+const twiceArtanh = (top: bigint, bottom: bigint, bits = PRECISION): Interval => {
+  const negligible = ONE >> bits;
   let power: Interval = { low: (2n * ONE * top) / bottom, high: ceilDivide(2n * ONE * top, bottom) };
   let sum: Interval = power;
-  for (let n = 3n; power.high > 1n; n += 2n) {
+  for (let n = 3n; power.high > negligible; n += 2n) {
     power = {
       low: (power.low * top * top) / (bottom * bottom),
       high: ceilDivide(power.high * top * top, bottom * bottom),
@@ -67,9 +68,9 @@ let ln2: Interval | undefined;
 
 /**
  * Computes ln(top/bottom) for top >= bottom > 0. It factors out powers of two and then uses the
- * series of artanh. Throws RangeError if the ratio is below 1.
+ * series of artanh, down to terms of 2^-bits. Throws RangeError if the ratio is below 1.
  */
-export const lnOf = (top: bigint, bottom: bigint): Interval => {
+export const lnOf = (top: bigint, bottom: bigint, bits = PRECISION): Interval => {
   if (bottom <= 0n || top < bottom) throw new RangeError('the logarithm is taken of a rational of at least 1');
   let twos = BigInt(bitLength(top / bottom) - 1);
   if (top > bottom << twos && 3n * top > (bottom << twos) * 4n) twos++;
@@ -77,9 +78,9 @@ export const lnOf = (top: bigint, bottom: bigint): Interval => {
   const whole: Interval = { low: ln2.low * twos, high: ln2.high * twos };
   const base = bottom << twos;
   if (top >= base) {
-    const rest = twiceArtanh(top - base, top + base);
+    const rest = twiceArtanh(top - base, top + base, bits);
     return { low: whole.low + rest.low, high: whole.high + rest.high };
   }
-  const rest = twiceArtanh(base - top, top + base);
+  const rest = twiceArtanh(base - top, top + base, bits);
   return { low: whole.low - rest.high, high: whole.high - rest.low };
 };
