@@ -32,3 +32,10 @@ test('B8: a Vault that was killed while it had spilled to disk opens, and frees 
   expect(await spilled(restarted.folder)).toEqual([]);
   await again.close();
 });
+
+test('a later store of the same process also refuses extensions without a signature', async () => {
+  await aStore();
+  const { store } = await aStore();
+  const query = "SELECT current_setting('allow_unsigned_extensions') AS allowed";
+  expect(await store.database.read((sql) => sql.rows(query))).toEqual([{ allowed: false }]);
+});
