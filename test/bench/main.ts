@@ -2,22 +2,16 @@
 import { parseArgs } from 'node:util';
 import { interrupt } from '../../scripts/host/interrupt.ts';
 import { stopCommands } from '../../scripts/host/run.ts';
-import { attestation } from './attestation.ts';
 import { calls } from './calls.ts';
 import { chain } from './chain.ts';
-import { challenges, review } from './challenges.ts';
 import { agreement } from './agreement.ts';
 import { compute } from './compute/benchmark.ts';
-import { consolePage } from './console.ts';
-import { devnet } from './devnet.ts';
 import { dividends } from './dividends.ts';
 import { joins } from './joins/benchmark.ts';
 import { latency } from './latency.ts';
 import { living, size } from './living/benchmark.ts';
 import { memory } from './memory/benchmark.ts';
 import { years } from './memory/years.ts';
-import { micro } from './micro.ts';
-import { parseLog } from './parse-log.ts';
 import { pluginStart } from './plugin-start.ts';
 import { pods } from './pods.ts';
 import { privacy } from './privacy.ts';
@@ -32,7 +26,7 @@ import { sqlCoverage } from './sql/coverage/benchmark.ts';
 import { sqlKeys } from './sql/keys.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
-import { sqlTables } from './sql/tables.ts';
+import { sqlWait } from './sql/wait.ts';
 import { sqlYear } from './sql/year/benchmark.ts';
 import { sums } from './sums/benchmark.ts';
 import { noise } from './sums/noise.ts';
@@ -52,7 +46,6 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   years        a master's memory and start after many tasks that it forgets, beside those after 10,000
   wide-rules   one task over 10 to 1,000 Vaults in the rules, also on SEV-SNP and TDX, beside its bare signatures
   wide-group   tasks over 100 Vaults through three real masters to the devnet, with stand-ins for Vaults and pods
-  micro        rules, Merkle state, certificates, noise, encoding, beside bare crypto and Map
   privacy      samplers beside OpenDP's; a million random steps of the budget ledger; 10,000 races of a revocation with a release;
                whole tasks on data sets that differ in one person
   timing       whether a clock tells neighbouring data apart under hostile statements; how long the recipes are held
@@ -69,36 +62,30 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-keys     how many of the ten commonest values of an open text are found
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
-  sql-tables   joins of two tables of 10 M rows in one Vault, beside bare DuckDB
+  sql-wait     the command sql from Enter to the answer, beside its Task (starts the embedded cluster anew)
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
   compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
   sums         ten outputs committed, masked, added and proven, beside Flower's SecAgg+
   noise        the error of a count over 3 to 1,000 Vaults, with whole and with shared noise, beside a trusted curator
   training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
-  challenges   what a thousand open challenges cost other tasks, beside none
-  review       a challenge of the demo's query to its verdict (starts the embedded cluster anew)
-  parse-log    parse tasks that a master verifies and scores, beside their bare signatures
   receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
-  console      the console's page with 10,000 tasks and 4,096 numbers, beside bare Chromium
   start        the plugin's start, beside bare Node; takes OTHER_PLUGIN=FILE, another build to compare with
   try          from a CSV file of 100,000 and of 10 M rows to its answer, beside bare DuckDB and Node
   serve        start, memory, stored and fresh results of the server for PostgreSQL's clients, beside the command sql
-  devnet       the embedded chain beside the bare Move VM
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   calls        requests to the chain node for a block, a reading and an idle minute, beside a bare transaction
-  attestation  an SEV-SNP report and a TDX quote checked, beside their bare signatures
   chain        batches by tasks and escrows, trees of claims, claims a second
 
 Without names: all, in this order. The figures go into docs/reference/benchmarks.md, unless the machine is busy.
   --quick      small sizes, to see that it works; writes nothing
-  --attach     latency, review, sql-report: on the demo that runs already, instead of a cluster made anew
+  --attach     latency, sql-wait, sql-report: on the demo that runs already, instead of a cluster made anew
   --tasks N,M  throughput: these numbers of tasks instead of 100,1000; living, years: one number instead of 1000, 20000
-  --records N,M  vault, living, size, try: these numbers of records instead of 1000000,10000000; delivery, sql-speed, sql-tables, pods: one number
+  --records N,M  vault, living, size, try: these numbers of records instead of 1000000,10000000; delivery, sql-speed, pods: one number
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed: only these recipes; writes nothing
-  --runs N     sql-speed, sql-tables, try: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
+  --runs N     sql-speed, try: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
   --no-write   print only; this also works on a busy machine
 `;
 const options = {
@@ -130,7 +117,6 @@ const main = async (): Promise<void> => {
     years: () => years(counts('--tasks', values.tasks ?? (values.quick ? '4000' : '20000'), 8).at(-1)!),
     'wide-rules': () => wideRules(values.quick),
     'wide-group': () => wideGroup(values.quick ? 12 : 100),
-    micro: () => micro(values.quick),
     privacy: () => privacy(values.quick),
     timing: () => timing(values.quick),
     vault: () =>
@@ -162,22 +148,14 @@ const main = async (): Promise<void> => {
         runs: counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!,
         questions: values.questions === undefined ? undefined : counts('--questions', values.questions, 2),
       }),
-    'sql-tables': () =>
-      sqlTables(
-        counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 9).at(-1)!,
-        counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!,
-      ),
+    'sql-wait': () => sqlWait(values.quick, values.attach),
     'sql-report': () => sqlReport(values.quick, values.attach),
     joins: () => joins(counts('--people', values.people ?? (values.quick ? '20000' : '1000000'), 8), values.quick),
     compute: () => compute(values.quick),
     sums: () => sums(values.quick),
     noise: () => noise(values.quick),
     training: () => training(values.quick),
-    challenges: () => challenges(values.quick),
-    review: () => review(values.quick, values.attach),
-    'parse-log': () => parseLog(values.quick),
     receipts: () => receipts(values.quick),
-    console: () => consolePage(values.quick),
     start: () => pluginStart(values.quick),
     try: () =>
       trial(
@@ -185,10 +163,8 @@ const main = async (): Promise<void> => {
         counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!,
       ),
     serve: () => serve(values.quick),
-    devnet: () => devnet(values.quick),
     consensus: () => agreement(values.quick),
     calls: () => calls(values.quick),
-    attestation: () => attestation(values.quick),
     chain: () => chain(values.quick),
   };
   const names = positionals.length > 0 ? positionals : Object.keys(benchmarks);

@@ -1,10 +1,10 @@
 /** Measures how long the bundled plugin takes to start, as every command must. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempDisposableSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { buildPlugin } from '../../cli/build.ts';
-import { median, milliseconds } from './figures.ts';
+import { median, milliseconds, times } from './figures.ts';
 import type { BenchReport } from './report.ts';
 
 /** The processor time of the ended children, which Linux counts in hundredths of a second. */
@@ -13,31 +13,42 @@ const childrenMs = (): number => {
   return 10 * (Number(fields[13]) + Number(fields[14]));
 };
 
-/** The empty environment turns Node's compile cache off, as it is for users. */
-const processorMs = (file: string): number => {
+const example = (path: string): string => join(import.meta.dirname, '../../examples', path);
+const CHECK = ['sql', '--check', '--catalogue', example('demo/catalogue.yaml'), '-f', example('sql/report.sql')];
+
+/** The plugin keeps its compiled code below `home`. Node's own cache is off, as it is for users. */
+const processorMs = (args: readonly string[], home: string): number => {
   const before = childrenMs();
-  execFileSync(process.execPath, [file, 'version'], { env: {} });
+  execFileSync(process.execPath, args, { env: { HOME: home } });
   return childrenMs() - before;
 };
 
 export const pluginStart = async (quick: boolean): Promise<BenchReport> => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
-  const [empty, other, runs] = [join(folder.path, 'empty.mjs'), process.env['OTHER_PLUGIN'], quick ? 3 : 15];
+  const runs = quick ? 3 : 5;
+  const empty = join(folder.path, 'empty.cjs');
   writeFileSync(empty, '');
-  const files = Object.entries({
-    'bare Node': empty,
-    'the plugin': await buildPlugin(join(folder.path, 'kubectl-symphony')),
-    ...(other && { [basename(other)]: other }),
+  const plugin = await buildPlugin(join(folder.path, 'kubectl-symphony'));
+  const other = process.env['OTHER_PLUGIN'];
+  const starts = Object.entries({
+    'bare Node': () => processorMs([empty], folder.path),
+    version: () => processorMs([plugin, 'version'], folder.path),
+    '--help': () => processorMs([plugin, '--help'], folder.path),
+    'sql --check': () => processorMs([plugin, ...CHECK], folder.path),
+    'the same for the first time': () => processorMs([plugin, ...CHECK], mkdtempSync(join(folder.path, 'home-'))),
+    ...(other && { 'the same by the other build': () => processorMs([other, ...CHECK], folder.path) }),
   });
-  const rounds = Array.from({ length: runs }, () => files.map(([, file]) => processorMs(file)));
-  const rows = files.map(([name, file], i) => {
-    const times = rounds.map((round) => round[i]!);
-    const size = `${(statSync(file).size / 1e6).toFixed(1)} MB`;
-    return [name, size, milliseconds(median(times)), milliseconds(Math.min(...times))];
+  const rounds = Array.from({ length: runs }, (_, run) => {
+    process.stderr.write(`round ${run + 1} of ${runs}\n`);
+    return starts.map(([, start]) => start());
   });
+  const ms = (i: number): number => median(rounds.map((round) => round[i]!));
+  const rows = starts.map(([name], i) => [name, milliseconds(ms(i)), times(ms(i), ms(0))]);
   return {
     name: 'start',
-    work: [`Each file runs \`version\` ${runs} times, in turn with the others.`],
-    tables: [{ head: ['program', 'size', 'median processor time', 'least'], rows }],
+    work: [
+      `The median of ${runs} runs of each command, in turn with the others, in steps of 10 ms. \`sql --check\` plans two statements over the demo's catalogue.`,
+    ],
+    tables: [{ head: ['command', 'processor time', 'times'], rows }],
   };
 };

@@ -8,10 +8,10 @@ import { RESULTS_PAGE, SUMMARY_PAGE, summaryOf } from './summary.ts';
 
 const pagesIn = (folder: string): string[] =>
   [SUMMARY_PAGE, RESULTS_PAGE].map((page) => readFileSync(join(folder, page), 'utf8'));
-const review = async (): Promise<BenchReport> => ({
-  name: 'review',
-  work: ['One review.'],
-  tables: [{ head: ['review', 'median'], rows: [['three slices in new pods', '1.23 s']] }],
+const sqlWait = async (): Promise<BenchReport> => ({
+  name: 'sql-wait',
+  work: ['One question.'],
+  tables: [{ head: ['wait', 'median'], rows: [['from Enter to the answer', '1.23 s']] }],
 });
 /** A copy of the pages, on a machine whose load takes these values and stays at the last. */
 const aRecorder = (...shares: number[]) => {
@@ -28,29 +28,31 @@ test.each([
   ['after the run', [0.05, 0.9]],
 ])('no figure is written when the machine is busy %s', async (when, shares) => {
   const recorder = aRecorder(...shares);
-  await expect(record(review, recorder)).rejects.toThrow(`other work uses 90 % of the cores ${when}`);
+  await expect(record(sqlWait, recorder)).rejects.toThrow(`other work uses 90 % of the cores ${when}`);
   expect(pagesIn(recorder.folder)).toEqual(pagesIn(manual.folder));
 });
 
 test('once the machine is idle, both pages get the figures', async () => {
   const recorder = aRecorder(0.9, 0.6, 0.05);
-  await record(review, recorder);
+  await record(sqlWait, recorder);
   const [summary, results] = pagesIn(recorder.folder);
-  expect(summary).toMatch(/\| A challenge, to its verdict \| 1\.23 s \|.*\| idle \|/);
-  expect(blockOf(results!, 'review')).toMatch(/Other\s+work\s+used\s+5\s+%.*1\.23 s/s);
+  expect(summary).toMatch(/\| A count in SQL, from Enter to the answer \| 1\.23 s \|.*\| idle \|/);
+  expect(blockOf(results!, 'sql-wait')).toMatch(/Other\s+work\s+used\s+5\s+%.*1\.23 s/s);
 });
 
 test('figures can be printed under load, and then say so', async () => {
   const recorder = aRecorder(0.9);
-  await printOnly(review, recorder);
+  await printOnly(sqlWait, recorder);
   expect(recorder.printed.join('\n')).toMatch(/Other work used 90 %.*1\.23 s/s);
   expect(pagesIn(recorder.folder)).toEqual(pagesIn(manual.folder));
 });
 
 test('figures that are no times are written under load, and are not called idle', async () => {
   const recorder = aRecorder(0.9);
-  await recordUntimed(review, recorder);
-  expect(pagesIn(recorder.folder)[0]).toMatch(/\| A challenge, to its verdict \| 1\.23 s \|.*\| any load \|/);
+  await recordUntimed(sqlWait, recorder);
+  expect(pagesIn(recorder.folder)[0]).toMatch(
+    /\| A count in SQL, from Enter to the answer \| 1\.23 s \|.*\| any load \|/,
+  );
 });
 
 test('the short page has the figures of the full results, and lacks none', () => {

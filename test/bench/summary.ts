@@ -18,6 +18,18 @@ interface Headline {
 
 const HEADLINES: readonly Headline[] = [
   {
+    benchmark: 'sql-wait',
+    label: 'A count in SQL, from Enter to the answer',
+    figure: ['from Enter to the answer', 'median'],
+    baseline: ['its Task alone', 'the Task', 'median'],
+  },
+  {
+    benchmark: 'start',
+    label: 'Processor time of `sql --check`',
+    figure: ['sql --check', 'processor time'],
+    baseline: ['a bare start of Node', 'bare Node', 'processor time'],
+  },
+  {
     benchmark: 'latency',
     label: "The demo's query, to its result",
     figure: ['task in', 'median'],
@@ -142,7 +154,6 @@ const HEADLINES: readonly Headline[] = [
     figure: ['1,000', 'all together'],
     baseline: ['Flower, without a proof', '1,000', 'Flower'],
   },
-  { benchmark: 'review', label: 'A challenge, to its verdict', figure: ['three slices', 'median'] },
   { benchmark: 'receipts', label: 'Totals read correctly from generated photos', figure: ['made-up photos', 'total'] },
   {
     benchmark: 'chain',
