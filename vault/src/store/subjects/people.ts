@@ -60,13 +60,9 @@ export const identify = async (sql: Sql, source: string, subjectKey: string, est
          SELECT name, NULL AS spelling, id FROM spellings WHERE NOT idle
          UNION ALL SELECT name, spelling, id FROM known JOIN respelled USING (written)) USING (name)`,
     );
-  // Most files lead each name to one account at most, and a hash tells that cheaply.
-  const best = (await hasRows(sql, '(SELECT 1 FROM known GROUP BY hash(written) HAVING count(*) > 1)'))
-    ? `(SELECT written, arg_min(id, ${BEST}) AS id, arg_min(spelling, ${BEST}) AS spelling FROM known GROUP BY written)`
-    : 'known';
   await sql.run(
-    `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit
-       FROM ${NORMALIZED} LEFT JOIN ${best} USING (written)`,
+    `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
+       SELECT written, arg_min(id, ${BEST}) AS id, arg_min(spelling, ${BEST}) AS spelling FROM known GROUP BY written) USING (written)`,
   );
   await dropTables(sql, 'mentioned', 'respelled', 'known');
   return naming;
