@@ -1,4 +1,4 @@
-/** The wait for `sql` from Enter to the answer, beside its Task's own time, on the demo's cluster. */
+/** The wait for `sql` from Enter to the answer, beside its Task's time, on the demo's cluster. */
 import assert from 'node:assert/strict';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';

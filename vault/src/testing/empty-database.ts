@@ -1,4 +1,4 @@
-/** For tests: runs the migrations once in a process, since they take most of a new store's start. */
+/** For tests: runs the migrations once in a process, as they take half of a new store's start. */
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
