@@ -1054,6 +1054,93 @@ spec:
                   required:
                     - domain
                     - model
+                fit:
+                  description: The model that is fitted to the rows of spec.sql; for class train, in place of spec.train.
+                  type: object
+                  properties:
+                    kind:
+                      type: string
+                      enum:
+                        - linear
+                        - logistic
+                        - trees
+                        - survival
+                      description: Linear or logistic regression, gradient-boosted trees, or Kaplan-Meier curves.
+                    label:
+                      description: The column that the model predicts. All others are its features.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    time:
+                      description: "For survival: the column with the time until the event or the last contact."
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    event:
+                      description: "For survival: the column that says whether the event happened."
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    by:
+                      description: "For survival: the listed column whose values each get a curve."
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    until:
+                      description: "For survival: the time at which the curves end. The default is the end of the column's range."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000
+                      format: int64
+                    rounds:
+                      description: The number of rounds. If absent, 5 for logistic and 6 for trees.
+                      type: integer
+                      minimum: 1
+                      maximum: 16
+                      format: int64
+                    columns:
+                      description: The features and then the label, or time, group and event. kubectl symphony submit and sign fill it in.
+                      minItems: 2
+                      maxItems: 33
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 64
+                            description: Its name in the statement.
+                          values:
+                            description: The values of a listed column. The others are compared with the first.
+                            minItems: 2
+                            maxItems: 33
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 128
+                          low:
+                            description: The least value of a number.
+                            type: string
+                            maxLength: 30
+                            pattern: ^-?[0-9]{1,19}([.][0-9]{1,9})?$
+                          high:
+                            description: The greatest value of a number.
+                            type: string
+                            maxLength: 30
+                            pattern: ^-?[0-9]{1,19}([.][0-9]{1,9})?$
+                          step:
+                            description: The distance between the times of a survival curve.
+                            type: string
+                            maxLength: 30
+                            pattern: ^-?[0-9]{1,19}([.][0-9]{1,9})?$
+                          whole:
+                            description: Whether every time is a whole number.
+                            type: boolean
+                        required:
+                          - name
+                  required:
+                    - kind
                 privacy:
                   type: object
                   properties:
@@ -1225,6 +1312,8 @@ spec:
                   message: spec.query is for tasks of class query
                 - rule: self.class == 'train' || !has(self.train) && !has(self.round)
                   message: spec.train and spec.round are for tasks of class train
+                - rule: "!has(self.fit) || self.class == 'train' && has(self.sql)"
+                  message: spec.fit goes with spec.sql and class train
                 - rule: self.class == 'compute' || !has(self.compute)
                   message: spec.compute is for tasks of class compute
                 - rule: "!has(self.audience) || self.class == 'compute' && self.usage == 'marketing' && has(self.sql)"

@@ -305,6 +305,94 @@ export interface Table {
     | null;
 }
 
+/** Each means what the flag of `kubectl symphony fit` means. */
+export interface FitOptions extends Omit<AskOptions, 'within' | 'questions' | 'bounds'> {
+  readonly kind: 'linear' | 'logistic' | 'trees' | 'survival';
+  /** The column that the model predicts. All others beside `subject` are its features. */
+  readonly label?: string | undefined;
+  /** For survival: the column with the time until the event or the last contact. */
+  readonly time?: string | undefined;
+  /** For survival: the column that says whether the event happened. */
+  readonly event?: string | undefined;
+  /** For survival: the listed column whose values each get a curve. */
+  readonly by?: string | undefined;
+  /** For survival: the time at which the curves end. */
+  readonly until?: number | undefined;
+  /** The default is 5 for logistic and 6 for trees. */
+  readonly rounds?: number | undefined;
+}
+
+/** Its interval, standard error and p-value hold both sampling and noise. */
+export interface Coefficient extends Estimate {
+  /** Such as '(intercept)', 'age' or 'sex[M]'. */
+  readonly term: string;
+  readonly standardError: number;
+  readonly p: number;
+  readonly oddsRatio?: Estimate;
+}
+
+export interface SurvivalCurve {
+  /** The value of the column `by`, or null without one. */
+  readonly group: string | null;
+  readonly people: Estimate;
+  readonly events: Estimate;
+  /** Its value is infinite if the curve stays above one half. */
+  readonly median: Estimate;
+  /** Over the first curve that has one, whose ratio is 1. */
+  readonly hazardRatio?: Estimate;
+  /** The share of people without the event. The curve ends where too few are at risk. */
+  readonly points: readonly (Estimate & { readonly time: number })[];
+}
+
+export interface FitStatistics {
+  readonly trusted: boolean;
+  /** The reasons not to trust the fit, each with what to change. */
+  readonly problems: readonly string[];
+  /** Null if they were too few. */
+  readonly people: Estimate | null;
+  /** The people who were left out for a NULL. */
+  readonly incomplete: Estimate | null;
+  readonly coefficients: readonly Coefficient[];
+  readonly curves: readonly SurvivalCurve[];
+  readonly logRank?: { readonly chiSquare: number; readonly degreesOfFreedom: number; readonly p: number };
+  /** It is measured on the people to whom the model was fitted. */
+  readonly auc?: Estimate;
+  /** The content of the model's file. */
+  readonly model?: object;
+}
+
+/** The fields of `kubectl symphony fit -o json`. */
+export interface PlainFit extends FitStatistics, Pick<FitOptions, 'kind' | 'label' | 'time' | 'event' | 'by'> {
+  readonly sql: string;
+  /** A reader must see these before any number. They include the problems. */
+  readonly warnings: readonly string[];
+  readonly notes: readonly string[];
+  readonly tasks: readonly AnsweringTask[];
+  /** Only a fit to local files has it. */
+  readonly withoutNoise?: FitStatistics;
+}
+
+export interface Fit extends PlainFit {
+  /** As the plugin prints it. */
+  text(): string;
+}
+
+/** The fields of `kubectl symphony fit --explain -o json`. */
+export interface FitExplanation extends Pick<Explanation, 'vaults' | 'price' | 'budget' | 'privacyLoss' | 'warnings'> {
+  readonly rounds: number;
+  /** The Task that holds this fit already, so that fitting is free. */
+  readonly storedIn?: string;
+  /** With so many people, noise at most doubles the intervals, or hardly weakens the trees. */
+  readonly peopleNeeded: number;
+  /** The half width of each 95 % interval, for the fewest and the most people that there may be. */
+  readonly forecasts: readonly {
+    readonly people: number;
+    readonly intervals: readonly { readonly of: string; readonly halfWidth: number; readonly withoutNoise: number }[];
+  }[];
+  /** The data that the forecasts assume. */
+  readonly assumes: string;
+}
+
 /** One line of `kubectl symphony verify`. */
 export interface ProofCheck {
   /** A stable kebab-case name. A Vault's checks append the Vault's name after a space. */
@@ -342,6 +430,10 @@ export interface Client {
   stored<R = Row>(sql: string, options?: AskOptions): Promise<Answer<R> | undefined>;
   /** Waits for a Task, and opens its result. A model is opened by the plugin alone. */
   open<R = Row>(task: TaskReference, options?: WaitOptions): Promise<Answer<R>>;
+  /** Fits a model to a statement with one row for each person. A stored fit is free. */
+  fit(sql: string, options: FitOptions): Promise<Fit>;
+  /** Pays nothing, and gives a fit's price and the expected width of its intervals. */
+  explainFit(sql: string, options: FitOptions): Promise<FitExplanation>;
   /** Checks the proof of any Task on this machine. */
   verify(task: TaskReference, options?: Pick<WaitOptions, 'signal'>): Promise<Verification>;
   /** The cost of the Tasks that this client has created or is about to create. */

@@ -2,8 +2,12 @@
 import * as z from 'zod';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
-import type { Answer, AskOptions, Client, ConnectOptions } from './api.ts';
+import { FitSpec } from '@scs/protocol/plan';
+import type { Answer, AskOptions, Client, ConnectOptions, FitOptions } from './api.ts';
 import { UsageError } from './errors.ts';
+import { plainFit } from './fit/answer.ts';
+import { fitExplanationOf } from './fit/output/explain.ts';
+import { fitLines } from './fit/output/text.ts';
 import { readPublicFile } from './keys/key-folder.ts';
 import { Session, type QuoteOptions } from './session.ts';
 import type { Quote } from './sql/asking/quote.ts';
@@ -14,6 +18,7 @@ import { answerOf } from './sql/output/json.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { tableJson } from './sql/output/tables.ts';
 import { answerLines } from './sql/output/text.ts';
+import type { SqlSource } from './sql/planner/refusal.ts';
 import { failedChecks } from './verify/check.ts';
 
 const decimal = (places: number, example: string) => {
@@ -40,7 +45,7 @@ const ConnectSchema = z
 const isPercentage = (share: string): boolean =>
   /^\d+(\.\d+)?%$/.test(share) && Number.parseFloat(share) > 0 && Number.parseFloat(share) <= 100;
 
-const AskSchema = z
+const AskFields = z
   .strictObject({
     budget: z.number().positive().max(100),
     epsilon: decimal(6, '0.5'),
@@ -63,8 +68,15 @@ const AskSchema = z
     signal: z.instanceof(AbortSignal),
     onProgress: callback,
   } satisfies Record<keyof AskOptions, z.ZodType>)
-  .partial()
-  .refine(({ budget, epsilon }) => budget === undefined || epsilon === undefined, 'Give budget or epsilon, not both');
+  .partial();
+const hasOneBudget = z.refine<Pick<AskOptions, 'budget' | 'epsilon'>>(
+  ({ budget, epsilon }) => budget === undefined || epsilon === undefined,
+  'Give budget or epsilon, not both',
+);
+const AskSchema = AskFields.check(hasOneBudget);
+const FitSchema = AskFields.omit({ within: true, questions: true, bounds: true })
+  .extend(FitSpec.omit({ columns: true }).shape)
+  .check(hasOneBudget);
 
 /** A misspelt limit must not pass in silence, and JavaScript has no compiler to catch it. */
 const checkOptions = (schema: z.ZodType, options: unknown): void => {
@@ -95,10 +107,19 @@ const answerFrom = <R>(answer: PrintableAnswer): Answer<R> => {
   return { ...plain, rows, csv, text } as Answer<R>;
 };
 
-const question = (sql: string, options: AskOptions = {}): Parameters<Session['ask']> => {
+const sourceOf = (sql: string): SqlSource => {
   if (typeof sql !== 'string') throw new UsageError('Give the statement as a text.');
+  return { text: sql, name: 'The statement' };
+};
+
+const fitOptions = (options: FitOptions): FitOptions => {
+  checkOptions(FitSchema, options);
+  return options;
+};
+
+const question = (sql: string, options: AskOptions = {}): Parameters<Session['ask']> => {
   checkOptions(AskSchema, options);
-  return [{ text: sql, name: 'The statement' }, options satisfies QuoteOptions];
+  return [sourceOf(sql), options satisfies QuoteOptions];
 };
 
 /** Reads the group's catalogue and policy, so that a wrong option shows here. */
@@ -109,7 +130,7 @@ export const connect = async (options: ConnectOptions = {}): Promise<Client> => 
   const session = new Session(settings, { cap: { fee: fee === undefined ? undefined : parseSym(fee), budget } });
   const keys = keysIfGiven(settings);
   await Promise.all([session.rules(), keys === undefined ? undefined : readPublicFile(keys)]);
-  const onQuote = ({ warnings }: Quote): void => {
+  const onQuote = ({ warnings }: Pick<Quote, 'warnings'>): void => {
     for (const warning of warnings) settings.err(`Warning: ${warning}`);
   };
   return {
@@ -124,6 +145,11 @@ export const connect = async (options: ConnectOptions = {}): Promise<Client> => 
       return answer && answerFrom(answer);
     },
     open: async (task, given) => answerFrom(await session.open(task, given)),
+    fit: async (sql, given) => {
+      const answer = await session.fit(sourceOf(sql), { ...fitOptions(given), onQuote });
+      return { ...plainFit(answer, new Date()), text: () => fitLines(answer, new Date()).join('\n') };
+    },
+    explainFit: async (sql, given) => fitExplanationOf(await session.quoteFit(sourceOf(sql), fitOptions(given))),
     verify: async (task, given) => {
       const { found, checks } = await session.verify(task, given);
       return { ok: failedChecks(checks).length === 0, pinned: found.pinned, checks };

@@ -5,8 +5,13 @@
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { affiliationInGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
-import type { AskOptions, TaskReference, WaitOptions } from './api.ts';
+import type { AskOptions, FitOptions, TaskReference, WaitOptions } from './api.ts';
 import { ScsError } from './errors.ts';
+import type { FitAnswer } from './fit/answer.ts';
+import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
+import { planFit } from './fit/plan-fit.ts';
+import type { FitQuote } from './fit/quote.ts';
+import { fitOfProof } from './fit/task-fit.ts';
 import { findGenesis } from './genesis/find-genesis.ts';
 import { rulesInForce, type RulesInForce } from './governance/in-force.ts';
 import { readPublicFile } from './keys/key-folder.ts';
@@ -21,7 +26,7 @@ import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts'
 import { readSavedResult } from './result/saved-result.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
 import { ask, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
-import { spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
+import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
 import { domainObject } from './sql/asking/quote-context.ts';
@@ -65,6 +70,11 @@ export interface QuoteOptions extends AskOptions, Scope {
   readonly onQuote?: ((quote: Quote) => void) | undefined;
   /** Runs the statements' post-processing, in place of this thread's PostgreSQL. */
   readonly answer?: PostProcessor | undefined;
+}
+
+export interface FitQuoteOptions extends FitOptions, Scope {
+  /** `fit` calls it before it pays. It may throw, and nothing is paid then. */
+  readonly onQuote?: ((quote: FitQuote) => void) | undefined;
 }
 
 /** A text, or a report that was planned under the session's rules. */
@@ -233,6 +243,56 @@ export class Session {
     return answer ?? this.ask(source, options);
   }
 
+  /** Pays nothing. */
+  async quoteFit(source: SqlSource, options: FitQuoteOptions): Promise<FitQuote> {
+    const settings = this.#settingsIn(options);
+    const now = settings.now();
+    const [rules, postgres] = await Promise.all([this.rules(RULES_BEFORE_PAYING_MS), loadPostgres()]);
+    const lookups = options.lookups ? lookupsOfObjects(options.lookups) : source.lookups;
+    const planned = planFit({ ...source, lookups }, options, rules.catalogue, postgres, todayOf(options.today, now));
+    const kube = this.#options.offline ? undefined : connect(settings);
+    const quote = await quoteInGroup(planned, options, rules, { kube, keys: keysIfGiven(settings), now });
+    if (quote.obstacle ?? quote.storedIn) return quote;
+    return { ...quote, obstacle: this.#tally.obstacleTo(spendingAt(quote.cost, quote.quoteContext)) };
+  }
+
+  /** Fits of one text take turns, so that the later one finds the earlier stored. */
+  async fit(source: SqlSource, options: FitQuoteOptions): Promise<FitAnswer> {
+    const settings = this.#settingsIn(options);
+    const keys = keysOf(settings);
+    return this.#turns.take([source.text], settings.signal, async () => {
+      const quote = await this.quoteFit(source, options);
+      const { planned, quoteContext, cost, storedIn } = quote;
+      const rules = await this.rules();
+      if (!quoteContext.availability)
+        throw new ScsError('QuorumUnreachable', `No Vault serves ${planned.plan.domain}. See kubectl symphony tables.`);
+      let spent: Spent = { fee: 0n, budget: 0 };
+      const price = storedIn === undefined ? spendingAt(cost, quoteContext) : spent;
+      // Other questions may have taken from the cap since the quote.
+      const obstacle = quote.obstacle ?? this.#tally.obstacleTo(price);
+      if (obstacle) throw obstacle;
+      options.onQuote?.(quote);
+      const connection = {
+        ...rules,
+        ...settings,
+        keys,
+        kube: connect(settings),
+        creator: connect(this.#settingsIn({ namespace: options.namespace })),
+        onProgress: options.onProgress,
+        waitForApproval: options.waitForApproval === true,
+      };
+      const settle = this.#tally.reserve(price);
+      return fitInGroup(quote, connection, () => (spent = price), options.name).finally(() => settle(spent));
+    });
+  }
+
+  /** Opens the Task of a fit that has its result. */
+  async openFit(task: TaskReference, scope: Scope = {}): Promise<FitAnswer> {
+    const settings = this.#settingsIn(scope);
+    const proof = await this.#proof(task, settings);
+    return fitOfProof(proof, await openProof(proof, keysOf(settings)));
+  }
+
   async #proof(task: TaskReference, settings: Settings): Promise<TaskProof> {
     return typeof task === 'string'
       ? readProof(connect(settings), taskName(task), settings.signal)
@@ -252,7 +312,7 @@ export class Session {
     const noTable = (holds: string): ScsError =>
       new ScsError('NoResult', `task/${metadata.name} holds ${holds}. kubectl symphony result shows it.`);
     const findCatalogue = async () => catalogueOf(proof.bundle, (await this.rules()).genesis);
-    if (spec.train) throw noTable('a model');
+    if (spec.class === 'train') throw noTable('a model');
     if (spec.sql === undefined || spec.audience)
       return queryAnswer(proof.task, record, result, result.measures && (await findCatalogue()));
     const release = releaseOf(proof.task, opened);

@@ -4,15 +4,18 @@
 """
 
 from ._answer import Answer
-from ._client import Client, Explanation, Options, Spending, Verification, connect
+from ._client import Client, Explanation, FitOptions, Options, Spending, Verification, connect
 from ._errors import CapReached, PluginError, ScsError, ScsWarning, SqlError, UsageError, VerificationFailed
-from ._trial import Trial, TrialOptions, trial
+from ._fit import Fit
+from ._trial import Trial, TrialFitOptions, TrialOptions, trial
 
 __all__ = [
     "Answer",
     "CapReached",
     "Client",
     "Explanation",
+    "Fit",
+    "FitOptions",
     "Options",
     "PluginError",
     "ScsError",
@@ -20,6 +23,7 @@ __all__ = [
     "Spending",
     "SqlError",
     "Trial",
+    "TrialFitOptions",
     "TrialOptions",
     "UsageError",
     "Verification",

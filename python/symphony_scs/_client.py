@@ -1,6 +1,7 @@
 """The client of a group. Planning, caps and proofs are those of the TypeScript library."""
 
 import json
+import math
 import os
 import re
 from collections.abc import Mapping
@@ -12,20 +13,16 @@ import pandas as pd
 
 from ._answer import Answer, answers_of, only_answer
 from ._errors import VerificationFailed, warn
+from ._fit import Fit, FitKind, ModelOptions, fit_of
 from ._plugin import Plugin
 
 Amount = Decimal | float | str
 FilePath = str | os.PathLike[str]
 
 
-class Options(TypedDict, total=False):
-    """Each means what the flag of `kubectl symphony sql` means. `budget` is in percent."""
-
+class _TaskOptions(TypedDict, total=False):
     budget: float
     epsilon: Amount
-    within: float | str
-    questions: int
-    bounds: Mapping[str, float]
     lookups: Mapping[str, pd.DataFrame]
     fresh: bool
     today: str
@@ -35,6 +32,18 @@ class Options(TypedDict, total=False):
     minimum: int
     max_fee: Amount
     name: str
+
+
+class Options(_TaskOptions, total=False):
+    """Each means what the flag of `kubectl symphony sql` means. `budget` is in percent."""
+
+    within: float | str
+    questions: int
+    bounds: Mapping[str, float]
+
+
+class FitOptions(ModelOptions, _TaskOptions):
+    """Each means what the flag of `kubectl symphony fit` means. `budget` is in percent."""
 
 
 @dataclass(frozen=True)
@@ -83,6 +92,11 @@ def _library_options(options: Mapping[str, Any]) -> dict[str, object]:
     return {re.sub("_(.)", lambda letter: letter[1].upper(), name): value for name, value in given.items()}
 
 
+def _explanation(explained: dict[str, Any], errors: pd.DataFrame) -> Explanation:
+    budget = round(100 * explained["budget"]["rho"] / explained["budget"]["epochRho"], 2)
+    return Explanation(price=Decimal(explained["price"]), budget=budget, errors=errors, json=explained)
+
+
 class Client:
     """`connect` makes one. Its methods raise ScsError, and Ctrl-C stops only their waiting."""
 
@@ -113,14 +127,27 @@ class Client:
             for column in statement["columns"]
             for one in column["sums"]
         ]
-        return Explanation(
-            price=Decimal(explained["price"]),
-            budget=round(100 * explained["budget"]["rho"] / explained["budget"]["epochRho"], 2),
-            errors=pd.DataFrame(errors, columns=["column", "sum", "half_width", "percent", "times_bound"]),
-            json=explained,
-        )
+        columns = ["column", "sum", "half_width", "percent", "times_bound"]
+        return _explanation(explained, pd.DataFrame(errors, columns=columns))
 
-    def verify(self, what: Answer | str) -> Verification:
+    def fit(self, kind: FitKind, sql: str, **options: Unpack[FitOptions]) -> Fit:
+        """Fits a model to a statement with one row for each person. A stored fit is free."""
+        fitted = self._call("fit", sql, {**_library_options(options), "kind": kind})
+        warn(fitted["warnings"])
+        return fit_of(fitted)
+
+    def explain_fit(self, kind: FitKind, sql: str, **options: Unpack[FitOptions]) -> Explanation:
+        """Pays nothing. Its errors are the half widths of the intervals, by the number of people."""
+        explained = self._call("explainFit", sql, {**_library_options(options), "kind": kind})
+        warn(explained["warnings"])
+        errors = [
+            (one["of"], forecast["people"], one["halfWidth"] or math.inf, one["withoutNoise"])
+            for forecast in explained["forecasts"]
+            for one in forecast["intervals"]
+        ]
+        return _explanation(explained, pd.DataFrame(errors, columns=["of", "people", "half_width", "without_noise"]))
+
+    def verify(self, what: Answer | Fit | str) -> Verification:
         """Checks the proof of a Task, or of the Tasks of an answer. Raises VerificationFailed."""
         proofs = {task: self._call("verify", task) for task in ([what] if isinstance(what, str) else what.task_names)}
         checks = [{"task": task, **check} for task, proof in proofs.items() for check in proof["checks"]]

@@ -1,7 +1,7 @@
 """`kubectl symphony try` over DataFrames."""
 
 import os
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypedDict, Unpack
@@ -10,7 +10,8 @@ import pandas as pd
 
 from ._answer import Answer, answers_of, only_answer
 from ._client import Amount, FilePath, amount_text
-from ._errors import UsageError
+from ._errors import UsageError, warn
+from ._fit import Fit, FitKind, ModelOptions, fit_of
 from ._plugin import Plugin
 
 Vault = pd.DataFrame | Mapping[str, pd.DataFrame] | FilePath
@@ -29,12 +30,18 @@ class TrialOptions(TypedDict, total=False):
     runs: int
 
 
-def _flags(options: Mapping[str, Any]) -> Iterator[str]:
+class TrialFitOptions(ModelOptions, total=False):
+    """Each means what the flag of `kubectl symphony fit` means. `budget` is in percent."""
+
+    budget: float
+    epsilon: Amount
+    today: str
+
+
+def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
     for name, value in options.items():
-        if name not in TrialOptions.__annotations__:
-            raise UsageError(
-                "Usage", f"A trial has no option {name}. It has {', '.join(TrialOptions.__annotations__)}."
-            )
+        if name not in known:
+            raise UsageError("Usage", f"A trial has no option {name}. It has {', '.join(known)}.")
         if value is None:
             continue
         if name == "bounds":
@@ -74,21 +81,30 @@ class Trial:
 
     def report(self, sql: str, **options: Unpack[TrialOptions]) -> list[Answer]:
         """Asks several statements, which share one budget."""
-        flags = [*self._flags, *_flags(options)]
+        report, warnings, contents = self._run("try", *_flags(options, TrialOptions.__annotations__), "--", sql)
+        answers = answers_of(report, warnings)
+        for answer in answers:
+            answer.notes += tuple(contents)
+        return answers
+
+    def fit(self, kind: FitKind, sql: str, **options: Unpack[TrialFitOptions]) -> Fit:
+        """Fits a model to a statement with one row for each person, beside the fit without noise."""
+        fitted, warnings, _ = self._run("tryFit", *_flags(options, TrialFitOptions.__annotations__), "--", kind, sql)
+        warn([*warnings, *fitted["warnings"]])
+        return fit_of(fitted)
+
+    def _run(self, method: str, *arguments: str) -> tuple[Any, list[str], list[str]]:
+        """Returns the command's JSON, its warnings, and the lines that say what each Vault holds."""
         plugin = Plugin()
         try:
             # The plugin removes its folder however it ends, and it ends if Python is killed.
             folder = Path(plugin.call("folder")[0])
             data = [f"--data={_path_of(one, folder / f'vault{i}')}" for i, one in enumerate(self._vaults, 1)]
-            report, said = plugin.call("try", *data, *flags, "--", sql)
+            result, said = plugin.call(method, *data, *self._flags, *arguments)
         finally:
             plugin.close()
-        # These lines say what each Vault holds, which is no cause for a warning.
         contents = [line for line in said if line.startswith("Vault ")]
-        answers = answers_of(report, [line for line in said if line not in contents])
-        for answer in answers:
-            answer.notes += tuple(contents)
-        return answers
+        return result, [line for line in said if line not in contents], contents
 
 
 def trial(

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { ModelSpec, type PlanTraining } from '@scs/protocol/plan';
+import { ModelSpec, type LearnerTraining } from '@scs/protocol/plan';
 import { aFeature, aTraining } from '@scs/protocol/testing/training.ts';
 import { withDuckDb, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
@@ -15,7 +15,7 @@ const Manifest = z.object({ spec: z.object({ train: z.object({ model: ModelSpec.
 const { features } = Manifest.parse(parse(readFileSync(join(repository, 'examples/propensity/train.yaml'), 'utf8')))
   .spec.train.model;
 /** The example's bounds and scales; its conditions are in the SQL below. */
-export const propensity: PlanTraining = aTraining('logistic', {
+export const propensity: LearnerTraining = aTraining('logistic', {
   features: features.map(({ name, most, scale = 'log' }) => aFeature(name, most, scale)),
 });
 

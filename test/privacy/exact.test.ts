@@ -9,6 +9,7 @@ import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { differenceOf, exactLoss, leaksIn, rhoOf, type Observation } from './exact-loss.ts';
 import { exactNumbers, moduleOf, snapshotOfPurchases, type ProgramInputs } from './exact-runs.ts';
+import { fits } from './fits.ts';
 import { ANNS, crowd } from './people.ts';
 import { aCatalogueWithShelves, copyOf, kindsOfReports, reports, titled, written } from './questions.ts';
 
@@ -65,22 +66,27 @@ test('B7: generated SQL reports cost Ann no more than their charge', async () =>
 
 /** The crowd stands for so many times its people, or the first round would end the training. */
 const CROWDS = 1000n;
-test.each(trainings)('B7, I2: no round of $title costs more than its charge, nor do all', async ({ task }) => {
-  const world = aWorldForTraining(genesis);
-  const uid = world.submit(copyOf(task).maxFee('100'));
-  let model: ModelState | undefined;
-  let charged = 0n;
-  while (nextRound(world.task(uid))) {
-    const plan = world.runTo(world.submit(roundCommand(world, uid)), 'completed').plan!;
-    const { exact, observations } = await observed(plan, { ...moduleOf(task), parameters: model?.parameters ?? [] });
-    expectWithinCharge(observations, 0.6);
-    const sums = exact.map((sum) => CROWDS * sum);
-    model = trainingStep(trainingOf(plan.compute)!, model, { sums, vaults: 1, microRho: vectorOf(plan)!.microRho });
-    charged += plan.microRho;
-  }
-  expect(model?.rounds).toBe(world.task(uid).training!.quotes.length);
-  expect(charged).toBeLessThanOrEqual(certified(task).microRho);
-});
+test.each([...trainings, ...fits])(
+  'B7, I2: no round of $title costs more than its charge, nor do all',
+  async ({ task }) => {
+    const world = aWorldForTraining(genesis);
+    const uid = world.submit(copyOf(task).maxFee('100'));
+    let model: ModelState | undefined;
+    let charged = 0n;
+    while (nextRound(world.task(uid))) {
+      const plan = world.runTo(world.submit(roundCommand(world, uid)), 'completed').plan!;
+      const { exact, observations } = await observed(plan, { ...moduleOf(task), parameters: model?.parameters ?? [] });
+      // A residual reaches its bound only where the model is sure of Ann, and wrong.
+      const hasResiduals = model && ['linear', 'logistic'].includes(task.spec().fit?.kind ?? '');
+      expectWithinCharge(observations, hasResiduals ? 0.2 : 0.6);
+      const sums = exact.map((sum) => CROWDS * sum);
+      model = trainingStep(trainingOf(plan.compute)!, model, { sums, vaults: 1, microRho: vectorOf(plan)!.microRho });
+      charged += plan.microRho;
+    }
+    expect(model?.rounds).toBe(world.task(uid).training!.quotes.length);
+    expect(charged).toBeLessThanOrEqual(certified(task).microRho);
+  },
+);
 
 test.each(titled('a sum', 'a quantile', 'a report'))(
   'a thousandth too much in $title is found out',

@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { faults, ROOM } from './faults.ts';
+import { fits } from './fits.ts';
 import { audit } from './neighbours.ts';
 import { ANN, extremeNeighbours, neighbours, type Neighbours, type Purchase, type AnnStanding } from './people.ts';
 import {
@@ -47,6 +48,12 @@ test.each(
   expect(leak).toBeUndefined();
   // A question in which Ann stays far below the bounds would hide missing clipping.
   expect([...losses].filter(([, loss]) => loss < 0.8)).toEqual([]);
+});
+
+test.each(firstOf(2, fits))('B5, B7: $title costs Ann no more than the ledger takes from her', async (fit) => {
+  const { leak, losses } = await audit(extremeNeighbours('first'), [fit]);
+  expect(leak).toBeUndefined();
+  expect(Math.max(...losses.values())).toBeGreaterThan(0.5);
 });
 
 const EACH_PATH = titled(

@@ -214,10 +214,14 @@ export class WholeTasks {
   /** Gives an answer for the task, or for each round of a training. */
   async ask({ task, event }: AuditQuestion): Promise<readonly AuditAnswer[]> {
     const { world } = this.#masters;
-    const uid = world.submit(copyOf(task).named(`task-${++this.#tasks}`).maxFee('100'));
+    const uid = world.submit(
+      copyOf(task)
+        .named(`task-${++this.#tasks}`)
+        .maxFee('100'),
+    );
     const { rejection, spec, training } = world.task(uid);
     if (rejection) throw new Error(`the question is refused: ${JSON.stringify(rejection)}`);
-    if (!spec.train) return [await this.#run(uid, event)];
+    if (spec.class !== 'train') return [await this.#run(uid, event)];
     const answers: AuditAnswer[] = [];
     this.#model = undefined;
     while (nextRound(world.task(uid))) answers.push(await this.#run(world.submit(roundCommand(world, uid)), event));

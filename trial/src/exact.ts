@@ -15,10 +15,13 @@ export const valueOf = <T>(outcome: ExecutorOutcome<T>, vault: string): T => {
 };
 
 /** Returns the sum over all Vaults, or the joiner's totals. Throws ScsError. */
-export const exactNumbers = async ({ plan, vaults }: LocalTask): Promise<readonly bigint[]> => {
+export const exactNumbers = async (
+  { plan, vaults }: LocalTask,
+  parameters?: readonly number[],
+): Promise<readonly bigint[]> => {
   const results = [];
   for (const { vault, domain, snapshot } of vaults) {
-    const result = snapshot && valueOf(await snapshot.run(planOfVault(plan, vault)), vault);
+    const result = snapshot && valueOf(await snapshot.run(planOfVault(plan, vault), parameters), vault);
     results.push({
       vault,
       domain,

@@ -13,3 +13,4 @@ export { inferFromFiles } from './infer/from-files.ts';
 export type { InferredTable } from './infer/index.ts';
 export { Trial, type TrialOptions } from './trial.ts';
 export { privateFolder } from './files/private-folder.ts';
+export { quoteTrialFit, trialFit } from './fit.ts';

@@ -48,7 +48,7 @@ export interface LocalRunner extends TaskRunner {
 }
 
 /** Noise only adds, so the first Vault can stand in with the exact numbers of all. */
-const withNoise = ({ plan, vaults }: LocalTask, exact: readonly bigint[], seed: string): readonly bigint[] => {
+export const withNoise = ({ plan, vaults }: LocalTask, exact: readonly bigint[], seed: string): readonly bigint[] => {
   const zeros = zerosOf(plan);
   const outputs = vaults.map(({ vault }, i) =>
     noisedOutput({ plan, vault, noiseSeed: hash('sha256', `${seed} ${i}`) }, i === 0 ? exact : zeros),

@@ -40,7 +40,7 @@ export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' |
   readonly runs?: number | undefined;
 }
 
-const TRIAL_WARNING = 'This is a trial on this machine: it shows the truth, and protects nothing.';
+export const TRIAL_WARNING = 'This is a trial on this machine: it shows the truth, and protects nothing.';
 const DUMMY_WARNING = 'This is dummy data: the rows are made up, and no number says anything about real people.';
 
 interface Planned {

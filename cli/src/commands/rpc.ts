@@ -2,7 +2,14 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
-import { connect, type AskOptions, type Client, type CodedError, type ConnectOptions } from '@scs/client';
+import {
+  connect,
+  type AskOptions,
+  type Client,
+  type CodedError,
+  type ConnectOptions,
+  type FitOptions,
+} from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/errors';
 import { invoke, type CliCommand, type Invocation } from '../shell/command.ts';
 
@@ -43,13 +50,12 @@ class Calls implements Disposable {
     if (line.trim() !== '') this.#warnings.push(line.replace(/^(Warning|Note): /, ''));
   };
 
-  async #try(args: readonly string[], signal: AbortSignal): Promise<unknown> {
-    const { tryCommand } = await import('./tasks/try.ts');
+  async #run(word: string, command: CliCommand, args: readonly unknown[], signal: AbortSignal): Promise<unknown> {
     const { outBytes, now } = this.#invocation;
     const lines: string[] = [];
     const io = { outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
     const printing = { out: (line: string) => void lines.push(line), err: this.#warn };
-    await invoke({ words: ['try'], ...tryCommand }, ['--output=json', ...args], { ...io, ...printing });
+    await invoke({ words: [word], ...command }, ['--output=json', ...args.map(String)], { ...io, ...printing });
     return JSON.parse(lines.join('\n'));
   }
 
@@ -65,6 +71,9 @@ class Calls implements Disposable {
       case 'ask':
       case 'explain':
         return this.#connected[method](first as string, { ...(options as AskOptions), signal });
+      case 'fit':
+      case 'explainFit':
+        return this.#connected[method](first as string, { ...(options as FitOptions), signal });
       case 'verify':
         return this.#connected.verify(String(first), { signal });
       case 'tables':
@@ -74,7 +83,9 @@ class Calls implements Disposable {
       case 'folder':
         return this.#folders.use((await import('@scs/trial')).privateFolder()).path;
       case 'try':
-        return this.#try(params.map(String), signal);
+        return this.#run('try', (await import('./tasks/try.ts')).tryCommand, params, signal);
+      case 'tryFit':
+        return this.#run('fit', (await import('./tasks/fit.ts')).fit, params, signal);
       default:
         throw new UsageError(`There is no method ${method}.`);
     }

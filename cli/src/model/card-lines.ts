@@ -5,6 +5,9 @@ import { lossText, personLossText } from '@scs/protocol/privacy';
 import type { ModelCard } from './card.ts';
 
 export const KIND_NAMES = {
+  ols: 'linear regression',
+  logit: 'logistic regression',
+  survival: 'survival curves',
   logistic: 'logistic regression',
   items: 'item-to-item recommendation',
   trees: 'gradient-boosted trees',

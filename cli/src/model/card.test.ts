@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { Feature, PlanTraining } from '@scs/protocol/plan';
+import type { Feature, LearnerTraining } from '@scs/protocol/plan';
 import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
 import { cardLines } from './card-lines.ts';
 import { modelCardOf, type TrainingOutcome } from './card.ts';
 import { toScoringModel } from './for-scoring.ts';
 
 const where = [{ attribute: 'day', from: '2017-01-01', until: '2017-07-01' }];
-const trained = (kind: PlanTraining['kind'], rows = labelledRows(1000)): TrainingOutcome => {
+const trained = (kind: LearnerTraining['kind'], rows = labelledRows(1000)): TrainingOutcome => {
   const training = aTraining(kind);
   const features = training.features.map(({ name, most }): Feature => ({ name, kind: 'count', most, where }));
   return {

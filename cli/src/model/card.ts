@@ -14,7 +14,7 @@ import {
   type ModelSpec,
   type ModelState,
   type Plan,
-  type PlanTraining,
+  type LearnerTraining,
 } from '@scs/protocol/plan';
 import { privacyLoss } from '@scs/protocol/privacy';
 import type { Coverage } from '@scs/protocol/task';
@@ -25,7 +25,7 @@ export interface TrainingOutcome {
   readonly task: string;
   readonly spec: ModelSpec;
   readonly plan: Pick<Plan, 'domain' | 'crossed' | 'usage' | 'epsilon' | 'overlapBound'>;
-  readonly training: PlanTraining;
+  readonly training: LearnerTraining;
   readonly state: ModelState;
   readonly stoppedBy: string | undefined;
   /** The Vaults of the last round. One that is missing may have taken part in earlier rounds. */

@@ -4,8 +4,9 @@
  */
 import { formatEpsilon } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
-import { trainingOf, type Plan } from '@scs/protocol/plan';
+import { hasLearner, trainingOf, type Plan } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
+import { subjectsNeededFor } from '@scs/client/fit';
 
 export interface Forecast {
   /**
@@ -18,21 +19,16 @@ export interface Forecast {
   readonly atBest: 'good' | 'weak' | 'noise';
 }
 
-/** Subjects times epsilon, for a dozen features in three Vaults. */
-const NEEDED = { logistic: 1000, items: 1000, trees: 2000 } as const;
-
-/** Undefined for a plan that trains nothing. */
+/** Undefined for a plan that trains nothing, and for a fit with intervals. */
 export const forecastOf = (
   { compute, epsilon }: Plan,
   policy: Policy,
   sizeBands: readonly number[],
 ): Forecast | undefined => {
   const training = trainingOf(compute);
-  if (!training) return undefined;
+  if (!training || !hasLearner(training)) return undefined;
   const { kind, features } = training;
-  const dozens = Math.max(features.length, 6) / 12;
-  const product = NEEDED[kind] * (kind === 'items' ? Math.sqrt(dozens) : dozens) * Math.sqrt(sizeBands.length / 3);
-  const subjectsNeeded = Math.ceil(Number(((product * 1e6) / Number(epsilon)).toPrecision(2)));
+  const subjectsNeeded = subjectsNeededFor(kind, features.length, sizeBands.length, Number(epsilon) / 1e6);
   const subjectsAtMost = sizeBands.reduce((sum, band) => sum + bandSubjects(policy, band), 0);
   if (subjectsAtMost >= subjectsNeeded) return { subjectsNeeded, subjectsAtMost, atBest: 'good' };
   return { subjectsNeeded, subjectsAtMost, atBest: 10 * subjectsAtMost >= subjectsNeeded ? 'weak' : 'noise' };

@@ -2,7 +2,8 @@
  * Converts a model into an ONNX graph of standard operators. The graph takes raw features, and
  * clips and scales them itself.
  */
-import { unitsOf, type PlanFeature, type PlanModel } from '@scs/protocol/plan';
+import { unitsOf, type PlanFeature, type PlanModel, type Tree } from '@scs/protocol/plan';
+import { extentOf, termName, type FittedModel, type ModelTree } from '@scs/client/fit';
 import { ELEMENT, onnxFile, type OnnxGraph, type OnnxTensor } from './onnx-file.ts';
 import { weightsOf, type Weights } from './weights.ts';
 
@@ -56,7 +57,14 @@ const forest = ({ intercept, trees }: Of<'trees'>): Body => ({
   ],
 });
 
-const bodyOf = (model: PlanModel): Body & Pick<OnnxGraph, 'outputs'> => {
+type Scoring = Body & Pick<OnnxGraph, 'outputs'>;
+const withChance = ({ constants, nodes }: Body): Scoring => ({
+  constants,
+  nodes: [...nodes, ['chance', 'Sigmoid', ['score']]],
+  outputs: { score: 1, chance: 1 },
+});
+
+const bodyOf = (model: PlanModel): Scoring => {
   const weights = weightsOf(model);
   if (weights.kind === 'items')
     return {
@@ -64,8 +72,7 @@ const bodyOf = (model: PlanModel): Body & Pick<OnnxGraph, 'outputs'> => {
       nodes: [['score', 'Gemm', ['bounded', 'towards'], { transB: 1 }]],
       outputs: { score: model.features.length },
     };
-  const { constants, nodes } = weights.kind === 'trees' ? forest(weights) : logistic(model.features, weights);
-  return { constants, nodes: [...nodes, ['chance', 'Sigmoid', ['score']]], outputs: { score: 1, chance: 1 } };
+  return withChance(weights.kind === 'trees' ? forest(weights) : logistic(model.features, weights));
 };
 
 export const onnxOf = (model: PlanModel, card: object): Uint8Array => {
@@ -78,6 +85,44 @@ export const onnxOf = (model: PlanModel, card: object): Uint8Array => {
   };
   return onnxFile(model.kind, graph, {
     features: JSON.stringify(model.features.map(({ name }) => name)),
+    card: JSON.stringify(card),
+  });
+};
+
+/** All nodes of a level share their split, and the first split gives the lowest bit of a leaf. */
+const levelled = (tree: ModelTree): Tree => {
+  if (typeof tree === 'number') return { splits: [], leaves: [tree] };
+  const no = levelled(tree.no);
+  const yes = levelled(tree.yes);
+  return {
+    splits: [{ feature: tree.term, threshold: tree.above }, ...no.splits],
+    leaves: no.leaves.flatMap((leaf, i) => [leaf, yes.leaves[i]!]),
+  };
+};
+
+const fittedBody = (model: FittedModel): Scoring => {
+  if (model.kind === 'trees') return withChance(forest({ ...model, trees: model.trees.map(levelled) }));
+  const body: Body = {
+    constants: { intercept: list([model.intercept]), weights: table(model.coefficients.map((value) => [value])) },
+    nodes: [['score', 'Gemm', ['bounded', 'weights', 'intercept']]],
+  };
+  return model.kind === 'linear' ? { ...body, outputs: { score: 1 } } : withChance(body);
+};
+
+/** The input has a number for each term, so a listed column comes as its indicators. */
+export const fittedOnnx = (model: FittedModel, card: object): Uint8Array => {
+  const { constants, nodes, outputs } = fittedBody(model);
+  const extents = model.terms.map(extentOf);
+  const least = list(extents.map(({ low }) => low));
+  const most = list(extents.map(({ low, width }) => low + width));
+  const graph: OnnxGraph = {
+    inputs: { features: extents.length },
+    outputs,
+    constants: { least, most, ...constants },
+    nodes: [['raised', 'Max', ['features', 'least']], ['bounded', 'Min', ['raised', 'most']], ...nodes],
+  };
+  return onnxFile(model.kind, graph, {
+    features: JSON.stringify(model.terms.map(termName)),
     card: JSON.stringify(card),
   });
 };

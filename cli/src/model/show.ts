@@ -1,33 +1,13 @@
 /** Prints a training's result for the `result` command. */
-import {
-  coverageFrom,
-  coverageOf,
-  coverageWarning,
-  unansweredWarning,
-  type Coverage,
-  type TaskResult,
-} from '@scs/protocol/task';
-import { trainingOf } from '@scs/protocol/plan';
+import { coverageWarning, unansweredWarning, type TaskResult } from '@scs/protocol/task';
+import { hasLearner, trainingOf } from '@scs/protocol/plan';
 import { ScsError } from '@scs/client/core';
-import { tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
+import { coverageOfRounds, recordsOfRounds, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 import { cardLines } from './card-lines.ts';
 import { modelCardOf, type TrainingOutcome } from './card.ts';
 import { toScoringModel } from './for-scoring.ts';
 import { onnxOf } from './onnx.ts';
-
-/** A Vault that dropped out keeps the reason from the first round that lacked it. */
-const coverageOfRounds = (rounds: readonly TaskProof[]): Coverage | undefined => {
-  const coverages = rounds.flatMap(({ bundle }) => {
-    const record = tryDecodeTaskRecord(bundle.task);
-    return (record && coverageOf(record)) ?? [];
-  });
-  const missing = new Map(
-    coverages.toReversed().flatMap((of) => of.missing.map((entry) => [entry.vault, entry] as const)),
-  );
-  const last = coverages.at(-1);
-  return last && coverageFrom(last.answered, [...missing.values()]);
-};
 
 const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutcome => {
   const { metadata, spec, status } = proof.training?.parent ?? proof.task;
@@ -38,7 +18,7 @@ const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutc
     );
   const plan = tryDecodeTaskRecord(proof.bundle.task)?.plan;
   const training = trainingOf(plan?.compute);
-  if (!plan || !training)
+  if (!plan || !training || !hasLearner(training))
     throw new ScsError('ResultMismatch', 'The certified record is not of a training. See kubectl symphony verify.');
   const least = plan.minimumResultCardinality * plan.overlapBound;
   if (!state)
@@ -47,6 +27,7 @@ const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutc
       `The model is suppressed: the noisy count of subjects is below ${least}. Widen train.where.`,
     );
   const rounds = [...(proof.training?.earlier ?? []), proof];
+  const records = recordsOfRounds(proof);
   return {
     task: metadata.name,
     spec: spec.train.model,
@@ -54,8 +35,8 @@ const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutc
     training,
     state,
     stoppedBy: status?.training?.stoppedBy,
-    coverage: coverageOfRounds(rounds),
-    unconfirmed: unansweredWarning(rounds.flatMap(({ bundle }) => tryDecodeTaskRecord(bundle.task)?.reviews ?? [])),
+    coverage: coverageOfRounds(records),
+    unconfirmed: unansweredWarning(records.flatMap(({ reviews = [] }) => reviews)),
     proof: rounds.map(({ task }) => ({
       task: task.metadata.name,
       vaults: task.status?.vaults?.filter((part) => part.state === 'released').map(({ vault }) => vault) ?? [],

@@ -28,6 +28,7 @@ import {
   type TaskRunner,
   type Terms,
 } from '@scs/client/sql';
+import { planFit } from '@scs/client/fit';
 import { planAudience, planMismatch, planReport, withKeysOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import type { CompletedSpec } from '@scs/client/tasks';
@@ -168,6 +169,16 @@ export const planManifest = async (
     for (const warning of audience.warnings) given.err(`Warning: ${warning}`);
     return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
   }
+  if (written.fit) {
+    const { fit, plan, warnings, ...text } = planFit(source, written.fit, catalogue, postgres, todayOption(given));
+    for (const warning of warnings) given.err(`Warning: ${warning}`);
+    return { spec: { ...withSignedText(manifest, text), fit, sqlPlan: encodeSqlPlan(plan) } };
+  }
+  if (written.class === 'train')
+    throw new ScsError(
+      'ManifestInvalid',
+      `${file}: SQL of class train needs a model. Add spec.fit: { kind: logistic, label: COLUMN }.`,
+    );
   if (written.class === 'compute')
     throw new ScsError(
       'ManifestInvalid',

@@ -116,6 +116,8 @@ const outputText = (output: PlanOutput): string => {
 const trainingLines = ({ kind, features, label, known, rounds }: PlanTraining, words: DescribePredicates): Line[] => {
   const model: Line = ['model', `${KIND_NAMES[kind]}, in ${rounds === 1 ? 'one round' : `at most ${rounds} rounds`}`];
   if (!label) return [model, ['items', features.map(({ name }) => name).join(', ')]];
+  if (label.kind === 'column')
+    return [model, ['columns', [...new Set([...features, label].map(({ name }) => name))].join(', ')]];
   const record = ({ where }: PlanFeature): string => `a record where ${where.map(words).join(' and ')}`;
   return [
     model,

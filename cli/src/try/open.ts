@@ -16,7 +16,12 @@ const NO_GROUP = "Give your files with --data, or --table FILE for dummy data. N
 
 const describedTables = async ({ text }: Invocation) => {
   const file = text('table');
-  return file === undefined ? undefined : withTableFile(await readText(file, 'a table file'), file, 'CatalogueInvalid');
+  if (file === undefined) return undefined;
+  if (text('identifier') !== undefined)
+    throw new UsageError(
+      'With --table, the file names the identifier, as in email: { identifier: email }. Leave out --identifier.',
+    );
+  return withTableFile(await readText(file, 'a table file'), file, 'CatalogueInvalid');
 };
 
 const groupRules = async (invocation: Invocation) => {
@@ -39,23 +44,23 @@ const fileLines = (records: FileRecords): string[] => [
   ...records.notes.map((note) => `Note: ${note}`),
 ];
 
-/** The caller closes the records. Throws ScsError. */
-export const openRecords = async (invocation: Invocation, statement: string | undefined): Promise<OpenRecords> => {
-  const { text, texts, err, now, signal } = invocation;
-  const data = texts('data');
+/** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
+export const openFiles = async (invocation: Invocation, statement: string | undefined): Promise<FileRecords> => {
+  const { text, texts, err, signal } = invocation;
   const catalogue = await describedTables(invocation);
-  if (catalogue && text('identifier') !== undefined)
-    throw new UsageError(
-      'With --table, the file names the identifier, as in email: { identifier: email }. Leave out --identifier.',
-    );
-  if (data.length === 0) {
-    const ofFiles = ['subject', 'identifier', 'encoding'].find((name) => text(name) !== undefined);
-    if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
-    const rules = catalogue ? { catalogue, policy: undefined } : await groupRules(invocation);
-    return { records: dummyRecords(rules.catalogue, now, signal), policy: rules.policy };
-  }
   const reading = { subject: text('subject'), identifier: text('identifier'), encoding: text('encoding') };
-  const records = await fileRecords({ ...reading, data, catalogue, statement, signal });
+  const records = await fileRecords({ ...reading, data: texts('data'), catalogue, statement, signal });
   for (const line of fileLines(records)) err(line);
-  return { records };
+  return records;
+};
+
+/** Without files, it makes up dummy data. The caller closes the records. Throws ScsError. */
+export const openRecords = async (invocation: Invocation, statement: string | undefined): Promise<OpenRecords> => {
+  const { text, texts, now, signal } = invocation;
+  if (texts('data').length > 0) return { records: await openFiles(invocation, statement) };
+  const catalogue = await describedTables(invocation);
+  const ofFiles = ['subject', 'identifier', 'encoding'].find((name) => text(name) !== undefined);
+  if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+  const rules = catalogue ? { catalogue, policy: undefined } : await groupRules(invocation);
+  return { records: dummyRecords(rules.catalogue, now, signal), policy: rules.policy };
 };

@@ -44,6 +44,7 @@ export {
   leftOutWarnings,
   obstacleTo,
   percentOfEpoch,
+  quoteContextOf,
   type PublishedOffers,
   type QuoteContext,
   type Terms,

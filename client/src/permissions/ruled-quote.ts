@@ -5,7 +5,15 @@
 import { identifierName } from '@scs/protocol/catalogue';
 import { DEFAULT_WAIT_DAYS } from '@scs/protocol/resources';
 import { ruleRefusal, standingOf, type ColumnRead, type Question } from '@scs/protocol/rules';
-import { encodeSqlPlan, isJoin, scannedColumns, tablesIn, type ReportPlan, type Table } from '@scs/protocol/sql';
+import {
+  encodeSqlPlan,
+  isJoin,
+  scannedColumns,
+  tablesIn,
+  type ReportPlan,
+  type RowsPlan,
+  type Table,
+} from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import { domainObject, type QuoteContext } from '../sql/asking/quote-context.ts';
@@ -21,7 +29,7 @@ export const readOf = ({ name: table, columns }: Table, column: string): ColumnR
 };
 
 /** Returns what the plan reads in a Vault. In a join, `domain` names that Vault's side. */
-const useIn = (plan: ReportPlan, known: readonly Table[], domain: string | undefined) => {
+const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], domain: string | undefined) => {
   const parts = isJoin(plan) ? plan.sides.filter((side) => side.domain === domain) : [plan];
   const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
   const reads = parts.flatMap((part) =>
@@ -64,27 +72,33 @@ const sharesLeft = async (
   });
 };
 
-interface Asker {
+export interface Asker {
   readonly kube: KubeAccess | undefined;
   readonly keys: string | undefined;
   readonly now: Date;
 }
 
+interface Asked extends Pick<Question, 'terms'> {
+  readonly tables: readonly Table[];
+  /** It is called only where a Vault has a rule. */
+  readonly plan: () => ReportPlan | RowsPlan | undefined;
+}
+
 /** Throws ScsError. */
-export const withOwnRules = async (
+export const withRulesOn = async (
   context: QuoteContext,
-  report: Report,
+  { tables, plan: planOf, ...use }: Asked,
   { kube, keys, now }: Asker,
 ): Promise<QuoteContext> => {
   const { vaults, quorum, terms } = context;
   const rules = await ownRulesIn(vaults, keys);
-  const plan = rules.length > 0 ? wholePlan(report) : undefined;
+  const plan = rules.length > 0 ? planOf() : undefined;
   if (!plan || !kube) return context;
   const { usage, joined = [] } = terms;
   const time = now.getTime();
   const refusals = rules.flatMap(({ vault, rule }) => {
     const side = joined.find((one) => one.vault === vault)?.domain;
-    const refused = ruleRefusal(rule, { usage, time, ...useIn(plan, report.tables, side) });
+    const refused = ruleRefusal(rule, { usage, time, ...useIn(plan, tables, side) });
     return refused ? [{ vault, code: refused.code, sentence: `In ${vault}, ${refused.message}.` }] : [];
   });
   const sentences = refusals.map(({ sentence }) => sentence);
@@ -92,12 +106,12 @@ export const withOwnRules = async (
     .filter(({ vault }) => refusals.every((refused) => refused.vault !== vault))
     .flatMap((own) => {
       const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
-      return approvalWarning(own, { usage, partners, sqlPlan: encodeSqlPlan(plan) }, time) ?? [];
+      return approvalWarning(own, { ...use, usage, partners, sqlPlan: encodeSqlPlan(plan) }, time) ?? [];
     });
   const spare = vaults.length - quorum;
   const [first] = refusals.length > spare ? refusals : [];
   const advice = 'kubectl symphony describe shows what you may ask. Ask the owners for more, or choose other Vaults.';
-  const shares = (await sharesLeft(rules, report.tables, context, kube)).toSorted((a, b) => a - b);
+  const shares = (await sharesLeft(rules, tables, context, kube)).toSorted((a, b) => a - b);
   return {
     ...context,
     leftRho: Math.min(context.leftRho, shares[spare] ?? Infinity),
@@ -105,3 +119,6 @@ export const withOwnRules = async (
     ruleWarnings: first ? [] : [...sentences, ...approvals],
   };
 };
+
+export const withOwnRules = (context: QuoteContext, report: Report, asker: Asker): Promise<QuoteContext> =>
+  withRulesOn(context, { tables: report.tables, plan: () => wholePlan(report) }, asker);

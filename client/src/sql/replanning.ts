@@ -1,8 +1,10 @@
 /** Plans the signed text of a Task again, with the planner of this release. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/resources';
-import { decodeReportPlan, PlanError, tablesOf } from '@scs/protocol/sql';
+import { decodeReportPlan, encodeSqlPlan, PlanError, tablesOf } from '@scs/protocol/sql';
 import { isCovered, partsOf, questionOf } from '@scs/protocol/rules';
+import { planFit } from '../fit/plan-fit.ts';
 import type { Presentation } from './answer/presentation.ts';
 import { presentationOf } from './asking/present.ts';
 import { withKeysOf } from './planner/assemble/key-searches.ts';
@@ -39,6 +41,12 @@ export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Repl
     const source = { text: sql, name: 'spec.sql' };
     const postgres = await loadPostgres();
     if (spec.audience) return { problem: rowsProblem(spec, planAudience(source, spec.audience, catalogue, postgres)) };
+    if (spec.fit) {
+      const { columns, plan, vaults } = planFit(source, spec.fit, catalogue, postgres);
+      if (!isDeepStrictEqual(columns, spec.fit.columns))
+        return { problem: 'the fit has other columns than the SQL text' };
+      return { problem: rowsProblem(spec, { sqlPlan: encodeSqlPlan(plan), vaults }) };
+    }
     const report = planReport(source, catalogue, postgres);
     const isChosen = report.join
       ? report.join.namedVaults.every((name) => spec.join?.vaults.some(({ vault }) => vault === name))

@@ -57,17 +57,18 @@ const withMastersOfProof = async (settings: Settings, known: Genesis, proof: Tas
 };
 
 /**
- * The line on a task's SQL follows that on its plan. Only a text that the submitter signed is
- * planned.
+ * The line on a task's SQL follows that on its plan, or all rounds of a fit. Only a text that the
+ * submitter signed is planned.
  */
 const withSqlCheck = async (
   checks: readonly ProofCheck[],
-  { task, bundle }: TaskProof,
+  { task, bundle, training }: TaskProof,
   genesis: Genesis,
 ): Promise<readonly ProofCheck[]> => {
   if (task.spec.sql === undefined || failedChecks(checks).some(({ name }) => name === 'manifest')) return checks;
   const catalogue = catalogueOf(bundle, genesis);
-  return checks.toSpliced(checks.findIndex(({ name }) => name === 'plan') + 1, 0, await sqlCheck(task, catalogue));
+  const place = training ? checks.length : checks.findIndex(({ name }) => name === 'plan') + 1;
+  return checks.toSpliced(place, 0, await sqlCheck(task, catalogue));
 };
 
 const checksOf = async (
@@ -84,9 +85,11 @@ const checksOf = async (
     return { task, genesis, bundle, opening, chain };
   };
   const inputs = await Promise.all([...(proof.training?.earlier ?? []), proof].map(inputOf));
-  const checks = proof.training
-    ? verifyTraining(proof.training.parent, inputs)
-    : await withSqlCheck(inputs.flatMap(verifyTask), proof, genesis);
+  const checks = await withSqlCheck(
+    proof.training ? verifyTraining(proof.training.parent, inputs) : inputs.flatMap(verifyTask),
+    proof,
+    genesis,
+  );
   // A proof that fails must not choose the code that --rebuild runs.
   if (failedChecks(checks).length > 0) return [...checks, sourceUnknown];
   const builds = buildsOf(inputs);

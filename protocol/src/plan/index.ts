@@ -16,12 +16,45 @@ export {
   trainingOf,
   type BuiltInProgram,
 } from './compute-plan.ts';
+export type { Measured } from './fits/estimator.ts';
+export { hessianError } from './fits/newton.ts';
+export { regressionSums, type NewtonSums } from './fits/regression.ts';
+export {
+  fitKinds,
+  FitSpec,
+  MAX_CURVES,
+  MAX_TIME_STEPS,
+  RANGE_PARTS,
+  STEP_PARTS,
+  stepsOf,
+  type FitColumn,
+} from './fits/spec.ts';
+export { fromParameters, isIndicator } from './fits/standardize.ts';
+export { survivalSums, type LifeTable } from './fits/survival.ts';
+export {
+  eigenpairs,
+  fromTriangle,
+  inner,
+  quadraticForm,
+  times,
+  withEigenvalues,
+  type Symmetric,
+  type Vector,
+} from './fits/symmetric.ts';
 export { ONE, range, total } from './models/fixed-point.ts';
 export { itemWeights, recommendationCount } from './models/items.ts';
-export { columnsOf, PlanFeature, PlanModel, PlanTraining, type FeatureRow } from './models/plan.ts';
+export {
+  columnsOf,
+  hasLearner,
+  PlanFeature,
+  PlanModel,
+  PlanTraining,
+  type FeatureRow,
+  type LearnerTraining,
+} from './models/plan.ts';
 export { scaleOf, unitsOf } from './models/scale.ts';
 export { scorer } from './models/score.ts';
-export { Feature, ModelSpec, TrainedModel } from './models/spec.ts';
+export { Feature, MAX_FEATURES, ModelSpec, TrainedModel } from './models/spec.ts';
 export { ModelState, type ModelFinding, type ModelQuality } from './models/state.ts';
 export { roundOf, roundRho, roundSums, trainingStep } from './models/training.ts';
 export { treesOf, type Tree } from './models/trees.ts';

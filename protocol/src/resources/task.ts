@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { taskClasses, usages } from '../governance/policy.ts';
 import { Condition, GROUP, Proof, type Resource } from './common.ts';
 import { Address, Decimal, DigestHex, Hex, PublicKey, Timestamp } from '../core/schemas.ts';
+import { FitSpec } from '../plan/fits/spec.ts';
 import { Audience, Compute, ModuleCode } from './compute.ts';
 import { JoinedVault } from '../plan/join.ts';
 import { MAX_JOINED_VAULTS } from '../sql/join/plan.ts';
@@ -107,6 +108,9 @@ export const TaskTerms = z.object({
   ),
   compute: Compute.optional().describe('What is computed; for class compute.'),
   train: Train.optional().describe('What is trained; for class train.'),
+  fit: FitSpec.optional().describe(
+    'The model that is fitted to the rows of spec.sql; for class train, in place of spec.train.',
+  ),
   privacy: z
     .object({
       epsilon: Decimal.describe(

@@ -105,3 +105,5 @@ export {
 } from './settlement/fee-split.ts';
 export { settlementLeafOf } from './settlement/settle.ts';
 export { nextPendingBatch, waitingCount } from './settlement/settlement-queue.ts';
+export { fitOptionsProblem, fitTraining } from './resolution/fit-plan.ts';
+export { roundPlans } from './resolution/round-plans.ts';

@@ -5,14 +5,14 @@
 import { createHash } from 'node:crypto';
 import { gaussianVariance } from '../privacy/gaussian.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
-import type { PlanFeature, PlanTraining, FeatureRow } from '../plan/models/plan.ts';
+import type { PlanFeature, LearnerTraining, FeatureRow } from '../plan/models/plan.ts';
 import { scorer } from '../plan/models/score.ts';
 import type { ModelState } from '../plan/models/state.ts';
 import { roundOf, roundRho, roundSums, trainingStep } from '../plan/models/training.ts';
 
 /** Trains without noise if `microRho` is undefined. */
 export const trainOn = (
-  training: PlanTraining,
+  training: LearnerTraining,
   vaults: readonly (readonly FeatureRow[])[],
   microRho?: bigint,
   seed = 0,
@@ -39,7 +39,7 @@ export const trainOn = (
 
 /** Returns the share of (yes, no) pairs that the model orders correctly. A tie counts as half. */
 export const exactAuc = (
-  { kind, features }: PlanTraining,
+  { kind, features }: LearnerTraining,
   parameters: number[],
   rows: readonly FeatureRow[],
 ): number => {
@@ -59,7 +59,7 @@ export const aFeature = (name: string, most = 100, scale: PlanFeature['scale'] =
   scale,
 });
 /** Four features, the last two on the log scale; kind items has twelve items. */
-export const aTraining = (kind: PlanTraining['kind'], change: Partial<PlanTraining> = {}): PlanTraining =>
+export const aTraining = (kind: LearnerTraining['kind'], change: Partial<LearnerTraining> = {}): LearnerTraining =>
   kind === 'items'
     ? { kind, features: Array.from({ length: 12 }, (_, i) => aFeature(`item_${i}`, 1)), rounds: 2, ...change }
     : {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
 import { epsilonOfRho } from '@scs/protocol/privacy';
-import { ONE, range, roundOf, scaleOf, type FeatureRow, type PlanTraining } from '@scs/protocol/plan';
+import { ONE, range, roundOf, scaleOf, type FeatureRow, type LearnerTraining } from '@scs/protocol/plan';
 import { exactAuc, trainOn } from '@scs/protocol/testing/training.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { step } from '../../../scripts/host/progress.ts';
@@ -41,7 +41,7 @@ interface Learned {
 
 const ours = (
   name: string,
-  plan: PlanTraining,
+  plan: LearnerTraining,
   splits: readonly Split[],
   choose = (vaults: Vaults) => vaults,
 ): Learned => {

@@ -23,7 +23,7 @@ test('the manifest names its actors, and has the smallest band that holds its pe
   expect(metadata, err).toEqual({ name: 'shop', namespace: 'alder' });
   expect(VaultSpec.parse(spec)).toMatchObject({
     enterprise: 'alder',
-    domains: [{ name: 'retail.purchase', usages: ['analytics'], classes: ['query'] }],
+    domains: [{ name: 'retail.purchase', usages: ['analytics'], classes: ['query', 'train'] }],
     actors: ['roastery'],
     sizeBand: 2,
   });

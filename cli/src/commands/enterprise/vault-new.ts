@@ -116,7 +116,7 @@ ${KUBE_HELP.replace('of the task', 'of the Vault')}`,
     const sizeBand = sizeBandOf(invocation, policy);
     const spec = {
       enterprise: enterpriseOf(invocation, namespace, members),
-      domains: tables.map((table) => ({ name: table, usages: offered, classes: ['query'] })),
+      domains: tables.map((table) => ({ name: table, usages: offered, classes: ['query', 'train'] })),
       actors: [...new Set(allowed.map((given) => submitterOf(invocation, given, members)))],
     };
     const manifest = new Document(

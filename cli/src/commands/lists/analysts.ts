@@ -27,6 +27,12 @@ export const forAnalysts: readonly ListedCommand[] = [
     load: async () => (await import('../tasks/sql.ts')).sql,
   },
   {
+    words: ['fit'],
+    summary: 'fit a regression, trees or survival curves to a statement',
+    common: true,
+    load: async () => (await import('../tasks/fit.ts')).fit,
+  },
+  {
     words: ['console'],
     summary: 'ask, watch, see results and money in your browser',
     common: true,

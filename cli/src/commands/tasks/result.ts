@@ -4,9 +4,11 @@ import { coverageOf, coverageWarning } from '@scs/protocol/task';
 import { UsageError } from '@scs/client/core';
 import { connect, hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
 import { openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
+import { fitOfProof } from '@scs/client/fit';
 import { queryAnswer } from '@scs/client/query';
 import { PROVISIONAL, releaseOf } from '@scs/client/sql';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { printFit } from '../../model/print-fit.ts';
 import { showModel } from '../../model/show.ts';
 import {
   formatOf,
@@ -54,7 +56,7 @@ its result with the whole proof, sealed as in the cluster. Without --keys it is 
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --save FILE           keep the result and its proof in this file
 ${SAVED_HELP}
-  -o, --output FORMAT   text, json or csv; for a training text, json, onnx, or model: the file that a task scores with
+  -o, --output FORMAT   text, json or csv; for a model also onnx, or model: the file that a task scores with
   --shift-days N        -o model: the features' days lie so many days later
   --item NAME           -o model, of kind items: the item to score for
 ${GENESIS_HELP}
@@ -86,6 +88,7 @@ ${KUBE_HELP}`,
     const { task } = proof;
     const openedProof = await openProof(proof, keys);
     const opened = openedProof.result;
+    if (task.spec.fit) return printFit(invocation, format, fitOfProof(proof, openedProof));
     if (task.spec.sql !== undefined && task.spec.class === 'query') {
       const release = releaseOf(task, openedProof);
       return printSqlResult(invocation, format, task, release, () => catalogueFor(invocation, proof));

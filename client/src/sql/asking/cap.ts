@@ -1,7 +1,7 @@
 /** A limit on what all questions of a session cost together. */
 import { formatSym } from '@scs/protocol/core';
 import { ScsError } from '../../errors.ts';
-import { costOf, type QuoteContext } from './quote-context.ts';
+import { costOf, type Cost, type QuoteContext } from './quote-context.ts';
 import type { TaskRequest } from './runner.ts';
 
 export interface Spent {
@@ -15,10 +15,13 @@ export type Cap = { readonly [K in keyof Spent]?: Spent[K] | undefined };
 /** Percentages are sums of floats, and ten questions of 10 % must fit into 100 %. */
 const rounded = (percent: number): number => Number(percent.toFixed(6));
 
-export const spendingOn = (requests: readonly TaskRequest[], quoteContext: QuoteContext): Spent => {
-  const { price, rho } = costOf(requests, quoteContext);
-  return { fee: price, budget: (100 * rho) / quoteContext.epochRho };
-};
+export const spendingAt = ({ price, rho }: Cost, { epochRho }: QuoteContext): Spent => ({
+  fee: price,
+  budget: (100 * rho) / epochRho,
+});
+
+export const spendingOn = (requests: readonly TaskRequest[], quoteContext: QuoteContext): Spent =>
+  spendingAt(costOf(requests, quoteContext), quoteContext);
 
 export class Tally {
   readonly #cap: Cap;

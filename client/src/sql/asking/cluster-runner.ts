@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym, parseEpsilon } from '@scs/protocol/core';
-import type { Genesis } from '@scs/protocol/governance';
+import type { Genesis, Policy } from '@scs/protocol/governance';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import {
   decodeReportPlan,
@@ -28,7 +28,7 @@ import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { ScsError } from '../../errors.ts';
-import { longestDeadline, signTask } from '../../task/sign-task.ts';
+import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-task.ts';
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored-validity.ts';
@@ -106,8 +106,9 @@ export const releaseOf = (task: Task, { record, result, histograms }: OpenedProo
 };
 
 const whyWaiting = (task: Task): string | undefined => {
-  const { state, message, conditions } = task.status ?? {};
+  const { state, message, conditions, training } = task.status ?? {};
   if (waitsForOwners(task)) return message;
+  if (training) return `round ${training.round}`;
   return state ? undefined : conditions?.find(({ type }) => type === 'Accepted')?.message;
 };
 
@@ -224,12 +225,47 @@ const storedTasks = async (
     });
 };
 
+interface Submission extends Omit<CompletedSpec, 'spec'> {
+  readonly manifest: object;
+  /** Is called if the Task was created, or may have been. */
+  readonly onCreate: () => void;
+}
+
+/** Signs and creates a Task, and returns it once it has a result. Throws ScsError. */
+export const runTask = async (submission: Submission, connection: Connection, policy: Policy): Promise<Task> => {
+  const { manifest, presentation, histograms, onCreate } = submission;
+  const { kube, creator = kube, genesis, keys, now, signal } = connection;
+  const signing = { keys, genesis, namespace: kube.namespace, now: now(), validSeconds: SIGNATURE_SECONDS };
+  const task = await signTask({
+    ...signing,
+    yaml: JSON.stringify(manifest),
+    file: 'the Task',
+    complete: (spec) => Promise.resolve({ spec, presentation, histograms }),
+    deadlineSeconds: longestDeadline(policy),
+  });
+  // A result that can't be opened is not found again, so every retry would pay.
+  await checkResultKey(keys, task.spec.resultKey);
+  if (signal.aborted) throw new ScsError('Interrupted', 'Interrupted.');
+  const created = await creator.createTask(task, false).catch((cause: unknown) => {
+    const isUnanswered = cause instanceof ScsError && cause.code === 'ClusterUnreachable';
+    if (isUnanswered || cause instanceof ServerFailure) onCreate();
+    throw cause;
+  });
+  onCreate();
+  try {
+    return await waitForResult(created, connection);
+  } catch (error) {
+    // The request stays with the owners. The Task would be paid for when nobody waits for it.
+    if (error instanceof ScsError && error.code === 'ApprovalPending') await creator.deleteTask(created);
+    throw error;
+  }
+};
+
 /**
  * The answering Task gets `name`. Without one, and for keys and bounds, names end in random
  * letters.
  */
 export const clusterRunner = (connection: Connection, quoteContext: QuoteContext, name?: string): TaskRunner => {
-  const { kube, creator = kube, genesis, keys, now, signal, onCreate } = connection;
   const { terms, quorum, policy } = quoteContext;
   const suffix = randomBytes(4).toString('hex');
   const nameOf = ({ purpose, plan }: TaskRequest): string => {
@@ -257,31 +293,8 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
   return {
     stored: () => storedTasks(connection, quoteContext),
     run: async (request) => {
-      const signing = { keys, genesis, namespace: kube.namespace, now: now(), validSeconds: SIGNATURE_SECONDS };
-      const task = await signTask({
-        ...signing,
-        yaml: JSON.stringify(manifestOf(request)),
-        file: 'the Task',
-        complete: (spec) =>
-          Promise.resolve({ spec, presentation: request.presentation, histograms: request.histograms }),
-        deadlineSeconds: longestDeadline(policy),
-      });
-      // A result that can't be opened is not found again, so every retry would pay.
-      await checkResultKey(keys, task.spec.resultKey);
-      if (signal.aborted) throw new ScsError('Interrupted', 'Interrupted.');
-      const created = await creator.createTask(task, false).catch((cause: unknown) => {
-        const isUnanswered = cause instanceof ScsError && cause.code === 'ClusterUnreachable';
-        if (isUnanswered || cause instanceof ServerFailure) onCreate?.(request);
-        throw cause;
-      });
-      onCreate?.(request);
-      try {
-        return (await opened(created, connection)).release;
-      } catch (error) {
-        // The request stays with the owners. The Task would be paid for when nobody waits for it.
-        if (error instanceof ScsError && error.code === 'ApprovalPending') await creator.deleteTask(created);
-        throw error;
-      }
+      const submission = { ...request, manifest: manifestOf(request), onCreate: () => connection.onCreate?.(request) };
+      return (await opened(await runTask(submission, connection, policy), connection)).release;
     },
   };
 };

@@ -38,6 +38,8 @@ export type PublishedOffers = Pick<KubeAccess, 'vaultSlots' | 'odometers'>;
 
 /** The terms of a report's Tasks, beside their plans. */
 export interface Terms {
+  /** The default is query. */
+  readonly class?: 'train';
   readonly usage: Usage;
   /** The policy's minimum applies where it is larger. */
   readonly minimum: number;
@@ -118,7 +120,7 @@ export const quoteContextOf = async (
   // A Vault has one account for a usage, and each of its domains shows it.
   const [slots, odometers] = await Promise.all([slotsOf(tables, kube), kube?.odometers(domainObject(table))]);
   const availability = availabilityOf(
-    { class: 'query', usage, submitter, choice, vault: undefined, program: undefined },
+    { class: terms.class ?? 'query', usage, submitter, choice, vault: undefined, program: undefined },
     slots,
   );
   const largest = { vault: '', sizeBand: policy.fees.query.perSizeBand.length - 1 };
@@ -230,8 +232,10 @@ const joinerObstacle = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quo
 };
 
 /** `hindered` are the Vaults that take the question, and can't answer now. */
-const quorumAdvice = (answering: number, hindered: readonly { readonly reason: string }[]): string => {
+const quorumAdvice = (answering: number, hindered: readonly { readonly reason: string }[], terms: Terms): string => {
   if (answering > 0) return `Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`;
+  if (hindered.length === 0 && terms.class)
+    return `A Vault must offer each table for class ${terms.class} and usage ${terms.usage}. Its owners add these in spec.domains.`;
   if (hindered.length === 0)
     return 'A Vault must offer each table of the report for its usage. Check --usage, and see kubectl symphony tables.';
   return hindered.some(({ reason }) => reason === 'is away')
@@ -239,11 +243,45 @@ const quorumAdvice = (answering: number, hindered: readonly { readonly reason: s
     : 'Wait until their budget comes back.';
 };
 
+/** Says why too few Vaults can answer, or the cost can't be paid. `tasks` explains the price. */
+export const spendingObstacle = (
+  { rho, price }: Cost,
+  quoteContext: QuoteContext,
+  tasks = '',
+): ScsError | undefined => {
+  const { availability, quorum, vaults, leftRho, terms } = quoteContext;
+  const away = availability?.hindered ?? [];
+  if (availability && vaults.length - away.length < quorum) {
+    const missing = [...availability.unable, ...away];
+    const answering = vaults.length - away.length;
+    const instead = quorumAdvice(answering, away, terms);
+    return new ScsError(
+      'QuorumUnreachable',
+      `${answering} Vaults can answer, and ${quorum} must${missing.length > 0 ? `: ${missingText(missing)}` : ''}. ${instead}`,
+    );
+  }
+  if (rho > leftRho) {
+    const left = Math.floor((1000 * leftRho) / quoteContext.epochRho) / 10;
+    const instead = left > 0 ? `Ask with --budget ${left}% or less, or wait` : 'Wait';
+    return new ScsError(
+      'BudgetExhausted',
+      `This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${left}% is left. ${instead} until budget comes back.`,
+    );
+  }
+  if (terms.maxFee !== undefined && price > terms.maxFee && availability) {
+    return new ScsError(
+      'FeeAboveMaximum',
+      `This costs ${formatSym(price)} SYM${tasks}, and the most fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
+    );
+  }
+  return undefined;
+};
+
 /**
  * Why these Tasks would fail. It is asked before the first, so that no bound is paid for in vain.
  */
 export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: QuoteContext): ScsError | undefined => {
-  const { availability, quorum, vaults, leftRho, terms } = quoteContext;
+  const { availability, terms } = quoteContext;
   if (requests.length === 0) return undefined;
   if (quoteContext.ruleObstacle) return quoteContext.ruleObstacle;
   const away = availability?.hindered ?? [];
@@ -256,30 +294,6 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
   if (tooDear) return new ScsError('SqlTooLarge', `${tooDear[0]!.toUpperCase()}${tooDear.slice(1)}.`);
   const tooLarge = joinerObstacle(requests.at(-1)!, quoteContext);
   if (tooLarge) return tooLarge;
-  if (availability && vaults.length - away.length < quorum) {
-    const missing = [...availability.unable, ...away];
-    const answering = vaults.length - away.length;
-    const instead = quorumAdvice(answering, away);
-    return new ScsError(
-      'QuorumUnreachable',
-      `${answering} Vaults can answer, and ${quorum} must${missing.length > 0 ? `: ${missingText(missing)}` : ''}. ${instead}`,
-    );
-  }
-  const { rho, price } = costOf(requests, quoteContext);
-  if (rho > leftRho) {
-    const left = Math.floor((1000 * leftRho) / quoteContext.epochRho) / 10;
-    const instead = left > 0 ? `Ask with --budget ${left}% or less, or wait` : 'Wait';
-    return new ScsError(
-      'BudgetExhausted',
-      `This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${left}% is left. ${instead} until budget comes back.`,
-    );
-  }
-  if (terms.maxFee !== undefined && price > terms.maxFee && availability) {
-    const tasks = requests.length > 1 ? ', with the Task that finds the bounds' : '';
-    return new ScsError(
-      'FeeAboveMaximum',
-      `This costs ${formatSym(price)} SYM${tasks}, and the most fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
-    );
-  }
-  return undefined;
+  const tasks = requests.length > 1 ? ', with the Task that finds the bounds' : '';
+  return spendingObstacle(costOf(requests, quoteContext), quoteContext, tasks);
 };

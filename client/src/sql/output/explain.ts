@@ -41,7 +41,7 @@ const statementLines = ({ statement, cells, storedIn, columns, warnings }: State
   ];
 };
 
-const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
+export const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
 
 const forecastLines = (preparation: Preparation, quoteContext: QuoteContext): string[] =>
   forecastIn(preparation, quoteContext).flatMap(statementLines);
@@ -68,22 +68,26 @@ const aimLines = (preparation: Preparation, quoteContext: QuoteContext): string[
   return [line('aim', `an error of ${formatRoughly(100 * aiming.error)}% of a typical cell${cost}`)];
 };
 
-export const explainLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
-  const requests = plannedRequests(preparation);
-  const { price, rho, privacyLoss } = costOf(requests, quoteContext);
-  const { availability, vaults, quorum, noiseShares, setting, leftRho } = quoteContext;
-  const isOpen =
-    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined &&
-    (preparation.bounds ?? preparation.search) !== undefined;
+export const vaultsLine = ({ availability, vaults, quorum }: QuoteContext): string => {
   const names = availability
     ? listed(vaults.map(({ vault }) => vault))
     : `no cluster shows them, so ${vaults.length} of the largest size are assumed`;
+  return line('Vaults', `${names}; ${quorum} must answer`);
+};
+
+export const explainLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
+  const requests = plannedRequests(preparation);
+  const { price, rho, privacyLoss } = costOf(requests, quoteContext);
+  const { availability, vaults, noiseShares, setting, leftRho } = quoteContext;
+  const isOpen =
+    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined &&
+    (preparation.bounds ?? preparation.search) !== undefined;
   const obstacle = obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation);
   const { join } = preparation.report;
   return [
     ...(preparation.report.today ? [line('current_date', preparation.report.today)] : []),
     line('Tasks', tasksText(preparation)),
-    line('Vaults', `${names}; ${quorum} must answer`),
+    vaultsLine(quoteContext),
     ...(join ? [line('matched by', `${join.identifier.name}, of the people who consent to matching`)] : []),
     line('price', `${availability && !isOpen ? '' : 'at most '}${formatSym(price)} SYM`),
     line(

@@ -20,11 +20,11 @@ import { hasOneRowEach, isGroupedBySubject } from './algebra/one-row.ts';
 import { aggregate, filter, project, type PersonRelation } from './algebra/relation.ts';
 import { relationsIn } from './algebra/tables-read.ts';
 import type { ValueSet } from './algebra/value-set.ts';
-import { column, misusedIdentity, TRUE, type Value } from './algebra/value.ts';
+import { column, keyOf, misusedIdentity, TRUE, type Value } from './algebra/value.ts';
 import { assembleRows } from './assemble/assemble.ts';
 import { checkRows } from './assemble/check-plan.ts';
 import { identifierIn } from './bind/join-identifier.ts';
-import type { Context, PrivateQuery } from './bind/scope.ts';
+import type { Context } from './bind/scope.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
@@ -37,6 +37,8 @@ export interface RowColumn extends Value {
   readonly name: string;
   /** The values that the catalogue and the statement allow it. */
   readonly values: ValueSet;
+  /** Two columns that are computed alike have the same. */
+  readonly definition: string;
   /** Makes an error that points at the column. */
   readonly refusal: (code: RefusalCode, message: string) => SqlError;
 }
@@ -77,7 +79,7 @@ const plannedInVault = (select: SelectStmt, context: Context) => {
   }
 };
 
-const planPeople = (select: SelectStmt, context: Context): PrivateQuery => {
+const planPeople = (select: SelectStmt, context: Context) => {
   const query = plannedInVault(select, context);
   const subject = query.kind === 'private' && query.columns.find(({ value }) => value.type === 'subject');
   if (!subject) {
@@ -94,7 +96,7 @@ const planPeople = (select: SelectStmt, context: Context): PrivateQuery => {
   const named = query.columns.map(({ value }, i) => ({ name: `_column${i}`, value: value.expression }));
   const columns = query.columns.map(({ name, value }, i) => ({
     name,
-    value: { ...value, expression: column(named[i]!.name) },
+    value: { ...value, expression: column(named[i]!.name), definition: keyOf(value.expression) },
   }));
   return { ...query, relation: project(rows, named), columns };
 };

@@ -24,6 +24,8 @@ export const PlanFeature = z.strictObject({
 const model = { kind: ModelSpec.shape.kind, features: z.array(PlanFeature).min(1).max(MAX_ITEMS) };
 export const PlanTraining = z.strictObject({
   ...model,
+  /** The last three are the estimators in `plan/fits`, which also give standard errors. */
+  kind: z.enum([...model.kind.options, 'ols', 'logit', 'survival']),
   label: PlanFeature.exactOptional(),
   known: PlanFeature.exactOptional(),
   rounds: z.int().min(1).max(MAX_ROUNDS),
@@ -33,6 +35,10 @@ export const PlanTraining = z.strictObject({
 export const PlanModel = z.strictObject({ ...model, parameters: ModelParameters });
 export type PlanFeature = z.infer<typeof PlanFeature>;
 export type PlanTraining = z.infer<typeof PlanTraining>;
+/** A training whose parameters score subjects. */
+export type LearnerTraining = PlanTraining & Pick<PlanModel, 'kind'>;
+export const hasLearner = (training: PlanTraining): training is LearnerTraining =>
+  model.kind.options.some((kind) => kind === training.kind);
 export type PlanModel = z.infer<typeof PlanModel>;
 
 /** One subject's values, in the order of `columnsOf` or of a model's features. */

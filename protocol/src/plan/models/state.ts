@@ -30,8 +30,8 @@ export const ModelState = z.strictObject({
   rounds: z.int().min(1),
   /** The slices of the next round need only these. */
   parameters: ModelParameters,
-  /** The sums of the first round that later steps need. */
-  memory: z.array(z.bigint()).max(600),
+  /** The noised sums that later steps need, or a fit's standard errors. */
+  memory: z.array(z.bigint()).max(1300),
   /** The noised counts from the first round. */
   subjects: z.strictObject({ all: z.int(), no: z.int().exactOptional(), yes: z.int().exactOptional() }),
   quality: ModelQuality.exactOptional(),

@@ -7,13 +7,18 @@
  *   counting    subjects by label            in round 0
  *   measuring   the quality of the model     in the last of several rounds,
  *                                            and from round 1 on if the task names a target
+ *
+ * A regression with standard errors and a survival curve have the rounds of their `Estimator`.
  */
 import { gaussianVariance, integerSqrt } from '../../privacy/gaussian.ts';
+import type { Estimator } from '../fits/estimator.ts';
+import { regression } from '../fits/regression.ts';
+import { survival } from '../fits/survival.ts';
 import { varianceOfSum, type NoisedSum } from '../shared-noise.ts';
 import { ONE, range, ceilSqrt, total, clampToNumber } from './fixed-point.ts';
 import { labelOf, type NoisedSums, type VectorSegment } from './learner.ts';
 import { learners } from './learners.ts';
-import type { PlanTraining, FeatureRow } from './plan.ts';
+import { hasLearner, type LearnerTraining, type PlanTraining, type FeatureRow } from './plan.ts';
 import type { ModelFinding, ModelState } from './state.ts';
 
 /** Counts the subjects whose label is no, yes and missing. */
@@ -26,7 +31,10 @@ const counting = (training: PlanTraining, bound: number): VectorSegment => ({
 });
 const onlyMeasures = ({ rounds }: PlanTraining, round: number): boolean => round > 0 && round === rounds - 1;
 
+const estimatorOf = ({ kind }: PlanTraining): Estimator => (kind === 'survival' ? survival : regression);
+
 const segmentsOf = (training: PlanTraining, round: number): readonly VectorSegment[] => {
+  if (!hasLearner(training)) return estimatorOf(training).segments(training, round);
   const { part, measure } = learners[training.kind];
   if (onlyMeasures(training, round)) return [measure.part(training, ONE)];
   const learning = part(training, round);
@@ -45,14 +53,18 @@ export const roundOf = (training: PlanTraining, round: number): { length: number
 
 /** The budget shares of the first round, of all middle rounds together, and of the last round. */
 const SHARES = { logistic: [11n, 4n, 5n], items: [19n, 0n, 1n], trees: [4n, 12n, 4n] } as const;
-/** Returns a round's share of the task's budget, rounded down. */
-export const roundRho = (training: PlanTraining, round: number, microRho: bigint): bigint => {
+const sharesOf = (training: PlanTraining): readonly bigint[] => {
+  if (!hasLearner(training)) return estimatorOf(training).shares(training.rounds).map(BigInt);
   const [first, between, last] = SHARES[training.kind];
   const inner = BigInt(Math.max(training.rounds - 2, 1));
-  const shares = range(training.rounds).map((r) => {
+  return range(training.rounds).map((r) => {
     if (r === 0) return first * inner;
     return onlyMeasures(training, r) ? last * inner : between;
   });
+};
+/** Returns a round's share of the task's budget, rounded down. */
+export const roundRho = (training: PlanTraining, round: number, microRho: bigint): bigint => {
+  const shares = sharesOf(training);
   return (microRho * shares[round]!) / total(shares);
 };
 
@@ -97,8 +109,10 @@ export interface RoundAggregate extends NoisedSum {
 }
 /** This exceeds any honest total, and is still a safe integer. */
 const MAX_SUM = 2 ** 50;
+/** An estimator's unit is 4096 times finer. */
+const MAX_FINE_SUM = MAX_SUM * ONE;
 
-const started = (training: PlanTraining, learning: NoisedSums, counted: NoisedSums, bound: number): ModelState => {
+const started = (training: LearnerTraining, learning: NoisedSums, counted: NoisedSums, bound: number): ModelState => {
   const count = (sum: bigint): number => Math.max(Math.round(Number(sum) / bound), 0);
   const [no = 0, yes = 0, missing = 0] = counted.sums.map(count);
   const subjects = training.label ? { all: no + yes + (training.known ? missing : 0), no, yes } : { all: missing };
@@ -111,7 +125,7 @@ const started = (training: PlanTraining, learning: NoisedSums, counted: NoisedSu
 };
 
 const withMeasuredQuality = (
-  training: PlanTraining,
+  training: LearnerTraining,
   state: ModelState,
   noised: NoisedSums,
   bound: number,
@@ -142,6 +156,11 @@ export const trainingStep = (
     throw new RangeError(`round ${round} has ${length} sums, not ${aggregate.sums.length}`);
   const { numerator, denominator } = varianceOfSum(gaussianVariance(BigInt(bound), aggregate.microRho), aggregate);
   const deviation = integerSqrt(numerator / denominator);
+  if (!hasLearner(training)) {
+    const rest = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -MAX_FINE_SUM, MAX_FINE_SUM)));
+    const totals = segmentsOf(training, round).map((segment) => ({ sums: rest.splice(0, segment.length), deviation }));
+    return estimatorOf(training).step(training, before, totals);
+  }
   const sums = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -MAX_SUM, MAX_SUM)));
   const [first, second] = segmentsOf(training, round);
   const head = { sums: sums.slice(0, first!.length), deviation };

@@ -94,6 +94,10 @@ export const Task: Definition = {
         rule: "self.class == 'train' || !has(self.train) && !has(self.round)",
         message: 'spec.train and spec.round are for tasks of class train',
       },
+      {
+        rule: "!has(self.fit) || self.class == 'train' && has(self.sql)",
+        message: 'spec.fit goes with spec.sql and class train',
+      },
       { rule: "self.class == 'compute' || !has(self.compute)", message: 'spec.compute is for tasks of class compute' },
       {
         rule: "!has(self.audience) || self.class == 'compute' && self.usage == 'marketing' && has(self.sql)",

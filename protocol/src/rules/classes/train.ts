@@ -1,5 +1,6 @@
 /** The class `train`: a model that is trained in rounds, each a Task of its own (rules T1, I1). */
 import { rhoOfEpsilon } from '../../core/amounts.ts';
+import type { FitSpec } from '../../plan/fits/spec.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import type { Train } from '../../resources/train.ts';
 import { termsOf } from '../../task/authorization.ts';
@@ -19,6 +20,12 @@ const trainProblem = (train: Train, { usage }: TaskSpec): string | undefined => 
   return predicatesProblem(conditions.flatMap((where = []) => where));
 };
 
+/** A regression and a survival curve are statistics, so the consent to analytics covers them. */
+const fitProblem = ({ kind }: FitSpec, { usage }: TaskSpec): string | undefined => {
+  const usages = kind === 'trees' ? ['training'] : ['analytics', 'training'];
+  return usages.includes(usage) ? undefined : `a fit of kind ${kind} is for usage ${usages.join(' or ')}, not ${usage}`;
+};
+
 /**
  * The first round pays the base fee. Every round pays one more Vault's fee for its aggregator, and
  * its share of the training's privacy cost.
@@ -36,21 +43,23 @@ const roundPrice: TaskClassRules['price'] = (policy, vaults, plan) => {
 
 export const trainClass: TaskClassRules = {
   servedFrom: 'allTaskClasses',
-  sections: ['train'],
-  validate: (spec) => submittedRoundProblem(spec) ?? trainProblem(spec.train!, spec) ?? codeProblem(spec),
+  sections: ['train', 'fit'],
+  rowsSection: 'fit',
+  validate: (spec) =>
+    submittedRoundProblem(spec) ??
+    (spec.fit ? fitProblem(spec.fit, spec) : trainProblem(spec.train!, spec)) ??
+    codeProblem(spec),
   validateName: (name) =>
     name.length > MAX_PARENT_NAME
       ? `the name of a training has ${MAX_PARENT_NAME} characters at most, as its rounds are named after it`
       : undefined,
-  resolve: (spec, { catalogue, policy, epoch, own }) => {
-    const terms = termsOf(spec);
-    return resolveTrain(terms, terms.train!, semanticsOf(catalogue, epoch, own), policy, spec.round);
-  },
+  resolve: (spec, { catalogue, policy, epoch, own, version }) =>
+    resolveTrain(termsOf(spec), { ...semanticsOf(catalogue, epoch, own), version }, policy, spec.round),
   price: (policy, vaults, plan) => {
     if (plan.compute?.round) return roundPrice(policy, vaults, plan);
     const total = roundPlans(plan, policy).reduce((sum, round) => sum + totalOf(roundPrice(policy, vaults, round)), 0n);
     const { base } = policy.fees.query;
     return { result: base, work: total - base };
   },
-  describe: ({ train }) => ({ kind: train ? 'model' : 'train', where: train?.model.label?.where ?? [] }),
+  describe: ({ train, fit }) => ({ kind: (train ?? fit) ? 'model' : 'train', where: train?.model.label?.where ?? [] }),
 };

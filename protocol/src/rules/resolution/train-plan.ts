@@ -5,14 +5,20 @@
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { resolveTraining } from './model-plan.ts';
 import type { Policy } from '../../governance/policy.ts';
+import type { FitSpec } from '../../plan/fits/spec.ts';
 import type { TaskTerms } from '../../resources/task.ts';
 import type { TrainingRound, Train } from '../../resources/train.ts';
 import { computePlan, resolveModule, resolveRecords, featureResolverOf } from './compute-plan.ts';
+import { fitTraining } from './fit-plan.ts';
 import type { Resolution, Semantics } from './query-plan.ts';
 import { refused, resolved, type Resolved } from './outcome.ts';
 import { roundOutputs, roundPlans } from './round-plans.ts';
+import { resolveRows, type Checking } from './sql-plan.ts';
 
 const invalid = (problem: string): Resolved<Resolution> => refused({ code: 'SpecInvalid', problem });
+
+const tooManyRounds = (rounds: number): Resolved<Resolution> =>
+  invalid(`privacy.epsilon is too small to be shared among ${rounds} rounds`);
 
 const resolveWhole = (terms: TaskTerms, asked: Train, semantics: Semantics, policy: Policy): Resolved<Resolution> => {
   const records = resolveRecords(semantics, asked);
@@ -24,11 +30,20 @@ const resolveWhole = (terms: TaskTerms, asked: Train, semantics: Semantics, poli
   const training = model.value.value;
   const epsilon = parseEpsilon(terms.privacy.epsilon);
   const outputs = roundOutputs(training, epsilon);
-  if (outputs.some(({ microRho }) => microRho < 1n))
-    return invalid(`privacy.epsilon is too small to be shared among ${training.rounds} rounds`);
+  if (outputs.some(({ microRho }) => microRho < 1n)) return tooManyRounds(training.rounds);
   const runs = own ? { program: own.value.value, training } : { program: { kind: 'training', training } as const };
   const compute = { value: { ...runs, output: outputs[0]! }, used: [...model.value.used, ...(own?.value.used ?? [])] };
   return computePlan(terms, policy, records.value, compute, { epsilon, microRho: rhoOfEpsilon(epsilon) });
+};
+
+const resolveFit = (terms: TaskTerms, fit: FitSpec, semantics: Checking, policy: Policy): Resolved<Resolution> => {
+  const training = fitTraining(fit);
+  if (!training.ok) return training;
+  const epsilon = parseEpsilon(terms.privacy.epsilon);
+  const outputs = roundOutputs(training.value, epsilon);
+  if (outputs.some(({ microRho }) => microRho < 1n)) return tooManyRounds(outputs.length);
+  const compute = { program: { kind: 'training', training: training.value }, output: outputs[0]! } as const;
+  return resolveRows(terms, semantics, policy, compute, { epsilon, microRho: rhoOfEpsilon(epsilon) });
 };
 
 /**
@@ -37,12 +52,13 @@ const resolveWhole = (terms: TaskTerms, asked: Train, semantics: Semantics, poli
  */
 export const resolveTrain = (
   terms: TaskTerms,
-  asked: Train,
-  semantics: Semantics,
+  semantics: Checking,
   policy: Policy,
   round?: TrainingRound,
 ): Resolved<Resolution> => {
-  const whole = resolveWhole(terms, asked, semantics, policy);
+  const whole = terms.fit
+    ? resolveFit(terms, terms.fit, semantics, policy)
+    : resolveWhole(terms, terms.train!, semantics, policy);
   if (!whole.ok) return whole;
   const plans = roundPlans(whole.value.plan, policy);
   if (!round)

@@ -1,0 +1,147 @@
+/** `fit`: fits a model to a statement, in a group or on local files. */
+import { fitKinds } from '@scs/protocol/plan';
+import type { FitOptions } from '@scs/client';
+import { isOffline } from '@scs/client/cluster';
+import { UsageError } from '@scs/client/errors';
+import { fitExplainLines, fitExplanationOf, fitSpecOf, type FitQuote } from '@scs/client/fit';
+import type { SqlSource } from '@scs/client/planner';
+import { DEFAULT_BUDGET_PERCENT, Session } from '@scs/client/sql';
+import { checkFitFormat, FIT_FORMATS, printFit, type FitFormat } from '../../model/print-fit.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { LOOKUP_HELP, lookupsOption } from '../../sql/lookups.ts';
+import { askOptions, option, progressPrinter, sourceOption, whole } from '../../sql/options.ts';
+
+const optionsOf = (invocation: Invocation): FitOptions => {
+  const { positionals, text } = invocation;
+  const kind = fitKinds.find((name) => name === positionals[0]);
+  if (!kind) throw new UsageError(`Say what to fit: ${fitKinds.join(', ')}. See kubectl symphony fit --help.`);
+  const asking = askOptions(invocation);
+  const fit = fitSpecOf(
+    {
+      kind,
+      label: text('label'),
+      time: text('time'),
+      event: text('event'),
+      by: text('by'),
+      until: option(invocation, 'until', 'a whole number in the unit of --time, such as 1825', whole(1e9)),
+      rounds: option(invocation, 'rounds', 'a number from 4 to 16', whole(16)),
+    },
+    '--',
+  );
+  return { ...asking, ...fit, usage: text('usage') === undefined ? undefined : asking.usage };
+};
+
+interface Request {
+  readonly source: SqlSource;
+  readonly options: FitOptions;
+  readonly format: FitFormat;
+}
+
+const explain = ({ out }: Invocation, format: FitFormat, quote: FitQuote): void =>
+  out(format === 'json' ? JSON.stringify(fitExplanationOf(quote), null, 2) : fitExplainLines(quote).join('\n'));
+
+const warn = ({ err }: Invocation, { planned, warnings }: FitQuote): void => {
+  if (planned.today) err(`current_date is ${planned.today}.`);
+  for (const warning of warnings) err(`Warning: ${warning}`);
+};
+
+const fitFiles = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
+  // Help and a group's fits must work where DuckDB is not installed.
+  const { quoteTrialFit, trialFit } = await import('@scs/trial');
+  using records = await (await import('../../try/open.ts')).openFiles(invocation, source.text);
+  const quote = await quoteTrialFit(records, source, options, invocation.now());
+  if (invocation.flag('explain')) return explain(invocation, format, quote);
+  warn(invocation, quote);
+  printFit(invocation, format, await trialFit(records, quote));
+};
+
+const fitInGroup = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
+  const ofFiles = ['subject', 'table', 'encoding'].find((name) => invocation.text(name) !== undefined);
+  if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+  if (invocation.flag('explain')) {
+    const session = new Session(invocation, { offline: isOffline(invocation) });
+    return explain(invocation, format, await session.quoteFit(source, options));
+  }
+  const answer = await new Session(invocation).fit(source, {
+    ...options,
+    waitForApproval: true,
+    onProgress: progressPrinter(invocation),
+    onQuote: (quote) => warn(invocation, quote),
+  });
+  printFit(invocation, format, answer);
+};
+
+const run = async (invocation: Invocation): Promise<void> => {
+  const options = optionsOf(invocation);
+  const format = formatOf(invocation, invocation.flag('explain') ? ['text', 'json'] : FIT_FORMATS);
+  checkFitFormat(options.kind, format);
+  const statement = await sourceOption({ ...invocation, positionals: invocation.positionals.slice(1) }, 'fit');
+  const source = { ...statement, lookups: await lookupsOption(invocation) };
+  await (invocation.texts('data').length > 0 ? fitFiles : fitInGroup)(invocation, { source, options, format });
+};
+
+export const fit: CliCommand = {
+  help: `kubectl symphony fit linear|logistic|trees --label COLUMN "SELECT subject, ..." [--explain]
+kubectl symphony fit survival --time COLUMN --event COLUMN [--by COLUMN] "SELECT subject, ..."
+
+Fits a model to a statement with one row for each person. Listed columns become indicators, and numbers need a range.
+A person with a NULL is left out. Intervals hold both sampling and noise. A fit that was made before is free.
+
+  --label COLUMN        the column to predict; all others are features
+  --time COLUMN         the time until the event or the last contact
+  --event COLUMN        whether the event happened
+  --by COLUMN           a listed column, whose values each get a curve
+  --until TIME          where the curves end (default: the end of the time's range)
+  --rounds N            for logistic and trees (default 5 and 6)
+  -f, --file FILE       the statement; - reads standard input
+${LOOKUP_HELP}
+  --explain             pay nothing: show price, budget, the people needed and the expected intervals
+  --budget PERCENT      spend this share of your budget (default ${DEFAULT_BUDGET_PERCENT}%; with --data, the most that one Task may)
+  --epsilon E           in place of --budget: epsilon of all rounds together in each Vault
+  --fresh               fit anew, although this fit is stored
+  --usage USAGE         what people must have consented to: analytics (default), or training, which trees need
+  -o, --output FORMAT   text, json, csv, onnx, or model: the file that an audience scores with
+  --data PATH           fit to files on this machine, beside the fit without noise; one Vault, repeatable
+  --subject COLUMN      with --data: the column that names the person (default: guessed)
+  --table FILE          with --data: a description of the tables, in place of the inferred one
+  --encoding NAME       with --data: of a CSV file that is neither UTF-8 nor UTF-16
+  --today DAY           current_date, as a date or a weekday (default: today in UTC)
+  --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
+  --vaults CHOICE       ask only these Vaults: names, labels or the largest
+  --quorum N            the fewest Vaults that must answer (default all)
+  --max-fee SYM         refuse to pay more
+  --name NAME           the name of the Task
+${GENESIS_HELP}
+${KUBE_HELP}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    ...keysOptions,
+    label: { type: 'string' },
+    time: { type: 'string' },
+    event: { type: 'string' },
+    by: { type: 'string' },
+    until: { type: 'string' },
+    rounds: { type: 'string' },
+    file: { type: 'string', short: 'f' },
+    lookup: { type: 'string', multiple: true },
+    explain: { type: 'boolean' },
+    budget: { type: 'string' },
+    epsilon: { type: 'string' },
+    fresh: { type: 'boolean' },
+    usage: { type: 'string' },
+    output: { type: 'string', short: 'o', default: 'text' },
+    data: { type: 'string', multiple: true },
+    subject: { type: 'string' },
+    table: { type: 'string' },
+    encoding: { type: 'string' },
+    today: { type: 'string' },
+    vaults: { type: 'string' },
+    quorum: { type: 'string' },
+    'max-fee': { type: 'string' },
+    name: { type: 'string' },
+  },
+  arguments: 2,
+  run,
+};

@@ -1,0 +1,137 @@
+/** Turns the columns of a statement into the integers that a fit reads, or refuses them. */
+import {
+  MAX_CURVES,
+  MAX_FEATURES,
+  MAX_TIME_STEPS,
+  RANGE_PARTS,
+  STEP_PARTS,
+  stepsOf,
+  type FitColumn,
+} from '@scs/protocol/plan';
+import type { Expression } from '@scs/protocol/sql';
+import { minus } from '../sql/planner/algebra/declared-ranges.ts';
+import { pointsOf, toConstant, type Point } from '../sql/planner/algebra/value-set.ts';
+import { and, call, constant, decimalText, integer, isNumber, literal } from '../sql/planner/algebra/value.ts';
+import type { RowColumn } from '../sql/planner/plan-rows.ts';
+
+export interface EncodedColumn {
+  readonly description: FitColumn;
+  readonly integers: readonly Expression[];
+}
+
+const NARROWEST = 0.001;
+const WIDEST = 1e9;
+
+const number = (value: number): Expression => literal(decimalText(value), 'numeric', {}).expression;
+export const flag = (condition: Expression): Expression => call('case', condition, integer(1), integer(0));
+
+const equals = ({ expression, values: { type } }: RowColumn, point: Point): Expression =>
+  type === 'boolean' ? expression : { op: 'in', value: expression, list: [toConstant(type, point)] };
+
+const checkVaries = ({ name, values, refusal }: RowColumn): void => {
+  if (pointsOf(values, 1) || values.low >= values.high)
+    throw refusal('SqlInvalid', `${name} has one value for everybody here. Leave it out, or widen WHERE.`);
+};
+
+const listOf = (column: RowColumn, most: number): { points: readonly Point[]; description: FitColumn } => {
+  const { name, values, refusal } = column;
+  checkVaries(column);
+  const points = pointsOf(values, most);
+  if (!points) {
+    const message = `${name} has more than ${most} values. Name some with WHERE ${name} IN (...), or merge them with CASE.`;
+    throw refusal(values.points ? 'SqlTooManyCells' : 'SqlCellsUnknown', message);
+  }
+  return { points, description: { name, values: points.map((point) => String(toConstant(values.type, point))) } };
+};
+
+const checkNumber = ({ name, type, refusal }: RowColumn): void => {
+  if (isNumber(type)) return;
+  const example = type === 'text' ? `${name} = '...'` : 'the days between two dates';
+  throw refusal('SqlUnsupported', `${name} is of type ${type}. Compute a number from it, such as ${example}.`);
+};
+
+export const numberColumn = (column: RowColumn): EncodedColumn => {
+  const { name, expression, values, refusal } = column;
+  checkNumber(column);
+  checkVaries(column);
+  const width = values.high - values.low;
+  if (width === Infinity) {
+    const floored = Number.isFinite(values.low) ? '...' : 'greatest(..., 0)';
+    const message = `${name} has no range, and the noise must hide its largest value. Write ${Number.isFinite(values.high) ? floored : `least(${floored}, 100)`} AS ${name}, with limits that few people exceed, or give the column a range in its table.`;
+    throw refusal('SqlUnsupported', message);
+  }
+  if (width < NARROWEST || width > WIDEST)
+    throw refusal('SqlUnsupported', `The range of ${name} must be from 0.001 to a billion wide. Change its unit.`);
+  return {
+    description: { name, low: decimalText(values.low), high: decimalText(values.high) },
+    integers: [call('round', call('multiply', minus(expression, values.low), number(RANGE_PARTS / width)))],
+  };
+};
+
+export const featureColumn = (column: RowColumn): EncodedColumn => {
+  const { type, source } = column;
+  if (type !== 'text' && type !== 'boolean' && !source?.values) return numberColumn(column);
+  const { points, description } = listOf(column, MAX_FEATURES + 1);
+  return { description, integers: points.slice(1).map((point) => flag(equals(column, point))) };
+};
+
+/** A boolean, or a number that is 0 or 1. */
+const conditionOf = (column: RowColumn): Expression => {
+  const { name, type, values, refusal } = column;
+  const isZeroOrOne = pointsOf(values, 2)?.every((point) => point === 0 || point === 1);
+  if (type === 'boolean' || isZeroOrOne) return equals(column, 1);
+  const example = type === 'text' ? `= '${values.points?.at(-1) ?? '...'}'` : '> 0';
+  throw refusal(
+    'SqlInvalid',
+    `${name} must be true or false. Select a condition, such as ${name} ${example} AS ${name}.`,
+  );
+};
+
+const yesOrNo = (name: string, condition: Expression): EncodedColumn => ({
+  description: { name, values: ['false', 'true'] },
+  integers: [flag(condition)],
+});
+
+export const binaryColumn = (column: RowColumn): EncodedColumn => {
+  checkVaries(column);
+  return yesOrNo(column.name, conditionOf(column));
+};
+
+export const groupColumn = (column: RowColumn): EncodedColumn => {
+  const { points, description } = listOf(column, MAX_CURVES);
+  const cases = points.slice(1).flatMap((point, i) => [equals(column, point), integer(i + 1)]);
+  return { description, integers: [call('case', ...cases, integer(0))] };
+};
+
+/** The shortest round step that reaches `end`. Each divides `STEP_PARTS` into an exact decimal. */
+const stepFor = (end: number, isWhole: boolean): number => {
+  const power = 10 ** Math.floor(Math.log10(end / MAX_TIME_STEPS));
+  const steps = [1, 2, 2.5, 5, 10].map((digits) => Number(decimalText(digits * power)));
+  return steps.find((step) => step * MAX_TIME_STEPS >= end && (!isWhole || Number.isInteger(step))) ?? 1;
+};
+
+/** A person whose time lies beyond the curves' end is censored there. */
+export const timeColumns = (time: RowColumn, event: RowColumn, until = Infinity): [EncodedColumn, EncodedColumn] => {
+  const { name, expression, values, refusal } = time;
+  checkNumber(time);
+  const end = Math.min(values.high, until);
+  if (end < NARROWEST)
+    throw refusal('SqlInvalid', `${name} is never above zero. Subtract the start from the end, and not the reverse.`);
+  if (end > WIDEST) throw refusal('SqlUnsupported', `${name} has no range. Say with --until where the curves end.`);
+  if (event.values.high === 0) throw event.refusal('SqlInvalid', `${event.name} is never true here. Widen WHERE.`);
+  const whole = values.type === 'integer';
+  const step = stepFor(end, whole);
+  const description = { name, low: '0', high: decimalText(end), step: decimalText(step), whole };
+  const parts = call(
+    'case',
+    call('lt', expression, integer(0)),
+    integer(-1),
+    call('ge', expression, number(end)),
+    integer(stepsOf(description) * STEP_PARTS),
+    call('ceil', call('multiply', expression, constant('decimal', decimalText(STEP_PARTS / step)))),
+  );
+  return [
+    { description, integers: [call('add', parts, integer(1))] },
+    yesOrNo(event.name, and(conditionOf(event), call('le', expression, number(end)))),
+  ];
+};

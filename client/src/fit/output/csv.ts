@@ -1,0 +1,27 @@
+/** A fit's coefficients or curves as CSV. Each row says whether the fit can be trusted. */
+import { textField } from '../../sql/output/csv.ts';
+import type { FitAnswer } from '../answer.ts';
+
+const fieldOf = (value: string | number | boolean | null | undefined): string => {
+  if (typeof value === 'number') return Number.isFinite(value) ? String(value) : '';
+  return typeof value === 'string' ? textField(value) : String(value ?? '');
+};
+
+export const fitCsv = ({ fit, statistics: { coefficients, curves, trusted }, tasks: [task] }: FitAnswer): string => {
+  const heads =
+    fit.kind === 'survival'
+      ? ['group', 'time', 'survival', 'low', 'high']
+      : ['term', 'coef', 'std_err', 'p', 'low', 'high'];
+  const rows = [
+    ...coefficients.map(({ term, value, standardError, p, low, high }) => [term, value, standardError, p, low, high]),
+    ...curves.flatMap(({ group, points }) =>
+      points.map(({ time, value, low, high }) => [group, time, value, low, high]),
+    ),
+  ];
+  return [
+    [...heads, 'trusted', 'vaults_answered', 'vaults_total'],
+    ...rows.map((row) => [...row, trusted, task?.vaults, task?.coverage?.total]),
+  ]
+    .map((row) => row.map(fieldOf).join())
+    .join('\n');
+};

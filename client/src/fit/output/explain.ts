@@ -1,0 +1,61 @@
+/** Prints a fit's cost and the expected width of its intervals, before anything is paid. */
+import { formatSym } from '@scs/protocol/core';
+import { personLossText } from '@scs/protocol/privacy';
+import type { FitExplanation } from '../../api.ts';
+import { percentOfEpoch } from '../../sql/asking/quote-context.ts';
+import { line, vaultsLine } from '../../sql/output/explain.ts';
+import { tableLines } from '../../sql/output/text.ts';
+import { formatNumber } from '../../sql/output/values.ts';
+import type { FitForecast } from '../forecast.ts';
+import type { FitQuote } from '../quote.ts';
+
+export const fitExplanationOf = (quote: FitQuote): FitExplanation => {
+  const { planned, cost, forecast, obstacle, warnings, storedIn } = quote;
+  const { availability, epochRho, leftRho } = quote.quoteContext;
+  return {
+    ...(storedIn !== undefined && { storedIn }),
+    rounds: planned.training.rounds,
+    vaults: availability?.able.map(({ vault }) => vault) ?? null,
+    price: formatSym(cost.price),
+    budget: { rho: cost.rho, epochRho, leftRho },
+    privacyLoss: cost.privacyLoss,
+    warnings: [...(obstacle ? [obstacle.message] : []), ...warnings],
+    ...forecast,
+  };
+};
+
+const widthText = (halfWidth: number): string =>
+  halfWidth < Infinity ? `±${halfWidth.toLocaleString('en-US', { maximumSignificantDigits: 2 })}` : 'unbounded';
+
+export const forecastLines = ({ peopleNeeded, forecasts, assumes }: FitForecast): string[] => {
+  const names = forecasts[0]?.intervals.map(({ of }) => of);
+  const columns = forecasts.flatMap(({ people, intervals }) => [
+    { cells: [`${formatNumber(people)} people`, ...intervals.map(({ halfWidth }) => widthText(halfWidth))] },
+    { cells: ['without noise', ...intervals.map(({ withoutNoise }) => widthText(withoutNoise))] },
+  ]);
+  const aim = names ? 'noise at most doubles the intervals' : 'noise hardly weakens the model';
+  return [
+    line('people needed', `about ${formatNumber(peopleNeeded)}, so that ${aim}`),
+    ...(names ? ['', ...tableLines([{ cells: ['expected interval', ...names] }, ...columns])] : []),
+    '',
+    `This assumes that ${assumes}.`,
+  ];
+};
+
+export const fitExplainLines = (quote: FitQuote): string[] => {
+  const { quoteContext, noise } = quote;
+  const { storedIn, rounds, price, budget, warnings, vaults } = fitExplanationOf(quote);
+  const left = vaults ? `; ${percentOfEpoch(budget.leftRho, quoteContext)} is left` : '';
+  return [
+    ...(storedIn
+      ? [line('stored', `task/${storedIn} has this fit for free. The lines below are those of --fresh`)]
+      : []),
+    line('rounds', String(rounds)),
+    vaultsLine(quoteContext),
+    line('price', `${vaults ? '' : 'at most '}${price} SYM`),
+    line('budget', `${percentOfEpoch(budget.rho, quoteContext)} of your budget for ${quoteContext.terms.usage}${left}`),
+    line('privacy loss', personLossText(quote.cost.privacyLoss, noise.vaults)),
+    ...warnings.map((warning) => line('warning', warning)),
+    ...forecastLines(quote.forecast),
+  ];
+};

@@ -1,0 +1,30 @@
+/** The numbers of a fit as a person reads them. */
+import type { Estimate } from '../../api.ts';
+import { figuresOf, formatNumber } from '../../sql/output/values.ts';
+
+/** An odds ratio beyond this is as good as unbounded. */
+const HUGE = 1e12;
+
+/** Gives the value with the digits that are not noise, and the interval rounded outward. */
+export const estimateTexts = (estimate: Estimate, isRatio = false) => {
+  const finest = isRatio ? { ...estimate, high: Math.min(estimate.high, 3 * estimate.low + 0.02) } : estimate;
+  const { decimals } = figuresOf(estimate.value.toExponential(), finest);
+  const shown = (number: number, round = Math.round): string =>
+    Math.abs(number) < HUGE
+      ? formatNumber(round(Number((number * 10 ** decimals).toPrecision(15))) / 10 ** decimals + 0, decimals)
+      : 'unbounded';
+  const low = shown(estimate.low, Math.floor);
+  const open = estimate.low > 0 ? `at least ${low}` : 'unbounded';
+  const interval = estimate.high < HUGE ? `${low} to ${shown(estimate.high, Math.ceil)}` : open;
+  return { value: shown(estimate.value), interval, shown };
+};
+
+export const estimateText = (estimate: Estimate, isRatio = false): string => {
+  const { value, interval } = estimateTexts(estimate, isRatio);
+  return `${value} (${interval})`;
+};
+
+export const countText = ({ value, low, high }: Estimate): string =>
+  `${formatNumber(value)} ±${formatNumber(Math.max(value - low, high - value))}`;
+
+export const pText = (p: number): string => (p < 0.001 ? '<0.001' : (Math.ceil(p * 1000) / 1000).toFixed(3));

@@ -1,0 +1,121 @@
+/** A fit's Task and price, and the reason why fitting would fail or be of no use. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { explain, formatEpsilon, formatSym, parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
+import type { Plan } from '@scs/protocol/plan';
+import { privacyLoss } from '@scs/protocol/privacy';
+import type { TaskSpec } from '@scs/protocol/resources';
+import { priceOf, resolveTerms, specProblem } from '@scs/protocol/rules';
+import { costProblem, encodeSqlPlan, priceFactorOf } from '@scs/protocol/sql';
+import type { FitOptions } from '../api.ts';
+import { ScsError } from '../errors.ts';
+import { budgetRequestOf, termsOf } from '../sql/asking/budget-request.ts';
+import {
+  leftOutWarnings,
+  peopleOf,
+  spendingObstacle,
+  type Cost,
+  type QuoteContext,
+  type Terms,
+} from '../sql/asking/quote-context.ts';
+import { formatNumber } from '../sql/output/values.ts';
+import { forecastOf, type FitForecast } from './forecast.ts';
+import type { PlannedFit } from './plan-fit.ts';
+import type { FitNoise } from './rounds.ts';
+
+export interface FitQuote {
+  readonly planned: PlannedFit;
+  readonly quoteContext: QuoteContext;
+  /** The signing adds the rest. */
+  readonly spec: Omit<TaskSpec, 'submitter' | 'resultKey' | 'deadlineSeconds'>;
+  /** The plan of all rounds together, as the masters will resolve it. */
+  readonly plan: Plan;
+  readonly cost: Cost;
+  readonly noise: FitNoise;
+  readonly forecast: FitForecast;
+  readonly obstacle: ScsError | undefined;
+  readonly warnings: readonly string[];
+  /** The Task that holds this fit already. */
+  readonly storedIn?: string | undefined;
+}
+
+/** Resolving reads none of these. */
+const UNSIGNED = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64), deadlineSeconds: 600, maxFee: '1' };
+
+export const fitTerms = (planned: PlannedFit, options: FitOptions, submitter?: string): Terms => ({
+  ...termsOf(options, submitter, planned),
+  class: 'train',
+  usage: options.usage ?? (options.kind === 'trees' ? 'training' : 'analytics'),
+});
+
+export const namesBudget = ({ budget, epsilon }: FitOptions): boolean => (budget ?? epsilon) !== undefined;
+
+const epsilonOf = (options: FitOptions, quoteContext: QuoteContext): bigint => {
+  const { maxRho } = budgetRequestOf(options, quoteContext);
+  return options.epsilon === undefined
+    ? BigInt(Math.floor(1e6 * Math.sqrt(2 * maxRho)))
+    : parseEpsilon(options.epsilon);
+};
+
+const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catalogue): Plan => {
+  const problem = specProblem(spec, policy);
+  if (problem) throw new ScsError('SpecInvalid', explain({ code: 'SpecInvalid', problem }));
+  const resolution = resolveTerms(spec, catalogue, policy, 0);
+  if (!resolution.ok) throw new ScsError(resolution.rejection.code, explain(resolution.rejection));
+  return resolution.value.plan;
+};
+
+/** With less than this part of the people that it needs, a fit is mostly noise. */
+const HOPELESS = 0.1;
+
+/** `people` is their number, where it is known. Pays nothing. Throws ScsError. */
+export const fitQuoteOf = async (
+  planned: PlannedFit,
+  options: FitOptions,
+  quoteContext: QuoteContext,
+  catalogue: Catalogue,
+  people = peopleOf(quoteContext),
+): Promise<FitQuote> => {
+  const { terms, policy, quorum, noiseShares, setting } = quoteContext;
+  const tooDear = costProblem(planned.plan);
+  if (tooDear) throw new ScsError('SqlTooLarge', explain({ code: 'SpecInvalid', problem: tooDear }));
+  const epsilon = epsilonOf(options, quoteContext);
+  const unpriced = {
+    class: 'train' as const,
+    usage: terms.usage,
+    sql: planned.source.text,
+    sqlPlan: encodeSqlPlan(planned.plan),
+    fit: planned.fit,
+    privacy: { epsilon: formatEpsilon(epsilon), minimumResultCardinality: terms.minimum },
+    coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
+  };
+  const plan = resolvedPlan({ ...UNSIGNED, ...unpriced }, quoteContext, catalogue);
+  const vaults = Math.max(1, quoteContext.vaults.length);
+  const cost = {
+    price: priceOf(policy, quoteContext.vaults, { ...plan, priceFactor: priceFactorOf(planned.plan) }),
+    rho: Number(plan.microRho) / 1e6,
+    privacyLoss: privacyLoss(
+      { microRho: plan.microRho, vaults, overlapBound: plan.overlapBound },
+      policy.privacy.deltaExponent,
+    ),
+  };
+  const noise = { vaults, noiseShares, microRho: rhoOfEpsilon(epsilon), threshold: setting.threshold };
+  const { fewest, most } = people ?? { fewest: 10_000, most: 1_000_000 };
+  const forecast = await forecastOf(planned, noise, [...new Set([fewest || Math.round(most / 10), most])]);
+  const hasTooFew = people !== undefined && most < forecast.peopleNeeded;
+  const tooFew = `At this budget the fit needs about ${formatNumber(forecast.peopleNeeded)} people, and there are at most ${formatNumber(most)}. Expect much noise, or select fewer columns, or give a larger --budget.`;
+  const isHopeless = hasTooFew && most < HOPELESS * forecast.peopleNeeded && !namesBudget(options);
+  return {
+    planned,
+    quoteContext,
+    spec: { ...unpriced, maxFee: formatSym(cost.price) },
+    plan,
+    cost,
+    noise,
+    forecast,
+    obstacle:
+      quoteContext.ruleObstacle ??
+      spendingObstacle(cost, quoteContext) ??
+      (isHopeless ? new ScsError('TooFewPeople', tooFew) : undefined),
+    warnings: [...planned.warnings, ...leftOutWarnings(quoteContext), ...(hasTooFew && !isHopeless ? [tooFew] : [])],
+  };
+};

@@ -1,0 +1,42 @@
+/** Intervals and p-values from the normal distribution. */
+import type { Estimate } from '../../api.ts';
+import { Z95 } from '../../sql/answer/gaussian.ts';
+
+export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+export const around = (value: number, deviation: number): Estimate => ({
+  value,
+  low: value - Z95 * deviation,
+  high: value + Z95 * deviation,
+});
+
+/** `change` must not decrease. */
+export const mapped = ({ value, low, high }: Estimate, change: (number: number) => number): Estimate => ({
+  value: change(value),
+  low: change(low),
+  high: change(high),
+});
+
+export const noisedCount = (value: number, noise: number): Estimate =>
+  mapped(around(value, noise), (count) => Math.max(0, Math.round(count)));
+
+/** No approximation here is good for a smaller p-value. */
+const LEAST_P = 1e-12;
+
+const gamma = (halves: number): number => {
+  if (halves <= 2) return halves === 1 ? Math.sqrt(Math.PI) : 1;
+  return (halves / 2 - 1) * gamma(halves - 2);
+};
+
+/** The chance of a larger value, by the power series of the incomplete gamma function. */
+export const chiSquareTail = (statistic: number, degrees: number): number => {
+  if (statistic > 200) return LEAST_P;
+  const x = statistic / 2;
+  let term = (x ** (degrees / 2) * Math.exp(-x)) / gamma(degrees + 2);
+  let below = 0;
+  for (let n = 1; n < 400; n++) {
+    below += term;
+    term *= x / (degrees / 2 + n);
+  }
+  return Math.max(1 - below, LEAST_P);
+};

@@ -1,0 +1,22 @@
+/** The input and the output of each kind's statistics. */
+import type { FitColumn, ModelState, PlanTraining } from '@scs/protocol/plan';
+import type { Estimate, FitStatistics } from '../../api.ts';
+import type { FittedModel } from '../model-file.ts';
+
+export interface FitOutcome {
+  readonly columns: readonly FitColumn[];
+  readonly training: PlanTraining;
+  readonly state: ModelState;
+  /** No number is shown about fewer people. */
+  readonly threshold: number;
+  /** The deviation of the noise that a count would have if it took the fit's whole budget. */
+  readonly countNoise: number;
+}
+
+export interface FitFindings extends Partial<Pick<FitStatistics, 'coefficients' | 'curves' | 'logRank'>> {
+  readonly people: Estimate;
+  readonly incomplete: Estimate;
+  readonly model?: FittedModel;
+  /** Each is a reason not to trust the fit. */
+  readonly problems: readonly string[];
+}

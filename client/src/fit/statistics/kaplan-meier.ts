@@ -1,0 +1,76 @@
+/**
+ * A survival curve from noised counts. Negative counts stay as they are, because cutting them at
+ * zero would bias the curve.
+ */
+import type { LifeTable, Vector } from '@scs/protocol/plan';
+import type { Estimate, SurvivalCurve } from '../../api.ts';
+import { around, mapped, sum } from './estimates.ts';
+
+export const atRiskOf = ({ events, censored }: LifeTable): number[] => {
+  const atRisk = events.map((count, i) => count + censored[i]!);
+  for (let i = atRisk.length - 2; i >= 0; i--) atRisk[i]! += atRisk[i + 1]!;
+  return atRisk;
+};
+
+/** The number of times, from the first, at which `least` are at risk and noise can't explain it. */
+export const visibleTimes = (table: LifeTable, noise: number, least: number): number => {
+  const atRisk = atRiskOf(table);
+  const end = atRisk.findIndex((count, i) => count < Math.max(least, 3 * noise * Math.sqrt(2 * (atRisk.length - i))));
+  return end < 0 ? atRisk.length : end;
+};
+
+/** The nearest sequence that never rises: neighbours in the wrong order are pooled. */
+const decreasing = (values: Vector): number[] => {
+  const pools: number[][] = [];
+  const mean = (pool: Vector): number => sum(pool) / pool.length;
+  for (const value of values) {
+    const pool = [value];
+    while (pools.length > 0 && mean(pools.at(-1)!) < mean(pool)) pool.push(...pools.pop()!);
+    pools.push(pool);
+  }
+  return pools.flatMap((pool) => pool.map(() => mean(pool)));
+};
+
+/** Each interval has Greenwood's variance, and that of the noise by the delta method. */
+export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, least: number): SurvivalCurve['points'] => {
+  const atRisk = atRiskOf(table).slice(0, visibleTimes(table, noise, least));
+  const survivors = atRisk.map((count, i) => Math.max(count - table.events[i]!, 1e-6));
+  const curve: number[] = [];
+  const greenwood: number[] = [];
+  for (const [i, count] of atRisk.entries()) {
+    curve.push(((curve[i - 1] ?? 1) * survivors[i]!) / count);
+    greenwood.push((greenwood[i - 1] ?? 0) + 1 / survivors[i]! - 1 / count);
+  }
+  return decreasing(curve).map((value, at) => {
+    const slopes = times.flatMap((_, i) => {
+      const byCensored = greenwood[Math.min(i, at)]!;
+      return [byCensored, byCensored - (i <= at ? 1 / survivors[i]! : 0)];
+    });
+    const relative = Math.max(greenwood[at]!, 0) + noise ** 2 * sum(slopes.map((slope) => slope ** 2));
+    // Greenwood's formula gives no width before the first event, so two more events are allowed for.
+    const unseen = 2 * ((curve[at - 1] ?? 1) / atRisk[at]!) ** 2;
+    const estimate = around(Math.min(value, 1), Math.sqrt(curve[at]! ** 2 * relative + unseen));
+    return { time: times[at]!, ...mapped(estimate, (share) => Math.min(Math.max(share, 0), 1)) };
+  });
+};
+
+/**
+ * The interval has the times whose band holds one half (Brookmeyer and Crowley 1982). Its ends are
+ * times of the curve, because nothing is known between them. `isExact` says that none lie between.
+ */
+export const medianOf = (points: SurvivalCurve['points'], isExact: boolean): Estimate => {
+  const crossing = (key: 'value' | 'low' | 'high') => {
+    const at = points.findIndex((point) => point[key] <= 0.5);
+    return { before: at < 0 ? points.at(-1) : points[at - 1], after: points[at] };
+  };
+  const { before, after } = crossing('value');
+  const early = crossing('low');
+  const isBetween = before && after && !isExact;
+  return {
+    value: isBetween
+      ? before.time + ((after.time - before.time) * (before.value - 0.5)) / (before.value - after.value)
+      : (after?.time ?? Infinity),
+    low: (isExact ? early.after?.time : undefined) ?? early.before?.time ?? 0,
+    high: crossing('high').after?.time ?? Infinity,
+  };
+};

@@ -1,0 +1,69 @@
+/** A regression's table, in the units of its columns. */
+import { fromParameters, regressionSums } from '@scs/protocol/plan';
+import type { Coefficient } from '../../api.ts';
+import { Z95 } from '../../sql/answer/gaussian.ts';
+import { extentOf, featureTerms, termName, termsOfColumn } from '../terms.ts';
+import { mapped, noisedCount } from './estimates.ts';
+import type { FitFindings, FitOutcome } from './findings.ts';
+import { inferenceOf, type Inference } from './inference.ts';
+
+const INTERCEPT = '(intercept)';
+const NOT_CONVERGED =
+  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.';
+
+const hiddenProblem = ({ hidden }: Inference, names: readonly string[]): string[] => {
+  if (hidden.length === 0) return [];
+  const named = names.filter((_, i) => i > 0 && hidden.some((direction) => direction.includes(i)));
+  return [
+    `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range. Remove it, narrow it with least() and greatest(), or raise the budget.`,
+  ];
+};
+
+export const regressionFindings = ({ columns, training, state }: FitOutcome): FitFindings => {
+  const { counts, newton, meat } = regressionSums(state);
+  const [lower = 0, upper = 0, incomplete = 0] = counts.values;
+  const counted = {
+    people: noisedCount(lower + upper, Math.SQRT2 * counts.noise),
+    incomplete: noisedCount(incomplete, counts.noise),
+  };
+  if (!newton) return { ...counted, problems: [] };
+  const isLinear = training.kind === 'ols';
+  const terms = featureTerms(columns);
+  const label = termsOfColumn(columns.at(-1)!)[0]!;
+  const standardized = fromParameters(state.parameters).columns;
+  // A standardized column is 0 at `origin`, and grows by 1 with each `unit`.
+  const scales = [...terms, label].map(extentOf).map(({ low, width }, i) => ({
+    origin: low + width * standardized[i]!.centre,
+    unit: width * standardized[i]!.scale,
+  }));
+  const outcome = isLinear ? scales.at(-1)! : { origin: 0, unit: 1 };
+  const slopes = terms.map((_, i) => outcome.unit / scales[i]!.unit);
+  const jumps = [0, ...terms.map((term, i) => ('value' in term ? 1 / scales[i]!.unit : 0))];
+  const inference = inferenceOf(newton, meat, { isLinear, jumps });
+  const names = [INTERCEPT, ...terms.map(termName)];
+  const coefficients = [
+    inference.of([outcome.unit, ...slopes.map((slope, i) => -slope * scales[i]!.origin)], outcome.origin),
+    ...slopes.map((slope, i) => inference.of(names.map((_, j) => (j === i + 1 ? slope : 0)))),
+  ].map((estimate, i): Coefficient => ({
+    term: names[i]!,
+    ...estimate,
+    standardError: (estimate.high - estimate.low) / (2 * Z95),
+    ...(!isLinear && i > 0 && { oddsRatio: mapped(estimate, Math.exp) }),
+  }));
+  const [intercept = 0, ...values] = coefficients.map(({ value }) => value);
+  const [labelSquares = Infinity] = newton.labelSquares.values;
+  const spread = labelSquares - newton.gradient.values[0]! ** 2 / Math.max(newton.hessian.values[0]!, 1);
+  const isConstant = spread < 3 * Math.max(newton.labelSquares.noise, 1e-6 * (lower + upper));
+  return {
+    ...counted,
+    coefficients,
+    model: { kind: isLinear ? 'linear' : 'logistic', label: label.column, terms, intercept, coefficients: values },
+    problems: [
+      ...(isConstant
+        ? [`${label.column} varies no more than the noise does. Narrow its range, or raise the budget.`]
+        : []),
+      ...hiddenProblem(inference, names),
+      ...(inference.hasConverged ? [] : [NOT_CONVERGED]),
+    ],
+  };
+};

@@ -1,0 +1,85 @@
+/** Reads a fit from its Task's proof, and finds one that is stored. Neither needs the planner. */
+import { isDeepStrictEqual } from 'node:util';
+import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
+import { range, roundRho, tablesRead, total, trainingOf } from '@scs/protocol/plan';
+import { privacyLoss } from '@scs/protocol/privacy';
+import { vaultChoiceText, type Task } from '@scs/protocol/resources';
+import { coverageWarning, unansweredWarning } from '@scs/protocol/task';
+import { ScsError } from '../errors.ts';
+import { taskFactsOf } from '../result/facts.ts';
+import type { OpenedProof } from '../result/open-proof.ts';
+import type { TaskProof } from '../result/proof.ts';
+import { coverageOfRounds, recordsOfRounds } from '../result/rounds.ts';
+import { notesOn, type FitAnswer } from './answer.ts';
+import type { FitQuote } from './quote.ts';
+import { statisticsUnder } from './rounds.ts';
+
+const VAULT_LEFT = 'A Vault dropped out between the rounds, so they describe different people. Fit again.';
+
+/** Throws ScsError. */
+export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, stored = false): FitAnswer => {
+  const { fit, sql = '', round } = record?.spec ?? {};
+  const plan = record?.plan;
+  const training = trainingOf(plan?.compute);
+  if (!plan || !training || !fit?.columns || !round)
+    throw new ScsError('ResultMismatch', 'The certified record is not of a fit. See kubectl symphony verify.');
+  const { overlapBound } = plan;
+  const records = recordsOfRounds(proof);
+  const coverage = coverageOfRounds(records);
+  const vaults = Math.max(result.vaults, ...records.map(({ parts }) => parts.filter(({ release }) => release).length));
+  const microRho = rhoOfEpsilon(plan.epsilon);
+  const spent = total(range(round.number).map((index) => roundRho(training, index, microRho)));
+  const threshold = plan.minimumResultCardinality * overlapBound;
+  const noise = { vaults: result.vaults, noiseShares: result.noiseShares, microRho, threshold };
+  const statistics = statisticsUnder({ columns: fit.columns, training }, noise, result.model);
+  const hasChanged = records.some(({ survivors = [] }) => survivors.length > result.vaults);
+  return {
+    sql,
+    fit,
+    statistics: hasChanged
+      ? { ...statistics, trusted: false, problems: [VAULT_LEFT, ...statistics.problems] }
+      : statistics,
+    notes: notesOn(fit, statistics),
+    warnings: [
+      coverageWarning(coverage) ?? [],
+      unansweredWarning(records.flatMap(({ reviews = [] }) => reviews)) ?? [],
+    ].flat(),
+    tasks: [
+      {
+        ...taskFactsOf(proof.training?.parent ?? proof.task, record, result),
+        coverage,
+        privacyLoss: { ...privacyLoss({ microRho: spent, vaults, overlapBound }), vaults },
+        purpose: 'answer',
+        stored,
+        domains: tablesRead(plan),
+      },
+    ],
+  };
+};
+
+const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: FitQuote['spec']) => [
+  usage,
+  sqlPlan,
+  fit,
+  privacy.minimumResultCardinality,
+  vaultChoiceText(coordination.vaults),
+];
+
+const isUsable = ({ spec, status = {} }: Task, version: string): boolean =>
+  !spec.round &&
+  !status.result?.invalid &&
+  !['rejected', 'timed_out'].includes(status.state ?? '') &&
+  !['Budget', 'Deadline'].includes(status.training?.stoppedBy ?? '') &&
+  (status.semanticVersion ?? version) === version;
+
+/** Returns the newest of a submitter's Tasks that fits the same, with at least the same budget. */
+export const storedFit = (own: readonly Task[], { spec, plan }: FitQuote, catalogue: Catalogue): Task | undefined => {
+  const version = semanticVersion(catalogue);
+  const admittedAt = ({ status }: Task): number => status?.history?.[0]?.height ?? Number.MAX_SAFE_INTEGER;
+  return own
+    .filter((task) => isDeepStrictEqual(questionOf(task.spec), questionOf(spec)) && isUsable(task, version))
+    .filter((task) => task.spec.coordination.quorum >= spec.coordination.quorum)
+    .filter((task) => parseEpsilon(task.spec.privacy.epsilon) >= plan.epsilon)
+    .toSorted((a, b) => admittedAt(b) - admittedAt(a))[0];
+};

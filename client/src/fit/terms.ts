@@ -1,0 +1,15 @@
+/** The terms of a model: a number's range, or an indicator for each listed value but the first. */
+import type { FitColumn } from '@scs/protocol/plan';
+import type { ModelTerm } from './model-file.ts';
+
+export const termsOfColumn = ({ name: column, values, low, high }: FitColumn): ModelTerm[] =>
+  values ? values.slice(1).map((value) => ({ column, value })) : [{ column, range: [Number(low), Number(high)] }];
+
+/** `columns` end with the label. */
+export const featureTerms = (columns: readonly FitColumn[]): ModelTerm[] => columns.slice(0, -1).flatMap(termsOfColumn);
+
+export const termName = (term: ModelTerm): string =>
+  'value' in term && term.value !== 'true' ? `${term.column}[${term.value}]` : term.column;
+
+export const extentOf = (term: ModelTerm): { readonly low: number; readonly width: number } =>
+  'range' in term ? { low: term.range[0], width: term.range[1] - term.range[0] } : { low: 0, width: 1 };

@@ -1,0 +1,88 @@
+/**
+ * The interface of a fit with standard errors, and the way of its real numbers through a round's
+ * integers (ADR 0122).
+ */
+import type { NoisedSums, VectorSegment } from '../models/learner.ts';
+import type { FeatureRow, PlanTraining } from '../models/plan.ts';
+import type { ModelState } from '../models/state.ts';
+import type { Vector } from './symmetric.ts';
+
+export interface Estimator {
+  /** Each round's part of the budget, in any unit. */
+  readonly shares: (rounds: number) => readonly number[];
+  readonly segments: (training: PlanTraining, round: number) => readonly VectorSegment[];
+  /** `totals` has an entry for each segment. `before` is undefined in round 0. */
+  readonly step: (training: PlanTraining, before: ModelState | undefined, totals: readonly NoisedSums[]) => ModelState;
+}
+
+/** Sums over people, and the standard deviation of the noise in each. */
+export interface Measured {
+  readonly values: Vector;
+  readonly noise: number;
+}
+
+export interface RealSegment extends VectorSegment {
+  readonly read: (total: NoisedSums, parameters: readonly number[]) => Measured;
+}
+interface Contribution {
+  /** A longer vector of one person is scaled down to this L2 norm. */
+  readonly norm: number;
+  /** Writes into a zeroed array. */
+  readonly write: (row: FeatureRow, into: Float64Array) => void;
+}
+
+/** The norm of a whole round's vector. Rounding to integers then costs about the seventh digit. */
+const ROUND_BOUND = 1 << 24;
+export const boundOfShare = (share: number): number => Math.floor(ROUND_BOUND * Math.sqrt(share));
+
+/** `share` is the segment's part of its round's budget. */
+export const realSegment = (
+  length: number,
+  share: number,
+  contribution: (parameters: readonly number[]) => Contribution,
+): RealSegment => {
+  const bound = boundOfShare(share);
+  return {
+    length,
+    bound,
+    writer: (parameters) => {
+      const { norm, write } = contribution(parameters);
+      const reals = new Float64Array(length);
+      return (row, into) => {
+        write(row, reals.fill(0));
+        let square = 0;
+        for (let i = 0; i < length; i++) square += reals[i]! * reals[i]!;
+        const factor = bound / Math.max(norm, Math.sqrt(square));
+        for (let i = 0; i < length; i++) into[i] = Math.round(reals[i]! * factor);
+      };
+    },
+    read: ({ sums, deviation }, parameters) => {
+      const unit = contribution(parameters).norm / bound;
+      return { values: sums.map((sum) => Number(sum) * unit), noise: Math.max(Number(deviation), 1) * unit };
+    },
+  };
+};
+
+/** Returns 1 for a row without NULLs, and otherwise 0. A row ends with its label and this flag. */
+export const completeness = ({ features }: PlanTraining, row: FeatureRow): number => row[features.length + 1]!;
+
+const MEMORY_UNIT = 1 << 30;
+/** Honest sums stay far below this, and the product with the unit stays below `WIDEST_SUM`. */
+const MAX_REMEMBERED = 1e28;
+export const clamp = (value: number, low: number, high: number): number => (value > low ? Math.min(value, high) : low);
+
+/** Writes each list as its length, its noise and its values. */
+export const toMemory = (lists: readonly Measured[]): bigint[] =>
+  lists
+    .flatMap(({ values, noise }) => [values.length, noise, ...values])
+    .map((value) => BigInt(Math.round(clamp(value, -MAX_REMEMBERED, MAX_REMEMBERED) * MEMORY_UNIT)));
+
+export const fromMemory = (memory: readonly bigint[]): Measured[] => {
+  const numbers = memory.map((value) => Number(value) / MEMORY_UNIT);
+  const lists: Measured[] = [];
+  while (numbers.length > 0) {
+    const [length = 0, noise = 0] = numbers.splice(0, 2);
+    lists.push({ values: numbers.splice(0, length), noise });
+  }
+  return lists;
+};

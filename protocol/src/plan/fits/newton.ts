@@ -1,0 +1,84 @@
+/**
+ * Steps of Newton's method over noised sums. They only choose where the next round measures. The
+ * answer is a plain step from the last such place, so none of their caution biases it.
+ */
+import type { PlanTraining } from '../models/plan.ts';
+import { clamp, type Measured } from './estimator.ts';
+import { isIndicator, type RegressionParameters } from './standardize.ts';
+import { eigenpairs, fromTriangle, quadraticForm, times, withEigenvalues, type Vector } from './symmetric.ts';
+
+/** Returns 1 / (1 + exp(-score)). `Math.exp` may differ between builds, so this squares a series. */
+export const logisticCurve = (score: number): number => {
+  const t = -clamp(score, -30, 30) / 1024;
+  let power = 1 + t * (1 + (t / 2) * (1 + (t / 3) * (1 + (t / 4) * (1 + t / 5))));
+  for (let i = 0; i < 10; i++) power *= power;
+  return 1 / (1 + power);
+};
+
+/** Returns the Hessian's noise, or the error from rounding each person's part if that is larger. */
+export const hessianError = ({ values, noise }: Measured): number =>
+  Math.max(noise, 0.000_003 * Math.abs(values[0]!), 1e-9);
+
+/** The usual size of a coefficient of standardized columns. */
+const USUAL_COEFFICIENT = 1.5;
+
+/** Solves Hessian step = gradient, and shortens the step along directions that are mostly noise. */
+export const shrunkStep = (gradient: Measured, hessian: Measured): Vector => {
+  const error = hessianError(hessian);
+  const ofGradient = gradient.noise / USUAL_COEFFICIENT;
+  const inverse = withEigenvalues(eigenpairs(fromTriangle(hessian.values, gradient.values.length)), (found) => {
+    const value = Math.max(found, 2 * error);
+    return value / (value * value + 2 * error * error + ofGradient * ofGradient);
+  });
+  return times(inverse, gradient.values);
+};
+
+/** Returns by how much a step moves people's log-odds, as a root mean square. */
+const strideOf = (hessian: Measured, step: Vector): number => {
+  const square = quadraticForm(fromTriangle(hessian.values, step.length), step);
+  return Math.sqrt(Math.max(square, 0) / Math.max(hessian.values[0]!, hessianError(hessian)));
+};
+
+const MAX_STRIDE = 2.5;
+
+/**
+ * Keeps a step of a logistic model from overshooting. Where a small group has 11 times the expected
+ * labels, a plain step raises its log-odds by 10, and ln 11 would be right.
+ */
+export const cautiousStep = (
+  { features }: PlanTraining,
+  { columns, coefficients }: RegressionParameters,
+  hessian: Measured,
+  proposed: Vector,
+): Vector => {
+  const limited = proposed.map((value, i) => {
+    if (i === 0 || !isIndicator(features[i - 1]!)) return value;
+    const { scale } = columns[i - 1]!;
+    return clamp(value, -MAX_STRIDE * scale, MAX_STRIDE * scale);
+  });
+  const stride = strideOf(hessian, limited);
+  const step = limited.map((value) => (value * MAX_STRIDE) / Math.max(stride, MAX_STRIDE));
+  if (coefficients.slice(1).some((value) => value !== 0)) return step;
+  // From the model without features, Fisher's discriminant is nearer than Newton's step.
+  const share = columns.at(-1)!.centre;
+  const square = Math.min(stride, MAX_STRIDE) * Math.min(stride, MAX_STRIDE);
+  const unexplained = Math.max(1 - square * share * (1 - share), 0.4);
+  return step.with(0, step[0]! - (0.5 - share) * square).map((value) => value / unexplained);
+};
+
+/** A Hessian changes by about this part of itself for each unit that the log-odds move. */
+const DRIFT = 0.4;
+
+/** Averages two Hessians by their precision. The earlier loses some as the model has `moved`. */
+export const pooledHessian = (earlier: Measured, moved: Vector, latest: Measured): Measured => {
+  const diagonal = fromTriangle(earlier.values, moved.length).map((row, i) => Math.max(row[i]!, 0));
+  const median = diagonal.toSorted((a, b) => a - b)[(moved.length - 1) >> 1]!;
+  const stride = strideOf(earlier, moved);
+  const drift = DRIFT * stride * (1 + stride) * median;
+  const variance = earlier.noise * earlier.noise + drift * drift;
+  const weight = variance / (variance + latest.noise * latest.noise);
+  return {
+    values: latest.values.map((value, i) => weight * value + (1 - weight) * earlier.values[i]!),
+    noise: Math.sqrt(weight) * latest.noise,
+  };
+};

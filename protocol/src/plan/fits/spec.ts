@@ -1,0 +1,64 @@
+/** A model that is fitted to the rows of `spec.sql`, as a Task specifies it (rule T1, ADR 0122). */
+import * as z from 'zod';
+import { MAX_FEATURES, MAX_ROUNDS } from '../models/spec.ts';
+
+export const fitKinds = ['linear', 'logistic', 'trees', 'survival'] as const;
+export const MAX_CURVES = 6;
+export const MAX_TIME_STEPS = 60;
+/** A row holds a number as so many equal parts of its range. */
+export const RANGE_PARTS = 1_000_000;
+/** A row holds a time as 1 plus so many parts for each step, and a negative time as 0. */
+export const STEP_PARTS = 1000;
+
+const name = z.string().min(1).max(64);
+const number = z
+  .string()
+  .regex(/^-?[0-9]{1,19}([.][0-9]{1,9})?$/)
+  .max(30);
+
+export const FitColumn = z.object({
+  name: name.describe('Its name in the statement.'),
+  values: z
+    .array(z.string().max(128))
+    .min(2)
+    .max(MAX_FEATURES + 1)
+    .optional()
+    .describe('The values of a listed column. The others are compared with the first.'),
+  low: number.optional().describe('The least value of a number.'),
+  high: number.optional().describe('The greatest value of a number.'),
+  step: number.optional().describe('The distance between the times of a survival curve.'),
+  whole: z.boolean().optional().describe('Whether every time is a whole number.'),
+});
+export type FitColumn = z.infer<typeof FitColumn>;
+
+export const FitSpec = z.object({
+  kind: z.enum(fitKinds).describe('Linear or logistic regression, gradient-boosted trees, or Kaplan-Meier curves.'),
+  label: name.optional().describe('The column that the model predicts. All others are its features.'),
+  time: name.optional().describe('For survival: the column with the time until the event or the last contact.'),
+  event: name.optional().describe('For survival: the column that says whether the event happened.'),
+  by: name.optional().describe('For survival: the listed column whose values each get a curve.'),
+  until: z
+    .int()
+    .min(1)
+    .max(1_000_000_000)
+    .optional()
+    .describe("For survival: the time at which the curves end. The default is the end of the column's range."),
+  rounds: z
+    .int()
+    .min(1)
+    .max(MAX_ROUNDS)
+    .optional()
+    .describe('The number of rounds. If absent, 5 for logistic and 6 for trees.'),
+  columns: z
+    .array(FitColumn)
+    .min(2)
+    .max(MAX_FEATURES + 1)
+    .optional()
+    .describe(
+      'The features and then the label, or time, group and event. kubectl symphony submit and sign fill it in.',
+    ),
+});
+export type FitSpec = z.infer<typeof FitSpec>;
+
+/** The last step may be shorter than the others. Not a number if the column is no time. */
+export const stepsOf = ({ high, step }: FitColumn): number => Math.ceil(Number(high) / Number(step) - 1e-9);

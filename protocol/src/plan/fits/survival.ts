@@ -1,0 +1,92 @@
+/**
+ * The one round behind survival curves (ADR 0122). It counts each group's events and censored
+ * people at equally spaced times.
+ *
+ * An event counts at the next of these times. A person who is censored a third into a step was at
+ * risk for a third of it, and so counts two thirds at its start and one third at its end.
+ */
+import { range } from '../models/fixed-point.ts';
+import type { PlanTraining } from '../models/plan.ts';
+import type { ModelState } from '../models/state.ts';
+import {
+  clamp,
+  completeness,
+  fromMemory,
+  realSegment,
+  toMemory,
+  type Estimator,
+  type Measured,
+  type RealSegment,
+} from './estimator.ts';
+import { STEP_PARTS } from './spec.ts';
+import type { Vector } from './symmetric.ts';
+
+/** Noised counts at each time, from 0 on. They can be negative. */
+export interface LifeTable {
+  readonly events: Vector;
+  readonly censored: Vector;
+}
+export interface SurvivalSums {
+  readonly groups: readonly LifeTable[];
+  /** The people who were left out for a negative time, and for a NULL. */
+  readonly negative: number;
+  readonly incomplete: number;
+  /** The standard deviation of the noise in each of these counts. */
+  readonly noise: number;
+  readonly people: Measured;
+}
+
+const timesOf = ({ features }: PlanTraining): number => (features[0]!.most - 1) / STEP_PARTS + 1;
+const groupsOf = ({ features }: PlanTraining): number => 1 + (features[1]?.most ?? 0);
+
+/** The sum of all cells would be too noisy to decide on suppression (rule S5). */
+const PEOPLE_SHARE = 0.03;
+
+const segments = (training: PlanTraining): RealSegment[] => {
+  const times = timesOf(training);
+  const cells = 2 * times * groupsOf(training);
+  const labelAt = training.features.length;
+  const table = realSegment(cells + 2, 1 - PEOPLE_SHARE, () => ({
+    norm: 1,
+    write: (row, into) => {
+      const first = labelAt > 1 ? 2 * times * row[1]! : 0;
+      const steps = (row[0]! - 1) / STEP_PARTS;
+      if (!completeness(training, row)) into[cells + 1] = 1;
+      else if (steps < 0) into[cells] = 1;
+      else if (row[labelAt]) into[first + Math.ceil(steps)] = 1;
+      else {
+        into[first + times + Math.ceil(steps)] = steps % 1;
+        into[first + times + Math.floor(steps)] = 1 - (steps % 1);
+      }
+    },
+  }));
+  const people = realSegment(1, PEOPLE_SHARE, () => ({
+    norm: 1,
+    write: (row, into) => void into.fill(completeness(training, row) * Math.sign(row[0]!)),
+  }));
+  return [table, people];
+};
+
+export const survivalSums = (training: PlanTraining, { memory }: ModelState): SurvivalSums => {
+  const [table, people] = fromMemory(memory);
+  const { values, noise } = table!;
+  const times = timesOf(training);
+  const run = (index: number): Vector => values.slice(index * times, (index + 1) * times);
+  return {
+    groups: range(groupsOf(training)).map((group) => ({ events: run(2 * group), censored: run(2 * group + 1) })),
+    negative: values.at(-2)!,
+    incomplete: values.at(-1)!,
+    noise,
+    people: people!,
+  };
+};
+
+export const survival: Estimator = {
+  shares: () => [1],
+  segments,
+  step: (training, _, totals) => {
+    const measured = segments(training).map(({ read }, i) => read(totals[i]!, []));
+    const all = Math.round(clamp(measured[1]!.values[0]!, 0, 1e15));
+    return { rounds: 1, parameters: [], memory: toMemory(measured), subjects: { all }, findings: [] };
+  },
+};

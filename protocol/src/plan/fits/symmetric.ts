@@ -1,0 +1,75 @@
+/**
+ * Small symmetric matrices of doubles. IEEE 754 fixes every bit of a sum, a product, a quotient and
+ * a root, and nothing else is used here, so a replay gives the same numbers (rule X3).
+ */
+import { range } from '../models/fixed-point.ts';
+import { triangleIndex } from '../models/matrix.ts';
+
+export type Vector = readonly number[];
+export type Symmetric = readonly Vector[];
+export interface Eigenpair {
+  readonly value: number;
+  readonly vector: Vector;
+}
+
+export const inner = (a: ArrayLike<number>, b: ArrayLike<number>): number => {
+  let sum = 0;
+  for (let i = 0; i < a.length; i++) sum += a[i]! * b[i]!;
+  return sum;
+};
+export const times = (matrix: Symmetric, vector: Vector): number[] => matrix.map((row) => inner(row, vector));
+export const quadraticForm = (matrix: Symmetric, vector: Vector): number => inner(vector, times(matrix, vector));
+
+/** Writes `weight` times x x' as an upper triangle (models/matrix.ts). Its norm is weight |x|^2. */
+export const writeProducts = (x: ArrayLike<number>, weight: number, into: Float64Array): void => {
+  let place = 0;
+  for (let i = 0; i < x.length; i++) {
+    into[place++] = weight * x[i]! * x[i]!;
+    for (let j = i + 1; j < x.length; j++) into[place++] = Math.SQRT2 * weight * x[i]! * x[j]!;
+  }
+};
+export const fromTriangle = (triangle: Vector, size: number): Symmetric =>
+  range(size).map((i) => range(size).map((j) => triangle[triangleIndex(size, i, j)]! / (i === j ? 1 : Math.SQRT2)));
+export const toTriangle = (matrix: Symmetric): number[] =>
+  matrix.flatMap((row, i) => row.slice(i).map((value, j) => (j === 0 ? value : Math.SQRT2 * value)));
+
+/** Jacobi's method converges quadratically, and needs about eight sweeps for 33 rows. */
+const SWEEPS = 12;
+
+const rotateColumns = (rows: number[][], p: number, q: number, cosine: number, sine: number): void => {
+  for (const row of rows) {
+    const first = row[p]!;
+    row[p] = cosine * first - sine * row[q]!;
+    row[q] = sine * first + cosine * row[q]!;
+  }
+};
+
+/** Returns the eigenvalues in ascending order, with their unit vectors. */
+export const eigenpairs = (matrix: Symmetric): Eigenpair[] => {
+  const places = range(matrix.length);
+  const rows = matrix.map((row) => [...row]);
+  const basis = places.map((i) => places.map((j) => Number(i === j)));
+  const annul = (p: number, q: number): void => {
+    const upper = rows[p]!;
+    const lower = rows[q]!;
+    if (upper[q] === 0) return;
+    const cotangent = (lower[q]! - upper[p]!) / (2 * upper[q]!);
+    const tangent = (cotangent < 0 ? -1 : 1) / (Math.abs(cotangent) + Math.sqrt(cotangent * cotangent + 1));
+    const cosine = 1 / Math.sqrt(tangent * tangent + 1);
+    const sine = tangent * cosine;
+    rotateColumns(rows, p, q, cosine, sine);
+    rotateColumns(basis, p, q, cosine, sine);
+    rows[p] = upper.map((value, k) => cosine * value - sine * lower[k]!);
+    rows[q] = upper.map((value, k) => sine * value + cosine * lower[k]!);
+  };
+  for (let sweep = 0; sweep < SWEEPS; sweep++) for (const q of places) for (let p = 0; p < q; p++) annul(p, q);
+  return places
+    .map((i) => ({ value: rows[i]![i]!, vector: basis.map((row) => row[i]!) }))
+    .toSorted((a, b) => a.value - b.value);
+};
+
+/** Returns the matrix with these eigenvectors and other eigenvalues, such as their inverses. */
+export const withEigenvalues = (pairs: readonly Eigenpair[], change: (value: number) => number): Symmetric =>
+  pairs.map((_, i) =>
+    pairs.map((__, j) => pairs.reduce((sum, { value, vector }) => sum + change(value) * vector[i]! * vector[j]!, 0)),
+  );

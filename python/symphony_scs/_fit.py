@@ -1,0 +1,88 @@
+"""A fitted model as DataFrames."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, Literal, TypedDict
+
+import pandas as pd
+
+FitKind = Literal["linear", "logistic", "trees", "survival"]
+
+
+class ModelOptions(TypedDict, total=False):
+    """Each means what the flag of `kubectl symphony fit` means."""
+
+    label: str
+    time: str
+    event: str
+    by: str
+    until: int
+    rounds: int
+
+
+@dataclass(frozen=True, eq=False)
+class Fit:
+    """Intervals and p-values hold both sampling and noise. An open end is infinite."""
+
+    trusted: bool
+    problems: tuple[str, ...]
+    """The reasons not to trust the fit."""
+    table: pd.DataFrame
+    """A row for each coefficient, or for each survival curve."""
+    curves: pd.DataFrame = field(repr=False)
+    """A row for each time of each survival curve."""
+    log_rank_p: float | None
+    model: dict[str, Any] | None = field(repr=False)
+    """The content of the model's file."""
+    without_noise: "Fit | None" = field(repr=False)
+    """Only a trial has it."""
+    task_names: tuple[str, ...]
+    json: Mapping[str, Any] = field(repr=False)
+    """The fields of `fit -o json`."""
+
+
+def _number(value: float | None, infinite: float = math.inf) -> float:
+    return infinite if value is None else value
+
+
+def _columns(name: str, estimate: Mapping[str, Any] | None) -> dict[str, float]:
+    if estimate is None:
+        return {}
+    return {
+        name: _number(estimate["value"]),
+        f"{name}_low": _number(estimate["low"], -math.inf),
+        f"{name}_high": _number(estimate["high"]),
+    }
+
+
+def _coefficient_row(one: Mapping[str, Any]) -> dict[str, float]:
+    errors = {"std_err": _number(one["standardError"]), "p": one["p"]}
+    return _columns("coef", one) | errors | _columns("odds_ratio", one.get("oddsRatio"))
+
+
+def _curve_row(one: Mapping[str, Any]) -> dict[str, float]:
+    counts = _columns("people", one["people"]) | _columns("events", one["events"])
+    return counts | _columns("median", one["median"]) | _columns("hazard_ratio", one.get("hazardRatio"))
+
+
+def fit_of(fitted: Mapping[str, Any]) -> Fit:
+    curves = fitted["curves"]
+    rows = {one["term"]: _coefficient_row(one) for one in fitted["coefficients"]}
+    rows |= {one["group"]: _curve_row(one) for one in curves}
+    points = [
+        {"group": curve["group"], "time": point["time"], **_columns("survival", point)}
+        for curve in curves
+        for point in curve["points"]
+    ]
+    return Fit(
+        trusted=fitted["trusted"],
+        problems=tuple(fitted["problems"]),
+        table=pd.DataFrame(list(rows.values()), index=list(rows)),
+        curves=pd.DataFrame(points, columns=["group", "time", "survival", "survival_low", "survival_high"]),
+        log_rank_p=fitted.get("logRank", {}).get("p"),
+        model=fitted.get("model"),
+        without_noise=fit_of(fitted["withoutNoise"]) if "withoutNoise" in fitted else None,
+        task_names=tuple(task["name"] for task in fitted.get("tasks", ())),
+        json=fitted,
+    )
