@@ -1,9 +1,12 @@
 /** The plan that an approval stands for, and the check of a text that asks for one (ADR 0119). */
+import { isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { isCovered, partsOf, type StatementRequest } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
 import { TaskSpec } from '@scs/protocol/resources';
+import type { FitSpec } from '@scs/protocol/plan';
+import { planFit } from '../fit/plan-fit.ts';
 import { describePlan } from '../sql/output/plan-text.ts';
 import { assemble, type DraftStatement } from '../sql/planner/assemble/assemble.ts';
 import { distinctAggregates, overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
@@ -42,7 +45,7 @@ export interface ReviewedRequest extends StatementRequest {
   readonly plan: readonly string[];
 }
 
-const RowsTerms = TaskSpec.pick({ audience: true });
+const RowsTerms = TaskSpec.pick({ audience: true, fit: true });
 
 /**
  * Plans a text as a report, or for the use of its rows that `terms` state. Undefined if it reads no
@@ -55,19 +58,32 @@ export const plannedForApproval = (
   postgres: Postgres,
   today?: string,
 ): ReviewedRequest['planned'] => {
-  const { audience } = RowsTerms.parse(JSON.parse(terms));
+  const { audience, fit } = RowsTerms.parse(JSON.parse(terms));
   if (audience) {
     const rows = planAudience(source, audience, catalogue, postgres, today);
     return { sql: rows.source.text, sqlPlan: rows.sqlPlan };
+  }
+  if (fit) {
+    const rows = planFit(source, fit, catalogue, postgres, today);
+    if (!isDeepStrictEqual(rows.columns, fit.columns))
+      throw new SqlError('SqlInvalid', 'It has other columns than the fit states.', source, 0);
+    return { sql: rows.source.text, sqlPlan: encodeSqlPlan(rows.plan) };
   }
   const report = planReport(source, catalogue, postgres, today);
   const plan = wholePlan(report);
   return plan && { sql: report.source.text, sqlPlan: encodeSqlPlan(plan) };
 };
 
+const fitText = ({ kind, label, time, event, by }: FitSpec): string => {
+  if (kind === 'survival')
+    return `survival curves of ${time} until ${event}${by === undefined ? '' : ` by ${by}`}, and their noised counts`;
+  return `${kind === 'trees' ? 'boosted trees' : `a ${kind} regression`} of ${label}, and each round's noised sums`;
+};
+
 /** Says what a Task does with the rows of its statement. `terms` are those of its request. */
 export const useOfRows = (terms: string): string => {
-  const { audience } = RowsTerms.parse(JSON.parse(terms));
+  const { audience, fit } = RowsTerms.parse(JSON.parse(terms));
+  if (fit) return inOneLine(fitText(fit));
   if (!audience) return inOneLine(terms);
   const part =
     audience.best === undefined ? 'all' : `about the first ${Number((100 * Number(audience.best)).toFixed(4))}%`;

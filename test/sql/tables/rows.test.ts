@@ -1,7 +1,7 @@
 /** The executor gives each person the row that plain SQL gives. */
 import { afterAll, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
-import { questionOf, resolveTerms } from '@scs/protocol/rules';
+import { isCovered, partsOf, questionOf, resolveTerms, type StatementRequest } from '@scs/protocol/rules';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { planRows } from '@scs/client/internal/sql/planner/plan-rows.ts';
@@ -12,9 +12,10 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import { decodeSignedPlan, priceFactorOf } from '@scs/protocol/sql';
 import { Chance } from '@scs/protocol/testing/sql-generator.ts';
 import { planAudience } from '@scs/client/planner';
-import { reviewRequest } from '@scs/client/sql';
+import { reviewRequest, useOfRows } from '@scs/client/sql';
 import type { FittedModel, ModelTerm, ModelTree } from '@scs/client/internal/fit/model-file.ts';
 import { sqlCheck } from '@scs/client/internal/verify/sql.ts';
+import { planFit } from '@scs/client/internal/fit/plan-fit.ts';
 import { aHospitalCatalogue, COLUMNS, someRows, writeTable, type TableName } from './hospital.ts';
 
 const catalogue = aHospitalCatalogue();
@@ -179,19 +180,36 @@ test.each([
   expect(() => audienceOf(text, best)).toThrow(reason);
 });
 
-test("C5: verify and a Vault's owner take an audience's text only if its plan follows from it", async () => {
+const requestOf = (spec: TaskSpec): StatementRequest => {
+  const rest = { number: 1, time: 0, parameters: [], tables: [], reads: [] };
+  return { ...spec, ...questionOf(spec, 'north/main'), ...rest, state: 'waiting' };
+};
+
+/** The objections of `verify` and of a Vault's owner to the Task's text. */
+const problemsOf = async (spec: TaskSpec): Promise<string[]> => {
+  const verified = await sqlCheck({ metadata: { name: 'it' }, spec }, catalogue);
+  return [verified, await reviewRequest(requestOf(spec), catalogue)].flatMap(({ problem }) => problem ?? []);
+};
+
+test("C5: an audience's text is believed only if its plan follows from it", async () => {
   const task = audienceOf(`SELECT subject FROM (${PEOPLE}) p ORDER BY score(trees) DESC`, '0.1');
   expect(priceFactorOf(planOf(task).sql!)).toBe(1);
-  const problems = async (spec: TaskSpec) => {
-    const rest = { number: 1, time: 0, parameters: [], tables: [], reads: [] };
-    const request = { ...spec, ...questionOf(spec, 'north/main'), ...rest, state: 'waiting' as const };
-    const found = [
-      await sqlCheck({ metadata: { name: 'it' }, spec }, catalogue),
-      await reviewRequest(request, catalogue),
-    ];
-    return found.flatMap(({ problem }) => problem ?? []);
-  };
   const spec = task.spec();
-  expect(await problems(spec)).toEqual([]);
-  expect(await problems({ ...spec, sql: spec.sql!.replace('DESC', 'ASC') })).toHaveLength(2);
+  expect(await problemsOf(spec)).toEqual([]);
+  expect(await problemsOf({ ...spec, sql: spec.sql!.replace('DESC', 'ASC') })).toHaveLength(2);
+  expect(useOfRows(requestOf(spec).terms!)).toContain('about the first 10% of these people, kept for 1 h');
+});
+
+test("C5: a fit's text is believed likewise, and its approval covers each round of that model alone", async () => {
+  const sql = 'SELECT subject, age > 5 AS adult, sex FROM patient';
+  const { fit, plan } = planFit({ text: sql, name: 'it' }, { kind: 'logistic', label: 'adult' }, catalogue, postgres);
+  const spec = aTask().sql(plan).usage('training').with({ class: 'train', sql, fit }).spec();
+  expect(await problemsOf(spec)).toEqual([]);
+  expect(await problemsOf({ ...spec, sql: sql.replace('5', '6') })).toHaveLength(2);
+  expect(await problemsOf({ ...spec, fit: { ...fit, columns: fit.columns!.toReversed() } })).toHaveLength(2);
+  const request = requestOf(spec);
+  expect(useOfRows(request.terms!)).toContain('a logistic regression of adult');
+  const approved = [{ ...request, parts: partsOf(request) }];
+  expect(isCovered(requestOf({ ...spec, round: { number: 2, of: 'ab' } }), approved)).toBe(true);
+  expect(isCovered(requestOf({ ...spec, fit: { ...fit, kind: 'trees' } }), approved)).toBe(false);
 });
