@@ -344,6 +344,19 @@ export interface SurvivalCurve {
   readonly points: readonly (Estimate & { readonly time: number })[];
 }
 
+/** A linear discriminant across Vaults. Its intervals cover noise alone. */
+export interface Lookalike {
+  /** The people whose label is true. */
+  readonly labelled: Estimate;
+  /** Each term's coefficient, which has no interval, and its mean in both groups. */
+  readonly terms: readonly {
+    readonly term: string;
+    readonly coefficient: number;
+    readonly labelled: Estimate;
+    readonly others: Estimate;
+  }[];
+}
+
 export interface FitStatistics {
   readonly trusted: boolean;
   /** The reasons not to trust the fit, each with what to change. */
@@ -353,6 +366,8 @@ export interface FitStatistics {
   /** The people who were left out for a NULL. */
   readonly incomplete: Estimate | null;
   readonly coefficients: readonly Coefficient[];
+  /** A fit across Vaults has this, and no `coefficients`. */
+  readonly lookalike?: Lookalike;
   readonly curves: readonly SurvivalCurve[];
   readonly logRank?: { readonly chiSquare: number; readonly degreesOfFreedom: number; readonly p: number };
   /** It is measured on the people to whom the model was fitted. */

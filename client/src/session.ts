@@ -9,8 +9,10 @@ import type { AskOptions, FitOptions, TaskReference, WaitOptions } from './api.t
 import { ScsError } from './errors.ts';
 import type { FitAnswer } from './fit/answer.ts';
 import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
+import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
+import { planLookalike } from './fit/joined/plan.ts';
 import { planFit } from './fit/plan-fit.ts';
-import type { FitQuote } from './fit/quote.ts';
+import type { FitQuote, TrainingQuote } from './fit/quote.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { findGenesis } from './genesis/find-genesis.ts';
 import { rulesInForce, type RulesInForce } from './governance/in-force.ts';
@@ -243,13 +245,23 @@ export class Session {
     return answer ?? this.ask(source, options);
   }
 
+  async #fitInputs(source: SqlSource, options: FitOptions): Promise<Parameters<typeof planFit>> {
+    const [{ catalogue }, postgres] = await Promise.all([this.rules(RULES_BEFORE_PAYING_MS), loadPostgres()]);
+    const lookups = options.lookups ? lookupsOfObjects(options.lookups) : source.lookups;
+    return [{ ...source, lookups }, options, catalogue, postgres, todayOf(options.today, this.#settings.now())];
+  }
+
   /** Pays nothing. */
   async quoteFit(source: SqlSource, options: FitQuoteOptions): Promise<FitQuote> {
+    const joined = planLookalike(...(await this.#fitInputs(source, options)));
+    return joined ? quoteLookalike(this, joined, options) : this.#quoteTraining(source, options);
+  }
+
+  async #quoteTraining(source: SqlSource, options: FitQuoteOptions): Promise<TrainingQuote> {
     const settings = this.#settingsIn(options);
     const now = settings.now();
-    const [rules, postgres] = await Promise.all([this.rules(RULES_BEFORE_PAYING_MS), loadPostgres()]);
-    const lookups = options.lookups ? lookupsOfObjects(options.lookups) : source.lookups;
-    const planned = planFit({ ...source, lookups }, options, rules.catalogue, postgres, todayOf(options.today, now));
+    const planned = planFit(...(await this.#fitInputs(source, options)));
+    const rules = await this.rules();
     const kube = this.#options.offline ? undefined : connect(settings);
     const quote = await quoteInGroup(planned, options, rules, { kube, keys: keysIfGiven(settings), now });
     if (quote.obstacle ?? quote.storedIn) return quote;
@@ -260,8 +272,10 @@ export class Session {
   async fit(source: SqlSource, options: FitQuoteOptions): Promise<FitAnswer> {
     const settings = this.#settingsIn(options);
     const keys = keysOf(settings);
+    const joined = planLookalike(...(await this.#fitInputs(source, options)));
+    if (joined) return askLookalike(this, joined, options);
     return this.#turns.take([source.text], settings.signal, async () => {
-      const quote = await this.quoteFit(source, options);
+      const quote = await this.#quoteTraining(source, options);
       const { planned, quoteContext, cost, storedIn } = quote;
       const rules = await this.rules();
       if (!quoteContext.availability)

@@ -12,7 +12,8 @@ metadata:
 spec:
   enterprise: "${club}"
   domains:
-    - { name: brand.contact, usages: [analytics], classes: [query] }
+    # The usage training lets a lookalike model learn from the club's list.
+    - { name: brand.contact, usages: [analytics, training], classes: [query] }
   actors: ["${roastery}"]
   # Each retailer's Vault names this one in turn (examples/vaults).
   matching:

@@ -66,10 +66,16 @@ def _curve_row(one: Mapping[str, Any]) -> dict[str, float]:
     return counts | _columns("median", one["median"]) | _columns("hazard_ratio", one.get("hazardRatio"))
 
 
+def _lookalike_row(one: Mapping[str, Any]) -> dict[str, float]:
+    """A fit across Vaults has no interval for a coefficient, and those of its means cover noise alone."""
+    return {"coef": one["coefficient"]} | _columns("labelled", one["labelled"]) | _columns("others", one["others"])
+
+
 def fit_of(fitted: Mapping[str, Any]) -> Fit:
     curves = fitted["curves"]
     rows = {one["term"]: _coefficient_row(one) for one in fitted["coefficients"]}
     rows |= {one["group"]: _curve_row(one) for one in curves}
+    rows |= {one["term"]: _lookalike_row(one) for one in fitted.get("lookalike", {}).get("terms", ())}
     points = [
         {"group": curve["group"], "time": point["time"], **_columns("survival", point)}
         for curve in curves

@@ -8,6 +8,7 @@ import { agreement } from './agreement.ts';
 import { compute } from './compute/benchmark.ts';
 import { dividends } from './dividends.ts';
 import { joins } from './joins/benchmark.ts';
+import { lookalike } from './joins/lookalike.ts';
 import { latency } from './latency.ts';
 import { living, size } from './living/benchmark.ts';
 import { memory } from './memory/benchmark.ts';
@@ -65,6 +66,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-wait     the command sql from Enter to the answer, beside its Task (starts the embedded cluster anew)
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
+  lookalike    the AUC of a model from a list of 5,000 among 100,000 people, beside pooled training
   compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
   sums         ten outputs committed, masked, added and proven, beside Flower's SecAgg+
   noise        the error of a count over 3 to 1,000 Vaults, with whole and with shared noise, beside a trusted curator
@@ -151,6 +153,7 @@ const main = async (): Promise<void> => {
     'sql-wait': () => sqlWait(values.quick, values.attach),
     'sql-report': () => sqlReport(values.quick, values.attach),
     joins: () => joins(counts('--people', values.people ?? (values.quick ? '20000' : '1000000'), 8), values.quick),
+    lookalike: () => (values.quick ? lookalike(5000, 2) : lookalike(100_000, 20)),
     compute: () => compute(values.quick),
     sums: () => sums(values.quick),
     noise: () => noise(values.quick),
@@ -173,7 +176,15 @@ const main = async (): Promise<void> => {
     throw new Error(`there is no benchmark ${unknown}; there are ${Object.keys(benchmarks).join(', ')}`);
   const writes = !values.quick && !values['no-write'] && values.questions === undefined;
   for (const name of names) {
-    const write = ['sql-accuracy', 'sql-coverage', 'sql-breakdowns', 'sql-keys', 'sql-year', 'noise'].includes(name)
+    const write = [
+      'sql-accuracy',
+      'sql-coverage',
+      'sql-breakdowns',
+      'sql-keys',
+      'sql-year',
+      'noise',
+      'lookalike',
+    ].includes(name)
       ? recordUntimed
       : record;
     await (writes ? write : printOnly)(benchmarks[name]!);

@@ -55,7 +55,7 @@ export const writeClub = async (db: DuckDBConnection, raw: string, to: ClubFiles
   ) TO '${to.contacts}' (FORMAT csv)`);
   await db.run(`COPY (
     SELECT 'member-' || person AS subject, usage, 'granted' AS state, '2017-01-01T00:00:00Z' AS time
-    FROM member, unnest(['analytics', 'matching']) t(usage) WHERE ${drawSql('person', "'club'", 'usage')} >= 5
+    FROM member, unnest(['analytics', 'training', 'matching']) t(usage) WHERE ${drawSql('person', "'club'", 'usage')} >= 5
     ORDER BY ALL
   ) TO '${to.consents}' (FORMAT csv)`);
 };

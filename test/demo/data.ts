@@ -30,7 +30,7 @@ export interface DemoData {
 /** Downloads and prepares the data once. Throws with pip's message if the download fails. */
 export const prepareData = async (): Promise<DemoData> => {
   const raw = await fetched();
-  const prepared = join(dataFolder(), 'prepared-7');
+  const prepared = join(dataFolder(), 'prepared-8');
   const data = filesIn(raw, prepared);
   if (existsSync(prepared)) return data;
   const partial = await mkdtemp(`${prepared}.`);

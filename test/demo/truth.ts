@@ -28,14 +28,14 @@ export interface ComparedNumber extends NoisedNumber {
   readonly truth: number | undefined;
 }
 
-const consentingSql = (files: readonly string[], usage: string): string =>
+export const consentingSql = (files: readonly string[], usage: string): string =>
   `(SELECT subject FROM (${files.map((file) => `FROM '${file}'`).join(' UNION ALL ')})
     WHERE usage = '${usage}' GROUP BY subject HAVING arg_max(state, time) = 'granted')`;
 
 /** Builds the SQL that creates the tables which a statement reads. */
-export type TruthTables = (data: DemoData) => string;
+export type TruthTables = (data: DemoData, usage?: string) => string;
 
-export const purchaseTable: TruthTables = ({ raw, consents }) => `
+export const purchaseTable: TruthTables = ({ raw, consents }, usage = 'analytics') => `
   CREATE SCHEMA retail;
   CREATE TABLE retail.purchase AS
   SELECT household_id AS subject, transaction_timestamp::DATE AS purchase_day, basket_id AS basket, department,
@@ -46,16 +46,16 @@ export const purchaseTable: TruthTables = ({ raw, consents }) => `
   FROM '${raw}/transactions.parquet'
   LEFT JOIN '${raw}/products.parquet' USING (product_id)
   LEFT JOIN '${raw}/demographics.parquet' USING (household_id)
-  WHERE 'household-' || household_id IN ${consentingSql(Object.values(consents), 'analytics')}`;
+  WHERE 'household-' || household_id IN ${consentingSql(Object.values(consents), usage)}`;
 
 /** The pooled rows of the people who have an address and also consent to matching. */
-export const joinedTables: TruthTables = (data) => {
+export const joinedTables: TruthTables = (data, usage = 'analytics') => {
   const { records, consents, club } = data;
   const accounts = enterprises.map(
     (name) =>
       `SELECT DISTINCT subject, '${name}/shoppers' AS vault, sha256(lower("person.email")) AS email FROM '${records[name]}'`,
   );
-  return `${purchaseTable(data)};
+  return `${purchaseTable(data, usage)};
     CREATE OR REPLACE TABLE retail.purchase AS
     SELECT p.* EXCLUDE (subject), vault, email FROM retail.purchase p JOIN (${accounts.join(' UNION ALL ')}) a ON a.subject = 'household-' || p.subject
     WHERE email IS NOT NULL AND a.subject IN ${consentingSql(Object.values(consents), 'matching')};
@@ -63,7 +63,7 @@ export const joinedTables: TruthTables = (data) => {
     CREATE SCHEMA brand;
     CREATE TABLE brand.contact AS
     SELECT "Email SHA256" AS email, "Campaign" AS campaign, "Group" AS arm, "Sent on" AS contact_day FROM '${club.contacts}'
-    WHERE "Member" IN ${consentingSql([club.consents], 'analytics')} AND "Member" IN ${consentingSql([club.consents], 'matching')}`;
+    WHERE "Member" IN ${consentingSql([club.consents], usage)} AND "Member" IN ${consentingSql([club.consents], 'matching')}`;
 };
 
 /** Noise decides which rows pass a final LIMIT or HAVING, so the truth needs all of them. */

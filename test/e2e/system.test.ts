@@ -19,6 +19,7 @@ import { examples } from './scenes/examples.ts';
 import { hospitals } from './scenes/hospitals.ts';
 import { joining } from './scenes/joining.ts';
 import { killedPods } from './scenes/killed-pods.ts';
+import { lookalikes } from './scenes/lookalikes.ts';
 import { lyingEnclaves } from './scenes/lying-enclaves.ts';
 import { mainJob } from './scenes/main-job.ts';
 import { measures } from './scenes/measures.ts';
@@ -46,6 +47,7 @@ together(
   examples,
   recipesScene,
   campaignLift,
+  lookalikes,
   ownQuestionScene,
   mainJob,
   activation,

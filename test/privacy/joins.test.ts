@@ -1,8 +1,11 @@
 /** A join reveals no more of a person than the Vaults that hold them charge (J5). */
 import { afterAll, expect, test } from 'vitest';
-import type { JoinerRelation, NormsStatement, SumsStatement } from '@scs/protocol/sql';
+import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
+import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { loadPostgres } from '@scs/client/postgres';
+import { JoinPlan, type JoinerRelation, type NormsStatement, type SumsStatement } from '@scs/protocol/sql';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, sideOf } from '@scs/protocol/testing/sql-join.ts';
+import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, joinCatalogue, sideOf } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql.ts';
 import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { reportOf } from '@scs/protocol/plan';
@@ -110,6 +113,25 @@ test.each(Object.keys(PEOPLE))(
     if (LONG_RUN) expect(observations.flatMap((seen) => sampledLeak(seen) ?? [])).toEqual([]);
   },
 );
+
+/** Ann has the greatest value of each feature, so she adds a whole bound to each sum. */
+const LOOKALIKE = `SELECT email, email IN (SELECT email FROM contact) AS member,
+  least(count(*), 3) AS lines, least(greatest(sum(spend), -500), 500) AS cents, bool_or(age = 'old') AS is_old
+FROM purchase GROUP BY email`;
+
+test('J5: a lookalike model tells no more of whether Ann is listed, or shops, than she pays', async () => {
+  const source = { text: LOOKALIKE, name: 'statement' };
+  const report = planLookalike(source, { kind: 'logistic', label: 'member' }, joinCatalogue(), await loadPostgres())!;
+  const budget = { rho: 0.1, maxRho: 0.1, fresh: true };
+  const preparation = await prepare(report, budget, { draws: 3, threshold: 10 }, { stored: async () => [] });
+  const plan = certifiedPlan(JoinPlan.parse(plannedRequests(preparation)[0]!.plan));
+  const observations: Observation[] = [];
+  for (const records of Object.values(PEOPLE)) observations.push(...(await audit.observe(plan, records, REMOVALS)));
+  const losses = observations.map(exactLoss);
+  expect(leaksIn(losses)).toEqual([]);
+  // Leaving the list moves only the sums by label, which have half of the budget.
+  expect(losses[0]).toBeCloseTo(0.5, 1);
+});
 
 const withoutReplacement = ({ plan, ...seen }: Observation): Observation => ({
   ...seen,

@@ -5,17 +5,21 @@ import type { Policy } from '@scs/protocol/governance';
 import { roundPlans } from '@scs/protocol/rules';
 import type { FitOptions } from '@scs/client';
 import {
+  askLookalike,
   fitInProcess,
   fitQuoteOf,
   fitTerms,
   namesBudget,
   notesOn,
   planFit,
+  planLookalike,
+  quoteLookalike,
   withoutNoise,
   type FitAnswer,
   type FitQuote,
+  type TrainingQuote,
 } from '@scs/client/fit';
-import { todayOf, type SqlSource } from '@scs/client/planner';
+import { todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { percentOfEpoch, quoteContextOf } from '@scs/client/sql';
 import { exactNumbers } from './exact.ts';
@@ -24,7 +28,9 @@ import { withNoise } from './local-group.ts';
 import { offersOf } from './offers.ts';
 import { productionPolicy } from './policy.ts';
 import { renamedBy, renamedCatalogue, renamingFor } from './table-names.ts';
-import { TRIAL_WARNING } from './trial.ts';
+import { Trial, TRIAL_WARNING } from './trial.ts';
+
+type TrialFitQuote = TrainingQuote | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
 
 /** The policy for production gives training no budget. Here it has that of analytics. */
 const policyForFits = (): Policy => {
@@ -39,30 +45,38 @@ export const quoteTrialFit = async (
   source: SqlSource,
   options: FitOptions,
   now: Date,
-): Promise<FitQuote> => {
+): Promise<TrialFitQuote> => {
   const postgres = await loadPostgres();
   const policy = policyForFits();
   const renamed = renamedBy(renamingFor(source, records.catalogue, records.unnamed, postgres));
   const catalogue = renamedCatalogue(records.catalogue, renamed);
-  const planned = planFit(source, options, catalogue, postgres, todayOf(options.today, now));
+  const budgeted = namesBudget(options)
+    ? options
+    : { ...options, epsilon: formatEpsilon(policy.privacy.maxEpsilonPerTask) };
+  const today = todayOf(options.today, now);
+  const joined = planLookalike(source, options, catalogue, postgres, today);
+  if (joined)
+    return { ...(await quoteLookalike(new Trial(records, policy), joined, budgeted)), joined, options: budgeted };
+  const planned = planFit(source, options, catalogue, postgres, today);
   const vaults = records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
   const [table, ...further] = planned.tables;
   const offers = offersOf(vaults, catalogue, policy);
   const context = await quoteContextOf(table!, policy, fitTerms(planned, options), offers, further);
   const asked = vaults.filter(({ vault }) => context.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);
-  const budgeted = namesBudget(options)
-    ? options
-    : { ...options, epsilon: formatEpsilon(policy.privacy.maxEpsilonPerTask) };
   return fitQuoteOf(planned, budgeted, context, catalogue, { fewest: people, most: people });
 };
 
 /** Fits with the same seed draw the same noise. Throws ScsError. */
 export const trialFit = async (
   records: FileRecords,
-  quote: FitQuote,
+  quote: TrialFitQuote,
   seed: string = randomUUID(),
 ): Promise<FitAnswer> => {
+  if ('joined' in quote) {
+    const seeded = { ...quote.options, seed };
+    return askLookalike(new Trial(records, policyForFits()), quote.joined, seeded);
+  }
   const { planned, quoteContext, plan, noise, cost, obstacle } = quote;
   if (obstacle) throw obstacle;
   const vaults = quoteContext.vaults.map(({ vault }) => ({

@@ -3,6 +3,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task } from '@scs/protocol/resources';
 import { searchesKeys } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '@scs/client/core';
+import { lookalikeOf } from '@scs/client/fit';
 import {
   answerOfTask,
   findingsIn,
@@ -17,6 +18,7 @@ import {
   Z95,
   type ReleasedTask,
 } from '@scs/client/sql';
+import { printFit, type FitFormat } from '../model/print-fit.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysOf } from '../shell/options.ts';
 import { FORMATS, printAnswer } from './print.ts';
@@ -57,16 +59,20 @@ const printKeys = ({ out }: Invocation, format: string, release: ReleasedTask): 
     );
 };
 
+const tableFormat = (given: FitFormat): (typeof FORMATS)[number] => {
+  const format = FORMATS.find((name) => name === given);
+  if (!format) throw new UsageError('The answer to SQL is a table. Use -o text, csv or json.');
+  return format;
+};
+
 /** `findCatalogue` gives the one that the Task was resolved by. Throws ScsError. */
 export const printSqlResult = async (
   invocation: Invocation,
-  given: string,
+  given: FitFormat,
   task: Task,
   release: ReleasedTask,
   findCatalogue: () => Promise<Catalogue | undefined>,
 ): Promise<void> => {
-  const format = FORMATS.find((name) => name === given);
-  if (!format) throw new UsageError('The answer to SQL is a table. Use -o text, csv or json.');
   const presentation = await presentationOfTask(task, async () => {
     const catalogue = await findCatalogue();
     if (catalogue) return catalogue;
@@ -78,9 +84,11 @@ export const printSqlResult = async (
   const warning = await uncheckedWarning(task, keysOf(invocation), findCatalogue);
   if (foundBoundsOnly(release)) {
     if (warning) invocation.err(warning);
-    if (release.plan.statements.some(searchesKeys)) return printKeys(invocation, format, release);
-    return printNorms(invocation, format, release, presentation.histogramLabels);
+    if (release.plan.statements.some(searchesKeys)) return printKeys(invocation, tableFormat(given), release);
+    return printNorms(invocation, tableFormat(given), release, presentation.histogramLabels);
   }
   const answer = await answerOfTask(presentation, release);
-  printAnswer(invocation, format, warning === undefined ? answer : withPlanForText(answer, task, warning));
+  const fit = warning === undefined && lookalikeOf(answer);
+  if (fit) return printFit(invocation, given, fit);
+  printAnswer(invocation, tableFormat(given), warning === undefined ? answer : withPlanForText(answer, task, warning));
 };

@@ -1,12 +1,15 @@
 /** Planning, quoting and printing a model that is fitted to a statement. */
 export { fitWarnings, notesOn, plainFit, type FitAnswer } from '../fit/answer.ts';
 export { subjectsNeededFor } from '../fit/forecast.ts';
+export { lookalikeOf } from '../fit/joined/answer.ts';
+export { askLookalike, quoteLookalike } from '../fit/joined/ask.ts';
+export { planLookalike } from '../fit/joined/plan.ts';
 export type { FittedModel, ModelTree } from '../fit/model-file.ts';
 export { fitCsv } from '../fit/output/csv.ts';
 export { fitExplainLines, fitExplanationOf } from '../fit/output/explain.ts';
 export { fitLines } from '../fit/output/text.ts';
 export { fitSpecOf, planFit } from '../fit/plan-fit.ts';
-export { fitQuoteOf, fitTerms, namesBudget, type FitQuote } from '../fit/quote.ts';
+export { fitQuoteOf, fitTerms, namesBudget, type FitQuote, type TrainingQuote } from '../fit/quote.ts';
 export { fitInProcess, withoutNoise } from '../fit/rounds.ts';
 export { fitOfProof } from '../fit/task-fit.ts';
 export { extentOf, termName } from '../fit/terms.ts';

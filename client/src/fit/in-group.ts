@@ -11,7 +11,7 @@ import { runTask, waitForResult, type Connection } from '../sql/asking/cluster-r
 import { quoteContextOf } from '../sql/asking/quote-context.ts';
 import type { FitAnswer } from './answer.ts';
 import type { PlannedFit } from './plan-fit.ts';
-import { fitQuoteOf, fitTerms, type FitQuote } from './quote.ts';
+import { fitQuoteOf, fitTerms, type TrainingQuote } from './quote.ts';
 import { fitOfProof, storedFit } from './task-fit.ts';
 
 interface Rules extends Pick<Connection, 'genesis' | 'catalogue'> {
@@ -24,7 +24,7 @@ export const quoteInGroup = async (
   options: FitOptions,
   rules: Rules,
   asker: Asker,
-): Promise<FitQuote> => {
+): Promise<TrainingQuote> => {
   const { kube, keys } = asker;
   const { tables, plan, fit } = planned;
   const { address, resultKey } = keys === undefined ? {} : await readPublicFile(keys);
@@ -41,7 +41,7 @@ export const quoteInGroup = async (
 
 /** `onCreate` is called if a Task was created, or may have been. Throws ScsError. */
 export const fitInGroup = async (
-  { spec, storedIn, quoteContext }: FitQuote,
+  { spec, storedIn, quoteContext }: TrainingQuote,
   connection: Connection,
   onCreate: () => void,
   name = `fit-${randomBytes(4).toString('hex')}`,

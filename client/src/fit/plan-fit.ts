@@ -48,7 +48,7 @@ const named = ({ columns, refusal }: PlannedRows, name = ''): RowColumn => {
   throw refusal('SqlUnknownName', `The statement selects no column ${name}. ${hint}`);
 };
 
-const checkDistinct = (columns: readonly RowColumn[]): void => {
+export const checkDistinct = (columns: readonly RowColumn[]): void => {
   for (const [i, { name, definition, refusal }] of columns.entries()) {
     const earlier = columns.slice(0, i);
     const twin = earlier.find((other) => other.definition === definition);
@@ -74,13 +74,13 @@ const survivalColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
   return timeColumns(time, event, fit.until).toSpliced(1, 0, ...by.map(groupColumn));
 };
 
-const modelColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
+export const modelColumns = (rows: PlannedRows, fit: FitSpec, most = MAX_FEATURES): EncodedColumn[] => {
   const label = named(rows, fit.label);
   const features = rows.columns.filter((column) => column !== label).map(featureColumn);
   const terms = features.flatMap(({ integers }) => integers).length;
   if (terms === 0) throw rows.refusal('SqlInvalid', `Select at least one feature beside subject and ${label.name}.`);
-  if (terms > MAX_FEATURES) {
-    const message = `A model has at most ${MAX_FEATURES} features, and this has ${terms}. A listed column counts once for each value but the first. Select fewer columns, or merge values with CASE.`;
+  if (terms > most) {
+    const message = `A model has at most ${most} features, and this has ${terms}. A listed column counts once for each value but the first. Select fewer columns, or merge values with CASE.`;
     throw rows.refusal('SqlTooLarge', message);
   }
   return [...features, fit.kind === 'linear' && label.type !== 'boolean' ? numberColumn(label) : binaryColumn(label)];

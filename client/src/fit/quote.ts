@@ -23,19 +23,25 @@ import type { PlannedFit } from './plan-fit.ts';
 import type { FitNoise } from './rounds.ts';
 
 export interface FitQuote {
-  readonly planned: PlannedFit;
+  readonly planned: Pick<PlannedFit, 'today'> & { readonly training: { readonly rounds: number } };
   readonly quoteContext: QuoteContext;
-  /** The signing adds the rest. */
-  readonly spec: Omit<TaskSpec, 'submitter' | 'resultKey' | 'deadlineSeconds'>;
-  /** The plan of all rounds together, as the masters will resolve it. */
-  readonly plan: Plan;
   readonly cost: Cost;
-  readonly noise: FitNoise;
+  readonly noise: Pick<FitNoise, 'vaults'>;
   readonly forecast: FitForecast;
   readonly obstacle: ScsError | undefined;
   readonly warnings: readonly string[];
   /** The Task that holds this fit already. */
   readonly storedIn?: string | undefined;
+}
+
+/** The quote of a fit within each Vault, which is a Task of the class train. */
+export interface TrainingQuote extends FitQuote {
+  readonly planned: PlannedFit;
+  /** The signing adds the rest. */
+  readonly spec: Omit<TaskSpec, 'submitter' | 'resultKey' | 'deadlineSeconds'>;
+  /** The plan of all rounds together, as the masters will resolve it. */
+  readonly plan: Plan;
+  readonly noise: FitNoise;
 }
 
 /** Resolving reads none of these. */
@@ -64,6 +70,9 @@ const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catal
   return resolution.value.plan;
 };
 
+export const tooFewWarning = (needed: number, most: number): string =>
+  `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}. Expect much noise, or select fewer columns, or give a larger --budget.`;
+
 /** With less than this part of the people that it needs, a fit is mostly noise. */
 const HOPELESS = 0.1;
 
@@ -74,7 +83,7 @@ export const fitQuoteOf = async (
   quoteContext: QuoteContext,
   catalogue: Catalogue,
   people = peopleOf(quoteContext),
-): Promise<FitQuote> => {
+): Promise<TrainingQuote> => {
   const { terms, policy, quorum, noiseShares, setting } = quoteContext;
   const tooDear = costProblem(planned.plan);
   if (tooDear) throw new ScsError('SqlTooLarge', explain({ code: 'SpecInvalid', problem: tooDear }));
@@ -102,7 +111,7 @@ export const fitQuoteOf = async (
   const { fewest, most } = people ?? { fewest: 10_000, most: 1_000_000 };
   const forecast = await forecastOf(planned, noise, [...new Set([fewest || Math.round(most / 10), most])]);
   const hasTooFew = people !== undefined && most < forecast.peopleNeeded;
-  const tooFew = `At this budget the fit needs about ${formatNumber(forecast.peopleNeeded)} people, and there are at most ${formatNumber(most)}. Expect much noise, or select fewer columns, or give a larger --budget.`;
+  const tooFew = tooFewWarning(forecast.peopleNeeded, most);
   const isHopeless = hasTooFew && most < HOPELESS * forecast.peopleNeeded && !namesBudget(options);
   return {
     planned,

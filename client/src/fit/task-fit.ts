@@ -12,7 +12,7 @@ import type { OpenedProof } from '../result/open-proof.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { coverageOfRounds, recordsOfRounds } from '../result/rounds.ts';
 import { notesOn, type FitAnswer } from './answer.ts';
-import type { FitQuote } from './quote.ts';
+import type { TrainingQuote } from './quote.ts';
 import { statisticsUnder } from './rounds.ts';
 
 const VAULT_LEFT = 'A Vault dropped out between the rounds, so they describe different people. Fit again.';
@@ -58,7 +58,7 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
   };
 };
 
-const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: FitQuote['spec']) => [
+const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: TrainingQuote['spec']) => [
   usage,
   sqlPlan,
   fit,
@@ -74,7 +74,11 @@ const isUsable = ({ spec, status = {} }: Task, version: string): boolean =>
   (status.semanticVersion ?? version) === version;
 
 /** Returns the newest of a submitter's Tasks that fits the same, with at least the same budget. */
-export const storedFit = (own: readonly Task[], { spec, plan }: FitQuote, catalogue: Catalogue): Task | undefined => {
+export const storedFit = (
+  own: readonly Task[],
+  { spec, plan }: TrainingQuote,
+  catalogue: Catalogue,
+): Task | undefined => {
   const version = semanticVersion(catalogue);
   const admittedAt = ({ status }: Task): number => status?.history?.[0]?.height ?? Number.MAX_SAFE_INTEGER;
   return own

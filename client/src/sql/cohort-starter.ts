@@ -1,7 +1,7 @@
 /** Writes the statement that compares two groups of a cohort, column by column (ADR 0125). */
 import { MAX_SUMS, type Table, type TableColumn } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
-import { quoteLiteral } from './names.ts';
+import { quoteLiteral, quoteAlways } from './names.ts';
 
 /** One row of the cohort's table. */
 interface Characteristic {
@@ -49,10 +49,8 @@ const groupsBy = ({ name, values }: TableColumn, quoted: Quoter) => {
     : { condition: `${quoted(name)} = ${quoteLiteral(second)}`, headings: values ?? [] };
 };
 
-const inQuotes = (text: string): string => `"${text.replaceAll('"', '""')}"`;
-
 const rowText = ({ label, isCompared }: Characteristic): string => {
-  const name = inQuotes(label);
+  const name = quoteAlways(label);
   return `(${quoteLiteral(label)}, a.${name}, b.${name}, ${isCompared ? `b.${name} - a.${name}` : 'NULL'})`;
 };
 
@@ -82,11 +80,11 @@ export const cohortStarter = (tables: readonly Table[], domain: string | undefin
 -- The cohort by ${by.name}
 WITH cohort AS (
   SELECT ${condition} AS is_second,
-    ${rows.map(({ label, aggregate }) => `${aggregate} AS ${inQuotes(label)}`).join(',\n    ')}
+    ${rows.map(({ label, aggregate }) => `${aggregate} AS ${quoteAlways(label)}`).join(',\n    ')}
   FROM ${quoted(table.name)} WHERE ${quoted(by.name)} IS NOT NULL GROUP BY 1
 )
 SELECT line.* FROM cohort a, cohort b, LATERAL (VALUES
   ${rows.map(rowText).join(',\n  ')}
-) line (characteristic, ${headings.map(inQuotes).join(', ')}, difference)
+) line (characteristic, ${headings.map(quoteAlways).join(', ')}, difference)
 WHERE b.is_second AND NOT a.is_second;`;
 };

@@ -16,7 +16,7 @@ const EPSILON = '2';
 const VAULTS = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers', `${CLUB}/members`];
 
 let opening: Promise<string> | undefined;
-const clubIsOpen = (): Promise<string> => (opening ??= openClub(system));
+export const clubIsOpen = (): Promise<string> => (opening ??= openClub(system));
 
 /** Resolves once the club's votes have closed their epoch, while its Vault may still be opening. */
 export const clubHasItsTable = async (): Promise<void> => {

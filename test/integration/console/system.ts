@@ -99,21 +99,28 @@ const writeKeys = async (group: InProcessGroup, at: (name: string) => string): P
 export interface SystemOptions extends ServingOptions {
   /** DuckDB's query for the records of each Vault. */
   readonly purchases?: string;
+  /** A person's limit for the usage training, over all Vaults. */
+  readonly trainingMicroRho?: bigint;
   readonly extend?: (demo: Catalogue) => Catalogue;
 }
 
 /** `ending` stops all of it. */
 export const startSystem = async (
   ending: AsyncDisposableStack,
-  { purchases = PURCHASES, extend = (demo) => demo, ...serving }: SystemOptions = {},
+  { purchases = PURCHASES, extend = (demo) => demo, trainingMicroRho, ...serving }: SystemOptions = {},
 ) => {
   const { folder, remove } = await aFolder();
   ending.defer(remove);
   const at = (name: string): string => join(folder, name);
   const demo = await readFile(join(import.meta.dirname, '../../../examples/demo/catalogue.yaml'), 'utf8');
   const catalogue = extend(readCatalogue(demo, 'demo', 'Invalid'));
+  const limits = policy.privacy.subjectLimitMicroRho;
+  const privacy = {
+    ...policy.privacy,
+    subjectLimitMicroRho: { ...limits, training: trainingMicroRho ?? limits.training },
+  };
   const [group, plugin] = await Promise.all([
-    InProcessGroup.start('console', undefined, undefined, { actors, catalogue, policy }),
+    InProcessGroup.start('console', undefined, undefined, { actors, catalogue, policy: { ...policy, privacy } }),
     buildPlugin(at('kubectl-symphony')),
   ]);
   ending.defer(() => group.stop());

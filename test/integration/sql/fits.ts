@@ -13,8 +13,8 @@ export const fitScenes = (systemOf: () => ConsoleSystem): void => {
   test('I1: a regression costs what it was quoted, holds the truth, and is then stored', async () => {
     const { at, kubeconfig, command } = systemOf();
     const settings = { kubeconfig, namespace: 'roastery', keys: at('roastery'), genesis: at('genesis.bin') };
-    const client = await connect({ ...settings, cap: { budget: 60 }, onWarning: () => undefined });
-    const options = { kind: 'linear', label: 'cents', usage: 'training', budget: 40, name: 'cents' } as const;
+    const client = await connect({ ...settings, cap: { budget: 25 }, onWarning: () => undefined });
+    const options = { kind: 'linear', label: 'cents', usage: 'training', budget: 15, name: 'cents' } as const;
     const { price } = await client.explainFit(HOUSEHOLDS, options);
     const { coefficients, tasks } = await client.fit(HOUSEHOLDS, options);
     const young = coefficients[1]!;

@@ -57,7 +57,7 @@ const fitFiles = async (invocation: Invocation, { source, options, format }: Req
 };
 
 const fitInGroup = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
-  const ofFiles = ['subject', 'table', 'encoding'].find((name) => invocation.text(name) !== undefined);
+  const ofFiles = ['subject', 'identifier', 'table', 'encoding'].find((name) => invocation.text(name) !== undefined);
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   if (invocation.flag('explain')) {
     const session = new Session(invocation, { offline: isOffline(invocation) });
@@ -87,6 +87,8 @@ kubectl symphony fit survival --time COLUMN --event COLUMN [--by COLUMN] "SELECT
 
 Fits a model to a statement with one row for each person. Listed columns become indicators, and numbers need a range.
 A person with a NULL is left out. Intervals hold both sampling and noise. A fit that was made before is free.
+With an identifier such as email in place of subject, fit logistic matches people across Vaults. It then gives a
+lookalike model without intervals, for the usage training.
 
   --label COLUMN        the column to predict; all others are features
   --time COLUMN         the time until the event or the last contact
@@ -104,6 +106,7 @@ ${LOOKUP_HELP}
   -o, --output FORMAT   text, json, csv, onnx, or model: the file that an audience scores with
   --data PATH           fit to files on this machine, beside the fit without noise; one Vault, repeatable
   --subject COLUMN      with --data: the column that names the person (default: guessed)
+  --identifier COLUMN   with --data: the column by which people are matched across Vaults
   --table FILE          with --data: a description of the tables, in place of the inferred one
   --encoding NAME       with --data: of a CSV file that is neither UTF-8 nor UTF-16
   --today DAY           current_date, as a date or a weekday (default: today in UTC)
@@ -134,6 +137,7 @@ ${KUBE_HELP}`,
     output: { type: 'string', short: 'o', default: 'text' },
     data: { type: 'string', multiple: true },
     subject: { type: 'string' },
+    identifier: { type: 'string' },
     table: { type: 'string' },
     encoding: { type: 'string' },
     today: { type: 'string' },

@@ -7,13 +7,18 @@ const fieldOf = (value: string | number | boolean | null | undefined): string =>
   return typeof value === 'string' ? textField(value) : String(value ?? '');
 };
 
-export const fitCsv = ({ fit, statistics: { coefficients, curves, trusted }, tasks: [task] }: FitAnswer): string => {
+export const fitCsv = ({
+  fit,
+  statistics: { coefficients, curves, lookalike, trusted },
+  tasks: [task],
+}: FitAnswer): string => {
   const heads =
     fit.kind === 'survival'
       ? ['group', 'time', 'survival', 'low', 'high']
       : ['term', 'coef', 'std_err', 'p', 'low', 'high'];
   const rows = [
     ...coefficients.map(({ term, value, standardError, p, low, high }) => [term, value, standardError, p, low, high]),
+    ...(lookalike?.terms ?? []).map(({ term, coefficient }) => [term, coefficient, null, null, null, null]),
     ...curves.flatMap(({ group, points }) =>
       points.map(({ time, value, low, high }) => [group, time, value, low, high]),
     ),

@@ -29,6 +29,24 @@ const coefficientLines = (coefficients: readonly Coefficient[], plain: readonly 
   ]);
 };
 
+const lookalikeLines = ({ fit: { label = '' }, statistics: { lookalike }, withoutNoise }: FitAnswer): string[] => {
+  if (!lookalike) return [];
+  const { terms, labelled } = lookalike;
+  const plain = withoutNoise?.lookalike?.terms ?? [];
+  const column = columnsOver(terms);
+  return [
+    ...tableLines([
+      ...column('', ({ term }) => term, false),
+      ...column(`mean if ${label}`, (one) => estimateText(one.labelled), false),
+      ...column('mean of the others', ({ others }) => estimateText(others), false),
+      ...column('coef', ({ coefficient }) => formatRoughly(coefficient)),
+      ...column('without noise', (_, i) => plain[i] && formatRoughly(plain[i].coefficient)),
+    ]),
+    '',
+    `${label} is true of ${countText(labelled)} people.`,
+  ];
+};
+
 const medianText = ({ value, low, high }: Estimate): string => {
   const interval =
     high < Infinity ? `${formatRoughly(low)} to ${formatRoughly(high)}` : `at least ${formatRoughly(low)}`;
@@ -79,10 +97,11 @@ const TITLES = {
 
 const summaryLines = ({ fit: { kind, label, event }, statistics, withoutNoise }: FitAnswer): string[] => {
   const { people, incomplete, auc } = statistics;
+  const title = statistics.lookalike ? 'Linear discriminant of' : TITLES[kind];
   const leftOut = incomplete ? `, without ${countText(incomplete)} who have a NULL` : '';
   const plainAuc = withoutNoise?.auc ? `, and ${withoutNoise.auc.value} without noise` : '';
   return [
-    ...(people ? [`${TITLES[kind]} ${label ?? event}, over ${countText(people)} people${leftOut}.`] : []),
+    ...(people ? [`${title} ${label ?? event}, over ${countText(people)} people${leftOut}.`] : []),
     ...(auc ? [`AUC ${estimateText(auc)}${plainAuc}.`] : []),
   ];
 };
@@ -96,6 +115,7 @@ export const fitLines = (answer: FitAnswer, now: Date): string[] => {
     statistics.coefficients.length === 0 && plain.length > 0
       ? ['Without noise:', ...coefficientLines(plain)]
       : coefficientLines(statistics.coefficients, plain),
+    lookalikeLines(answer),
     ...survivalSections(answer),
     statistics.people ? notes.map((note) => `- ${note}`) : [],
     taskNotes({ ...answer, tables: [] }, now),

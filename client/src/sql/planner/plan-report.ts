@@ -119,6 +119,21 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
   return statement;
 };
 
+/** The identifier takes the subject's place in a join, and so it does in all advice. */
+export const refusalInJoin = (error: Refusal, { name }: Identifier): Refusal => {
+  const instead = `This statement matches people by ${name}, so write ${name} in place of subject.`;
+  if (error.message === SUBJECT_LEAVES_VAULT)
+    return new Refusal(
+      error.code,
+      `${error.message} Outside of that subquery, write ${name} in place of subject.`,
+      error.location,
+    );
+  const message = error.message.startsWith('There is no column subject.')
+    ? instead
+    : error.message.replaceAll(/(?<!on its )\bsubject\b/g, name);
+  return new Refusal(error.code, message, error.location);
+};
+
 const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) => {
   const hasSubject = joinsOnSubject(parsed.select);
   const report: Context['report'] = { matching: { identifier, reads: [], namedVaults: new Set(), hasSubject } };
@@ -126,20 +141,7 @@ const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) =
     // Sources are planned once for each node, so a second attempt needs a tree of its own.
     return { ...report, statement: planIn({ ...parsed, select: structuredClone(parsed.select) }, base, report) };
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    const name = identifier.name;
-    const instead = `This statement matches people by ${name}, so write ${name} in place of subject.`;
-    if (error.message === SUBJECT_LEAVES_VAULT)
-      throw new Refusal(
-        error.code,
-        `${error.message} Outside of that subquery, write ${name} in place of subject.`,
-        error.location,
-      );
-    // The identifier takes the subject's place in a join, and so it does in all advice.
-    const message = error.message.startsWith('There is no column subject.')
-      ? instead
-      : error.message.replaceAll(/(?<!on its )\bsubject\b/g, name);
-    throw new Refusal(error.code, message, error.location);
+    throw error instanceof Refusal ? refusalInJoin(error, identifier) : error;
   }
 };
 

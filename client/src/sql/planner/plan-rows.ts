@@ -3,7 +3,7 @@
  * report's phases, but nothing is split off: a model or an audience takes the rows.
  */
 import type { SelectStmt } from 'libpg-query';
-import type { Catalogue } from '@scs/protocol/catalogue';
+import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import {
   MAX_ROW_COLUMNS,
@@ -23,13 +23,13 @@ import type { ValueSet } from './algebra/value-set.ts';
 import { column, keyOf, misusedIdentity, TRUE, type Value } from './algebra/value.ts';
 import { assembleRows } from './assemble/assemble.ts';
 import { checkRows } from './assemble/check-plan.ts';
-import { identifierIn } from './bind/join-identifier.ts';
+import { identifierIn, joinsOnSubject } from './bind/join-identifier.ts';
 import type { Context } from './bind/scope.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
-import { contextOf } from './plan-report.ts';
+import { contextOf, refusalInJoin } from './plan-report.ts';
 import { Refusal, type RefusalCode, type SqlError, type SqlSource } from './refusal.ts';
 import { planOutermost } from './split/query.ts';
 
@@ -59,6 +59,8 @@ export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {
 }
 
 interface RowsOptions {
+  /** People are matched across Vaults by it. Such rows have columns, but no tables and no plan. */
+  readonly matchedBy?: Identifier;
   /** A person may have several rows, and then has the greatest of each integer. */
   readonly mergesRows?: boolean;
   /** Changes the statement before it is planned. It may throw Refusal. */
@@ -66,13 +68,14 @@ interface RowsOptions {
 }
 
 const SEVERAL_ROWS =
-  'A person can have several rows here. Write GROUP BY subject, with an aggregate such as max(...) or count(*) for each other column. A table that has one row for each person can say so, with rows: one-per-subject.';
+  'A person can have several rows here. Write GROUP BY subject, with an aggregate such as max(...) or count(*) for each other column.';
+const ONE_ROW_HINT = ' A table that has one row for each person can say so, with rows: one-per-subject.';
 
 const plannedInVault = (select: SelectStmt, context: Context) => {
   try {
     return planOutermost(select, context);
   } catch (error) {
-    const identifier = error instanceof Refusal && identifierIn(select, context.tables);
+    const identifier = error instanceof Refusal && !context.report.matching && identifierIn(select, context.tables);
     if (!identifier) throw error;
     const message = `These rows stay in their Vault, so people can't be matched by ${identifier.name} here. Select subject, and join the tables of one Vault with USING (subject).`;
     throw new Refusal('SqlUnsupported', message, error.location);
@@ -124,9 +127,11 @@ export const planRows = (
   catalogue: Catalogue,
   postgres: Postgres,
   today?: string,
-  { mergesRows = false, rewrite = (select) => select }: RowsOptions = {},
+  { matchedBy, mergesRows = false, rewrite = (select) => select }: RowsOptions = {},
 ): PlannedRows => {
-  const { locate, ...signed } = signedText(given, postgres, today);
+  const { locate: locateInText, ...signed } = signedText(given, postgres, today);
+  const locate: SignedText['locate'] = (refusal, at) =>
+    locateInText(matchedBy ? refusalInJoin(refusal, matchedBy) : refusal, at);
   let start = 0;
   const locating = <T>(work: () => T): T => {
     try {
@@ -144,16 +149,23 @@ export const planRows = (
     if (!parsed || second) throw new Refusal('SqlInvalid', 'Write exactly one SELECT.', second?.tokens[0]?.start);
     start = parsed.tokens[0]!.start;
     const select = rewrite(parsed.select);
-    const context = contextOf({ ...parsed, select }, { postgres, tables: tablesOf(catalogue) }, {});
+    const report: Context['report'] = matchedBy
+      ? { matching: { identifier: matchedBy, reads: [], namedVaults: new Set(), hasSubject: joinsOnSubject(select) } }
+      : {};
+    const context = contextOf({ ...parsed, select }, { postgres, tables: tablesOf(catalogue) }, report);
     const { relation, columns } = planPeople(select, context);
     if (!mergesRows && !hasOneRowEach(relation))
-      throw new Refusal('SqlInvalid', SEVERAL_ROWS, select.groupClause ?? select.fromClause);
+      throw new Refusal(
+        'SqlInvalid',
+        SEVERAL_ROWS + (matchedBy ? '' : ONE_ROW_HINT),
+        select.groupClause ?? select.fromClause,
+      );
     const tables = tablesTogether(context.report.reads ?? [], catalogue);
     const targets = targetsOf(select);
     return {
       ...signed,
       tables,
-      vaults: commonChoice([{ choices: parsed.choices, start }]),
+      vaults: matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start }]),
       warnings: [...new Set([...context.warnings, ...limitWarnings(relation)])],
       columns: columns.flatMap(({ name, value }, i) => {
         // A star stands for several columns.

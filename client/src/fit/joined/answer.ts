@@ -1,0 +1,77 @@
+/** Turns the answer of a lookalike's join into the fit that is printed, with its model file. */
+import { inner } from '@scs/protocol/plan';
+import type { Estimate } from '../../api.ts';
+import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
+import type { FitAnswer } from '../answer.ts';
+import type { ModelTerm } from '../model-file.ts';
+import { around, mapped, noisedCount } from '../statistics/estimates.ts';
+import type { ModelStatistics } from '../statistics/statistics.ts';
+import { extentOf, termName } from '../terms.ts';
+import { discriminantOf, meansOf, type Discriminant, type Moments, type Noised } from './discriminant.ts';
+import { asAnswered, designIn, momentsIn, withoutNoise, type Design } from './moments.ts';
+
+const NOTES = [
+  'The model ranks people. Its coefficients have no intervals, and its score is only roughly a probability.',
+  'The intervals of counts and means cover noise alone. People with a NULL are left out.',
+];
+const NO_INFERENCE = { incomplete: null, coefficients: [], curves: [] };
+
+const meanIn = (term: ModelTerm, { value, deviation }: Noised): Estimate => {
+  const { low, width } = extentOf(term);
+  return mapped(around(value, deviation), (share) => low + width * Math.min(1, Math.max(0, share)));
+};
+
+const problemsOf = ({ label, terms }: Design, { isClear, hiddenTerms }: Discriminant): string[] => {
+  const hidden = hiddenTerms.map((i) => termName(terms[i]!)).join(', ');
+  const unclear = `Noise and chance may explain how the people with ${label} differ. Select other features, or raise the budget.`;
+  const collinear = `Noise hides the spread of ${hidden}. Leave out what nearly repeats a feature or the label, narrow the ranges, or raise the budget.`;
+  return [...(isClear ? [] : [unclear]), ...(hidden ? [collinear] : [])];
+};
+
+const statisticsOf = (design: Design, moments: Moments | undefined): ModelStatistics => {
+  const { label, terms } = design;
+  if (!moments) {
+    const problem = `Too few people have ${label}, or too few lack it. Ask for the overlap with --usage training, to see how many match and consent.`;
+    return { ...NO_INFERENCE, people: null, trusted: false, problems: [problem] };
+  }
+  const { yes, no } = moments;
+  const found = discriminantOf(moments);
+  const extents = terms.map(extentOf);
+  const coefficients = found.coefficients.map((scaled, i) => scaled / extents[i]!.width);
+  const lows = extents.map(({ low }) => low);
+  const ofYes = meansOf(yes);
+  const ofNo = meansOf(no);
+  const problems = problemsOf(design, found);
+  return {
+    ...NO_INFERENCE,
+    trusted: problems.length === 0,
+    problems,
+    people: noisedCount(yes.people.value + no.people.value, Math.hypot(yes.people.deviation, no.people.deviation)),
+    lookalike: {
+      labelled: noisedCount(yes.people.value, yes.people.deviation),
+      terms: terms.map((term, i) => ({
+        term: termName(term),
+        coefficient: coefficients[i]!,
+        labelled: meanIn(term, ofYes[i]!),
+        others: meanIn(term, ofNo[i]!),
+      })),
+    },
+    model: { kind: 'logistic', label, terms, intercept: found.intercept - inner(coefficients, lows), coefficients },
+  };
+};
+
+/** Undefined unless the answer is to the statement that `planLookalike` writes. */
+export const lookalikeOf = ({ tables: [table], warnings, tasks, trial }: PrintableAnswer): FitAnswer | undefined => {
+  const design = table && designIn(table.sql);
+  if (!design) return undefined;
+  const { sql, result, notes } = table;
+  return {
+    warnings,
+    tasks,
+    sql,
+    fit: { kind: 'logistic', label: design.label },
+    statistics: statisticsOf(design, momentsIn(result, design, asAnswered)),
+    notes: [...NOTES, ...notes],
+    ...(trial && { trial, withoutNoise: statisticsOf(design, momentsIn(result, design, withoutNoise)) }),
+  };
+};

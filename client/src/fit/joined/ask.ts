@@ -1,0 +1,89 @@
+/** Quotes and asks a lookalike's join, of a group or of a trial. */
+import { formatEpsilon } from '@scs/protocol/core';
+import type { AskOptions, FitOptions } from '../../api.ts';
+import { UsageError } from '../../errors.ts';
+import { epsilonFor } from '../../sql/asking/request.ts';
+import { evenBudget, sharesOf, unitNoise } from '../../sql/asking/budget.ts';
+import type { Preparation } from '../../sql/asking/preparation.ts';
+import { leftOutWarnings, peopleOf } from '../../sql/asking/quote-context.ts';
+import type { Quote } from '../../sql/asking/quote.ts';
+import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
+import type { Report } from '../../sql/planner/model.ts';
+import type { SqlSource } from '../../sql/planner/refusal.ts';
+import type { FitAnswer } from '../answer.ts';
+import { namesBudget, tooFewWarning, type FitQuote } from '../quote.ts';
+import { lookalikeOf } from './answer.ts';
+
+interface Asker {
+  quote(source: SqlSource, options: AskOptions): Promise<Quote>;
+  ask(source: SqlSource, options: AskOptions & { onQuote: (quote: Quote) => void }): Promise<PrintableAnswer>;
+}
+
+/** The forecast assumes these. The spread is a term's own deviation, as a share of its range. */
+const SPREAD = 0.1;
+const LABELLED = 0.05;
+const ASSUMES =
+  'the label is true of one person in twenty, the groups lie a standard deviation apart, and each feature varies by a tenth of its range';
+
+/** With so many people, noise is half of the groups' distance and of the least variance. */
+const peopleNeeded = ({ report, budgetRequest, known, setting }: Preparation): number => {
+  const shares = sharesOf(report.statements);
+  const [ofSums = 0, ofProducts = 0] = shares.map(({ aggregate, share }) => {
+    const { rho, sum } = evenBudget(aggregate, share * budgetRequest.rho, known, setting).sums.at(-1)!;
+    return unitNoise(rho, setting.draws) * sum.sensitivity;
+  });
+  const terms = shares[0]!.aggregate.sums.length - 1;
+  const forEachTerm = Math.max(ofSums / (SPREAD * LABELLED), Math.hypot(ofSums, ofProducts) / SPREAD ** 2);
+  return Number((2 * Math.sqrt(terms) * forEachTerm).toPrecision(2));
+};
+
+const asFitQuote = (
+  { today, statements }: Report,
+  { preparation, quoteContext, cost, obstacle, isStored }: Quote,
+): FitQuote => {
+  const needed = peopleNeeded(preparation);
+  const most = peopleOf(quoteContext)?.most ?? Infinity;
+  return {
+    planned: { today, training: { rounds: 1 } },
+    noise: { vaults: quoteContext.vaults.length },
+    quoteContext,
+    cost,
+    obstacle,
+    forecast: { peopleNeeded: needed, forecasts: [], assumes: ASSUMES },
+    warnings: [
+      ...statements.flatMap(({ warnings }) => warnings),
+      ...leftOutWarnings(quoteContext),
+      ...(most < needed && !isStored ? [tooFewWarning(needed, most)] : []),
+    ],
+  };
+};
+
+const askOptionsOf = async (asker: Asker, { source }: Report, given: FitOptions): Promise<AskOptions> => {
+  if ((given.usage ?? 'training') !== 'training')
+    throw new UsageError(
+      'A fit across Vaults is for the usage training, which each Vault must offer. Leave out --usage.',
+    );
+  // The report's text holds its lookups already.
+  const options = { ...given, usage: 'training', lookups: undefined } as const;
+  if (namesBudget(given)) return options;
+  // A report would aim at an error of 5 % in each sum, which ruins a covariance.
+  const { preparation } = await asker.quote(source, options);
+  return { ...options, epsilon: formatEpsilon(epsilonFor(preparation.budgetRequest.maxRho)) };
+};
+
+/** Pays nothing. Throws ScsError. */
+export const quoteLookalike = async (asker: Asker, report: Report, options: FitOptions): Promise<FitQuote> =>
+  asFitQuote(report, await asker.quote(report.source, await askOptionsOf(asker, report, options)));
+
+/** Throws ScsError. */
+export const askLookalike = async (
+  asker: Asker,
+  report: Report,
+  { onQuote, ...options }: FitOptions & { readonly onQuote?: ((quote: FitQuote) => void) | undefined },
+): Promise<FitAnswer> => {
+  const answer = await asker.ask(report.source, {
+    ...(await askOptionsOf(asker, report, options)),
+    onQuote: (quote) => onQuote?.(asFitQuote(report, quote)),
+  });
+  return lookalikeOf(answer)!;
+};

@@ -1,0 +1,78 @@
+/** Plans a fit whose statement matches people across Vaults, as one join (ADR 0126). */
+import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
+import type { FitSpec } from '@scs/protocol/plan';
+import { tablesOf } from '@scs/protocol/sql';
+import { identifierIn } from '../../sql/planner/bind/join-identifier.ts';
+import type { Report } from '../../sql/planner/model.ts';
+import { parseStatements } from '../../sql/planner/parse/parse.ts';
+import { signedText } from '../../sql/planner/parse/signed-text.ts';
+import { planReport } from '../../sql/planner/plan-report.ts';
+import { planRows, type RowColumn } from '../../sql/planner/plan-rows.ts';
+import { Refusal, SqlError, type SqlSource } from '../../sql/planner/refusal.ts';
+import type { Postgres } from '../../sql/postgres.ts';
+import { checkDistinct, fitSpecOf, modelColumns } from '../plan-fit.ts';
+import { featureTerms } from '../terms.ts';
+import { MAX_JOINED_TERMS, momentsSql } from './moments.ts';
+
+/** The product of two wider numbers could saturate in the joiner. */
+const WIDEST = 1e7;
+
+const matchingIn = (
+  source: SqlSource,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today: string | undefined,
+): { readonly identifier: Identifier; readonly text: string } | undefined => {
+  const signed = signedText(source, postgres, today);
+  try {
+    const [first] = parseStatements(signed.source.text, postgres);
+    const identifier = first && identifierIn(first.select, tablesOf(catalogue));
+    return identifier && { identifier, text: first.text };
+  } catch (error) {
+    throw error instanceof Refusal ? signed.locate(error) : error;
+  }
+};
+
+const checkWhole = ({ name, values: { type, low, high }, refusal }: RowColumn): void => {
+  if (type === 'decimal')
+    throw refusal(
+      'SqlUnsupported',
+      `Across Vaults, ${name} must be a whole number. Count it in a smaller unit, as in sum(round(price * 100)).`,
+    );
+  if (type === 'integer' && high - low > WIDEST)
+    throw refusal(
+      'SqlUnsupported',
+      `Across Vaults, the range of ${name} is at most ten million wide. Lower its limit.`,
+    );
+};
+
+/** Undefined unless the statement uses an identifier. Throws SqlError or UsageError. */
+export const planLookalike = (
+  source: SqlSource,
+  options: FitSpec,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today?: string,
+): Report | undefined => {
+  const fit = fitSpecOf(options);
+  const matching = matchingIn(source, catalogue, postgres, today);
+  if (!matching) return undefined;
+  const rows = planRows(source, catalogue, postgres, today, { matchedBy: matching.identifier });
+  if (fit.kind !== 'logistic')
+    throw rows.refusal(
+      'SqlUnsupported',
+      `Only fit logistic matches people across Vaults. For fit ${fit.kind}, read the tables of one Vault.`,
+    );
+  if (fit.rounds !== undefined)
+    throw rows.refusal('SqlUnsupported', 'A fit across Vaults is one Task. Leave out --rounds.');
+  checkDistinct(rows.columns);
+  const columns = modelColumns(rows, fit, MAX_JOINED_TERMS).map(({ description }) => description);
+  for (const column of rows.columns) checkWhole(column);
+  const text = momentsSql(matching.text, { label: columns.at(-1)!.name, terms: featureTerms(columns) });
+  try {
+    return { ...planReport({ name: source.name, text }, catalogue, postgres), today: rows.today };
+  } catch (error) {
+    // Its place would lie in a text that the user has not seen.
+    throw error instanceof SqlError ? rows.refusal('SqlUnsupported', error.reason) : error;
+  }
+};
