@@ -7,6 +7,7 @@ import { chain } from './chain.ts';
 import { agreement } from './agreement.ts';
 import { compute } from './compute/benchmark.ts';
 import { dividends } from './dividends.ts';
+import { fits } from './fits/benchmark.ts';
 import { joins } from './joins/benchmark.ts';
 import { lookalike } from './joins/lookalike.ts';
 import { latency } from './latency.ts';
@@ -70,6 +71,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
   sums         ten outputs committed, masked, added and proven, beside Flower's SecAgg+
   noise        the error of a count over 3 to 1,000 Vaults, with whole and with shared noise, beside a trusted curator
+  fits         coverage and width of regressions and survival curves, beside statsmodels and lifelines
   training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
   receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
   start        the plugin's start, beside bare Node; takes OTHER_PLUGIN=FILE, another build to compare with
@@ -157,6 +159,7 @@ const main = async (): Promise<void> => {
     compute: () => compute(values.quick),
     sums: () => sums(values.quick),
     noise: () => noise(values.quick),
+    fits: () => fits(values.quick ? 8 : 600),
     training: () => training(values.quick),
     receipts: () => receipts(values.quick),
     start: () => pluginStart(values.quick),
@@ -183,6 +186,7 @@ const main = async (): Promise<void> => {
       'sql-keys',
       'sql-year',
       'noise',
+      'fits',
       'lookalike',
     ].includes(name)
       ? recordUntimed

@@ -79,9 +79,11 @@ const curveLines = ({ curves, logRank }: FitStatistics, by: string, at: number):
 const lastCommonTime = (curves: readonly SurvivalCurve[]): number =>
   Math.min(...curves.map(({ points }) => points.length)) - 1;
 
-const survivalSections = ({ fit: { time = '', by = '' }, statistics, withoutNoise }: FitAnswer): string[][] => {
+const survivalSections = ({ fit: { time = '', by = '', until }, statistics, withoutNoise }: FitAnswer): string[][] => {
   const { curves } = statistics;
-  const at = lastCommonTime([...curves, ...(withoutNoise?.curves ?? [])]);
+  const last = lastCommonTime([...curves, ...(withoutNoise?.curves ?? [])]);
+  // Few people are left at the end of a range, but --until names the time that matters.
+  const at = until === undefined ? Math.ceil(last / 2) : last;
   return [
     curves.length > 0 ? [...curveChart(curves, time), '', ...curveLines(statistics, by, at)] : [],
     withoutNoise?.curves.length ? ['Without noise:', ...curveLines(withoutNoise, by, at)] : [],
@@ -98,7 +100,7 @@ const TITLES = {
 const summaryLines = ({ fit: { kind, label, event }, statistics, withoutNoise }: FitAnswer): string[] => {
   const { people, incomplete, auc } = statistics;
   const title = statistics.lookalike ? 'Linear discriminant of' : TITLES[kind];
-  const leftOut = incomplete ? `, without ${countText(incomplete)} who have a NULL` : '';
+  const leftOut = incomplete ? `. Left out for a NULL: ${countText(incomplete)}` : '';
   const plainAuc = withoutNoise?.auc ? `, and ${withoutNoise.auc.value} without noise` : '';
   return [
     ...(people ? [`${title} ${label ?? event}, over ${countText(people)} people${leftOut}.`] : []),
