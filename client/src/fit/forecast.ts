@@ -56,7 +56,7 @@ const halfWidthsOf = ({ columns }: FitDesign, { coefficients, curves }: FitStati
 /** Subjects times epsilon, for a dozen features in three Vaults. */
 const NEEDED = { logistic: 1000, items: 1000, trees: 2000 } as const;
 
-/** The rule of thumb for models without intervals: with so many people, noise hardly weakens them. */
+/** A rule of thumb: with so many people, noise hardly weakens a model that only predicts. */
 export const subjectsNeededFor = (
   kind: keyof typeof NEEDED,
   features: number,

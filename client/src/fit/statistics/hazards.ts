@@ -21,7 +21,7 @@ interface Comparison {
   readonly ends: readonly number[];
   /** The log of the hazard ratio of each group but the first. */
   readonly logRatios: Vector;
-  /** Cox's model takes a person with an event to be at risk for half of its step, as Efron's does. */
+  /** In Cox's model, a person with an event is at risk for half of its step (Efron 1977). */
   readonly isCox: boolean;
 }
 

@@ -47,7 +47,7 @@ export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, leas
       return [byCensored, byCensored - (i <= at ? 1 / survivors[i]! : 0)];
     });
     const relative = Math.max(greenwood[at]!, 0) + noise ** 2 * sum(slopes.map((slope) => slope ** 2));
-    // Greenwood's formula gives no width before the first event, so two more events are allowed for.
+    // Greenwood's formula gives no width before the first event, so this allows for two more.
     const unseen = 2 * ((curve[at - 1] ?? 1) / atRisk[at]!) ** 2;
     const estimate = around(Math.min(value, 1), Math.sqrt(curve[at]! ** 2 * relative + unseen));
     return { time: times[at]!, ...mapped(estimate, (share) => Math.min(Math.max(share, 0), 1)) };

@@ -45,7 +45,7 @@ const encoderOf = ({ columns, training }: FitDesign): ((row: PlainRow) => Int32A
 
 const VAULTS = 3;
 
-/** `rho` is the cost in each of three Vaults. The noise is normal, and without `rho` there is none. */
+/** `rho` is the cost in each of three Vaults. Without it, there is no noise. */
 export const fitRows = (
   design: FitDesign,
   rows: readonly PlainRow[],

@@ -7,7 +7,7 @@ import { clamp, type Measured } from './estimator.ts';
 import { isIndicator, type RegressionParameters } from './standardize.ts';
 import { eigenpairs, fromTriangle, quadraticForm, times, withEigenvalues, type Vector } from './symmetric.ts';
 
-/** Returns 1 / (1 + exp(-score)). `Math.exp` may differ between builds, so this squares a series. */
+/** Returns 1 / (1 + exp(-score)) by a series, because `Math.exp` may differ between builds. */
 export const logisticCurve = (score: number): number => {
   const t = -clamp(score, -30, 30) / 1024;
   let power = 1 + t * (1 + (t / 2) * (1 + (t / 3) * (1 + (t / 4) * (1 + t / 5))));

@@ -85,14 +85,22 @@ const residualOf = (training: PlanTraining, { columns, coefficients }: Regressio
   };
 };
 
+/** The sum of y^2 only gives the residuals' variance, so it leaves its budget to the others. */
+const SQUARE_WEIGHT = 0.4;
+
 const productSegment = (training: PlanTraining): RealSegment =>
   realSegment(triangleSize(sizeOf(training) + 1), 1, (parameters) => {
     const { columns } = fromParameters(parameters);
     const standardized = standardizer(training, columns);
     const reach = reachOf(columns.at(-1)!);
+    const ofFeatures = maxSquaredNorm(training, columns);
+    const ofSquare = SQUARE_WEIGHT * reach * reach;
     return {
-      norm: maxSquaredNorm(training, columns) + reach * reach,
-      write: (row, into) => writeProducts(standardized(row), completeness(training, row), into),
+      norm: Math.sqrt(ofFeatures * (ofFeatures + 2 * reach * reach) + ofSquare * ofSquare),
+      write: (row, into) => {
+        writeProducts(standardized(row), completeness(training, row), into);
+        into[into.length - 1]! *= SQUARE_WEIGHT;
+      },
     };
   });
 
@@ -145,7 +153,7 @@ const meatSegment = (training: PlanTraining): RealSegment =>
   );
 
 /** The label's part of the products' norm, beside the features'. It makes the noise about least. */
-const LABEL_WEIGHT = 0.6;
+const LABEL_WEIGHT = 0.8;
 
 /** The parameters of the model without features. `found` are the columns of the first round. */
 const firstParameters = (training: PlanTraining, found: readonly Standardization[]): number[] => {
@@ -183,7 +191,7 @@ const linearSums = (training: PlanTraining, { parameters }: ModelState, totals: 
     start: range(size).fill(0),
     gradient: { values: products[size]!.slice(0, size), noise: noise / Math.SQRT2 },
     hessian: { values: toTriangle(products.slice(0, size).map((row) => row.slice(0, size))), noise },
-    labelSquares: { values: values.slice(-1), noise },
+    labelSquares: { values: [values.at(-1)! / SQUARE_WEIGHT], noise: noise / SQUARE_WEIGHT },
   };
 };
 
