@@ -39,6 +39,7 @@ export const ownQuestion = async (
   const { group, as } = scene;
   const [kubectl, kubeconfig] = [await ensureKubectl(), join(group.folder, 'roastery.kubeconfig')];
   copyFileSync(as.roastery, kubeconfig);
+  copyFileSync(as.stranger, join(group.folder, 'stranger.kubeconfig'));
   await run(kubectl, ['--kubeconfig', kubeconfig, 'config', 'set-context', '--current', '--namespace=roastery']);
   return `cd ${group.folder}
 export PATH=$PWD/bin:${dirname(kubectl)}:$PATH

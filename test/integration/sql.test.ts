@@ -12,7 +12,6 @@ import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { API_VERSION } from '@scs/protocol/resources';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
-import { fitScenes } from './sql/fits.ts';
 import { forJoins, joinScenes } from './sql/joins.ts';
 import { libraryScenes } from './sql/library.ts';
 import { manyVaultsScenes } from './sql/many-vaults.ts';
@@ -162,7 +161,6 @@ test("an audience by a model's score is kept, replays byte for byte, and verifie
   expect(await system.command(['verify', 'likely'])).toMatch(/^ok +sql +recomputation/m);
 });
 
-fitScenes(() => system);
 libraryScenes(() => system);
 weeklyReportScene(() => system);
 serveScenes(() => system);

@@ -1,4 +1,4 @@
-/** A fit of each kind, as the plugin plans it. Ann's purchases put her into a corner of the ranges. */
+/** A fit of each kind, as the plugin plans it. Ann lies in a corner of the ranges. */
 import type { FitSpec } from '@scs/protocol/plan';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';

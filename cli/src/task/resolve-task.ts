@@ -404,7 +404,7 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
     ...(plan.crossed ?? []).map(({ column, domain }) =>
       line('across', `${column}, from the subject's records of ${domain}`),
     ),
-    ...(plan.sql ? [] : countedLines(plan)),
+    ...(plan.sql && !trainingOf(plan.compute) ? [] : countedLines(plan)),
     ...(plan.measures ?? []).map((measure) => line('measure', measureText(measure))),
     ...(plan.audience
       ? [line('audience', `kept by each Vault for ${plan.audience.expiresSeconds} s, for its operator alone`)]

@@ -1,4 +1,4 @@
-/** How often the intervals of fits hold the truth, and their width, beside statsmodels and lifelines. */
+/** The coverage and the width of the intervals of fits, beside statsmodels and lifelines. */
 import { join } from 'node:path';
 import * as z from 'zod';
 import { range, stepsOf } from '@scs/protocol/plan';
@@ -22,18 +22,27 @@ const PeerFit = z.object({
 type PeerFit = z.infer<typeof PeerFit>;
 
 /** Curves are compared at each fifth of their length. */
-const timesOf = ({ design: { columns: [time] } }: Population): number[] =>
+const timesOf = ({
+  design: {
+    columns: [time],
+  },
+}: Population): number[] =>
   time?.step ? [1, 2, 3, 4].map((fifths) => Math.round((stepsOf(time) * fifths) / 5) * Number(time.step)) : [];
 
 const peerFits = async (all: readonly Population[]): Promise<PeerFit[]> => {
   const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PEERS) };
-  const input = JSON.stringify(all.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) })));
+  const input = JSON.stringify(
+    all.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) })),
+  );
   const printed = await run('python3', [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 600_000 });
   return z.array(PeerFit).parse(JSON.parse(printed));
 };
 
 /** In the peers' order. */
-const numbersOf = ({ coefficients, curves }: FitStatistics, times: readonly number[]): Record<string, readonly (Estimate | undefined)[]> => ({
+const numbersOf = (
+  { coefficients, curves }: FitStatistics,
+  times: readonly number[],
+): Record<string, readonly (Estimate | undefined)[]> => ({
   coefficients,
   curves: curves.flatMap(({ points }) => times.map((time) => points.find((point) => point.time === time))),
   medians: curves.map(({ median }) => median),
@@ -47,18 +56,35 @@ const percent = (held: readonly boolean[]): string =>
 const ratioText = (ratio: number): string => (ratio < Infinity ? ratio.toFixed(2) : 'unbounded');
 const namedNumbers = ({ numbers }: PeerFit) => Object.entries(numbers).filter(([, truths]) => truths.length > 0);
 
-const sampledRows = async (population: Population, peer: PeerFit, people: number, runs: number): Promise<string[][]> => {
+const sampledRows = async (
+  population: Population,
+  peer: PeerFit,
+  people: number,
+  runs: number,
+): Promise<string[][]> => {
   const { name, design, rows } = population;
   const fits: FitStatistics[] = [];
   const uniform = seededUniform(people);
   for (const seed of range(runs))
-    fits.push(await fitRows(design, range(people).map(() => rows[Math.floor(uniform() * rows.length)]!), RHO, seed));
+    fits.push(
+      await fitRows(
+        design,
+        range(people).map(() => rows[Math.floor(uniform() * rows.length)]!),
+        RHO,
+        seed,
+      ),
+    );
   return namedNumbers(peer).map(([what, truths]) => {
     const found = fits.map((fit) => numbersOf(fit, timesOf(population))[what]!);
     const held = found.flatMap((numbers) =>
-      truths.flatMap(({ value }, i) => (widthOf(numbers[i]) < Infinity ? [numbers[i]!.low <= value && value <= numbers[i]!.high] : [])),
+      truths.flatMap(({ value }, i) =>
+        widthOf(numbers[i]) < Infinity ? [numbers[i]!.low <= value && value <= numbers[i]!.high] : [],
+      ),
     );
-    const ratios = truths.map((truth, i) => median(found.map((numbers) => widthOf(numbers[i]))) / (widthOf(truth) * Math.sqrt(rows.length / people)));
+    const ratios = truths.map(
+      (truth, i) =>
+        median(found.map((numbers) => widthOf(numbers[i]))) / (widthOf(truth) * Math.sqrt(rows.length / people)),
+    );
     return [
       `${name}: ${what}`,
       people.toLocaleString('en-US'),
@@ -78,7 +104,12 @@ const agreementRows = async (population: Population, peer: PeerFit): Promise<str
     `${(100 * Math.max(...ratios.map((ratio) => Math.abs(ratio - 1)))).toPrecision(2)} %`,
   ];
   return [
-    ...namedNumbers(peer).map(([what, truths]) => row(what, truths.map(({ value }, i) => numbers[what]![i]!.value / value))),
+    ...namedNumbers(peer).map(([what, truths]) =>
+      row(
+        what,
+        truths.map(({ value }, i) => numbers[what]![i]!.value / value),
+      ),
+    ),
     ...(peer.logRank ? [row('log-rank statistic', [ours.logRank!.chiSquare / peer.logRank])] : []),
   ];
 };

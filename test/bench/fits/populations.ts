@@ -42,7 +42,11 @@ const flchain = async (): Promise<Population[]> => {
         design: designOf('linear', ...features, numeric('kappa', 0, mostKappa)),
         rows: rowsWith(({ kappa }) => Math.min(kappa, mostKappa)),
       },
-      { name: `logistic, ${name}`, design: designOf('logistic', ...features, listed('died')), rows: rowsWith(({ died }) => died) },
+      {
+        name: `logistic, ${name}`,
+        design: designOf('logistic', ...features, listed('died')),
+        rows: rowsWith(({ died }) => died),
+      },
     ];
   };
   return [
@@ -57,10 +61,12 @@ const flchain = async (): Promise<Population[]> => {
 };
 
 export const populations = async (): Promise<Population[]> => [
-  ...Object.entries({ linear: bloodPressure, logistic: mortality, survival: followUp }).map(([kind, { design, sample }]) => ({
-    name: `${kind}, generated`,
-    design,
-    rows: sample(GENERATED_PEOPLE, 1),
-  })),
+  ...Object.entries({ linear: bloodPressure, logistic: mortality, survival: followUp }).map(
+    ([kind, { design, sample }]) => ({
+      name: `${kind}, generated`,
+      design,
+      rows: sample(GENERATED_PEOPLE, 1),
+    }),
+  ),
   ...(await flchain()),
 ];

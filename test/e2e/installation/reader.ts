@@ -13,7 +13,7 @@ export const aReadersShell = async (): Promise<Shell> => {
   const { group, kubeconfig, as, chainUrl } = system;
   const cwd = await mkdtemp(join(tmpdir(), 'scs-reader-'));
   await symlink(join(group.folder, 'keys'), join(cwd, 'keys'));
-  await copyFile(as.roastery, join(cwd, 'roastery.kubeconfig'));
+  for (const [name, file] of Object.entries(as)) await copyFile(file, join(cwd, `${name}.kubeconfig`));
   const programs = [group.bin, dirname(await ensureKubectl()), dirname(process.execPath)];
   const env = {
     HOME: homedir(),

@@ -8,17 +8,20 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { usages } from '@scs/protocol/governance';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import type { PlainFit } from '@scs/client';
 import { enterprises } from '../../demo/data.ts';
 import { decide } from '../../demo/joining.ts';
 import { asRoastery, sqlAnswersOf } from '../../demo/report.ts';
 import { COLD, followToEnd } from '../../demo/scenario.ts';
+import { until } from '../../demo/system.ts';
 import { runBlock, shellBlocksOf, type Shell } from '../../group/shell-blocks.ts';
+import { expectFitsNearTruth } from '../examples/hospital-fits.ts';
 import { expectStudyNearTruth, FILES, README } from '../examples/hospitals.ts';
 import { aReadersShell, closeVaults } from '../installation/reader.ts';
 import { scene } from '../installation/scene.ts';
 import { configure, PATIENCE_MS, system } from '../installation/system.ts';
 
-const STEPS = ['generate', 'try', 'vote', 'import', 'ask'] as const;
+const STEPS = ['generate', 'try', 'vote', 'import', 'ask', 'fit'] as const;
 
 /** The demo's budgets come back with each epoch, and this group's only by a vote. */
 const replenishWithTheEpoch = async (): Promise<void> => {
@@ -67,5 +70,38 @@ export const hospitals = scene('three hospitals', () => {
     expect(await asRoastery(system, 'verify', 'task/study', '--chain-url', `${system.chainUrl}/v1`)).toMatch(
       /^ok +chain /m,
     );
+  });
+
+  test('I1, H3: a regression and two curves are near their truth, stand a challenge, and verify', async () => {
+    const asStranger = (command: string): Promise<string> =>
+      runBlock(
+        `kubectl symphony ${command} -n roastery --kubeconfig stranger.kubeconfig --keys keys/submitter-stranger`,
+        shell,
+      );
+    const challenged = async (round: string): Promise<string> => {
+      const digestOf = async () =>
+        (await system.kubectl(
+          'get',
+          'task',
+          round,
+          '-n',
+          'roastery',
+          '--ignore-not-found',
+          '-o',
+          'jsonpath={.status.result.digest}',
+        )) || undefined;
+      await until(`the result of ${round}`, PATIENCE_MS, digestOf);
+      return asStranger(`challenge task/${round} --vault cedar/hospital --reason Surprising`);
+    };
+    // The window is a few seconds here, so the challenge can't wait for the end of the fit.
+    const [printed, verdict] = await Promise.all([run('fit'), challenged('risk-round-04')]);
+    expect(printed).toMatch(/odds ratio[^]*● F +○ M[^]*^Log-rank test/m);
+    expect(verdict).toMatch(/^not_confirmed .* byte for byte/m);
+    const settled = async (name: string): Promise<PlainFit> => {
+      expect((await followToEnd(system, name, PATIENCE_MS)).status?.state).toBe('completed');
+      expect(await asStranger(`verify task/${name}`)).toMatch(/^ok +model [^]*^ok +sql /m);
+      return JSON.parse(await asStranger(`result task/${name} -o json`)) as PlainFit;
+    };
+    expectFitsNearTruth(await settled('risk'), await settled('survival'));
   });
 });

@@ -8,18 +8,22 @@ import { repository } from '../../demo/folders.ts';
 import { pythonEnvironment } from '../../python/environment.ts';
 import type { ConsoleSystem } from '../console/system.ts';
 
-export const pythonScene = (system: () => ConsoleSystem): void => {
-  test("Python asks, explains and verifies under a cap, by the notebook's cells", async () => {
-    const { at, kubeconfig } = system();
-    system().group.chain.deposit(actorKey('roastery').address, parseSym('50'));
-    const group = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
-    const env = { ...(await pythonEnvironment(at('kubectl-symphony'))), ...group };
-    const file = join(repository, 'python/tests/with_group.py');
-    const { code, stdout, stderr } = await tryRun('python3', ['-m', 'pytest', '--quiet', file], {
-      cwd: repository,
-      env,
-      timeoutMs: 300_000,
-    });
-    expect(code, stdout + stderr).toBe(0);
+/** Runs a file of python/tests, and returns what pytest printed if it fails. */
+export const pythonFailure = async (system: ConsoleSystem, name: string): Promise<string | undefined> => {
+  const { at, kubeconfig } = system;
+  system.group.chain.deposit(actorKey('roastery').address, parseSym('50'));
+  const group = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
+  const env = { ...(await pythonEnvironment(at('kubectl-symphony'))), ...group };
+  const file = join(repository, 'python/tests', name);
+  const { code, stdout, stderr } = await tryRun('python3', ['-m', 'pytest', '--quiet', file], {
+    cwd: repository,
+    env,
+    timeoutMs: 300_000,
   });
+  return code === 0 ? undefined : stdout + stderr;
+};
+
+export const pythonScene = (system: () => ConsoleSystem): void => {
+  test("Python asks, explains and verifies under a cap, by the notebook's cells", async () =>
+    expect(await pythonFailure(system(), 'with_group.py')).toBeUndefined());
 };

@@ -1,0 +1,24 @@
+/** Holds the fits of examples/hospitals against statsmodels and lifelines on its files. */
+import { expect } from 'vitest';
+import type { Estimate, PlainFit } from '@scs/client';
+
+/** The generator makes the same patients each time. */
+const COEFFICIENTS = [-7.2201, 0.0661, 0.3934, 0.7933];
+const SURVIVAL_AT_1000 = [0.9369, 0.8963];
+const HAZARD_RATIO = 1.682;
+
+/** The interval must be narrow, and the truth within six of its standard errors. */
+const expectNear = (estimate: Estimate | undefined, truth: number, relativeWidth: number): void => {
+  const { value = 0, low = 0, high = 0 } = estimate ?? {};
+  expect(high - low).toBeLessThan(relativeWidth * Math.abs(truth));
+  expect(Math.abs(value - truth)).toBeLessThan(1.5 * (high - low));
+};
+
+export const expectFitsNearTruth = (risk: PlainFit, survival: PlainFit): void => {
+  expect(risk.problems).toEqual([]);
+  for (const [i, truth] of COEFFICIENTS.entries()) expectNear(risk.coefficients[i], truth, 0.8);
+  for (const [i, truth] of SURVIVAL_AT_1000.entries())
+    expectNear(survival.curves[i]?.points.find(({ time }) => time === 1000), truth, 0.04);
+  expectNear(survival.curves[1]?.hazardRatio, HAZARD_RATIO, 0.3);
+  expect(survival.logRank?.p).toBeLessThan(0.001);
+};
