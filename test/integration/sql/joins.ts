@@ -2,12 +2,11 @@
  * The statements of examples/campaign-lift, from the plugin through masters, four Vaults, their
  * slices and a joiner. DuckDB runs the same text on the pooled rows for the truth.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { PlainFit } from '@scs/client';
 import { openResult } from '@scs/client/internal/result/open-result.ts';
 import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
 import type { EnclaveSession } from '@scs/enclave-sidecar/internal/session.ts';
@@ -32,6 +31,7 @@ import { connectTo } from '../../sql/serve/served.ts';
 import type { ConsoleSystem, SystemOptions } from '../console/system.ts';
 import { until } from '../masters/group.ts';
 import { serveEnterprise } from '../../group/enterprise.ts';
+import { lookalikeScenes } from './lookalikes.ts';
 import { servePlugin } from './served-plugin.ts';
 
 const [BRAND, CLUB] = ['brand.contact', 'alder/club'];
@@ -224,61 +224,7 @@ export const joinScenes = (systemOf: () => ConsoleSystem, ending: AsyncDisposabl
       expect(truths).toHaveLength(3);
     });
 
-    test('a lookalike model holds the truth, replays, verifies, and selects an audience', async () => {
-      const young = "bool_or(age_group = 'under_45') AS young FROM retail.purchase GROUP BY 1";
-      const fit = [
-        'fit',
-        'logistic',
-        '--label',
-        'member',
-        `SELECT email, email IN (SELECT email FROM ${BRAND}) AS member, ${young}`,
-      ];
-      await expect(command(...fit, '--usage', 'analytics')).rejects.toThrow('is for the usage training');
-      const isThere = async () => (await systemOf().tasks()).some(({ metadata }) => metadata.name === 'alike');
-      const [fitted, verdict] = await Promise.all([
-        command(...fit, '--name', 'alike', '-o', 'json'),
-        until('its Task is there', isThere, 60_000).then(() =>
-          command('challenge', 'task/alike', '--reason', 'Too young.'),
-        ),
-      ]);
-      const { lookalike } = JSON.parse(fitted) as PlainFit;
-      expect(verdict).toMatch(/^not_confirmed .*the joiner.* byte for byte/m);
-      // The list has 1,620 shoppers who may be matched, and 720 of them are young.
-      expect(Math.abs(lookalike!.terms[0]!.labelled.value - 720 / 1620)).toBeLessThan(0.06);
-      expect(await command(...fit)).toContain('Stored result of task/alike');
-
-      const file = systemOf().at('alike.json');
-      writeFileSync(file, await command('result', 'alike', '-o', 'model'));
-      const audience = `SELECT subject FROM (SELECT subject, ${young}) shopper WHERE score(member) > 0.7`;
-      const { cells } = JSON.parse(
-        await command('audience', audience, '--model', `member=${file}`, '--epsilon', '0.2', '-o', 'json'),
-      );
-      // In each retailer's Vault, 120 young households consent to marketing.
-      expect(Math.abs(Number(cells[0].count) - 360)).toBeLessThan(100);
-      await until(
-        'it is shown as settled',
-        async () => (await command('status', 'alike')).includes('completed'),
-        60_000,
-      );
-      expect(await command('verify', 'alike')).toMatch(/^ok +sql +recomputation/m);
-    });
-
-    test("the example's lookalike model and its audience can be asked", async () => {
-      const fit = ['fit', 'logistic', '--label', 'chosen', '-f', example('lookalike.sql'), '--explain'];
-      expect(await command(...fit)).toMatch(/10% of your budget for training[^]*people needed/);
-      const terms = [
-        { column: 'lines', range: [1, 1000] },
-        { column: 'coffees', range: [0, 10] },
-      ];
-      const file = systemOf().at('chosen.json');
-      writeFileSync(
-        file,
-        JSON.stringify({ kind: 'logistic', label: 'chosen', terms, intercept: -3, coefficients: [0.004, -0.01] }),
-      );
-      expect(
-        await command('audience', '-f', example('audience.sql'), '--model', `chosen=${file}`, '--explain'),
-      ).toContain('kept by each Vault');
-    });
+    lookalikeScenes(systemOf, example);
 
     test('J3, J4: attribution outlasts a slice and a joiner that die, and its replay matches', async () => {
       const doomed = new Set(['slice birch/shoppers', 'aggregator']);
