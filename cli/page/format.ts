@@ -17,3 +17,9 @@ export const formatMonth = (name: string): string =>
   new Date(name).toLocaleDateString('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
 
 export const linkTo = ({ namespace, name }: TaskName): string => `#/tasks/${namespace}/${name}`;
+
+/** Two decimals, rounded down, for a list or a headline. A smaller amount keeps its digits. */
+export const shortSym = (amount: string): string => {
+  const [whole, decimals = ''] = amount.split('.');
+  return sym(Number(amount) < 0.01 ? amount : `${whole}.${decimals.padEnd(2, '0').slice(0, 2)}`);
+};

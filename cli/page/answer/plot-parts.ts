@@ -67,7 +67,7 @@ export const valueAxis = ({ points, measure }: Figure, ticks: number) =>
     label: null,
     tickSize: 0,
     ticks: points.some(({ number }) => number) ? ticks : [],
-    tickFormat: (value: number) => shortText(value, measure),
+    tickFormat: (value: number) => shortText(value, measure, Math.max(...extentOf(points).map(Math.abs))),
   }) satisfies Plot.ScaleOptions;
 
 /** An open end runs to the edge of the chart, as a dashed line. */

@@ -14,9 +14,9 @@ const written = (value: number, { currency }: Unit, options: Intl.NumberFormatOp
   return text.replace(/^-?/, (sign) => `${sign && '−'}${currency ?? ''}`);
 };
 /** Three significant digits, as on an axis: 1.25M. */
-export const shortText = (value: number, unit: Unit): string =>
+export const shortText = (value: number, unit: Unit, largest = value): string =>
   written(value, unit, {
-    notation: Math.abs(value) >= (unit.currency === undefined ? 1e4 : 1e6) ? 'compact' : 'standard',
+    notation: Math.abs(largest) >= (unit.currency === undefined ? 1e4 : 1e6) ? 'compact' : 'standard',
     maximumSignificantDigits: 4,
   });
 /** An expected error is rounded up, so that it never looks smaller than it is. */

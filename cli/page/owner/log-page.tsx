@@ -4,7 +4,7 @@ import type { ApiProblem } from '../../src/console/api.ts';
 import type { LogFilter } from '../../src/console/owner/api.ts';
 import type { ShownUse } from '../../src/vault/log/shown-use.ts';
 import { download } from '../download.ts';
-import { formatMoment, sym } from '../format.ts';
+import { capitalizeFirst, formatMoment, shortSym, sym } from '../format.ts';
 import { FactList, Heading, LoadedView } from '../parts.tsx';
 import { callApi, useApi, type ApiOutput } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
@@ -13,6 +13,12 @@ import { Badge, stateText } from './badge.tsx';
 const NO_FILTER: LogFilter = { since: '', until: '', submitter: '', outcome: '', column: '' };
 const PAGE = 50;
 const MAX_SHOWN = 1600;
+
+/** The terms of a Task without SQL are too long for a line. */
+const gistOf = ({ class: kind, columns, tables }: ShownUse): string => {
+  const read = columns?.length ? columns.map((column) => column.split('.').at(-1)) : tables;
+  return `${capitalizeFirst(kind ?? 'task')}: reads ${read.join(', ')}`;
+};
 
 const budgetText = ({ budgetPercent, microRho }: ShownUse): string =>
   budgetPercent === null ? `rho ${Number(microRho) / 1e6}` : `${budgetPercent} %`;
@@ -50,9 +56,9 @@ const Line = ({ use }: { readonly use: ShownUse }) => {
         <summary>
           <span class="quiet">{use.time === null ? 'Time unknown' : formatMoment(use.time)}</span>
           <b>{use.submitter}</b>
-          <code>{use.statement ?? use.runs ?? use.tables.join(', ')}</code>
+          <code>{use.statement ?? gistOf(use)}</code>
           <span class="quiet amount">
-            {[use.microRho !== '0' && budgetText(use), Number(use.earnings) > 0 && sym(use.earnings ?? '')]
+            {[use.microRho !== '0' && budgetText(use), Number(use.earnings) > 0 && shortSym(use.earnings ?? '')]
               .filter(Boolean)
               .join(' · ')}
           </span>

@@ -1,7 +1,7 @@
 /** The owners' first screen: uses, earnings, budgets, consents and sources. */
 import { useState } from 'preact/hooks';
 import type { Overview, UsageBudget } from '../../src/console/owner/api.ts';
-import { capitalizeFirst, formatCount, formatMoment, number, sym } from '../format.ts';
+import { capitalizeFirst, formatCount, formatMoment, number, shortSym, sym } from '../format.ts';
 import { Card, Figure, Heading, LoadedView, StatusLine } from '../parts.tsx';
 import { useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
@@ -77,7 +77,7 @@ const Earnings = ({ overview }: { readonly overview: Overview }) => (
               <tr>
                 <td>{name}</td>
                 <td>{number(uses)}</td>
-                <td>{sym(earned)}</td>
+                <td>{shortSym(earned)}</td>
               </tr>
             ))}
           </tbody>
@@ -177,7 +177,7 @@ export const OverviewPage = ({ vault, waiting }: { readonly vault: string; reado
               <Figure value={number(overview.turnedAway)}>refused or not approved</Figure>
             </a>
             <div class="card">
-              <Figure value={sym(overview.earned)}>earned in settled fees</Figure>
+              <Figure value={shortSym(overview.earned)}>earned in settled fees</Figure>
             </div>
           </div>
           <div class="halves">
