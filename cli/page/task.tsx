@@ -91,10 +91,10 @@ const AskAgain = ({
 }: {
   readonly task: TaskView;
 }) => {
-  const { sql, usage } = spec;
+  const { sql, usage, fit } = spec;
   const draft = draftOfSpec(spec, namespace, vaults);
   const open =
-    sql === undefined ? draft && (() => openInForm(draft)) : () => openInEditor({ sql, usage, namespace, vaults });
+    sql === undefined ? draft && (() => openInForm(draft)) : () => openInEditor({ sql, usage, namespace, vaults, fit });
   return open ? <button onClick={open}>Edit and ask again</button> : null;
 };
 

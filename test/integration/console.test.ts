@@ -17,6 +17,7 @@ import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';
 import { activate } from './browser/activate.ts';
 import { cuttableProxyTo } from './console/cuttable-proxy.ts';
+import { fitTests } from './console/fit-tests.ts';
 import { ownerTests } from './console/owner-tests.ts';
 import { aWideTask } from './console/system.ts';
 import { until } from './masters/group.ts';
@@ -325,6 +326,10 @@ test('H1: a result is challenged from its page, and the page follows the review'
   );
   await page.unrouteAll({ behavior: 'ignoreErrors' });
   await expectUsable('challenge');
+});
+
+describe('fits', () => {
+  fitTests();
 });
 
 describe("the owners' console", () => {

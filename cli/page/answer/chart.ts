@@ -1,11 +1,18 @@
 /** Draws a figure, on the page or as a PNG. Plot is large, so this module is loaded separately. */
-import { plot } from '@observablehq/plot';
+import { plot, type PlotOptions } from '@observablehq/plot';
+import type { FitView } from '../../src/console/api-fit.ts';
+import { curvesPlot } from '../fit/curves-plot.ts';
 import type { Figure } from './figure.ts';
 import { PLOTS } from './plots.ts';
 
-export const draw = (figure: Figure, width: number): Element => {
+export type Drawing = Figure | NonNullable<FitView['survival']>;
+
+const optionsOf = (drawing: Drawing, width: number): PlotOptions =>
+  'curves' in drawing ? curvesPlot(drawing, width) : PLOTS[drawing.kind](drawing, width);
+
+export const draw = (figure: Drawing, width: number): Element => {
   const scales = { color: { type: 'identity' }, opacity: { type: 'identity' } } as const;
-  const chart = plot({ width, ...scales, ...PLOTS[figure.kind](figure, width) });
+  const chart = plot({ width, ...scales, ...optionsOf(figure, width) });
   chart.querySelector('style')?.remove(); // The CSP allows no inline style sheet.
   chart.setAttribute('font-size', '13');
   chart.setAttribute('aria-hidden', 'true');
@@ -13,7 +20,7 @@ export const draw = (figure: Figure, width: number): Element => {
 };
 
 /** Renders dark on white in every theme, with the title, the warnings and the notes on noise. */
-export const pngOf = async (figure: Figure, title: string, notes: readonly string[]): Promise<Blob> => {
+export const pngOf = async (figure: Drawing, title: string, notes: readonly string[]): Promise<Blob> => {
   const image = new Image();
   image.src = `data:image/svg+xml,${encodeURIComponent(new XMLSerializer().serializeToString(draw(figure, 900)))}`;
   await image.decode();

@@ -2,6 +2,7 @@
 import type { AnswerTable, AnswerView } from '../../src/console/api-sql.ts';
 import { titleOfColumns } from '../../src/console/titles.ts';
 import { download } from '../download.ts';
+import { FitCard } from '../fit/fit-card.tsx';
 import { TableCard, tileClassOf } from './table-card.tsx';
 
 /** A title that comes twice gets a number. */
@@ -10,6 +11,8 @@ export const titlesOf = (tables: readonly AnswerTable[]): string[] =>
     .map(({ title, columns }) => title ?? titleOfColumns(columns))
     .map((title, i, all) => (all.indexOf(title) < i ? `${title} (${i + 1})` : title));
 
+const toneOf = (warning: string): string => (warning.startsWith('Do not trust') ? 'bad' : 'waiting');
+
 /** `said` is a warning that the page shows already. */
 export const Warnings = ({
   warnings,
@@ -17,18 +20,22 @@ export const Warnings = ({
 }: {
   readonly warnings: readonly string[];
   readonly said?: string | undefined;
-}) => <>{warnings.map((warning) => warning !== said && <p class="verdict waiting">{warning}</p>)}</>;
+}) => <>{warnings.map((warning) => warning !== said && <p class={`verdict ${toneOf(warning)}`}>{warning}</p>)}</>;
 
 interface ReportProps {
   readonly answer: AnswerView;
   /** Sets the cards side by side. */
   readonly tiled?: boolean;
 }
-export const Report = ({ answer: { warnings, tables, origin, tasks }, tiled = tables.length > 1 }: ReportProps) => {
+export const Report = ({
+  answer: { warnings, tables, fit, origin, tasks },
+  tiled = tables.length > 1,
+}: ReportProps) => {
   const titles = titlesOf(tables);
   return (
     <>
       <div class={tiled ? 'report-tiles' : 'stack'}>
+        {fit && <FitCard fit={fit} file={tasks[0] ?? 'fit'} warnings={warnings} />}
         {tables.map((table, i) => {
           const file = `${tasks[0] ?? 'answer'}${tables.length > 1 ? `-${i + 1}` : ''}`;
           const saveCsv = () => download(`${file}.csv`, `${table.csv}\n`);

@@ -1,18 +1,12 @@
 /** Shows a task's opened result as a report, or as a model card. */
 import { useState } from 'preact/hooks';
 import type { ApiProblem, ModelFormat, ResultView, TaskName } from '../../src/console/api.ts';
-import { download } from '../download.ts';
+import { downloadModel, MODEL_FILES } from '../download.ts';
 import { Card, FactList, Grid, LoadedView } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { Report, Warnings } from './report.tsx';
 import { TableCard } from './table-card.tsx';
-
-const MODEL_FILES: Readonly<Record<ModelFormat, readonly [label: string, ending: string]>> = {
-  onnx: ['ONNX', '.onnx'],
-  json: ['JSON', '.json'],
-  model: ['File for scoring', '-model.json'],
-};
 
 const ModelCard = ({ card, named }: { readonly card: NonNullable<ResultView['card']>; readonly named: TaskName }) => {
   const [problem, setProblem] = useState<ApiProblem>();
@@ -20,14 +14,13 @@ const ModelCard = ({ card, named }: { readonly card: NonNullable<ResultView['car
     const reply = await callApi('model', { ...named, format });
     setProblem('problem' in reply ? reply.problem : undefined);
     if ('problem' in reply) return;
-    const bytes = Uint8Array.from(atob(reply.value), (letter) => letter.charCodeAt(0));
-    download(`${named.name}${MODEL_FILES[format][1]}`, bytes);
+    downloadModel(named.name, format, reply.value);
   };
   const files = (
     <div class="row tools screen-only" role="group" aria-label="Download the model">
       <span class="quiet">Download</span>
       {card.formats.map((format) => (
-        <button onClick={() => void save(format)}>{MODEL_FILES[format][0]}</button>
+        <button onClick={() => void save(format)}>{MODEL_FILES[format].label}</button>
       ))}
     </div>
   );

@@ -5,13 +5,24 @@ import { download } from '../download.ts';
 import { number } from '../format.ts';
 import { NOT_LOADED } from '../trouble.tsx';
 import { Card, Figure as BigNumber, Switch, usePagedItems } from '../parts.tsx';
-import { figureOf, kindsOf, NOISE_NOTE, type ChartKind, type Figure } from './figure.ts';
+import type { Drawing } from './chart.ts';
+import { figureOf, kindsOf, NOISE_NOTE, type ChartKind } from './figure.ts';
 import { headingOf, isMeasure, isNoised, keyWriter, numberWriter } from './values.ts';
 
 const MAX_LISTED_GAPS = 12;
 const charts = import('./chart.ts').catch(() => undefined);
 
-const Chart = ({ figure, title }: { readonly figure: Figure; readonly title: string }) => {
+export const savePng = async (
+  file: string,
+  figure: Drawing,
+  title: string,
+  notes: readonly string[],
+): Promise<void> => {
+  const png = await (await charts)?.pngOf(figure, title, notes);
+  if (png) download(`${file}.png`, png);
+};
+
+export const Chart = ({ figure, label }: { readonly figure: Drawing; readonly label: string }) => {
   const frame = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const element = frame.current!;
@@ -31,7 +42,6 @@ const Chart = ({ figure, title }: { readonly figure: Figure; readonly title: str
       sizes.disconnect();
     };
   }, [figure]);
-  const label = `${figure.kind}: ${title}. The table has the same numbers.`;
   return <div ref={frame} class="chart" role="img" aria-label={label} />;
 };
 
@@ -172,17 +182,17 @@ export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardPr
   const kinds = useMemo(() => kindsOf(table, measure), [table, measure]);
   const kind = chosen === 'Table' ? undefined : (kinds.find((one) => one === chosen) ?? kinds[0]);
   const figure = useMemo(() => kind && figureOf(table, measure, kind), [table, measure, kind]);
-  const savePng = async (drawn: Figure) => {
-    const png = await (await charts)?.pngOf(drawn, title, [...warnings, ...drawn.notes, ...table.notes]);
-    if (png) download(`${file}.png`, png);
-  };
   const actions = (
     <div class="row tools screen-only">
       {kinds.length > 0 && (
         <Switch label="Form" options={[...kinds, 'Table']} chosen={kind ?? 'Table'} choose={setChosen} />
       )}
       {saveCsv && <button onClick={saveCsv}>CSV</button>}
-      {figure && <button onClick={() => void savePng(figure)}>PNG</button>}
+      {figure && (
+        <button onClick={() => void savePng(file, figure, title, [...warnings, ...figure.notes, ...table.notes])}>
+          PNG
+        </button>
+      )}
     </div>
   );
   return (
@@ -198,7 +208,7 @@ export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardPr
       )}
       {figure && (
         <div class="stack close whole">
-          <Chart figure={figure} title={title} />
+          <Chart figure={figure} label={`${figure.kind}: ${title}. The table has the same numbers.`} />
           {figure.notes.length > 0 && <p class="quiet">{figure.notes.join(' ')}</p>}
         </div>
       )}

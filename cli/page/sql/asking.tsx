@@ -125,7 +125,7 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
           </p>
         </div>
         <div class="row tools screen-only">
-          <SaveAsHtml answer={outcome.value} namespace={namespace} title={title} />
+          {!question.fit && <SaveAsHtml answer={outcome.value} namespace={namespace} title={title} />}
           <PrintButton />
         </div>
       </div>
@@ -135,11 +135,16 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
   );
 };
 
+const gistOf = ({ sql, fit }: SqlQuestion): string =>
+  JSON.stringify([sql, fit?.kind, fit?.label, fit?.time, fit?.event, fit?.by, fit?.until]);
+
 export const Answer = ({ asker, tiled = false }: { readonly asker: Asker; readonly tiled?: boolean }) => {
   const { answerFrame, last, asked, question } = asker;
   return (
     <div ref={answerFrame} class="stack outcome">
-      {last && <Outcome key={asked} asking={last} isCurrent={last.question.sql === question.sql} tiled={tiled} />}
+      {last && (
+        <Outcome key={asked} asking={last} isCurrent={gistOf(last.question) === gistOf(question)} tiled={tiled} />
+      )}
     </div>
   );
 };

@@ -8,7 +8,7 @@ export interface SqlDraft extends SqlQuestion {
   readonly asked: string;
 }
 
-export type SqlSettings = Required<Omit<SqlQuestion, 'sql'>>;
+export type SqlSettings = Required<Omit<SqlQuestion, 'sql' | 'fit'>>;
 export const EMPTY_SETTINGS: SqlSettings = {
   namespace: '',
   usage: 'analytics',
@@ -35,7 +35,7 @@ export const storeDraft = (draft: SqlDraft): void => sessionStorage.setItem('sql
 /** The editor counts a line's end as one sign, and the places of refusals must agree with it. */
 export const withPlainLines = (sql: string): string => sql.replaceAll(/\r\n?/g, '\n');
 
-export const openInEditor = (question: Pick<SqlQuestion, 'sql' | 'usage' | 'namespace' | 'vaults'>): void => {
+export const openInEditor = (question: Pick<SqlQuestion, 'sql' | 'usage' | 'namespace' | 'vaults' | 'fit'>): void => {
   storeDraft({ ...EMPTY, ...question, sql: withPlainLines(question.sql).trim() });
   location.assign('#/sql');
 };

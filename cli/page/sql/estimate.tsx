@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import type { ExpectedError, SqlEstimate, SqlQuestion } from '../../src/console/api-sql.ts';
 import { errorText } from '../answer/values.ts';
+import { FitForecast } from '../fit/fit-card.tsx';
 import { formatCount, number, sym } from '../format.ts';
 import { Figure } from '../parts.tsx';
 import type { SqlSettings } from './draft.ts';
@@ -50,27 +51,36 @@ export const warningsOf = ({ statements }: SqlEstimate) =>
 /** With `isBrief`, the caller shows the warnings. */
 export const Estimate = (estimate: SqlEstimate & { readonly isBrief?: boolean }) => {
   const { price, stored, findsBounds, quorum, budget, privacyLoss } = estimate;
+  // A stored answer needs no forecast, which would only push its chart down.
+  if (stored)
+    return (
+      <>
+        <p class="quiet">The answer is stored, so it costs no money and no budget.</p>
+        {!estimate.isBrief && warningsOf(estimate)}
+      </>
+    );
   return (
     <>
       <div class="numbers" aria-live="polite">
-        <Figure name="Price, at most" value={stored ? 'Free' : sym(price)}>
-          {stored ? 'The answer is stored.' : `${formatCount(quorum, 'Vault')} must answer.`}
+        <Figure name="Price, at most" value={sym(price)}>
+          {formatCount(quorum, 'Vault')} must answer.
           {findsBounds && ' A small task finds the bounds first.'}
         </Figure>
         <Figure name="Privacy budget, at most" value={budget.takes}>
           of your budget; {budget.left} is left.
         </Figure>
-        <Figure name="Privacy loss, at most" value={stored ? 'None' : privacyLoss.figure}>
-          {stored ? 'Nobody is asked again.' : `${privacyLoss.meaning}.`}
+        <Figure name="Privacy loss, at most" value={privacyLoss.figure}>
+          {privacyLoss.meaning}.
         </Figure>
       </div>
       {!estimate.isBrief && warningsOf(estimate)}
-      <Errors {...estimate} />
+      {estimate.forecast ? <FitForecast {...estimate.forecast} /> : <Errors {...estimate} />}
     </>
   );
 };
 
-const budgetHint = ({ within }: SettingsProps['question']): string => {
+const budgetHint = ({ within, fit }: SettingsProps['question']): string => {
+  if (fit) return 'default';
   if (!within) return 'as needed';
   return within.includes('%') ? '10' : 'all';
 };
@@ -106,8 +116,8 @@ export const Settings = ({ question, namespace, usages, change, children }: Sett
       <summary>{usages ? 'Budget, accuracy and purpose' : 'Budget and accuracy'}</summary>
       <div class="settings">
         {field(question.within ? 'Budget, at most %' : 'Budget, in %', 'budget', budgetHint(question))}
-        {field('Accuracy, within ±', 'within', question.budget ? 'by budget' : '5%')}
-        {field('Questions to come', 'questions', 'not known')}
+        {!question.fit && field('Accuracy, within ±', 'within', question.budget ? 'by budget' : '5%')}
+        {!question.fit && field('Questions to come', 'questions', 'not known')}
         {field('Vaults', 'vaults', 'all')}
         {field('Fewest Vaults', 'quorum', 'all')}
         {usages && (

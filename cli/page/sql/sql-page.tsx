@@ -1,6 +1,7 @@
 /** The screen for asking in SQL: the editor with its price, the tables, and the last answer. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { SqlRefusal, TableView } from '../../src/console/api-sql.ts';
+import { FitFields } from '../fit/fit-choice.tsx';
 import { Card, Heading, LoadedView, Waiting } from '../parts.tsx';
 import { useApi, type Around } from '../server.ts';
 import { NOT_LOADED, ProblemNotice, Runbook } from '../trouble.tsx';
@@ -82,6 +83,7 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
         <div class="screen-only">
           <Card title="Question" beside={<span class="quiet keys">Ctrl-Space completes · Ctrl-Enter asks</span>}>
             <div ref={host} class="editor" />
+            <FitFields question={draft} change={change} />
             <AskButton asker={asker} />
             <ProblemNotice problem={asker.problem} />
             <div class={`stack ${quote.pending ? 'stale' : ''}`} aria-busy={quote.pending}>
@@ -106,7 +108,7 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
         <JoinStartersCard
           open={({ sql }) => {
             editor?.replace(sql);
-            change({ sql, name: '' });
+            change({ sql, name: '', fit: undefined });
           }}
         />
         <SavedQuestionsCard

@@ -1,4 +1,5 @@
 /** The part of the console's API that is about SQL. Like api.ts, the page compiles it too. */
+import type { FitChoice, FitForecastView, FitView } from './api-fit.ts';
 
 export interface ColumnView {
   readonly name: string;
@@ -34,6 +35,8 @@ export interface SqlQuestion {
   readonly vaults?: string;
   readonly quorum: string;
   readonly fresh: boolean;
+  /** Fits this model to the statement's rows. */
+  readonly fit?: FitChoice | undefined;
 }
 export interface SqlRefusal {
   readonly code: string;
@@ -66,6 +69,7 @@ export interface SqlEstimate {
   readonly budget: { readonly takes: string; readonly left: string };
   readonly privacyLoss: { readonly figure: string; readonly meaning: string };
   readonly suppressedBelow: number;
+  readonly forecast?: FitForecastView;
   /** Why asking would fail. */
   readonly obstacle?: { readonly code: string; readonly message: string } | undefined;
   readonly statements: readonly {
@@ -111,6 +115,8 @@ export interface AnswerView {
   /** They are shown above the numbers and in each saved picture. */
   readonly warnings: readonly string[];
   readonly tables: readonly AnswerTable[];
+  /** A fit has this in place of tables. */
+  readonly fit?: FitView;
   /** Says which Tasks the answer comes from, and what they cost. */
   readonly origin: readonly string[];
   /** The names of the Tasks that hold its numbers. */
@@ -122,7 +128,8 @@ export interface Asking {
   readonly question: SqlQuestion;
   readonly progress?: { readonly task: string; readonly state: string } | undefined;
   readonly outcome?:
-    { readonly value: AnswerView } | { readonly problem: { readonly code: string; readonly message: string } };
+    | { readonly value: AnswerView }
+    | { readonly problem: { readonly code: string; readonly message: string } };
 }
 export interface SavedQuestion {
   readonly name: string;
@@ -163,6 +170,8 @@ export interface SqlApi {
   tables(): readonly TableView[];
   /** The usual joins for which the catalogue has the tables. */
   joins(): readonly JoinStarterView[];
+  /** The columns of a statement with one row for each person. Any other statement has none. */
+  rowColumns(question: Pick<SqlQuestion, 'sql'>): readonly string[];
   quote(question: SqlQuestion): { readonly refusal: SqlRefusal } | { readonly estimate: SqlEstimate };
   /** The page chooses `id`, and the console asks once for each. */
   ask(question: SqlQuestion & { readonly id: string; readonly maxFee: string }): Asking;

@@ -2,6 +2,7 @@
  * The API between the console's page and its server. Both compile this file, so it imports no code.
  * Amounts are decimal strings in SYM.
  */
+import type { FitChoice } from './api-fit.ts';
 import type { AnswerTable, AnswerView, SqlApi, Unit } from './api-sql.ts';
 
 export interface ApiProblem {
@@ -121,7 +122,7 @@ export interface TaskView {
   readonly rounds: readonly HealthStatus[];
   readonly fee: TableRows;
   readonly result?: { readonly digest: string; readonly provisional: boolean } | undefined;
-  readonly spec: { readonly usage: string; readonly sql?: string | undefined };
+  readonly spec: { readonly usage: string; readonly sql?: string | undefined; readonly fit?: FitChoice | undefined };
   /** The plan of another submitter's SQL Task. The page shows it in place of the text. */
   readonly plan?: string | undefined;
   /** The text of its choice of Vaults. It is empty if all were asked. */

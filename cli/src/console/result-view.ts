@@ -9,6 +9,7 @@ import { factRows, modelRows, reachRows } from '../model/card-lines.ts';
 import type { ModelCard } from '../model/card.ts';
 import type { AnswerTable } from './api-sql.ts';
 import type { ModelFormat, ResultView, TaskName } from './api.ts';
+import { fitAnswerView } from './fit-view.ts';
 import { modelSeries, querySeries, WEIGHTS_NOTE } from './result-series.ts';
 import { valueOf, type ConsoleSources } from './sources.ts';
 import { answerView, unitsIn } from './sql-view.ts';
@@ -59,10 +60,14 @@ export const resultFile = async (
 const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';
 export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
   const { session, invocation } = sources;
-  const [{ train, sqlPlan, query, audience }, { catalogue }] = await Promise.all([
+  const [{ train, sqlPlan, query, audience, fit }, { catalogue }] = await Promise.all([
     ownSpec(sources, named),
     session.rules(),
   ]);
+  if (fit) {
+    const answer = fitAnswerView(await session.openFit(named.name, named), invocation);
+    return { warnings: answer.warnings, series: [], answer };
+  }
   if (train) {
     const json = await sources.commandOutput(result, named, { output: 'json' });
     const card = JSON.parse(json.toString()) as ModelCard;

@@ -64,6 +64,7 @@ const diagnoseAuthError = ({ code, message }: ScsError, config: Kubeconfig, now:
 export class ConsoleSources {
   readonly invocation: Invocation;
   readonly session: Session;
+  readonly fitter: Pick<Session, 'quoteFit' | 'fit'>;
   #connected: { readonly config: Kubeconfig; readonly kube: ReturnType<typeof connect> };
 
   /** Throws ScsError when the kubeconfig can't be read. */
@@ -74,6 +75,7 @@ export class ConsoleSources {
     this.invocation = withTexts(invocation, { context });
     // The page says what is wrong with the cluster, so the terminal need not repeat it.
     this.session = new Session({ ...this.invocation, err: () => undefined });
+    this.fitter = this.session;
     this.#connected = this.#connect();
   }
   #connect() {

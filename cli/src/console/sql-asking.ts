@@ -2,12 +2,18 @@
 import * as z from 'zod';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
+import { FitSpec } from '@scs/protocol/plan';
+import type { FitOptions } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/core';
+import type { FitAnswer, FitQuote } from '@scs/client/fit';
+import { loadPostgres } from '@scs/client/postgres';
 import type { PrintableAnswer, Quote, QuoteOptions, ShownTable } from '@scs/client/sql';
-import { SqlError, type Report, type SqlSource } from '@scs/client/planner';
+import { planRows, SqlError, todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import type { Invocation } from '../shell/command.ts';
 import type { ApiReply } from './api.ts';
+import type { FitChoice } from './api-fit.ts';
 import type { Asking, SqlApi, SqlQuestion } from './api-sql.ts';
+import { fitAnswerView, fitEstimateView } from './fit-view.ts';
 import { kubeName, request } from './requests.ts';
 import { answerView, estimateView, withFieldNames } from './sql-view.ts';
 
@@ -22,6 +28,10 @@ export interface SqlSources {
     plan(source: SqlSource): Promise<Report>;
     quote(source: SqlSource, options: QuoteOptions): Promise<Quote>;
     ask(source: SqlSource, options: QuoteOptions): Promise<PrintableAnswer>;
+  };
+  readonly fitter: {
+    quoteFit(source: SqlSource, options: FitOptions): Promise<FitQuote>;
+    fit(source: SqlSource, options: FitOptions): Promise<FitAnswer>;
   };
   /** Returns errors that the user can fix as values. */
   toReply<T>(work: () => T | Promise<T>): Promise<ApiReply<T>>;
@@ -38,6 +48,7 @@ const Question = z.object({
   vaults: z.string().default(''),
   quorum: setting,
   fresh: z.boolean(),
+  fit: FitSpec.omit({ columns: true, rounds: true }).optional(),
 });
 const Which = z.object({ id: z.string().max(64) });
 const Paid = Question.extend({ ...Which.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
@@ -76,17 +87,44 @@ const optionsOf = ({
   questions: numberOf(questions.replace('.', 'x'), 1_000_000, '"Questions to come" is a whole number, such as 200.'),
   quorum: numberOf(quorum.replace(/^all$/, '').replace('.', 'x'), 1000, '"Fewest Vaults" is a whole number, or all.'),
 });
-const sourceOf = ({ sql }: SqlQuestion) => ({ text: sql, name: 'The statement' });
+const sourceOf = ({ sql }: Pick<SqlQuestion, 'sql'>) => ({ text: sql, name: 'The statement' });
+
+const fitOptionsOf = ({ kind, label, time, event, by, until }: FitChoice, options: QuoteOptions): FitOptions => {
+  const { within: _within, questions: _questions, ...shared } = options;
+  if (kind === 'survival' && time && event) return { ...shared, kind, time, event, by, until };
+  if (kind !== 'survival' && label) return { ...shared, kind, label };
+  const missing = kind === 'survival' ? 'the columns with the time and the event' : 'the column to predict';
+  throw new ScsError('ManifestInvalid', `Choose ${missing}.`);
+};
+
+/** Throws SqlError. */
+const rowColumnsOf = async ({ session, invocation }: SqlSources, source: SqlSource): Promise<string[]> => {
+  const catalogue = (await session.catalogueFor?.(source.text)) ?? (await session.rules()).catalogue;
+  const { columns } = planRows(source, catalogue, await loadPostgres(), todayOf(undefined, invocation.now()));
+  return columns.map(({ name }) => name);
+};
+export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[]> =>
+  rowColumnsOf(sources, sourceOf(request(Question.pick({ sql: true }), input))).catch((error: unknown) => {
+    if (error instanceof SqlError) return [];
+    throw error;
+  });
 
 /** A refusal needs no cluster, so it comes before any problem with one. */
-export const quoteOf = async ({ session }: SqlSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
+export const quoteOf = async (sources: SqlSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
+  const { session, fitter } = sources;
   const question = request(Question, input);
   try {
+    if (question.fit) {
+      // Columns can be chosen only from a statement that holds, so its refusal comes first.
+      await rowColumnsOf(sources, sourceOf(question));
+      const options = fitOptionsOf(question.fit, optionsOf(question));
+      return { estimate: fitEstimateView(await fitter.quoteFit(sourceOf(question), options)) };
+    }
     const quote = await session.quote(sourceOf(question), optionsOf(question));
     return { estimate: estimateView(quote, (await session.rules()).catalogue) };
   } catch (error) {
     if (error instanceof SqlError)
-      return { refusal: { code: error.code, message: error.reason, position: error.position } };
+      return { refusal: { code: error.code, message: withFieldNames(error.reason), position: error.position } };
     throw error instanceof ScsError ? new ScsError(error.code, withFieldNames(error.message)) : error;
   }
 };
@@ -118,13 +156,14 @@ export class Askings {
   }
 
   async #run(id: string, question: SqlQuestion, options: QuoteOptions): Promise<void> {
-    const { session, invocation } = this.#sources;
+    const { session, fitter, invocation } = this.#sources;
+    const source = sourceOf(question);
+    const followed: QuoteOptions = { ...options, onProgress: (progress) => this.#byId.set(id, { question, progress }) };
     const outcome = await this.#sources.toReply(async () => {
       try {
-        const answer = await session.ask(sourceOf(question), {
-          ...options,
-          onProgress: (progress) => this.#byId.set(id, { question, progress }),
-        });
+        if (question.fit)
+          return fitAnswerView(await fitter.fit(source, fitOptionsOf(question.fit, followed)), invocation);
+        const answer = await session.ask(source, followed);
         return answerView(answer, (await session.rules()).catalogue, invocation.now());
       } catch (cause) {
         if (cause instanceof ScsError) throw cause;

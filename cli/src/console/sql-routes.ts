@@ -3,7 +3,7 @@ import { nameQuoter } from '@scs/client/postgres';
 import type { SqlApi } from './api-sql.ts';
 import { dashboardOf } from './dashboard.ts';
 import { forgetQuestion, questionFolder, savedQuestions, saveQuestion } from './saved-questions.ts';
-import { Askings, quoteOf, type SqlSources } from './sql-asking.ts';
+import { Askings, quoteOf, rowColumns, type SqlSources } from './sql-asking.ts';
 import { joinStarterViews, tableView } from './sql-view.ts';
 
 export type RoutesOf<Api extends { [Name in keyof Api]: (input: never) => unknown }> = {
@@ -25,6 +25,7 @@ export const sqlRoutes = (sources: SqlSources, onDefect: (cause: unknown) => voi
       const [{ catalogue }, tables, quoted] = await Promise.all([session.rules(), session.tables(), nameQuoter()]);
       return joinStarterViews(catalogue, tables, quoted);
     },
+    rowColumns: (input) => rowColumns(sources, input),
     quote: (input) => quoteOf(sources, input),
     ask: async (input) => askings.begin(input),
     asking: async (input) => askings.find(input),

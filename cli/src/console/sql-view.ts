@@ -108,22 +108,36 @@ export const withFieldNames = (message: string): string =>
     .replace('--within ', 'an accuracy of ')
     .replace('--vaults', '"Vaults"')
     .replace('--quorum', '"Fewest Vaults"')
+    .replace('--by', '"A curve for each"')
+    .replace('--until', '"Until"')
     .replace('--usage', '"Purpose"');
 
+export const costView = ({
+  quoteContext,
+  cost,
+  obstacle,
+  isStored,
+}: Pick<Quote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>): Omit<
+  SqlEstimate,
+  'findsBounds' | 'statements'
+> => ({
+  price: priceText(cost.price),
+  stored: isStored,
+  quorum: quoteContext.quorum,
+  budget: { takes: percentOfEpoch(cost.rho, quoteContext), left: percentOfEpoch(quoteContext.leftRho, quoteContext) },
+  privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),
+  suppressedBelow: quoteContext.setting.threshold,
+  obstacle: obstacle && { code: obstacle.code, message: withFieldNames(obstacle.message) },
+});
+
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
-  const { preparation, quoteContext, cost, obstacle, isStored, paceWarning } = quote;
+  const { preparation, quoteContext, paceWarning } = quote;
   const general = [...leftOutWarnings(quoteContext), ...(paceWarning ? [withFieldNames(paceWarning)] : [])];
   const { tables } = preparation.report;
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
-    price: priceText(cost.price),
-    stored: isStored,
+    ...costView(quote),
     findsBounds: (preparation.bounds ?? preparation.search) !== undefined,
-    quorum: quoteContext.quorum,
-    budget: { takes: percentOfEpoch(cost.rho, quoteContext), left: percentOfEpoch(quoteContext.leftRho, quoteContext) },
-    privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),
-    suppressedBelow: quoteContext.setting.threshold,
-    obstacle: obstacle && { code: obstacle.code, message: withFieldNames(obstacle.message) },
     statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
@@ -187,6 +201,9 @@ const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: Print
   return isInOrder ? [...shown, ...gaps].toSorted((a, b) => cellOf(a) - cellOf(b)) : [...shown, ...gaps];
 };
 
+export const originOf = (answer: PrintableAnswer, now: Date): string[] =>
+  taskNotes(answer, now).map((line) => line.replace('; --fresh asks anew', ''));
+
 export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): AnswerView => {
   const answering = answer.tables.flatMap(({ tasks }) => tasks);
   const unitOf = unitsIn(catalogue, ...answering.flatMap(({ domains }) => domains));
@@ -213,7 +230,7 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
         ],
       };
     }),
-    origin: taskNotes(answer, now).map((line) => line.replace('; --fresh asks anew', '')),
+    origin: originOf(answer, now),
     tasks: answer.trial ? [] : [...new Set(answering.map(({ task }) => task))],
   };
 };

@@ -3,6 +3,7 @@ import { vaultChoiceText, type Task, type TaskSpec } from '@scs/protocol/resourc
 import { describeTask } from '@scs/protocol/rules';
 import { coverageWarning } from '@scs/protocol/task';
 import { printYaml } from '@scs/client/core';
+import { fitTitle } from '@scs/client/fit';
 import { describePlan } from '@scs/client/sql';
 import { PRESENTATION, unverifiedPresentation } from '@scs/client/tasks';
 import { coverageNote, coverageOfStatus, taskSummary } from '../task/task-summary.ts';
@@ -31,6 +32,10 @@ const aboutOf = (spec: TaskSpec, me: string | undefined): string =>
 
 /** A report is named by a comment that stands above all of it, or else by its statements. */
 const titleOfOwnSql = ({ metadata, spec }: Task): string | undefined => {
+  if (spec.fit)
+    return spec.round
+      ? undefined
+      : shortened(firstComment(spec.sql ?? '') ?? fitTitle(spec.fit, spec.join !== undefined));
   const statements = unverifiedPresentation(metadata.annotations?.[PRESENTATION] ?? '')?.statements ?? [];
   const [first, second, ...others] = statements.map(
     ({ title, columns }) =>

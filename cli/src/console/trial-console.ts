@@ -1,20 +1,34 @@
 /** The console of `try`. It has the SQL screen and the dashboard, and asks a trial. */
 import { once } from 'node:events';
 import { usages } from '@scs/protocol/governance';
-import { ScsError } from '@scs/client/core';
-import type { Trial } from '@scs/trial';
+import { ScsError, UsageError } from '@scs/client/core';
+import { quoteTrialFit, trialFit, type FileRecords, type Trial, type TrialRecords } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 import type { ConsoleApi } from './api.ts';
 import { defectPrinter, showPage } from './show-page.ts';
 import type { SqlSources } from './sql-asking.ts';
 import { sqlRoutes, type RoutesOf } from './sql-routes.ts';
 
+const areFiles = (records: TrialRecords): records is FileRecords => !records.isDummy;
+
+const fitterOf = (records: TrialRecords, { now }: Invocation): SqlSources['fitter'] => {
+  const files = (): FileRecords => {
+    if (areFiles(records)) return records;
+    throw new UsageError('Dummy data have nothing to learn from. Start the trial with --data FILE.');
+  };
+  return {
+    quoteFit: (source, options) => quoteTrialFit(files(), source, options, now()),
+    fit: async (source, options) => trialFit(files(), await quoteTrialFit(files(), source, options, now())),
+  };
+};
+
 /** Runs until the user interrupts. */
-export const runTrialConsole = (invocation: Invocation, trial: Trial): Promise<void> => {
+export const runTrialConsole = (invocation: Invocation, trial: Trial, records: TrialRecords): Promise<void> => {
   const { signal } = invocation;
   const sources: SqlSources = {
     invocation,
     session: trial,
+    fitter: fitterOf(records, invocation),
     toReply: async (work) => {
       try {
         return { value: await work() };

@@ -48,7 +48,7 @@ const run = async (invocation: Invocation): Promise<void> => {
     printAnswer(invocation, format, await trial.ask({ ...one, lookups }, options));
   if (source) await answer(source);
   else if (invocation.flag('console') || !terminal)
-    await (await import('../console/trial-console.ts')).runTrialConsole(invocation, trial);
+    await (await import('../console/trial-console.ts')).runTrialConsole(invocation, trial, records);
   else await runPrompt(invocation, terminal, trial, (text) => answer({ text, name: 'The statement' }));
 };
 

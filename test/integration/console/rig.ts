@@ -36,6 +36,10 @@ export const anotherConsole = async (...args: string[]) => {
 export const go = (path: string, on = page) => on.evaluate(`location.hash = '#/${path}'`);
 export const card = (name: string | RegExp, on = page) => on.getByRole('region', { name, exact: true });
 export const button = (name: string | RegExp, on: Page | Locator = page) => on.getByRole('button', { name });
+export const write = async (sql: string, on = page): Promise<void> => {
+  await on.getByRole('textbox', { name: 'SQL' }).press('Control+a');
+  await on.keyboard.insertText(sql);
+};
 export const submitTwice = (on: Page) =>
   button('Submit', on)
     .and(on.locator('[aria-disabled=false]'))

@@ -16,14 +16,11 @@ import {
   page,
   system,
   visit,
+  write,
 } from './rig.ts';
 
 export const sqlTests = (): void => {
   test('SQL is completed, refused at its place, priced, answered, printed, saved, and free the second time', async () => {
-    const write = async (sql: string) => {
-      await page.getByRole('textbox', { name: 'SQL' }).press('Control+a');
-      await page.keyboard.insertText(sql);
-    };
     await go('sql');
     await write('-- Käse\nSELECT sum(spnd) FROM retail.purchase');
     await expectText(card('Question'), /Line 2, column 12.*Did you mean spend/s);

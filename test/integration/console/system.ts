@@ -168,9 +168,9 @@ export const startSystem = async (
       const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec });
       await until('the task is created', () => command(['submit', '-f', '-'], manifest), 30_000);
     },
-    /** As the roastery, unless `args` say otherwise. They may begin with `vault console`. */
+    /** As the roastery by default. `args` may begin with `vault console` or `try --console`. */
     startConsole: async (...args: string[]) => {
-      const words = args[0] === 'vault' ? args.splice(0, 2) : ['console'];
+      const words = args[0] === 'vault' || args[0] === 'try' ? args.splice(0, 2) : ['console'];
       const child = spawn(process.execPath, [plugin, ...words, '--no-open', '--kubeconfig', kubeconfig, ...args], {
         env: { ...environment, PATH: folder },
         cwd: folder,

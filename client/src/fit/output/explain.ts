@@ -4,7 +4,7 @@ import { personLossText } from '@scs/protocol/privacy';
 import type { FitExplanation } from '../../api.ts';
 import { percentOfEpoch } from '../../sql/asking/quote-context.ts';
 import { line, vaultsLine } from '../../sql/output/explain.ts';
-import { tableLines } from '../../sql/output/text.ts';
+import { tableLines, type TextColumn } from '../../sql/output/text.ts';
 import { formatNumber } from '../../sql/output/values.ts';
 import type { FitForecast } from '../forecast.ts';
 import type { FitQuote } from '../quote.ts';
@@ -27,20 +27,26 @@ export const fitExplanationOf = (quote: FitQuote): FitExplanation => {
 const widthText = (halfWidth: number): string =>
   halfWidth < Infinity ? `±${halfWidth.toLocaleString('en-US', { maximumSignificantDigits: 2 })}` : 'unbounded';
 
-export const forecastLines = ({ peopleNeeded, forecasts, assumes }: FitForecast): string[] => {
+export const forecastColumns = ({ forecasts }: FitForecast): TextColumn[] => {
   const names = forecasts[0]?.intervals.map(({ of }) => of);
   const columns = forecasts.flatMap(({ people, intervals }) => [
     { cells: [`${formatNumber(people)} people`, ...intervals.map(({ halfWidth }) => widthText(halfWidth))] },
     { cells: ['without noise', ...intervals.map(({ withoutNoise }) => widthText(withoutNoise))] },
   ]);
-  const aim = names ? 'noise at most doubles the intervals' : 'noise hardly weakens the model';
-  return [
-    line('people needed', `about ${formatNumber(peopleNeeded)}, so that ${aim}`),
-    ...(names ? ['', ...tableLines([{ cells: ['expected interval', ...names] }, ...columns])] : []),
-    '',
-    `This assumes that ${assumes}.`,
-  ];
+  return names ? [{ cells: ['expected interval', ...names] }, ...columns] : [];
 };
+
+export const peopleNeededText = ({ peopleNeeded, forecasts }: FitForecast): string => {
+  const aim = forecasts.length > 0 ? 'noise at most doubles the intervals' : 'noise hardly weakens the model';
+  return `about ${formatNumber(peopleNeeded)}, so that ${aim}`;
+};
+
+export const forecastLines = (forecast: FitForecast): string[] => [
+  line('people needed', peopleNeededText(forecast)),
+  ...(forecast.forecasts.length > 0 ? ['', ...tableLines(forecastColumns(forecast))] : []),
+  '',
+  `This assumes that ${forecast.assumes}.`,
+];
 
 export const fitExplainLines = (quote: FitQuote): string[] => {
   const { quoteContext, noise } = quote;

@@ -1,4 +1,4 @@
-/** A fit for the terminal. */
+/** A fit for the terminal. The console shows the same tables. */
 import type { Coefficient, Estimate, FitStatistics, SurvivalCurve } from '../../api.ts';
 import { taskNotes } from '../../sql/output/notes.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
@@ -6,6 +6,13 @@ import { formatRoughly } from '../../sql/output/values.ts';
 import { fitWarnings, type FitAnswer } from '../answer.ts';
 import { curveChart } from './curve-chart.ts';
 import { countText, estimateText, estimateTexts, pText } from './figures.ts';
+
+interface FitTable {
+  readonly title: string;
+  readonly columns: readonly TextColumn[];
+  readonly below: readonly string[];
+}
+const WITHOUT_NOISE = 'Without noise';
 
 const columnsOver =
   <Row>(rows: readonly Row[]) =>
@@ -16,9 +23,9 @@ const columnsOver =
       : [{ cells: [heading, ...cells.map((text) => text ?? '')], alignRight }];
   };
 
-const coefficientLines = (coefficients: readonly Coefficient[], plain: readonly Coefficient[] = []): string[] => {
+const coefficientColumns = (coefficients: readonly Coefficient[], plain: readonly Coefficient[] = []): TextColumn[] => {
   const column = columnsOver(coefficients);
-  return tableLines([
+  return [
     ...column('', ({ term }) => term, false),
     ...column('coef', (one) => estimateTexts(one).value),
     ...column('std err', (one) => estimateTexts(one).shown(one.standardError, Math.ceil)),
@@ -26,25 +33,22 @@ const coefficientLines = (coefficients: readonly Coefficient[], plain: readonly 
     ...column('95 %', (one) => estimateTexts(one).interval, false),
     ...column('odds ratio', ({ oddsRatio }) => oddsRatio && estimateText(oddsRatio, true), false),
     ...column('without noise', (_, i) => plain[i] && estimateText(plain[i]), false),
-  ]);
+  ];
 };
 
-const lookalikeLines = ({ fit: { label = '' }, statistics: { lookalike }, withoutNoise }: FitAnswer): string[] => {
+const lookalikeTables = ({ fit: { label = '' }, statistics: { lookalike }, withoutNoise }: FitAnswer): FitTable[] => {
   if (!lookalike) return [];
   const { terms, labelled } = lookalike;
   const plain = withoutNoise?.lookalike?.terms ?? [];
   const column = columnsOver(terms);
-  return [
-    ...tableLines([
-      ...column('', ({ term }) => term, false),
-      ...column(`mean if ${label}`, (one) => estimateText(one.labelled), false),
-      ...column('mean of the others', ({ others }) => estimateText(others), false),
-      ...column('coef', ({ coefficient }) => formatRoughly(coefficient)),
-      ...column('without noise', (_, i) => plain[i] && formatRoughly(plain[i].coefficient)),
-    ]),
-    '',
-    `${label} is true of ${countText(labelled)} people.`,
+  const columns = [
+    ...column('', ({ term }) => term, false),
+    ...column(`mean if ${label}`, (one) => estimateText(one.labelled), false),
+    ...column('mean of the others', ({ others }) => estimateText(others), false),
+    ...column('coef', ({ coefficient }) => formatRoughly(coefficient)),
+    ...column('without noise', (_, i) => plain[i] && formatRoughly(plain[i].coefficient)),
   ];
+  return [{ title: 'Features', columns, below: ['', `${label} is true of ${countText(labelled)} people.`] }];
 };
 
 const medianText = ({ value, low, high }: Estimate): string => {
@@ -56,38 +60,47 @@ const medianText = ({ value, low, high }: Estimate): string => {
 const ratioText = (ratio: Estimate): string => (ratio.low === ratio.high ? '1' : estimateText(ratio, true));
 
 /** `at` is the index of the time whose survival is shown. */
-const curveLines = ({ curves, logRank }: FitStatistics, by: string, at: number): string[] => {
+const curveTable = (title: string, { curves, logRank }: FitStatistics, by: string, at: number): FitTable => {
   const column = columnsOver(curves);
   const survival = `survival at ${formatRoughly(curves[0]?.points[at]?.time ?? 0)}`;
-  return [
-    ...tableLines([
+  return {
+    title,
+    columns: [
       ...column(by, ({ group }) => group ?? undefined, false),
       ...column('people', ({ people }) => countText(people)),
       ...column('events', ({ events }) => countText(events)),
       ...column('median', ({ median }) => medianText(median), false),
       ...column(survival, ({ points }) => points[at] && estimateText(points[at]), false),
       ...column('hazard ratio', ({ hazardRatio }) => hazardRatio && ratioText(hazardRatio), false),
-    ]),
-    ...(logRank
+    ],
+    below: logRank
       ? [
           `Log-rank test: chi-square ${formatRoughly(logRank.chiSquare)}, df ${logRank.degreesOfFreedom}, p ${pText(logRank.p)}`,
         ]
-      : []),
-  ];
+      : [],
+  };
 };
 
 const lastCommonTime = (curves: readonly SurvivalCurve[]): number =>
   Math.min(...curves.map(({ points }) => points.length)) - 1;
 
-const survivalSections = ({ fit: { time = '', by = '', until }, statistics, withoutNoise }: FitAnswer): string[][] => {
-  const { curves } = statistics;
+export const fitTables = (answer: FitAnswer): FitTable[] => {
+  const { statistics, withoutNoise } = answer;
+  const { by = '', until } = answer.fit;
+  const { coefficients, curves } = statistics;
+  const plain = withoutNoise?.coefficients ?? [];
   const last = lastCommonTime([...curves, ...(withoutNoise?.curves ?? [])]);
   // Few people are left at the end of a range, but --until names the time that matters.
   const at = until === undefined ? Math.ceil(last / 2) : last;
-  return [
-    curves.length > 0 ? [...curveChart(curves, time), '', ...curveLines(statistics, by, at)] : [],
-    withoutNoise?.curves.length ? ['Without noise:', ...curveLines(withoutNoise, by, at)] : [],
+  const tables = [
+    coefficients.length > 0
+      ? { title: 'Coefficients', columns: coefficientColumns(coefficients, plain), below: [] }
+      : { title: WITHOUT_NOISE, columns: coefficientColumns(plain), below: [] },
+    ...lookalikeTables(answer),
+    curveTable('Estimates, with 95 % intervals', statistics, by, at),
+    ...(withoutNoise ? [curveTable(WITHOUT_NOISE, withoutNoise, by, at)] : []),
   ];
+  return tables.filter(({ columns }) => columns.length > 0);
 };
 
 const TITLES = {
@@ -97,28 +110,30 @@ const TITLES = {
   survival: 'Survival until',
 };
 
-const summaryLines = ({ fit: { kind, label, event }, statistics, withoutNoise }: FitAnswer): string[] => {
+export const fitTitle = ({ kind, label, event }: FitAnswer['fit'], isJoined: boolean): string =>
+  `${isJoined ? 'Linear discriminant of' : TITLES[kind]} ${label ?? event}`;
+
+export const summaryLines = ({ statistics, withoutNoise }: FitAnswer, opening: string): string[] => {
   const { people, incomplete, auc } = statistics;
-  const title = statistics.lookalike ? 'Linear discriminant of' : TITLES[kind];
   const leftOut = incomplete ? `. Left out for a NULL: ${countText(incomplete)}` : '';
   const plainAuc = withoutNoise?.auc ? `, and ${withoutNoise.auc.value} without noise` : '';
   return [
-    ...(people ? [`${title} ${label ?? event}, over ${countText(people)} people${leftOut}.`] : []),
+    ...(people ? [`${opening} over ${countText(people)} people${leftOut}.`] : []),
     ...(auc ? [`AUC ${estimateText(auc)}${plainAuc}.`] : []),
   ];
 };
 
 export const fitLines = (answer: FitAnswer, now: Date): string[] => {
-  const { statistics, withoutNoise, notes } = answer;
-  const plain = withoutNoise?.coefficients ?? [];
+  const { fit, statistics, notes } = answer;
   const sections = [
     fitWarnings(answer),
-    summaryLines(answer),
-    statistics.coefficients.length === 0 && plain.length > 0
-      ? ['Without noise:', ...coefficientLines(plain)]
-      : coefficientLines(statistics.coefficients, plain),
-    lookalikeLines(answer),
-    ...survivalSections(answer),
+    summaryLines(answer, `${fitTitle(fit, statistics.lookalike !== undefined)},`),
+    statistics.curves.length > 0 ? curveChart(statistics.curves, fit.time ?? '') : [],
+    ...fitTables(answer).map(({ title, columns, below }) => [
+      ...(title === WITHOUT_NOISE ? [`${title}:`] : []),
+      ...tableLines(columns),
+      ...below,
+    ]),
     statistics.people ? notes.map((note) => `- ${note}`) : [],
     taskNotes({ ...answer, tables: [] }, now),
   ];

@@ -1,0 +1,45 @@
+/** The part of the console's API that is about fitted models. The page compiles it too. */
+
+export type FitKind = 'linear' | 'logistic' | 'trees' | 'survival';
+
+/** The fields that its kind does not use are ignored. */
+export interface FitChoice {
+  readonly kind: FitKind;
+  readonly label?: string | undefined;
+  readonly time?: string | undefined;
+  readonly event?: string | undefined;
+  readonly by?: string | undefined;
+  readonly until?: number | undefined;
+}
+
+/** Its first row is the header. */
+export type TextTable = readonly (readonly string[])[];
+
+export interface FitForecastView {
+  readonly peopleNeeded: string;
+  /** Empty for a model without intervals. */
+  readonly intervals: TextTable;
+  readonly assumes: string;
+}
+
+export interface CurveView {
+  readonly group: string | null;
+  readonly points: readonly {
+    readonly time: number;
+    readonly value: number;
+    readonly low: number;
+    readonly high: number;
+    /** The value with its interval, in the digits that are not noise. */
+    readonly text: string;
+  }[];
+}
+
+export interface FitView {
+  readonly title: string;
+  readonly summary: readonly string[];
+  readonly survival?: { readonly time: string; readonly curves: readonly CurveView[] } | undefined;
+  readonly tables: readonly { readonly title: string; readonly rows: TextTable; readonly below: readonly string[] }[];
+  readonly notes: readonly string[];
+  /** Each holds what `result -o FORMAT` prints, in base64. */
+  readonly files: readonly { readonly format: 'csv' | 'json' | 'model' | 'onnx'; readonly content: string }[];
+}

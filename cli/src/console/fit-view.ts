@@ -1,0 +1,73 @@
+/** Presents a fit and its forecast to the page, with the figures that the terminal prints. */
+import {
+  estimateText,
+  fitTables,
+  fitTitle,
+  fitWarnings,
+  forecastColumns,
+  peopleNeededText,
+  summaryLines,
+  type FitAnswer,
+  type FitQuote,
+} from '@scs/client/fit';
+import { printFit } from '../model/print-fit.ts';
+import type { Invocation } from '../shell/command.ts';
+import type { FitView, TextTable } from './api-fit.ts';
+import type { AnswerView, SqlEstimate } from './api-sql.ts';
+import { costView, originOf, withFieldNames } from './sql-view.ts';
+
+const rowsOf = (columns: readonly { readonly cells: readonly string[] }[]): TextTable =>
+  columns[0]?.cells.map((_, row) => columns.map(({ cells }) => cells[row] ?? '')) ?? [];
+
+export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
+  const { forecast, warnings, cost, storedIn } = quote;
+  const isStored = storedIn !== undefined;
+  return {
+    ...costView({ ...quote, isStored, cost: isStored ? { ...cost, price: 0n, rho: 0 } : cost }),
+    findsBounds: false,
+    statements: [{ cells: 0, errors: [], warnings: warnings.map(withFieldNames) }],
+    forecast: {
+      peopleNeeded: peopleNeededText(forecast),
+      intervals: rowsOf(forecastColumns(forecast)),
+      assumes: forecast.assumes,
+    },
+  };
+};
+
+const filesOf = (answer: FitAnswer, invocation: Invocation): FitView['files'] => {
+  const { coefficients, curves, model } = answer.statistics;
+  const formats = [
+    ...(coefficients.length + curves.length > 0 ? (['csv'] as const) : []),
+    'json' as const,
+    ...(model ? (['onnx', 'model'] as const) : []),
+  ];
+  return formats.map((format) => {
+    const chunks: Uint8Array[] = [];
+    const outBytes = (bytes: Uint8Array) => void chunks.push(bytes);
+    const out = (text: string) => outBytes(Buffer.from(`${text}\n`));
+    printFit({ ...invocation, out, outBytes, err: () => undefined }, format, answer);
+    return { format, content: Buffer.concat(chunks).toString('base64') };
+  });
+};
+
+export const fitAnswerView = (answer: FitAnswer, invocation: Invocation): AnswerView => {
+  const { fit, statistics, notes, tasks } = answer;
+  const curves = statistics.curves.map(({ group, points }) => ({
+    group,
+    points: points.map((point) => ({ ...point, text: estimateText(point) })),
+  }));
+  return {
+    warnings: fitWarnings(answer).map(withFieldNames),
+    tables: [],
+    fit: {
+      title: fitTitle(fit, statistics.lookalike !== undefined),
+      summary: summaryLines(answer, 'Fitted'),
+      survival: curves.length > 0 ? { time: fit.time ?? '', curves } : undefined,
+      tables: fitTables(answer).map(({ title, columns, below }) => ({ title, rows: rowsOf(columns), below })),
+      notes: statistics.people ? notes : [],
+      files: filesOf(answer, invocation),
+    },
+    origin: originOf({ ...answer, tables: [] }, invocation.now()),
+    tasks: tasks.map(({ task }) => task),
+  };
+};
