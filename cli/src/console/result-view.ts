@@ -3,6 +3,7 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
 import { ScsError } from '@scs/client/core';
+import { lookalikeOf } from '@scs/client/fit';
 import { foundBoundsOnly } from '@scs/client/sql';
 import { result } from '../commands/tasks/result.ts';
 import { factRows, modelRows, reachRows } from '../model/card-lines.ts';
@@ -76,7 +77,8 @@ export const openResultView = async (sources: ConsoleSources, named: TaskName): 
   if (sqlPlan !== undefined && !audience && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
     return { warnings: [FOUND_BOUNDS], series: [] };
   const opened = await session.open(named.name, named);
-  const answer = answerView(opened, catalogue, invocation.now());
+  const lookalike = lookalikeOf(opened);
+  const answer = lookalike ? fitAnswerView(lookalike, invocation) : answerView(opened, catalogue, invocation.now());
   const series = opened.files && querySeries(opened.files.json(), unitsIn(catalogue, query?.domain ?? ''));
   return { warnings: answer.warnings, series: [], ...series, answer };
 };

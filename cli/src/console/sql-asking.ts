@@ -5,10 +5,10 @@ import { usages } from '@scs/protocol/governance';
 import { FitSpec } from '@scs/protocol/plan';
 import type { FitOptions } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/core';
-import type { FitAnswer, FitQuote } from '@scs/client/fit';
+import { fitColumnNames, type FitAnswer, type FitQuote } from '@scs/client/fit';
 import { loadPostgres } from '@scs/client/postgres';
 import type { PrintableAnswer, Quote, QuoteOptions, ShownTable } from '@scs/client/sql';
-import { planRows, SqlError, todayOf, type Report, type SqlSource } from '@scs/client/planner';
+import { SqlError, todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import type { Invocation } from '../shell/command.ts';
 import type { ApiReply } from './api.ts';
 import type { FitChoice } from './api-fit.ts';
@@ -100,8 +100,7 @@ const fitOptionsOf = ({ kind, label, time, event, by, until }: FitChoice, option
 /** Throws SqlError. */
 const rowColumnsOf = async ({ session, invocation }: SqlSources, source: SqlSource): Promise<string[]> => {
   const catalogue = (await session.catalogueFor?.(source.text)) ?? (await session.rules()).catalogue;
-  const { columns } = planRows(source, catalogue, await loadPostgres(), todayOf(undefined, invocation.now()));
-  return columns.map(({ name }) => name);
+  return fitColumnNames(source, catalogue, await loadPostgres(), todayOf(undefined, invocation.now()));
 };
 export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[]> =>
   rowColumnsOf(sources, sourceOf(request(Question.pick({ sql: true }), input))).catch((error: unknown) => {

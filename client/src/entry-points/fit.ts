@@ -3,7 +3,7 @@ export { fitWarnings, notesOn, plainFit, type FitAnswer } from '../fit/answer.ts
 export { subjectsNeededFor } from '../fit/forecast.ts';
 export { lookalikeOf } from '../fit/joined/answer.ts';
 export { askLookalike, quoteLookalike } from '../fit/joined/ask.ts';
-export { planLookalike } from '../fit/joined/plan.ts';
+export { fitColumnNames, planLookalike } from '../fit/joined/plan.ts';
 export type { FittedModel, ModelTree } from '../fit/model-file.ts';
 export { fitCsv } from '../fit/output/csv.ts';
 export { fitExplainLines, fitExplanationOf, forecastColumns, peopleNeededText } from '../fit/output/explain.ts';

@@ -11,7 +11,6 @@ export { todayOf } from '../sql/planner/parse/today.ts';
 export { takeChoices, withChoices, type TableChoices } from '../sql/planner/parse/vault-choice.ts';
 export { planAudience, type PlannedAudience } from '../sql/planner/plan-audience.ts';
 export { planReport } from '../sql/planner/plan-report.ts';
-export { planRows } from '../sql/planner/plan-rows.ts';
 export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } from '../sql/planner/refusal.ts';
 export { OTHER_KEY } from '../sql/found-keys.ts';
 export { searchesOf, withKeys, withKeysOf } from '../sql/planner/assemble/key-searches.ts';

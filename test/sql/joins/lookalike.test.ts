@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { PlainFit } from '@scs/client';
-import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
+import { fitColumnNames, planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
 import { FittedModel } from '@scs/client/internal/fit/model-file.ts';
 import { fitLines } from '@scs/client/internal/fit/output/text.ts';
 import { loadPostgres } from '@scs/client/postgres';
@@ -146,6 +146,11 @@ test.each([
   [statement(LINES), { rounds: 5 }, 'Leave out --rounds'],
 ] as const)('refusal %#', async (text, options, reason) => {
   await expect(planned(text, options)).rejects.toThrow(reason);
+});
+
+test("the console can offer a join's columns as the label", async () => {
+  const source = { text: statement(LINES), name: 'statement' };
+  expect(fitColumnNames(source, joinCatalogue(), await loadPostgres())).toEqual(['member', 'lines']);
 });
 
 test('a statement without an identifier is no lookalike', async () => {

@@ -61,7 +61,7 @@ const asFitQuote = (
 const askOptionsOf = async (asker: Asker, { source }: Report, given: FitOptions): Promise<AskOptions> => {
   if ((given.usage ?? 'training') !== 'training')
     throw new UsageError(
-      'A fit across Vaults is for the usage training, which each Vault must offer. Leave out --usage.',
+      'A fit across Vaults is for the usage training, which each Vault must offer. Choose that usage.',
     );
   // The report's text holds its lookups already.
   const options = { ...given, usage: 'training', lookups: undefined } as const;

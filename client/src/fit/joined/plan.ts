@@ -33,6 +33,18 @@ const matchingIn = (
   }
 };
 
+/** The columns that a fit can read, within a Vault or across them. Throws SqlError. */
+export const fitColumnNames = (
+  source: SqlSource,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today?: string,
+): string[] => {
+  const matching = matchingIn(source, catalogue, postgres, today);
+  const { columns } = planRows(source, catalogue, postgres, today, matching && { matchedBy: matching.identifier });
+  return columns.map(({ name }) => name);
+};
+
 const checkWhole = ({ name, values: { type, low, high }, refusal }: RowColumn): void => {
   if (type === 'decimal')
     throw refusal(
