@@ -28,7 +28,7 @@ import {
   type TaskRunner,
   type Terms,
 } from '@scs/client/sql';
-import { planFit } from '@scs/client/fit';
+import { planFit, planLookalike } from '@scs/client/fit';
 import { planAudience, planMismatch, planReport, withKeysOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import type { CompletedSpec } from '@scs/client/tasks';
@@ -151,6 +151,14 @@ const withSignedText = ({ spec, file }: SqlManifest, planned: Pick<Report, 'sour
   return { ...spec, sql: planned.source.text, coordination: { ...spec.coordination, ...(vaults && { vaults }) } };
 };
 
+/** A fit across Vaults is signed as the join that adds up its moments (ADR 0126). */
+const asJoin = (manifest: SqlManifest, { source }: Report): SqlManifest => {
+  const { fit: _, ...spec } = manifest.spec;
+  if (spec.usage !== 'training')
+    throw new ScsError('ManifestInvalid', `${manifest.file}: a fit across Vaults needs usage: training.`);
+  return { ...manifest, spec: { ...spec, class: 'query', sql: source.text } };
+};
+
 /** Throws ScsError. */
 export const planManifest = async (
   given: Invocation,
@@ -169,6 +177,8 @@ export const planManifest = async (
     for (const warning of audience.warnings) given.err(`Warning: ${warning}`);
     return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
   }
+  const lookalike = written.fit && planLookalike(source, written.fit, catalogue, postgres, todayOption(given));
+  if (lookalike) return planManifest(given, asJoin(manifest, lookalike), genesis, missingBounds);
   if (written.fit) {
     const { fit, plan, warnings, ...text } = planFit(source, written.fit, catalogue, postgres, todayOption(given));
     for (const warning of warnings) given.err(`Warning: ${warning}`);

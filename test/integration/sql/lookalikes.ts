@@ -1,6 +1,8 @@
 /** A model from the brand's list and an audience by its score, over the people of joins.ts. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { API_VERSION } from '@scs/protocol/resources';
 import type { PlainFit } from '@scs/client';
 import type { ConsoleSystem } from '../console/system.ts';
 import { until } from '../masters/group.ts';
@@ -41,6 +43,23 @@ export const lookalikeScenes = (systemOf: () => ConsoleSystem, example: (file: s
     expect(Math.abs(Number(cells[0].count) - 360)).toBeLessThan(100);
     await until('it is shown as settled', async () => (await command('status', 'alike')).includes('completed'), 60_000);
     expect(await command('verify', 'alike')).toMatch(/^ok +sql +recomputation/m);
+  });
+
+  test('a manifest of a lookalike model is signed as its join', async () => {
+    const spec = {
+      class: 'train',
+      usage: 'training',
+      sql: readFileSync(example('lookalike.sql'), 'utf8'),
+      fit: { kind: 'logistic', label: 'chosen' },
+      privacy: { epsilon: '0.1', minimumResultCardinality: 10 },
+      maxFee: '30',
+    };
+    const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'written' }, spec });
+    expect(parse(await systemOf().command(['sign', '-f', '-'], manifest)).spec).toMatchObject({
+      class: 'query',
+      sql: expect.stringMatching(/^-- lookalike \{"label":"chosen"/),
+      join: { vaults: expect.objectContaining({ length: 4 }) },
+    });
   });
 
   test("the example's lookalike model and its audience can be asked", async () => {
