@@ -15,11 +15,14 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['proto/src/{connection,masters-*}.test.ts', 60],
   ['operator/src/master/projection/odometers.test.ts', 60],
   ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
-  ['cli/{src/console/*,src/source/*,src/commands/tasks/sql,src/task/interval-coverage,src/format-4}.test.ts', 60],
-  ['client/src/{*,sql/**/*,verify/*}.test.ts', 60],
+  [
+    'cli/{src/console/*,src/source/*,src/model/onnx,src/commands/tasks/sql,src/task/interval-coverage,src/format-4}.test.ts',
+    60,
+  ],
+  ['client/src/{*,fit/**/*,sql/**/*,verify/*}.test.ts', 60],
   // These check statistics, or properties over many generated cases.
   [
-    'protocol/src/{attestation/*,log/wide-task,privacy/*,plan/output-noise,plan/spending,sql/**/*,plan/programs/sandbox}.test.ts',
+    'protocol/src/{attestation/*,log/wide-task,privacy/*,plan/fits/*,plan/output-noise,plan/spending,sql/**/*,plan/programs/sandbox}.test.ts',
     120,
   ],
   [
