@@ -100,6 +100,7 @@ const record = {
     .strictObject({ needed: z.int(), hasWaited: z.boolean(), vaults: z.int(), price: amount, vaultPart: amount })
     .exactOptional(),
   resumedAt: time.exactOptional(),
+  readmission: z.strictObject({ height: amount, time }).exactOptional(),
   plan: Plan.exactOptional(),
   training: Training.exactOptional(),
   reservedEpoch: z.int().min(0).exactOptional(),

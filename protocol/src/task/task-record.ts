@@ -98,6 +98,8 @@ export interface TaskRecord {
   readonly hold?: Hold;
   /** The log time at which its hold ended. A task is held once at most (C5). */
   readonly resumedAt?: number;
+  /** The block that admitted it again, if it has waited for owners. */
+  readonly readmission?: Pick<HistoryEntry, 'height' | 'time'>;
   readonly plan?: Plan;
   /** The parent of a training has this in place of a plan, parts, an envelope and a batch (I1). */
   readonly training?: Training;

@@ -4,7 +4,7 @@
  * fields of its new state, and `isIn` narrows a record to them.
  */
 import type { TaskState } from '../resources/task.ts';
-import type { TaskRecord, VaultPart } from './task-record.ts';
+import type { HistoryEntry, TaskRecord, VaultPart } from './task-record.ts';
 import type { ValidityPeriod } from '../attestation/guest.ts';
 
 type With<T, K extends keyof T> = T & Required<Pick<T, K>>;
@@ -33,6 +33,9 @@ export type HeldTask = With<TaskRecord, 'hold'>;
 export const isHeld = (task: TaskRecord): task is HeldTask => task.state === 'accepted' && task.hold !== undefined;
 export const awaitsReadmission = (task: Pick<TaskRecord, 'state' | 'hold'> | undefined): boolean =>
   task?.state === 'accepted' && task.hold?.needed === 0;
+/** Returns the block that locked the fee with which the task runs. */
+export const lastAdmission = ({ readmission, history }: TaskRecord): Pick<HistoryEntry, 'height' | 'time'> =>
+  readmission ?? history[0]!;
 /** The Vault has put the statement of a held task before its owners. */
 export const awaitsOwners = ({ state, refusal }: VaultPart): boolean => state === 'asked' && refusal !== undefined;
 

@@ -199,7 +199,7 @@ export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | unde
   const rejection = admissionRejection(input, known ? readmissionPolicies : policies);
   const record = {
     ...newRecord(task, meta, policy, ctx),
-    ...(known && { history: known.history, resumedAt: ctx.time }),
+    ...(known && { history: known.history, resumedAt: ctx.time, readmission: { height: ctx.height, time: ctx.time } }),
   };
   if (rejection) saveTask(draft, { ...transitioned(record, 'rejected', ctx, rejection.code), rejection, charge: 0n });
   else accept(draft, task, record);

@@ -11,6 +11,7 @@
  */
 import { AGGREGATION, isRunning, JOIN, type ReviewFinding, type Review } from '../../task/challenge.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
+import { lastAdmission } from '../../task/task-stages.ts';
 import { moveChallenge } from './lifecycle.ts';
 import { policyInForce, policyOf, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
@@ -112,8 +113,8 @@ const advanceReviewQueue = (draft: Draft, vault: string, ctx: RuleContext): void
  */
 const lastStart = (task: TaskRecord, ctx: RuleContext): number => {
   // A round's fee was locked when its training was admitted.
-  const { history } = task.spec.round ? ctx.state.must('task', task.spec.round.of) : task;
-  const ripe = history[0]!.time + Number(ctx.genesis.chain.escrowDelaySeconds) * 1000;
+  const admitted = task.spec.round ? ctx.state.must('task', task.spec.round.of) : task;
+  const ripe = lastAdmission(admitted).time + Number(ctx.genesis.chain.escrowDelaySeconds) * 1000;
   const lastEnd = ripe - policyInForce(ctx).settlement.maxDelayMs;
   return slotTime(Math.max(ctx.time + periodMs(task, ctx), lastEnd - 3 * periodMs(task, ctx)));
 };

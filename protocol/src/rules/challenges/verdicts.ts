@@ -4,7 +4,7 @@ import type { Rejection } from '../../core/rejection.ts';
 import type { TaskState } from '../../resources/task.ts';
 import type { Offence } from '../../economy/staking.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
-import { isParent } from '../../task/task-stages.ts';
+import { isParent, lastAdmission } from '../../task/task-stages.ts';
 import { forfeitBond, unlockBond } from './bonds.ts';
 import { approvePenalty, moveChallenge } from './lifecycle.ts';
 import { challengePolicy } from '../../governance/policy.ts';
@@ -84,7 +84,7 @@ const punish = (
   const name = offence === 'liveness' ? `unshown/${offender}` : `${task.uid}/review/${offender}`;
   const known = draft.get('offence', name);
   const isRepairing = finding === 'ReviewMissed' && known?.time !== undefined && ctx.time < known.time + REPAIR_TIME_MS;
-  if (known && (isRepairing || (known.height ?? 0n) >= task.history[0]!.height))
+  if (known && (isRepairing || (known.height ?? 0n) >= lastAdmission(task).height))
     return { number: known.number, text: `Penalty ${known.number} covers this fault too.` };
   const challenger = draft.must('challenge', id).bond!.account;
   // The replay of a join includes its challenger's own steps, whose penalty earns it nothing.

@@ -2,13 +2,17 @@
 import { expect, test } from 'vitest';
 import { formatSym } from '../../core/amounts.ts';
 import type { VaultAnswer } from '../../log/commands.ts';
+import { challenge, slashesOf } from '../../testing/challenges.ts';
 import { aTrainTask, aWorldForTraining } from '../../testing/rounds.ts';
 import { registerCommand, signedAnswer } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
+import { REPAIR_TIME_MS } from '../challenges/verdicts.ts';
+import { slotTime } from '../common/due-index.ts';
 
 const ALDER = 'alder/shoppers';
 const BIRCH = 'birch/shoppers';
+const SLICE = { target: 'slice', vault: 'cedar/shoppers' } as const;
 const HOUR_MS = 3_600_000;
 const WILLING = { kind: 'willing' } as const;
 const DECLINED = { kind: 'refused', code: 'ApprovalDeclined', message: 'no' } as const;
@@ -121,4 +125,47 @@ test('only its Vault answers for a part, and it sets a deadline once, within 90 
     'AlreadyDecided',
   ]);
   expect(Math.round((world.task(uid).deadline - world.time) / HOUR_MS)).toBe(90 * 24);
+});
+
+const challengeAnother = (world: World): void => {
+  const uid = world.submit(aTask().named('another').quorum(1).epsilon('0.1'));
+  world.runTo(uid, 'awaiting_settlement');
+  challenge(world, uid, SLICE);
+};
+/** Returns the time of the second admission. */
+const runApproved = (held: Held): number => {
+  const { world, uid, admission } = held;
+  approve(held);
+  world.observe();
+  world.submit(admission);
+  return world.runTo(uid, 'awaiting_settlement').resumedAt!;
+};
+
+test('K2: the wait for owners does not shorten the time that a review may queue', () => {
+  const held = aHeldTask();
+  const { world, uid } = held;
+  held.wait(ALDER);
+  world.advance(2 * HOUR_MS);
+  const lockedAt = runApproved(held);
+  challengeAnother(world);
+  challenge(world, uid, SLICE);
+  const { chain, policy } = world.genesis;
+  const ripe = lockedAt + Number(chain.escrowDelaySeconds) * 1000;
+  const deadline = slotTime(ripe - policy.settlement.maxDelayMs - 3 * policy.windows.executionMs);
+  expect(world.task(uid).reviews).toMatchObject([{ stage: 'waiting', deadline }]);
+});
+
+test('H5: a penalty during the wait does not cover a review that is missed after it', () => {
+  const held = aHeldTask();
+  const { world, uid } = held;
+  const missReview = () => world.advance(2 * world.genesis.policy.windows.executionMs + 1000);
+  held.say(ALDER, { kind: 'waiting', until: world.time + 2 * REPAIR_TIME_MS });
+  challengeAnother(world);
+  missReview();
+  expect(slashesOf(world)).toHaveLength(1);
+  world.advance(REPAIR_TIME_MS);
+  runApproved(held);
+  challenge(world, uid, SLICE);
+  missReview();
+  expect(slashesOf(world)).toHaveLength(2);
 });
