@@ -3,6 +3,7 @@ import type { FitSpec } from '@scs/protocol/plan';
 import type { PlainFit } from '../api.ts';
 import { answerOf } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
+import { formatRoughly } from '../sql/output/values.ts';
 import type { ModelStatistics } from './statistics/statistics.ts';
 
 export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial'> {
@@ -13,13 +14,23 @@ export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 
   readonly notes: readonly string[];
 }
 
-export const notesOn = ({ columns = [] }: FitSpec, { coefficients, curves, auc }: ModelStatistics): string[] => {
+export const notesOn = (
+  { columns = [] }: FitSpec,
+  { coefficients, curves, auc, trusted }: ModelStatistics,
+): string[] => {
   const references = columns
     .slice(0, -1)
     .flatMap(({ name, values: [first] = [] }) =>
       first === undefined || first === 'false' ? [] : `${name} = ${first}`,
     );
+  const ranges = columns.flatMap(({ name, low, high }) =>
+    high === undefined ? [] : `${name} from ${formatRoughly(Number(low))} to ${formatRoughly(Number(high))}`,
+  );
   const notes = [
+    [
+      !trusted && coefficients.length > 0 && ranges.length > 0,
+      `The noise grows with the ranges: ${ranges.join(', ')}.`,
+    ],
     [coefficients.length > 0, 'Standard errors, p-values and intervals hold both sampling and noise.'],
     [coefficients.length > 0 && references.length > 0, `Listed values are compared with ${references.join(', ')}.`],
     [
@@ -27,6 +38,7 @@ export const notesOn = ({ columns = [] }: FitSpec, { coefficients, curves, auc }
       'Curves, medians, ratios and the test hold both sampling and noise. A band holds at each time by itself.',
     ],
     [curves.length > 0, `The curves have steps of ${columns[0]?.step}, and end where too few people are at risk.`],
+    [curves.length > 1, 'A hazard ratio leaves out the times at which too few are at risk, and may not hold for them.'],
     [auc !== undefined, 'The AUC is measured on the people to whom the model was fitted.'],
     [true, `The intervals of counts${auc ? ' and of the AUC' : ''} cover noise alone.`],
   ] as const;

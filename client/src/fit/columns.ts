@@ -9,6 +9,7 @@ import {
   type FitColumn,
 } from '@scs/protocol/plan';
 import type { Expression } from '@scs/protocol/sql';
+import { quoteAlways, quoteLiteral } from '../sql/names.ts';
 import { minus } from '../sql/planner/algebra/declared-ranges.ts';
 import { pointsOf, toConstant, type Point } from '../sql/planner/algebra/value-set.ts';
 import { and, call, constant, decimalText, integer, isNumber, literal } from '../sql/planner/algebra/value.ts';
@@ -30,7 +31,7 @@ const equals = ({ expression, values: { type } }: RowColumn, point: Point): Expr
 
 const checkVaries = ({ name, values, refusal }: RowColumn): void => {
   if (pointsOf(values, 1) || values.low >= values.high)
-    throw refusal('SqlInvalid', `${name} has one value for everybody here. Leave it out, or widen WHERE.`);
+    throw refusal('SqlInvalid', `${name} has one value for everybody here. Widen WHERE, or choose another column.`);
 };
 
 const listOf = (column: RowColumn, most: number): { points: readonly Point[]; description: FitColumn } => {
@@ -38,7 +39,11 @@ const listOf = (column: RowColumn, most: number): { points: readonly Point[]; de
   checkVaries(column);
   const points = pointsOf(values, most);
   if (!points) {
-    const message = `${name} has more than ${most} values. Name some with WHERE ${name} IN (...), or merge them with CASE.`;
+    const advice =
+      column.type === 'text'
+        ? `Name some with WHERE ${name} IN (...), or merge them with CASE.`
+        : `Select a condition, such as ${name} > ..., or make bands with CASE.`;
+    const message = `${name} has more than ${most} values. ${advice}`;
     throw refusal(values.points ? 'SqlTooManyCells' : 'SqlCellsUnknown', message);
   }
   return { points, description: { name, values: points.map((point) => String(toConstant(values.type, point))) } };
@@ -46,7 +51,8 @@ const listOf = (column: RowColumn, most: number): { points: readonly Point[]; de
 
 const checkNumber = ({ name, type, refusal }: RowColumn): void => {
   if (isNumber(type)) return;
-  const example = type === 'text' ? `${name} = '...'` : 'the days between two dates';
+  const day = type === 'date' ? name : `${name}::date`;
+  const example = type === 'text' ? `${name} = '...'` : `the days since a start: ${day} - DATE '2020-01-01'`;
   throw refusal('SqlUnsupported', `${name} is of type ${type}. Compute a number from it, such as ${example}.`);
 };
 
@@ -75,15 +81,23 @@ export const featureColumn = (column: RowColumn): EncodedColumn => {
   return { description, integers: points.slice(1).map((point) => flag(equals(column, point))) };
 };
 
+/** A list may have its "yes" in any place, and a comparison with its "no" would turn every sign. */
+const exampleComparison = ({ type, values: { points = [], low } }: RowColumn): string => {
+  if (type !== 'text') return isNumber(type) && low <= 0 ? '> 0' : '> ...';
+  const texts = points.map(String);
+  return `= ${quoteLiteral(texts.find((text) => /^(y|yes|true)$/i.test(text)) ?? texts.at(-1) ?? '...')}`;
+};
+
 /** A boolean, or a number that is 0 or 1. */
 const conditionOf = (column: RowColumn): Expression => {
   const { name, type, values, refusal } = column;
   const isZeroOrOne = pointsOf(values, 2)?.every((point) => point === 0 || point === 1);
   if (type === 'boolean' || isZeroOrOne) return equals(column, 1);
-  const example = type === 'text' ? `= '${values.points?.at(-1) ?? '...'}'` : '> 0';
+  // A label's name may be a reserved word, such as default.
+  const quoted = quoteAlways(name);
   throw refusal(
     'SqlInvalid',
-    `${name} must be true or false. Select a condition, such as ${name} ${example} AS ${name}.`,
+    `${name} must be true or false. Select a condition, such as ${quoted} ${exampleComparison(column)} AS ${quoted}.`,
   );
 };
 

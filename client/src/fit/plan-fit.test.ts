@@ -15,6 +15,7 @@ columns:
   region: [${range(40)
     .map((i) => `r${i}`)
     .join(', ')}]
+  default: ['Yes', 'No']
   job: text
   income: integer
   months: { type: integer, range: [0, 60] }
@@ -73,7 +74,7 @@ test.each<[string, FitSpec, string]>([
   [', amount + 1 FROM loan', LOGISTIC, 'a name of its own'],
   [', income FROM loan', LOGISTIC, 'income has no range'],
   [', job FROM loan', LOGISTIC, 'WHERE job IN'],
-  [', opened FROM loan', LOGISTIC, 'opened is of type date'],
+  [', opened FROM loan', LOGISTIC, "opened - DATE '2020-01-01'"],
   [', region FROM loan', LOGISTIC, 'more than 33 values'],
   [
     `${range(33)
@@ -83,11 +84,15 @@ test.each<[string, FitSpec, string]>([
     'at most 32 features',
   ],
   [' FROM loan', LOGISTIC, 'at least one feature'],
-  [', purpose FROM loan', { ...LOGISTIC, label: 'purpose' }, "purpose = 'travel' AS purpose"],
+  [', purpose FROM loan', { ...LOGISTIC, label: 'purpose' }, `"purpose" = 'travel' AS "purpose"`],
+  [', "default" FROM loan', { ...LOGISTIC, label: 'default' }, `"default" = 'Yes' AS "default"`],
+  [', amount FROM loan', { ...LOGISTIC, label: 'amount' }, '"amount" > ... AS'],
   [', amount FROM loan', { ...LOGISTIC, label: 'defaultet' }, 'Did you mean defaulted?'],
   [', -months AS t FROM loan', SURVIVAL, 'never above zero'],
   [', closed - opened AS t FROM loan', SURVIVAL, '--until'],
   [', months AS t FROM loan WHERE NOT defaulted', SURVIVAL, 'never true'],
-  [', months AS t, amount FROM loan', SURVIVAL, "don't allow for amount"],
+  [', months AS t, amount FROM loan', SURVIVAL, 'Select only subject, t, defaulted, and at most one'],
+  [', months AS t, term, amount FROM loan', { ...SURVIVAL, by: 'term' }, 'Select only subject, t, defaulted, term.'],
+  [', months AS t, amount FROM loan', { ...SURVIVAL, by: 'amount' }, 'such as amount > ...'],
   [', months AS t, region FROM loan', { ...SURVIVAL, by: 'region' }, 'more than 6 values'],
 ])('%s is refused', (rest, fit, message) => expect(() => planned(rest, fit)).toThrow(message));

@@ -66,11 +66,14 @@ const survivalColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
   if (used.size < 2 + by.length)
     throw rows.refusal('SqlInvalid', 'The time, the event and the group each need a column of their own.');
   const unused = rows.columns.find((column) => !used.has(column));
-  if (unused)
+  if (unused) {
+    const wanted = ['subject', ...[...used].map(({ name }) => name)].join(', ');
+    const grouping = by.length === 0 ? ', and at most one column that --by names' : '';
     throw unused.refusal(
       'SqlInvalid',
-      `The curves don't allow for ${unused.name}. Leave it out, or name it with --by.`,
+      `Curves can't be adjusted for ${unused.name}. Select only ${wanted}${grouping}.`,
     );
+  }
   return timeColumns(time, event, fit.until).toSpliced(1, 0, ...by.map(groupColumn));
 };
 

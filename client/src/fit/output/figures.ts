@@ -25,6 +25,6 @@ export const estimateText = (estimate: Estimate, isRatio = false): string => {
 };
 
 export const countText = ({ value, low, high }: Estimate): string =>
-  `${formatNumber(value)} ±${formatNumber(Math.max(value - low, high - value))}`;
+  low === high ? formatNumber(value) : `${formatNumber(value)} ±${formatNumber(Math.max(value - low, high - value))}`;
 
 export const pText = (p: number): string => (p < 0.001 ? '<0.001' : (Math.ceil(p * 1000) / 1000).toFixed(3));
