@@ -154,6 +154,17 @@ test('a Task from kubectl apply shows whom it awaits, goes on by itself, and ver
   expect(await system.command(['verify', 'applied'])).toContain('history');
 });
 
+test('a fit waits for one approval, which covers all its rounds', async () => {
+  const rows = `SELECT subject, bool_or(age_group = 'under_45') AS young, least(count(*), 20) AS lines
+    FROM purchase GROUP BY subject`;
+  const fitting = run(['fit', 'linear', '--label', 'lines', rows, '-n', 'roastery', '--budget', '20%']);
+  await waitingAt('alder');
+  expect(await asOwner('alder', 'requests')).toMatch(/statement +SELECT subject[^]*linear/);
+  for (const name of OWNERS) await asOwner(name, 'approve', String((await waitingAt(name)).number));
+  const { out, err } = await fitting;
+  expect(out, err).toMatch(/^young [^]*answered by 3 of 3 Vaults/m);
+});
+
 test('another is declined and costs nothing', async () => {
   const before = (await system.tasks()).map(({ metadata }) => metadata.name);
   const asking = sql('SELECT sum(spend) FROM purchase', '--vaults', 'alder/shoppers');
