@@ -338,8 +338,8 @@ export interface SurvivalCurve {
   readonly events: Estimate;
   /** Its value is infinite if the curve stays above one half. */
   readonly median: Estimate;
-  /** Over the first curve that has one, whose ratio is 1. */
-  readonly hazardRatio?: Estimate;
+  /** Over the first curve that has one, until noise hides those at risk in one of the two. */
+  readonly hazardRatio?: Estimate & { readonly until: number };
   /** The share of people without the event. The curve ends where too few are at risk. */
   readonly points: readonly (Estimate & { readonly time: number })[];
 }

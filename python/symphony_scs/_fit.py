@@ -63,7 +63,9 @@ def _coefficient_row(one: Mapping[str, Any]) -> dict[str, float]:
 
 def _curve_row(one: Mapping[str, Any]) -> dict[str, float]:
     counts = _columns("people", one["people"]) | _columns("events", one["events"])
-    return counts | _columns("median", one["median"]) | _columns("hazard_ratio", one.get("hazardRatio"))
+    ratio = one.get("hazardRatio")
+    until = {"hazard_ratio_until": ratio["until"]} if ratio else {}
+    return counts | _columns("median", one["median"]) | _columns("hazard_ratio", ratio) | until
 
 
 def _lookalike_row(one: Mapping[str, Any]) -> dict[str, float]:

@@ -65,6 +65,6 @@ def test_a_trial_fits_a_regression_and_curves() -> None:
     assert fit.without_noise.table.coef.tolist() == pytest.approx([0, 2, 10], abs=0.001)
     assert 0 < abs(fit.table.coef["dose"] - 2) < 6 * fit.table.std_err["dose"] < 1
     with pytest.warns(scs.ScsWarning):
-        fit = scs.trial(people).fit("survival", 'SELECT subject, days, gone FROM people', time="days", event="gone")
+        fit = scs.trial(people).fit("survival", "SELECT subject, days, gone FROM people", time="days", event="gone")
     assert fit.table["median"].tolist() == [pytest.approx(22, abs=2)]
     assert fit.curves.survival.is_monotonic_decreasing

@@ -38,7 +38,7 @@ export const notesOn = (
       'Curves, medians, ratios and the test hold both sampling and noise. A band holds at each time by itself.',
     ],
     [curves.length > 0, `The curves have steps of ${columns[0]?.step}, and end where too few people are at risk.`],
-    [curves.length > 1, 'A hazard ratio leaves out the times at which too few are at risk, and may not hold for them.'],
+    [curves.length > 1, 'A hazard ratio leaves out the times after the one that it names, when too few are at risk.'],
     [auc !== undefined, 'The AUC is measured on the people to whom the model was fitted.'],
     [true, `The intervals of counts${auc ? ' and of the AUC' : ''} cover noise alone.`],
   ] as const;

@@ -10,7 +10,7 @@ import { fitInProcess, totalsOfRows, withoutNoise, type FitDesign, type FitNoise
 export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts' | 'assumes'>;
 
 const FEATURES =
-  "features are unrelated, a number's deviation is a sixth of its range, and listed values are equally common";
+  "features are unrelated, a number's deviation is a sixth of its range, and listed values are equally common. Skewed columns need far more people";
 const ASSUMES: Readonly<Record<string, string>> = {
   ols: FEATURES,
   logit: `a fifth of the labels is true, ${FEATURES}`,

@@ -71,7 +71,7 @@ const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catal
 };
 
 export const tooFewWarning = (needed: number, most: number): string =>
-  `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}. Expect much noise, or select fewer columns, or give a larger --budget.`;
+  `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}. Expect much noise. Fewer columns help, and so does a larger --budget, up to the limit of one Task.`;
 
 /** With less than this part of the people that it needs, a fit is mostly noise. */
 const HOPELESS = 0.1;

@@ -82,7 +82,7 @@ describe('on files', { timeout: 60_000 }, () => {
 
   test('--explain foretells the intervals, and says when the people are too few', async () =>
     expect(await fit('logistic', ...LOGISTIC, '--explain', '--budget', '5%')).toMatch(
-      /needs about [\d,]+ people, and there are at most 20,000[^]*^sex\[M\] +±[\d.]+ +±0\.069$/m,
+      /needs about [\d,]+ people, and there are at most 20,000[^]*^sex\[M\] +±[\d.]+ +±0\.0(69|7)$/m,
     ));
 });
 

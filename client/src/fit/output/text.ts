@@ -57,7 +57,8 @@ const medianText = ({ value, low, high }: Estimate): string => {
   return `${value < Infinity ? formatRoughly(value) : 'not reached'} (${interval})`;
 };
 
-const ratioText = (ratio: Estimate): string => (ratio.low === ratio.high ? '1' : estimateText(ratio, true));
+const ratioText = (ratio: NonNullable<SurvivalCurve['hazardRatio']>): string =>
+  ratio.low === ratio.high ? '1' : `${estimateText(ratio, true)} until ${formatRoughly(ratio.until)}`;
 
 /** `at` is the index of the time whose survival is shown. */
 const curveTable = (title: string, { curves, logRank }: FitStatistics, by: string, at: number): FitTable => {

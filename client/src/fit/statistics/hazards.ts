@@ -68,8 +68,11 @@ const slopesOf = (groups: readonly LifeTable[], comparison: Comparison) => {
 const inverseOf = (matrix: Symmetric): Symmetric =>
   withEigenvalues(eigenpairs(matrix), (value) => 1 / Math.max(value, 1e-9));
 
+/** The number of times at which a group is compared. */
+export const comparedTimes = (group: LifeTable, noise: number): number => visibleTimes(group, noise, 0.5);
+
 const equalHazards = (groups: readonly LifeTable[], noise: number, isCox: boolean): Comparison => ({
-  ends: groups.map((group) => visibleTimes(group, noise, 0.5)),
+  ends: groups.map((group) => comparedTimes(group, noise)),
   logRatios: groups.slice(1).map(() => 0),
   isCox,
 });

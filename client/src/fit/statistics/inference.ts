@@ -62,6 +62,14 @@ export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { isLi
     return isLinear ? 0 : CURVATURE * Math.max(ofAll, ofSmallGroups);
   };
 
+  // A logistic model's Hessian fades as its scores spread, so a step outward falls short. The
+  // part that it loses is about the covariance of the scores with their change.
+  const weighted = times(hessian, start);
+  const stretchAlong = (path: Vector): number => {
+    const covariance = (inner(weighted, path) - (weighted[0]! * inner(hessian[0]!, path)) / weight) / weight;
+    return 1 + Math.max(covariance, 0);
+  };
+
   // Noise alone makes a step of a few deviations. A longer one must at least be small.
   const hasConverged =
     isLinear ||
@@ -88,12 +96,16 @@ export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { isLi
     const opening = 1 / Z95 ** 2 - quadratic;
     if (!(opening > 0) || !hasConverged) return { value, low: -Infinity, high: Infinity, p: 1 };
     const root = Math.sqrt(linear ** 2 + opening * constant);
-    return {
-      value,
-      low: value + (linear - root) / opening,
-      high: value + (linear + root) / opening,
-      p: chiSquareTail(value ** 2 / (constant - 2 * linear * value + quadratic * value ** 2), 1),
+    const ofNoise = Math.sqrt(1 - sampling / constant);
+    const end = (t: number): number => {
+      const path = step.map((part, i) => part + ofNoise * t * v[i]!);
+      const reach = Math.abs(inner(weights, path));
+      return value + t + Math.sign(t) * reach * (stretchAlong(path) - 1);
     };
+    const low = end((linear - root) / opening);
+    const high = end((linear + root) / opening);
+    const p = chiSquareTail(value ** 2 / (constant - 2 * linear * value + quadratic * value ** 2), 1);
+    return { value, low, high, p: low <= 0 && high >= 0 ? Math.max(p, 0.05) : p };
   };
 
   const hidden = pairs

@@ -15,7 +15,7 @@ const hiddenProblem = ({ hidden }: Inference, names: readonly string[]): string[
   if (hidden.length === 0) return [];
   const named = names.filter((_, i) => i > 0 && hidden.some((direction) => direction.includes(i)));
   return [
-    `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range. Remove it, narrow it with least() and greatest(), or raise the budget.`,
+    `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with least() and greatest(), or raise the budget.`,
   ];
 };
 

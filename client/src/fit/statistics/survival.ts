@@ -4,7 +4,7 @@ import type { SurvivalCurve } from '../../api.ts';
 import { formatNumber } from '../../sql/output/values.ts';
 import { noisedCount, sum } from './estimates.ts';
 import type { FitFindings, FitOutcome } from './findings.ts';
-import { hazardRatios, logRankTest } from './hazards.ts';
+import { comparedTimes, hazardRatios, logRankTest } from './hazards.ts';
 import { kaplanMeier, medianOf, visibleTimes } from './kaplan-meier.ts';
 
 /** If one step takes more than this part of a curve, the order within it matters. */
@@ -27,13 +27,14 @@ export const survivalFindings = ({ columns, training, state, threshold }: FitOut
   const nameOf = (group: LifeTable): string | null => by?.values?.[groups.indexOf(group)] ?? null;
   const curves = shown.map((group): SurvivalCurve => {
     const points = kaplanMeier(group, times, noise, threshold);
-    const hazardRatio = ratios[compared.indexOf(group)];
+    const ratio = ratios[compared.indexOf(group)];
+    const until = times[Math.min(comparedTimes(group, noise), comparedTimes(compared[0] ?? group, noise)) - 1]!;
     return {
       group: nameOf(group),
       people: noisedCount(sum(group.events) + sum(group.censored), noise * Math.sqrt(2 * times.length)),
       events: noisedCount(sum(group.events), noise * Math.sqrt(times.length)),
       median: medianOf(points, isExact),
-      ...(hazardRatio && { hazardRatio }),
+      ...(ratio && { hazardRatio: { ...ratio, until } }),
       points,
     };
   });
