@@ -77,7 +77,7 @@ test.each([...trainings, ...fits])(
       const plan = world.runTo(world.submit(roundCommand(world, uid)), 'completed').plan!;
       const { exact, observations } = await observed(plan, { ...moduleOf(task), parameters: model?.parameters ?? [] });
       // A residual reaches its bound only where the model is sure of Ann, and wrong.
-      const hasResiduals = model && ['linear', 'logistic'].includes(task.spec().fit?.kind ?? '');
+      const hasResiduals = model && task.spec().fit;
       expectWithinCharge(observations, hasResiduals ? 0.2 : 0.6);
       const sums = exact.map((sum) => CROWDS * sum);
       model = trainingStep(trainingOf(plan.compute)!, model, { sums, vaults: 1, microRho: vectorOf(plan)!.microRho });

@@ -79,18 +79,9 @@ export const hospitals = scene('three hospitals', () => {
         shell,
       );
     const challenged = async (round: string): Promise<string> => {
-      const digestOf = async () =>
-        (await system.kubectl(
-          'get',
-          'task',
-          round,
-          '-n',
-          'roastery',
-          '--ignore-not-found',
-          '-o',
-          'jsonpath={.status.result.digest}',
-        )) || undefined;
-      await until(`the result of ${round}`, PATIENCE_MS, digestOf);
+      const listed = async () =>
+        (await system.kubectl('get', 'task', round, '-n', 'roastery', '--ignore-not-found')) || undefined;
+      await until(round, PATIENCE_MS, listed);
       return asStranger(`challenge task/${round} --vault cedar/hospital --reason Surprising`);
     };
     // The window is a few seconds here, so the challenge can't wait for the end of the fit.

@@ -69,7 +69,7 @@ FROM retail.purchase GROUP BY subject`);
     await go('sql', tab);
     await write('SELECT subject, arm, months, died FROM patient', tab);
     await choose({ 'Answer with': 'survival', Time: 'months', Event: 'died' }, tab);
-    await expectText(card('Question', tab), 'name it with "A curve for each"');
+    await expectText(card('Question', tab), 'at most one column that "A curve for each" names');
     await choose({ 'A curve for each': 'arm' }, tab);
     await tab.getByLabel('Until').fill('60');
     await activate(button(/^Ask$/, tab));

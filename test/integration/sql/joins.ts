@@ -60,7 +60,7 @@ const withBrand = (demo: Catalogue): Catalogue => {
 let tamper: NonNullable<SystemOptions['tamper']> | undefined;
 export const forJoins = {
   extend: withBrand,
-  // Fits and joins together spend more than the usual limit.
+  // Lookalikes and joins together spend more than the usual limit.
   trainingMicroRho: 4_500_000n,
   matching: { identifiers: ['person.email'], partners: [CLUB, ...vaultNames], hosts: ['birch', 'cedar'] },
   tamper: (session, crash) => tamper?.(session, crash) ?? session,

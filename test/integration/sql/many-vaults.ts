@@ -69,7 +69,7 @@ export const manyVaultsScenes = (systemOf: () => ConsoleSystem): void => {
       const manifest = manifestOf('shared', { class: 'query', query, ...terms });
       const resolved = await command(['resolve', '-f', '-', '--budget', '--keys', systemOf().at('roastery')], manifest);
       expect(resolved).toMatch(/^expected error +±12 on each count/m);
-      expect(resolved).toMatch(/^your share +100 % of each Vault's budget; this task takes 4\.17 % of that/m);
+      expect(resolved).toMatch(/^your share +100 % of each Vault's budget; this task takes 1\.39 % of that/m);
       await command(['submit', '-f', '-'], manifest);
       const doubt = ['challenge', 'task/shared', '--vault', 'alder/shoppers', '--reason', 'Too little noise.'];
       expect(await command(doubt)).toMatch(/^not_confirmed .* byte for byte/m);

@@ -283,7 +283,10 @@ describe('joins of examples/campaign-lift', () => {
   });
 
   test("the example's, the guide's and those that `new` writes can be asked", async () => {
-    const files = readdirSync(inRepository('examples/campaign-lift')).filter((name) => name.endsWith('.sql'));
+    const ofOtherCommands = new Set(['lookalike.sql', 'audience.sql']);
+    const files = readdirSync(inRepository('examples/campaign-lift')).filter(
+      (name) => name.endsWith('.sql') && !ofOtherCommands.has(name),
+    );
     const guide = [...readFileSync(inRepository('docs/guides/joins.md'), 'utf8').matchAll(/```sql\n([^`]+)/g)];
     const texts = [
       ...files.map((name) => readFileSync(inRepository(`examples/campaign-lift/${name}`), 'utf8')),
