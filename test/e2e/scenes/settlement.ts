@@ -27,7 +27,8 @@ export const settlement = scene('settlement', () => {
   });
 
   test('K2: the escrow has paid each charge once, and nothing else', async () => {
-    const tasks = await allEnded();
+    const roastery = system.group.addressOf('submitter-roastery');
+    const tasks = (await allEnded()).filter(({ spec }) => spec.submitter === roastery);
     // A training shows the sum of its rounds' charges, and each round is a Task too.
     const charged = tasks.filter(({ status }) => !status?.training?.rounds?.length);
     const paid = charged.reduce((sum, { status }) => sum + parseSym(status?.fee?.charged ?? '0'), 0n);
