@@ -99,6 +99,7 @@ export const approvals = scene("C5: the club's owners decide what may be asked",
     await permit([], null);
     expect(await ask(MEMBERS, 'shut-out')).toMatch(/club\/members .*permit/);
     const states = async () => (await requests('--all')).map(({ state }) => state);
-    await expect.poll(states, { interval: 2_000, timeout: PATIENCE_MS }).toEqual(['expired', 'declined']);
+    await until('the approval to end', PATIENCE_MS, async () => (await states()).includes('expired') || undefined);
+    expect(await states()).toEqual(['expired', 'declined']);
   });
 });
