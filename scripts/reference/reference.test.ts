@@ -35,3 +35,10 @@ test('a flag becomes a row with all of its lines', () =>
 
 test('a flag that the help leaves out is refused', () =>
   expect(() => commandsPage([aCommand('go --files')])).toThrow('its flag --file.'));
+
+test('a flag of many commands is described once, unless a command gives it another meaning', () => {
+  const usual = Array.from({ length: 15 }, () => aCommand('go\n\n  -f, --file FILE   a manifest'));
+  const text = commandsPage([...usual, aCommand('go\n\n  -f, --file FILE   a log')]);
+  expect(text.match(/a manifest|a log/g)).toEqual(['a manifest', 'a log']);
+  expect(text.match(/\(#common-flags\): `--file`\./g)).toHaveLength(15);
+});
