@@ -1,5 +1,5 @@
 /**
- * A snapshot outside a slice, which stays open for any number of plans (ADR 0095). It is a Parquet
+ * A snapshot outside a slice, which stays open for any number of plans (ADR 0117). It is a Parquet
  * file whose columns are `subject` and canonical attributes, and all its subjects are eligible.
  * A Vault of several tables has one such file for each.
  */

@@ -1,5 +1,5 @@
 /**
- * A group without a cluster, keys or a chain (ADR 0095). It protects nothing and keeps no budget,
+ * A group without a cluster, keys or a chain (ADR 0117). It protects nothing and keeps no budget,
  * but each number comes from the code that a real group runs:
  *
  *   resolve.ts   the masters' rules check the plan, and fix its minimum and its noise

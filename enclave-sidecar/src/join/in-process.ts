@@ -1,4 +1,4 @@
-/** The slices' and the joiner's steps on given rows, without masters or a network (ADR 0095). */
+/** The slices' and the joiner's steps on given rows, without masters or a network (ADR 0117). */
 import { randomBytes } from 'node:crypto';
 import { outputSize, rowLayout, type JoinMember, type ResolvedJoin } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass, pseudonymRanges, type JoinSideSize } from '@scs/protocol/task';

@@ -1,5 +1,5 @@
 /**
- * A group in the test's own process (ADR 0095). A test begins with the masters, and adds the Vaults
+ * A group in the test's own process (ADR 0117). A test begins with the masters, and adds the Vaults
  * and enclaves that it needs. Each part lies beside its program, and works with either kind of the
  * others:
  *

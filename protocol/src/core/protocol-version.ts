@@ -9,7 +9,7 @@ export const INTRODUCED_IN = {
   // Version 2
   /** A Vault can be removed, which frees its slot in the domain (ADR 0029). */
   vaultRemoval: 2,
-  /** A Vault that missed a task is not asked until it is back (ADR 0029). */
+  /** A Vault that missed a task is not waited for until it is back (ADR 0029). */
   absentVaults: 2,
   /** A vote can raise a domain's overlap bound (ADR 0029). */
   raisedBounds: 2,
@@ -66,7 +66,7 @@ export const INTRODUCED_IN = {
   wideTasks: 4,
   /** A task that has its quorum waits only a short grace for its other Vaults (ADR 0084). */
   graceBeyondQuorum: 4,
-  /** A task that pays more accounts than a batch holds settles in several batches (ADR 0061). */
+  /** A task that pays more accounts than a batch holds settles in several batches (ADR 0108). */
   settlementInInstallments: 4,
   /** A Task can carry a SQL report, and a catalogue can list values and mark keys (ADR 0064). */
   sqlReports: 4,

@@ -1,5 +1,5 @@
 /**
- * The noise of a slice's output (rules B6, B7, S8; ADR 0012). Epsilon is shared equally among the
+ * The noise of a slice's output (rules B6, B7, S8; ADR 0016). Epsilon is shared equally among the
  * counts and the measures. A subject enters at most k cells.
  *
  * - Counts have L1 sensitivity k, and get discrete Laplace noise of scale k / share.
