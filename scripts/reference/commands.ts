@@ -34,7 +34,7 @@ const splitFlags = (paragraph: string): { flags: Flag[]; others: string[] } => {
   return { flags, others };
 };
 
-/** Returns the flags that many commands describe in the same words, each with its commonest text. */
+/** Returns the flags that many commands describe alike, each with its commonest text. */
 const commonFlagsOf = (commands: readonly LoadedCommand[]): CommonFlags => {
   const flags = commands.flatMap((command) => splitFlags(command.help).flags);
   const uses = [...Map.groupBy(flags, (flag) => flag.join(' ')).values()];
