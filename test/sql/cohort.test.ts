@@ -9,12 +9,15 @@ import { noisedSum } from '@scs/client/internal/sql/answer/scaling/true-sum.ts';
 import { intervalAround } from '@scs/client/internal/sql/answer/simulation.ts';
 import { noisedValue } from '@scs/client/internal/sql/answer/statistics.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { cohortStarter } from '@scs/client/internal/sql/cohort-starter.ts';
+import { nameQuoter } from '@scs/client/internal/sql/names.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
 import { planReport } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { tablesOf } from '@scs/protocol/sql';
 import { groupOf, seededRandom } from './purchases.ts';
 
 const inExamples = (file: string): string => join(import.meta.dirname, '../../examples', file);
@@ -117,6 +120,17 @@ test('new cohort writes a table of the columns that fit, which can be asked as i
     'age median',
     'smoker %',
   ]);
+});
+
+test('new cohort tells apart long values that begin alike', async () => {
+  const start = "I've been told by a doctor that my blood pressure is";
+  const columns = { arm: ['a', 'b'], hypertension_history: [`${start} high`, `${start} low`] };
+  const file = JSON.stringify({ table: 'study.survey', rows: 'one-per-subject', columns });
+  const survey = withTableFile(file, 'survey.yaml', 'UsageError');
+  const text = cohortStarter(tablesOf(survey), undefined, await nameQuoter());
+  const [statement] = planReport({ text, name: 'report' }, survey, await loadPostgres()).statements;
+  expect(statement!.blocks[0]!.measures).toHaveLength(3);
+  expect(text).toContain("pressure is low %'");
 });
 
 test('several rows for a person are no sample', async () => {

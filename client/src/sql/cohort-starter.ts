@@ -49,8 +49,13 @@ const groupsBy = ({ name, values }: TableColumn, quoted: Quoter) => {
     : { condition: `${quoted(name)} = ${quoteLiteral(second)}`, headings: values ?? [] };
 };
 
-const rowText = ({ label, isCompared }: Characteristic): string => {
-  const name = quoteAlways(label);
+/** PostgreSQL cuts a longer name off, so two labels that begin alike would become one. */
+const MAX_NAME_BYTES = 63;
+const aliasOf = (label: string, row: number): string =>
+  Buffer.byteLength(label) > MAX_NAME_BYTES ? `row_${row + 1}` : quoteAlways(label);
+
+const rowText = ({ label, isCompared }: Characteristic, row: number): string => {
+  const name = aliasOf(label, row);
   return `(${quoteLiteral(label)}, a.${name}, b.${name}, ${isCompared ? `b.${name} - a.${name}` : 'NULL'})`;
 };
 
@@ -80,7 +85,7 @@ export const cohortStarter = (tables: readonly Table[], domain: string | undefin
 -- The cohort by ${by.name}
 WITH cohort AS (
   SELECT ${condition} AS is_second,
-    ${rows.map(({ label, aggregate }) => `${aggregate} AS ${quoteAlways(label)}`).join(',\n    ')}
+    ${rows.map(({ label, aggregate }, row) => `${aggregate} AS ${aliasOf(label, row)}`).join(',\n    ')}
   FROM ${quoted(table.name)} WHERE ${quoted(by.name)} IS NOT NULL GROUP BY 1
 )
 SELECT line.* FROM cohort a, cohort b, LATERAL (VALUES
