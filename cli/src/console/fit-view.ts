@@ -20,8 +20,8 @@ const rowsOf = (columns: readonly { readonly cells: readonly string[] }[]): Text
   columns[0]?.cells.map((_, row) => columns.map(({ cells }) => cells[row] ?? '')) ?? [];
 
 export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
-  const { forecast, warnings, cost, storedIn } = quote;
-  const isStored = storedIn !== undefined;
+  const { forecast, warnings, cost, storedIn, isJoinStored } = quote;
+  const isStored = isJoinStored ?? storedIn !== undefined;
   return {
     ...costView({ ...quote, isStored, cost: isStored ? { ...cost, price: 0n, rho: 0 } : cost }),
     findsBounds: false,
@@ -34,10 +34,10 @@ export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
   };
 };
 
-const filesOf = (answer: FitAnswer, invocation: Invocation): FitView['files'] => {
-  const { coefficients, curves, model } = answer.statistics;
+const filesOf = (answer: FitAnswer, { now }: Pick<Invocation, 'now'>): FitView['files'] => {
+  const { coefficients, curves, lookalike, model } = answer.statistics;
   const formats = [
-    ...(coefficients.length + curves.length > 0 ? (['csv'] as const) : []),
+    ...(lookalike || coefficients.length + curves.length > 0 ? (['csv'] as const) : []),
     'json' as const,
     ...(model ? (['onnx', 'model'] as const) : []),
   ];
@@ -45,12 +45,12 @@ const filesOf = (answer: FitAnswer, invocation: Invocation): FitView['files'] =>
     const chunks: Uint8Array[] = [];
     const outBytes = (bytes: Uint8Array) => void chunks.push(bytes);
     const out = (text: string) => outBytes(Buffer.from(`${text}\n`));
-    printFit({ ...invocation, out, outBytes, err: () => undefined }, format, answer);
+    printFit({ now, out, outBytes, err: () => undefined }, format, answer);
     return { format, content: Buffer.concat(chunks).toString('base64') };
   });
 };
 
-export const fitAnswerView = (answer: FitAnswer, invocation: Invocation): AnswerView => {
+export const fitAnswerView = (answer: FitAnswer, invocation: Pick<Invocation, 'now'>): AnswerView => {
   const { fit, statistics, notes, tasks } = answer;
   const curves = statistics.curves.map(({ group, points }) => ({
     group,

@@ -17,7 +17,11 @@ export const checkFitFormat = (kind: FitSpec['kind'], format: FitFormat): void =
 };
 
 /** Throws ScsError. */
-export const printFit = ({ out, outBytes, err, now }: Invocation, format: FitFormat, answer: FitAnswer): void => {
+export const printFit = (
+  { out, outBytes, err, now }: Pick<Invocation, 'out' | 'outBytes' | 'err' | 'now'>,
+  format: FitFormat,
+  answer: FitAnswer,
+): void => {
   checkFitFormat(answer.fit.kind, format);
   if (format === 'text') return out(fitLines(answer, now()).join('\n'));
   const plain = plainFit(answer, now());

@@ -1,13 +1,17 @@
 /** A model whose label comes from a join, through the real joiner and noise (ADR 0126). */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { fitAnswerView, fitEstimateView } from '@scs/cli/internal/console/fit-view.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { PlainFit } from '@scs/client';
+import { quoteLookalike } from '@scs/client/fit';
 import { fitColumnNames, planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
 import { FittedModel } from '@scs/client/internal/fit/model-file.ts';
 import { fitLines } from '@scs/client/internal/fit/output/text.ts';
 import { loadPostgres } from '@scs/client/postgres';
+import { quoteOf, reportQuoteContext, termsOf } from '@scs/client/sql';
 import { inner, type FitSpec } from '@scs/protocol/plan';
+import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import type { LocalGroup } from '@scs/trial';
 import {
@@ -151,6 +155,24 @@ test.each([
 test("the console can offer a join's columns as the label", async () => {
   const source = { text: statement(LINES), name: 'statement' };
   expect(fitColumnNames(source, joinCatalogue(), await loadPostgres())).toEqual(['member', 'lines']);
+});
+
+test.each([true, false])('the console learns whether the model is stored: %s', async (isStored) => {
+  const report = (await planned(statement(LINES)))!;
+  const options = { kind: 'logistic', label: 'member', budget: 10 } as const;
+  const context = await reportQuoteContext(report, aPolicy(), termsOf(options, undefined, report), undefined);
+  const asker = {
+    quote: async () => ({ ...(await quoteOf(report, options, context, new Date())), isStored }),
+    ask: () => expect.unreachable(),
+  };
+  expect(fitEstimateView(await quoteLookalike(asker, report, options)).stored).toBe(isStored);
+});
+
+test('the console offers each format that the terminal has', async () => {
+  const answer = await fitLookalike(group, statement(LINES), RHO, 1);
+  const { files } = fitAnswerView(answer, { now: () => new Date() }).fit!;
+  expect(files.map(({ format }) => format)).toEqual(['csv', 'json', 'onnx', 'model']);
+  expect(atob(files[0]!.content)).toMatch(/^term,coef.*\nlines,0\.\d+,/);
 });
 
 test('a statement without an identifier is no lookalike', async () => {

@@ -49,6 +49,7 @@ const asFitQuote = (
     quoteContext,
     cost,
     obstacle,
+    isJoinStored: isStored,
     forecast: { peopleNeeded: needed, forecasts: [], assumes: ASSUMES },
     warnings: [
       ...statements.flatMap(({ warnings }) => warnings),
