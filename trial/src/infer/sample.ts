@@ -146,22 +146,31 @@ export class Sample implements AsyncDisposable {
   async profile(column: TableColumn): Promise<Profile> {
     const cell = this.#cell(column);
     const present = `FROM ${SAMPLE} WHERE ${cell} NOT IN (${MISSING})`;
-    const values = (await this.#sql.rows(
+    const values = await this.#sql.rows(
       `SELECT ${cell} AS value, count(*)::INT AS rows, ${this.#people}::INT AS people, min(file) AS file ${present}
        GROUP BY 1 ORDER BY people DESC, hash(value) LIMIT ${MAX_LISTED_VALUES + 1}`,
-    )) as unknown as readonly CountedValue[];
-    const shapes = (await this.#sql.rows(
+    );
+    const shapes = await this.#sql.rows(
       `SELECT file, sum(n)::INT AS rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples,
          (sum(sum(n)) OVER ())::INT AS total, (max(max(length(value))) OVER ())::INT AS longest
        FROM (SELECT file, ${cell} AS value, count(*) AS n ${present} GROUP BY ALL)
        GROUP BY file, ${SHAPE} ORDER BY rows DESC, min(value) LIMIT ${MAX_SHAPES}`,
-    )) as unknown as readonly (Shape & { readonly total: number; readonly longest: number })[];
+    );
     const { total = 0, longest = 0 } = shapes[0] ?? {};
     return {
-      values: values.map((counted) => ({ ...counted, value: normalizeName(counted.value) })),
-      shapes: shapes.map((shape) => ({ ...shape, examples: shape.examples.map(normalizeName) })),
-      rows: total,
-      longest,
+      values: values.map(({ value, rows, people, file }) => ({
+        value: normalizeName(String(value)),
+        rows: Number(rows),
+        people: Number(people),
+        file: Number(file),
+      })),
+      shapes: shapes.map(({ file, rows, examples }) => ({
+        file: Number(file),
+        rows: Number(rows),
+        examples: (examples as readonly string[]).map(normalizeName),
+      })),
+      rows: Number(total),
+      longest: Number(longest),
     };
   }
 
