@@ -88,7 +88,9 @@ export const sourceOption = async (invocation: Invocation, command: string): Pro
   return file === '-'
     ? { text: await invocation.input(), name: 'Standard input' }
     : { text: await readText(file!, 'SQL'), name: file! };
-}; /** Throws UsageError. */
+};
+
+/** Throws UsageError. */
 export const runsOption = (invocation: Given): number | undefined =>
   option(invocation, 'runs', 'a whole number up to 100000, such as 200', whole(100_000));
 

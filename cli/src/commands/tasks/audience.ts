@@ -18,19 +18,11 @@ import {
 } from '@scs/client/sql';
 import { checkQuorum, longestDeadline, quorumOfAll, signTask, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import {
-  formatOf,
-  GENESIS_HELP,
-  genesisOptions,
-  keysIfGiven,
-  keysOf,
-  keysOptions,
-  KUBE_HELP,
-  kubeOptions,
-} from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, keysIfGiven, keysOf, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP, lookupsOption, MODEL_HELP, modelsOption } from '../../sql/lookups.ts';
 import { askOptions, option, progressPrinter, sourceOption, todayOption, whole } from '../../sql/options.ts';
 import { FORMATS, printAnswer } from '../../sql/print.ts';
+import { TASK_HELP, taskOptions, TODAY_HELP } from '../../sql/shared-options.ts';
 import { fetchAvailability, PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
 import { resolvedJson, resolvedLines, resolveTask, withAvailability } from '../../task/resolve-task.ts';
 import { createOrReplace } from '../../task/reuse-name.ts';
@@ -160,36 +152,19 @@ The Vault's operator sends them your message, with "vault activate".
 ${MODEL_HELP}
 ${LOOKUP_HELP}
   --days N              how long the Vaults keep the audience (default ${DEFAULT_DAYS})
-  --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --budget PERCENT      spend this share of your budget for marketing (default ${DEFAULT_BUDGET_PERCENT}%)
   --epsilon E           in place of --budget: epsilon in each Vault
   --explain             pay nothing: show price, privacy loss and the expected error
-  --today DAY           current_date, as a date or a weekday such as monday for the latest (default: today in UTC)
-  --vaults CHOICE       ask only these Vaults: names, labels or the largest, such as "region=north, largest 10"
-  --quorum N            the fewest Vaults that must answer (default all)
-  --max-fee SYM         refuse to pay more
-  --name NAME           the name of the Task
+${TODAY_HELP}
+${TASK_HELP}
   -o, --output FORMAT   text, csv or json
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
   options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
-    file: { type: 'string', short: 'f' },
+    ...taskOptions,
     best: { type: 'string' },
     model: { type: 'string', multiple: true },
-    lookup: { type: 'string', multiple: true },
     days: { type: 'string' },
-    budget: { type: 'string' },
-    epsilon: { type: 'string' },
-    explain: { type: 'boolean' },
-    today: { type: 'string' },
-    vaults: { type: 'string' },
-    quorum: { type: 'string' },
-    'max-fee': { type: 'string' },
-    name: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
   },
   arguments: 1,
   run,

@@ -8,9 +8,10 @@ import type { SqlSource } from '@scs/client/planner';
 import { DEFAULT_BUDGET_PERCENT, Session } from '@scs/client/sql';
 import { checkFitFormat, FIT_FORMATS, printFit, type FitFormat } from '../../model/print-fit.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP, lookupsOption } from '../../sql/lookups.ts';
 import { askOptions, option, progressPrinter, sourceOption, whole } from '../../sql/options.ts';
+import { dataOptions, TASK_HELP, taskOptions, TODAY_HELP } from '../../sql/shared-options.ts';
 
 const optionsOf = (invocation: Invocation): FitOptions => {
   const { positionals, text } = invocation;
@@ -109,42 +110,21 @@ ${LOOKUP_HELP}
   --identifier COLUMN   with --data: the column by which people are matched across Vaults
   --table FILE          with --data: a description of the tables, in place of the inferred one
   --encoding NAME       with --data: of a CSV file that is neither UTF-8 nor UTF-16
-  --today DAY           current_date, as a date or a weekday (default: today in UTC)
-  --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
-  --vaults CHOICE       ask only these Vaults: names, labels or the largest
-  --quorum N            the fewest Vaults that must answer (default all)
-  --max-fee SYM         refuse to pay more
-  --name NAME           the name of the Task
+${TODAY_HELP}
+${TASK_HELP}
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
   options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
+    ...taskOptions,
+    ...dataOptions,
     label: { type: 'string' },
     time: { type: 'string' },
     event: { type: 'string' },
     by: { type: 'string' },
     until: { type: 'string' },
     rounds: { type: 'string' },
-    file: { type: 'string', short: 'f' },
-    lookup: { type: 'string', multiple: true },
-    explain: { type: 'boolean' },
-    budget: { type: 'string' },
-    epsilon: { type: 'string' },
     fresh: { type: 'boolean' },
     usage: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
-    data: { type: 'string', multiple: true },
-    subject: { type: 'string' },
-    identifier: { type: 'string' },
-    table: { type: 'string' },
-    encoding: { type: 'string' },
-    today: { type: 'string' },
-    vaults: { type: 'string' },
-    quorum: { type: 'string' },
-    'max-fee': { type: 'string' },
-    name: { type: 'string' },
   },
   arguments: 2,
   run,

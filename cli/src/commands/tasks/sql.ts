@@ -16,15 +16,7 @@ import { planReport, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { CATALOGUE_HELP, rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { printable, type CliCommand, type Invocation } from '../../shell/command.ts';
-import {
-  formatOf,
-  GENESIS_HELP,
-  genesisOptions,
-  keysOf,
-  keysOptions,
-  KUBE_HELP,
-  kubeOptions,
-} from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
 import { LOOKUP_HELP, lookupsOption, MODEL_HELP, modelsOption } from '../../sql/lookups.ts';
@@ -39,6 +31,7 @@ import {
   todayOption,
 } from '../../sql/options.ts';
 import { FORMATS, printAnswer } from '../../sql/print.ts';
+import { TASK_HELP, taskOptions } from '../../sql/shared-options.ts';
 
 const check = async (invocation: Invocation, source: SqlSource, format: string): Promise<void> => {
   const [{ catalogue, policy }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
@@ -127,7 +120,6 @@ A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most 
   -f, --file FILE       statements, separated by semicolons; - reads standard input
 ${LOOKUP_HELP}
 ${MODEL_HELP}
-  --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
 ${QUESTIONS_HELP}
   --budget PERCENT      spend this share of your budget
@@ -138,38 +130,23 @@ ${BOUND_HELP}
   --check               pay nothing: exit code 0 if the statements can be asked; needs no keys, and with --catalogue no cluster
 ${CATALOGUE_HELP}
   --usage USAGE         what people must have consented to (default analytics)
-  --vaults CHOICE       ask only these Vaults: names, labels or the largest, such as "region=north, largest 10"
-  --quorum N            the fewest Vaults that must answer (default all)
   --minimum N           suppress cells of fewer people (default: the policy's minimum)
-  --max-fee SYM         refuse to pay more for the report
-  --name NAME           the name of the Task
+${TASK_HELP}
   -o, --output FORMAT   text, csv or json
   --out FILE            write the answer to this file, or to s3://BUCKET/KEY; {today} stands for the day of current_date
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
   options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
+    ...taskOptions,
     ...boundOptions,
-    file: { type: 'string', short: 'f' },
-    lookup: { type: 'string', multiple: true },
     model: { type: 'string', multiple: true },
-    budget: { type: 'string' },
     ...accuracyOptions,
-    epsilon: { type: 'string' },
     fresh: { type: 'boolean' },
-    explain: { type: 'boolean' },
     check: { type: 'boolean' },
     catalogue: { type: 'string' },
     usage: { type: 'string', default: 'analytics' },
-    vaults: { type: 'string' },
-    quorum: { type: 'string' },
     minimum: { type: 'string' },
-    'max-fee': { type: 'string' },
-    name: { type: 'string' },
     out: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
   },
   arguments: 1,
   run,

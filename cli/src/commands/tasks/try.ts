@@ -1,9 +1,10 @@
 /** `try` answers statements over local files or dummy data, beside the truth. */
 import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
 import type { CliCommand } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP } from '../../sql/lookups.ts';
 import { accuracyOptions, BOUND_HELP, boundOptions, QUESTIONS_HELP } from '../../sql/options.ts';
+import { dataOptions, statementOptions } from '../../sql/shared-options.ts';
 
 export const tryCommand: CliCommand = {
   help: `kubectl symphony try --data north.csv --data south.csv "SELECT ..." [--runs 200]
@@ -37,24 +38,13 @@ ${BOUND_HELP}
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
   options: {
-    ...kubeOptions,
-    ...genesisOptions,
+    ...statementOptions,
+    ...dataOptions,
     ...boundOptions,
     ...accuracyOptions,
-    data: { type: 'string', multiple: true },
-    subject: { type: 'string' },
-    identifier: { type: 'string' },
-    table: { type: 'string' },
-    encoding: { type: 'string' },
-    file: { type: 'string', short: 'f' },
-    lookup: { type: 'string', multiple: true },
     runs: { type: 'string' },
-    budget: { type: 'string' },
-    epsilon: { type: 'string' },
     usage: { type: 'string', default: 'analytics' },
-    vaults: { type: 'string' },
     minimum: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
     console: { type: 'boolean' },
     'no-open': { type: 'boolean' },
   },
