@@ -15,4 +15,4 @@ COPY LICENSE NOTICE /app/
 RUN chown 65532:65532 /var/lib/devnet
 ENV NODE_ENV=production SCS_MOVE_LIBRARY_DIR=/app/library SCS_DEVNET_FRAMEWORK=/app/framework.json
 USER 65532:65532
-ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
+ENTRYPOINT ["/usr/local/bin/node", "--min-semi-space-size=16", "--no-parallel-scavenge", "/app/main.mjs"]

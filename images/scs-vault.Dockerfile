@@ -14,4 +14,4 @@ COPY LICENSE NOTICE /app/
 RUN chown 65532:65532 /var/lib/scs
 ENV NODE_ENV=production
 USER 65532:65532
-ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
+ENTRYPOINT ["/usr/local/bin/node", "--min-semi-space-size=16", "--no-parallel-scavenge", "/app/main.mjs"]

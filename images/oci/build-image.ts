@@ -46,6 +46,18 @@ const repository = resolve(import.meta.dirname, '../..');
 export const userId = 65532;
 export const localRef = (name: string): string => `scs.local/${name}:dev`;
 
+/**
+ * By default V8 shrinks the young generation of a quiet program to 1 MiB, and each collection then
+ * waits for helper threads that a busy node keeps waiting. V8 cuts the size to what the container's
+ * memory limit allows.
+ */
+export const ENTRYPOINT = [
+  '/usr/local/bin/node',
+  '--min-semi-space-size=16',
+  '--no-parallel-scavenge',
+  '/app/main.mjs',
+];
+
 /** Only undeclared globals are replaced, so a module keeps its own `__dirname`. */
 const banner = `import { createRequire as scsCreateRequire } from 'node:module';
 import { fileURLToPath as scsFileURLToPath } from 'node:url';
@@ -194,7 +206,7 @@ export const buildImage = async (
     spec.ref ?? localRef(spec.name),
     {
       architecture,
-      entrypoint: ['/usr/local/bin/node', '/app/main.mjs'],
+      entrypoint: ENTRYPOINT,
       environment: { NODE_ENV: 'production', SSL_CERT_FILE: '/etc/ssl/certs/ca-certificates.crt', ...spec.environment },
       ...(spec.args === undefined ? {} : { args: spec.args }),
     },

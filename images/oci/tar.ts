@@ -8,7 +8,10 @@ import { pack, type Header, type Pack } from 'tar-stream';
  * reproducible.
  */
 export type TarEntry = { path: string; mode: number; owner?: number } & (
-  { folder: true } | { link: string } | { file: string } | { bytes: Buffer }
+  | { folder: true }
+  | { link: string }
+  | { file: string }
+  | { bytes: Buffer }
 );
 
 const READ_BYTES = 1 << 20;
