@@ -27,6 +27,7 @@ const scsLoad = (name) => {
   }
   return scsLoaded.get(name);
 };
+scsLoad.evaluate = scsCache.evaluate;
 scsLoad('./${FIRST_CHUNK}.js');
 `;
 

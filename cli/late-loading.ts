@@ -2,6 +2,7 @@
  * Keeps what few commands need from slowing the start of all (ADR 0066). Node parses all code that
  * is imported, and it passes over a comment fastest.
  */
+import { hash } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
@@ -23,14 +24,19 @@ const LATE_PACKAGES = [
   'socks-proxy-agent',
 ];
 
-/** The bundler copies a module's own properties at once, so its exports lie on the prototype. */
+/**
+ * The bundler copies a module's own properties at once, so its exports lie on the prototype. Only
+ * the plugin's `require` has `evaluate`, which keeps compiled code.
+ */
 const unpackedOnUse = (name: string, code: Uint8Array): string => `
   let real;
   const load = () => {
     const packed = Buffer.from('${zstdCompressSync(code).toString('base64')}', 'base64');
-    const code = require('node:zlib').zstdDecompressSync(packed) + '\\n//# sourceURL=${name}';
+    const code = require('node:zlib').zstdDecompressSync(packed);
+    const wrapped = '(function(module,exports,require){' + code + '\\n})';
+    const evaluate = require.evaluate ?? require('node:vm').runInThisContext;
     const inner = { exports: {} };
-    new Function('module', 'exports', 'require', code)(inner, inner.exports, require);
+    evaluate(wrapped, '${name}', '${hash('sha256', code)}')(inner, inner.exports, require);
     return inner.exports;
   };
   module.exports = Object.create(new Proxy({}, { get: (_, key) => (real ??= load())[key] }));`;

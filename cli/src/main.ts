@@ -14,6 +14,8 @@ if (['sql', 'try', 'console', 'rpc'].includes(process.argv[2] ?? '')) {
   for (const name of ['assert', 'child_process', 'crypto', 'fs/promises', 'http2', 'https', 'stream/web'])
     process.getBuiltinModule(name);
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
+  // Most of what a start allocates stays, so a small young generation would only copy it around.
+  setFlagsFromString('--semi-space-growth-factor=16');
 }
 
 // Scripts parse standard output, so anything that libraries log goes to standard error.
