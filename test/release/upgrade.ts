@@ -13,6 +13,8 @@ import { imageSpec } from '../../images/specs.ts';
 import { repository } from '../../release/artefact.ts';
 import { say, step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
+import { clusterTimeOf } from '../bench/cluster-time.ts';
+import { seconds, times } from '../bench/figures.ts';
 import { down, ensureHelm, ensureKubectl, loadImages } from '../cluster/cluster.ts';
 import { enterprises, withDuckDb, type DemoData } from '../demo/data.ts';
 import { diagnose, SYSTEM, until } from '../demo/system.ts';
@@ -118,6 +120,25 @@ class Submitter implements AsyncDisposable {
   }
 }
 
+const TASKS_AT_ONCE = 10;
+/** Returns the cluster's processor time for each of several Tasks, from creation to settlement. */
+const clusterMsPerTask = async ({ submitter, group }: Running, plugin: string, file: string): Promise<number> => {
+  const env = { ...process.env, KUBECONFIG: submitter, SCS_GENESIS: join(group, 'genesis.bin') };
+  const sign = ['sign', '-f', file, '--keys', join(group, 'keys/submitter-roastery')];
+  const signed: string[] = [];
+  while (signed.length < TASKS_AT_ONCE)
+    signed.push(await run(plugin, [...sign, `--name=timed-${Date.now()}`], { env }));
+  const tasks = `${file}.signed`;
+  writeFileSync(tasks, signed.join('\n---\n'));
+  const kubectl = await ensureKubectl();
+  const completed = ['--for=jsonpath={.status.state}=completed', '--timeout=5m'];
+  const { time } = await clusterTimeOf(async () => {
+    await run(kubectl, ['create', '-f', tasks], { env });
+    await run(kubectl, ['wait', '-f', tasks, ...completed], { env, timeoutMs: 10 * MINUTES });
+  });
+  return [...time.values()].reduce((sum, ms) => sum + ms, 0) / TASKS_AT_ONCE;
+};
+
 const upgrade = async (running: Running, folder: string): Promise<void> => {
   const env = { ...process.env, KUBECONFIG: running.kubeconfig, SCS_GENESIS: join(running.group, 'genesis.bin') };
   const [helmPath, kubectlPath] = [await ensureHelm(), await ensureKubectl()];
@@ -152,6 +173,14 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
   const question = readFileSync(join(folder, 'old/examples/campaign/task.yaml'), 'utf8');
   const file = join(folder, 'task.yaml');
   writeFileSync(file, question.replace('epsilon: "0.5"', 'epsilon: "0.1"').replace('quorum: all', 'quorum: 3'));
+  const cheap = join(folder, 'cheap.yaml');
+  writeFileSync(cheap, readFileSync(file, 'utf8').replace('epsilon: "0.1"', 'epsilon: "0.02"'));
+  const timed = (asking: string) => async (): Promise<number> => {
+    // The first round starts pods and compiles code.
+    await clusterMsPerTask(running, asking, cheap);
+    return clusterMsPerTask(running, asking, cheap);
+  };
+  const formerMs = await step('the cost of a Task in release 4', timed(join(running.group, 'bin/kubectl-symphony')));
   await using submitter = new Submitter(running, file);
   await step('a question under release 4', () => submitter.another());
 
@@ -195,7 +224,10 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     const asked = ['sql', sql, '--usage=marketing', '--epsilon=0.1', '--kubeconfig', running.submitter, ...keys];
     assert.match(await call(plugin, ...asked), /under_45 +\d/);
   });
+  await submitter[Symbol.asyncDispose]();
   say(`${submitter.answered} questions were answered meanwhile, and none failed.`);
+  const ms = await step('the cost of a Task in this release', timed(plugin));
+  say(`A Task takes ${seconds(ms)} of the cluster's processor time, ${times(ms, formerMs)} that of release 4.`);
 };
 
 export const tryUpgrade = async (folder: string): Promise<void> => {
