@@ -152,3 +152,30 @@ test.each([
   expect(notes.join()).toMatch(note);
   expect(lines.join().includes('cover noise, not sampling')).toBe(cover === 'noise');
 });
+
+test('a difference of two shares of the same people is as uncertain as their correlation allows', async () => {
+  const men = "(sex = 'M')::int";
+  const women = "(sex = 'F')::int";
+  const { rows } = await asked(`SELECT sample_avg(${men}) - sample_avg(${women}) AS both_shares,
+    2 * sample_avg(${men}) - 1 AS one_share FROM study.patient`);
+  const exact = (2 * 1.96) / Math.sqrt(900);
+  for (const { low, high } of Object.values(rows[0]!) as Estimate[]) {
+    expect((high - low) / exact).toBeGreaterThan(0.85);
+    expect((high - low) / exact).toBeLessThan(1.25);
+  }
+});
+
+test.each([1, 2, 5, 10])('a share with %i expected cases is covered', (expected) => {
+  const people = 500;
+  const { chance } = seededRandom(expected);
+  const measure = { statistic: { kind: 'sampleMean' }, sums: [0, 1], type: 'numeric', whole: false } as const;
+  const verdicts = Array.from({ length: 400 }, (_, seed) => {
+    const cases = Array.from({ length: people }).filter(() => chance(expected / people)).length;
+    const sums = [people, cases].map((value) => {
+      const noised = { values: [value], deviation: 0.01 };
+      return { ...noisedSum(noised, seed), noised };
+    });
+    return holds(noisedValue(measure, sums, 0, seed).interval(), expected / people);
+  });
+  expect(verdicts.filter(Boolean).length / verdicts.length).toBeGreaterThanOrEqual(0.93);
+});

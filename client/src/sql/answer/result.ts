@@ -11,6 +11,7 @@ import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
 import { rankingOf, type Ranking } from './breakdowns/ranking.ts';
 import { refinedAggregates, type StatementAnswers } from './breakdowns/refined-aggregates.ts';
 import { cellNumber, cellsJson, cellsOf } from './cells.ts';
+import { correlationFactors } from './correlated-samples.ts';
 import { Z95, type Interval } from './gaussian.ts';
 import { isClipped, scalingReport, type EstimatedAggregate, type ScalingReport } from './scaling-report.ts';
 import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
@@ -169,6 +170,7 @@ export const statementResult = (
   const isNoisedNumber = traced.map(({ measures }, i) => measures.length > 0 && isNumberColumn(fields[i]!));
   const hasNoise = answers.some(({ sums }) => sums.some(({ deviation }) => deviation > 0));
   let draws: ReturnType<typeof simulate> | undefined;
+  let factors: ReturnType<typeof correlationFactors> | undefined;
   const ranking = hasNoise ? rankingOf(statement, traced, cells, postgres, rows) : undefined;
   const openRanks = new Set(ranking?.openRanks.map(({ row, column }) => `${row} ${column}`));
   const all = [...cells.values()].flat();
@@ -181,7 +183,8 @@ export const statementResult = (
       const value = Number(text);
       if (!hasNoise) return { text, interval: { low: value, high: value } };
       draws ??= simulate(statement, traced, cells, postgres, rows);
-      return { text, interval: intervalAround(value, draws(row, i), widening) };
+      factors ??= correlationFactors(statement, traced, cells, postgres, rows);
+      return { text, interval: intervalAround(value, draws(row, i), widening * factors(row, i)) };
     };
   });
   return {

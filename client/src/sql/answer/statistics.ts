@@ -71,9 +71,15 @@ const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number,
 const missingSpread = ({ kind }: OfSums, [n = 0, sum = 0, squares = 0]: readonly number[]): number =>
   (kind === 'variance' || kind === 'deviation') && n > 0 ? Math.max(0, sum ** 2 / n - squares) : 0;
 
-/** The standard error of a sample's mean. Values of zero and one need no sum of their squares. */
-const standardError = ([n = 0, sum = 0, squares = sum]: readonly number[]): number =>
-  compute({ kind: 'deviation', sample: true }, [n, sum, squares]) / Math.sqrt(n);
+/**
+ * The standard error of a sample's mean. A share has no sum of squares. It counts two more people
+ * of each kind, as Agresti and Coull do, so that a share without cases does not seem certain.
+ */
+const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => {
+  if (squares !== undefined) return compute({ kind: 'deviation', sample: true }, [n, sum, squares]) / Math.sqrt(n);
+  const share = (Math.min(n, Math.max(0, sum)) + 2) / (n + 4);
+  return Math.sqrt((share * (1 - share)) / (n - 1));
+};
 
 /** The values that a statistic can have at all. */
 export const rangeOf = ({ kind }: Statistic): Interval => {
