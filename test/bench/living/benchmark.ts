@@ -28,21 +28,25 @@ const questions = (of: QuestionFigures): BenchTable => ({
     ...Object.entries(of.peaks).map(([name, bytes]) => [`most memory: ${name}`, mebibytes(bytes), '']),
   ],
 });
-const revocations = ({ records, acknowledgements }: QuestionFigures): BenchTable => ({
+const revocations = ({ records, acknowledgements, acknowledgedAtRest }: QuestionFigures): BenchTable => ({
   head: [
     `a revocation is acknowledged, at ${count(records)} records, during`,
     'revocations',
     'median',
     '99 %',
     'slowest',
+    '99 % over the median at rest',
   ],
-  rows: [...Object.entries(acknowledgements), ['all of these', Object.values(acknowledgements).flat()] as const].map(
-    ([during, waits]) => [
-      during,
-      count(waits.length),
-      ...[median(waits), quantile(waits, 0.99), Math.max(...waits)].map(milliseconds),
-    ],
-  ),
+  rows: Object.entries({
+    ...acknowledgements,
+    'all of these': Object.values(acknowledgements).flat(),
+    'nothing else: at rest': acknowledgedAtRest,
+  }).map(([during, waits]) => [
+    during,
+    count(waits.length),
+    ...[median(waits), quantile(waits, 0.99), Math.max(...waits)].map(milliseconds),
+    times(quantile(waits, 0.99), median(acknowledgedAtRest)),
+  ]),
 });
 const volume = ({ records, added, tasks, before, running, ended }: VolumeFigures): BenchTable => ({
   head: [

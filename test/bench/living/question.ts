@@ -27,8 +27,7 @@ const note = (line: string): void => void process.stderr.write(`${line}\n`);
 
 const acknowledgements: Record<string, number[]> = {};
 /** The wait of a revocation counts from when it was due, even if a busy Vault gets it later. */
-const whileRevoking = async <T>(during: string, work: () => Promise<T>): Promise<T> => {
-  const waits = (acknowledgements[during] ??= []);
+const timeRevocations = async <T>(waits: number[], work: () => Promise<T>): Promise<T> => {
   const done = new AbortController();
   const revoking = (async (): Promise<void> => {
     for (let due = performance.now(); !done.signal.aborted; due += REVOCATION_EVERY_MS) {
@@ -44,6 +43,8 @@ const whileRevoking = async <T>(during: string, work: () => Promise<T>): Promise
     await revoking;
   }
 };
+const whileRevoking = <T>(during: string, work: () => Promise<T>): Promise<T> =>
+  timeRevocations((acknowledgements[during] ??= []), work);
 const reserveAll = (task: string) =>
   store.reserve({ task, submitter: 'x', nonce: task, domain: DOMAIN, usage: 'analytics', ask: 1n, limit: 100n });
 const repeated = async (ask: () => Promise<Asked>): Promise<readonly Asked[]> => {
@@ -70,7 +71,8 @@ const measure = async () => {
   );
   await check(store, changing.at(-1)!);
   note('asked under change');
-  await whileRevoking('nothing else', () => sleep(2000));
+  const acknowledgedAtRest: number[] = [];
+  await timeRevocations(acknowledgedAtRest, () => sleep(2000));
   await whileRevoking('a large import of new households', () => shop.sellToNewcomers(LARGE_IMPORT));
   await whileRevoking('an import of consents, and a first reservation over them', async () => {
     await shop.grant('analytics', 0, Math.min(shop.households, 1_000_000));
@@ -99,6 +101,7 @@ const measure = async () => {
     enclaveMs: median(atRest.map(({ enclaveMs }) => enclaveMs)),
     bareMs: (await groupBare(shop, atRest[0]!, RUNS)).wallMs,
     acknowledgements,
+    acknowledgedAtRest,
     peaks,
   };
 };

@@ -78,7 +78,7 @@ const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<
 const recordConsent = async (store: VaultStore, entry: z.infer<typeof Consent>, say: Say): Promise<AdminOutcome> => {
   const isStranger =
     entry.state === 'revoked' &&
-    (await store.database.read((sql) => accountsReachedBy(sql, entry.subject, 'revocation'))).length === 0;
+    (await store.database.readAtOnce((sql) => accountsReachedBy(sql, entry.subject, 'revocation'))).length === 0;
   await store.consent({ ...entry, time: Date.now() });
   if (isStranger)
     say(

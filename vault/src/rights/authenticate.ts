@@ -132,7 +132,7 @@ export class Authenticator {
         Promise.resolve(this.#rights.auditorKeys.includes(publicKey) ? { kind: 'auditor', publicKey } : undefined),
       subject: async () => {
         const subject = this.#rights.subjectKeys
-          ? await this.#store.database.read((sql) => subjectOfKey(sql, publicKey))
+          ? await this.#store.database.readAtOnce((sql) => subjectOfKey(sql, publicKey))
           : undefined;
         return subject === undefined ? undefined : { kind: 'subject', subject };
       },

@@ -23,7 +23,8 @@ import { appendAccessLog, type AccessKind } from './subjects/access-log.ts';
 import { WORDS_PER_STEP, type TaskStepContext } from './attempts.ts';
 import type { WriterCache } from './writer-cache.ts';
 import { eraseSubject } from './subjects/consents.ts';
-import { recordDecision } from './subjects/decisions.ts';
+import type { Decision } from './subjects/decision-rows.ts';
+import { Decisions } from './subjects/decisions.ts';
 import { Database, storeFolder, type Sql } from './database/database.ts';
 import { removeOrphanedDocuments } from './subjects/document-rows.ts';
 import { keptColumns } from './snapshots/features.ts';
@@ -96,6 +97,7 @@ export class VaultStore {
   readonly #options: StoreOptions;
   readonly #copy: JournalCopy | undefined;
   readonly #writer: Writer;
+  readonly #decisions: Decisions;
   /** Allows one copy of the whole database at a time. */
   readonly #copying = new Mutex(4);
   /** Serializes catalogue updates, so that an older catalogue never replaces a newer one. */
@@ -123,6 +125,7 @@ export class VaultStore {
       onDuration,
       onBroken,
     });
+    this.#decisions = new Decisions(this.#writer, keys.subjectKey, () => this.#now());
     this.#snapshots = new Snapshots({
       database,
       writer: this.#writer,
@@ -405,15 +408,11 @@ export class VaultStore {
   /** The decision of a known subject does not wait for an import. */
   async consent(entry: ConsentEntry): Promise<void> {
     if (this.holds.isHeld) await this.holds.pass();
-    let { time } = entry;
-    const attempt = (): Promise<boolean> =>
-      this.#writer.runBatched('consent', (transaction) => {
-        // An import cannot see this decision, so the time must beat every consent in its file.
-        if (transaction.lastAccount !== undefined) time = Math.max(time, this.#now());
-        return recordDecision(transaction, { ...entry, time }, this.keys.subjectKey);
-      });
-    let isRecorded = await attempt();
-    while (!isRecorded) isRecorded = await this.#writer.betweenImports(attempt);
+    await this.#decisions.record(entry);
+  }
+  /** The acknowledged revocations that `database.readAtOnce` may not show yet. */
+  get bypassed(): readonly Decision[] {
+    return this.#writer.bypassed;
   }
   async erase(subject: string): Promise<boolean> {
     const known = await this.write('erase', (sql) =>

@@ -5,11 +5,14 @@
  * its entries to the copy before it commits (B8).
  *
  * Nothing long runs here. A task's step throws `Unprepared` instead, and an import has a connection
- * of its own. Tasks and revocations pass an import, and every other write waits for it.
+ * of its own. Tasks and revocations pass an import, and every other write waits for it. The
+ * writer pauses for an import's commit and for a checkpoint, and revocations then take `bypass.ts`.
  */
 import type { JournalCopy } from '../journal/copy.ts';
 import { firstWaiting, chainWaitingEntries } from './journaling/outbox.ts';
 import { catchUpWithCopy, appendMissingEntries } from './journaling/sync.ts';
+import { Bypass } from './bypass.ts';
+import type { Decision } from './subjects/decision-rows.ts';
 import { WriterCache } from './writer-cache.ts';
 import { StoreError, type Database, type Sql } from './database/database.ts';
 import { entryAfter, type JournalEntry, type JournalHead, type JournalKind } from '../journal/chain.ts';
@@ -29,6 +32,7 @@ export interface WriterTransaction {
   /** During an import: the last account that the journal knows. Later ones must not be charged. */
   readonly lastAccount: bigint | undefined;
 }
+export type WriterView = Pick<WriterTransaction, 'sql' | 'lastAccount'>;
 export interface WriterOptions {
   readonly database: Database;
   readonly copy: JournalCopy | undefined;
@@ -66,7 +70,7 @@ const MAX_WAITING = 10_000;
 export class Writer {
   readonly #options: WriterOptions;
   /** Covers both the transaction and the cache update that follows it. */
-  readonly #mutex = new Mutex();
+  readonly #mutex = new Mutex(MAX_WAITING);
   #cache: WriterCache | undefined;
   #isCacheStale = false;
   /** The cache as of the end of the last transaction. */
@@ -79,6 +83,9 @@ export class Writer {
   readonly #imports = new Mutex();
   /** Set from the start of an import until the journal has its entries. */
   #import: { readonly lastAccount: bigint } | undefined;
+  /** Allows one pause at a time. */
+  readonly #pauses = new Mutex();
+  #bypass: Bypass | undefined;
   constructor(options: WriterOptions) {
     this.#options = options;
   }
@@ -112,7 +119,7 @@ export class Writer {
       return result;
     });
   }
-  #journaled<T>(step: string, work: (sql: Sql) => Promise<T>): Promise<T> {
+  #journaled<T>(step: string, work: (sql: Sql) => Promise<T>, { writesCopy = false } = {}): Promise<T> {
     const { copy, recordTables, onStep } = this.#options;
     // Close the open batch, so that later steps run after this one.
     this.#openBatch = undefined;
@@ -120,7 +127,7 @@ export class Writer {
       const ours = copy && (await journalHead(sql));
       const before = copy && ours && (await catchUpWithCopy(sql, copy, recordTables(), ours));
       const value = await work(sql);
-      if (copy && before) await appendMissingEntries(sql, copy, before);
+      if (copy && before && !writesCopy) await appendMissingEntries(sql, copy, before);
       if (before?.sequence !== ours?.sequence || !preservesCache(step)) this.#cache = undefined;
       this.#isCacheStale = true;
       if (value !== HELD_BACK) onStep?.(`${step}:uncommitted`);
@@ -140,12 +147,19 @@ export class Writer {
       onStep?.(`${step}:uncommitted`);
       return value;
     };
+    let isCommitted = false;
+    const committing = (commit: () => Promise<void>): Promise<void> =>
+      this.#pause(async () => {
+        await commit();
+        isCommitted = true;
+        await database.checkpointIfDue();
+      });
     return this.#timed(step, () =>
       this.betweenImports(async () => {
         onStep?.(`${step}:before`);
         await this.#journaled('look', async (sql) => void (this.#import = { lastAccount: await lastAccount(sql) }));
-        const result = await database.writeAside(importing).catch((error: unknown) => {
-          this.#import = undefined;
+        const result = await database.writeAside(importing, committing).catch((error: unknown) => {
+          if (!isCommitted) this.#import = undefined;
           throw error;
         });
         await this.#finishImport();
@@ -173,11 +187,47 @@ export class Writer {
     });
   }
   async #finishImport(): Promise<void> {
-    while (this.#import) if (await this.#journaled('journal', chainWaitingEntries)) this.#import = undefined;
+    const chain = (sql: Sql): Promise<boolean> => chainWaitingEntries(sql, this.#options.copy);
+    while (this.#import) if (await this.#journaled('journal', chain, { writesCopy: true })) this.#import = undefined;
   }
   /** Resolves when the running import and the writes behind it have ended. */
   idle(): Promise<void> {
-    return this.#imports.run(() => Promise.resolve());
+    return this.#imports.run(() => this.#pauses.run(() => Promise.resolve()));
+  }
+
+  /** Keeps the writer idle during `work`, which would block it inside DuckDB. */
+  #pause(work: () => Promise<void>): Promise<void> {
+    const { database, copy } = this.#options;
+    return this.#pauses.run(async () => {
+      // Nothing would open the bypass if the queue refused the pause.
+      if (this.#mutex.waiting >= MAX_WAITING) throw new Busy(this.#mutex.waiting);
+      const bypass = (this.#bypass = copy && new Bypass(database, copy));
+      this.#openBatch = undefined;
+      await this.#mutex.run(async () => {
+        bypass?.open();
+        try {
+          await work();
+        } finally {
+          this.#isCacheStale = true;
+          this.#head = undefined;
+          await bypass?.close().finally(() => (this.#bypass = undefined));
+        }
+      });
+    });
+  }
+  /** Returns undefined unless the writer pauses, and else as `Bypass.revoke` does. */
+  bypass(find: (view: WriterView) => Promise<readonly Decision[]>): Promise<boolean> | undefined {
+    return this.#bypass?.revoke((sql) => find({ sql, lastAccount: this.#import?.lastAccount }));
+  }
+  get bypassed(): readonly Decision[] {
+    return this.#bypass?.revocations ?? [];
+  }
+  /** An import makes its own checkpoint. A failure shows in the next step. */
+  #scheduleCheckpoint(): void {
+    const { database } = this.#options;
+    if (this.#import || this.#pauses.waiting > 0 || !database.isCheckpointDue) return;
+    const checkpoint = async (): Promise<void> => (this.#import ? undefined : database.checkpointIfDue());
+    this.#timed('checkpoint', () => this.#pause(checkpoint)).catch(() => undefined);
   }
 
   /**
@@ -298,6 +348,7 @@ export class Writer {
         this.#head = this.#isCacheStale ? undefined : this.#cache?.head;
         this.#readable = this.#cache;
         this.#cache?.commit();
+        this.#scheduleCheckpoint();
         return result;
       } catch (error) {
         if (usesCache) this.#cache = undefined;

@@ -1,10 +1,10 @@
 /** Says which decisions of an import did nothing, so that no revocation is lost in silence (C4). */
 import { guessSubjectKind } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
+import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { countRows, dropTables, hasRows } from '../../store/database/tables.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
-import { withRecordsSql } from '../../store/subjects/twins.ts';
 import type { StagedFile } from '../staging.ts';
 
 /** Counts the revocations in `from`, which has their rows' `number`. */
@@ -45,8 +45,12 @@ const overruledNotes = async (sql: Sql): Promise<readonly string[]> => {
 const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
 /** Says how many of the file's subjects have no records, and the likely cause. */
 const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
+  const withoutRecords = Array.from(
+    (await storedDomains(sql)).keys(),
+    (domain) => `ANTI JOIN (SELECT subject AS id FROM ${recordsTable(domain)}) USING (id)`,
+  );
   await sql.run(
-    `CREATE OR REPLACE TEMP TABLE strangers AS SELECT DISTINCT id, name FROM people WHERE id NOT IN (${await withRecordsSql(sql, 'SELECT id FROM people')})`,
+    `CREATE OR REPLACE TEMP TABLE strangers AS SELECT DISTINCT id, name FROM people ${withoutRecords.join(' ')}`,
   );
   const strangers = await countRows(sql, 'strangers');
   if (strangers === 0n) return [];

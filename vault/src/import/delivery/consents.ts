@@ -81,9 +81,10 @@ export const loadConsents = async (
   now: number,
   undated?: UndatedDelivery,
 ): Promise<Loaded> => {
+  const isAnyUnfit = staged.losses.length > 0 || staged.impossible !== undefined;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE spoken AS SELECT number, written, usage, state = 'granted' AS granted, epoch_ms(time) AS time
-       FROM ${stagedRowsSql(staged)} SEMI JOIN people USING (written)`,
+       FROM ${stagedRowsSql(staged)} ${isAnyUnfit ? 'SEMI JOIN people USING (written)' : ''}`,
   );
   const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql))];
   // An undated revocation would pass for newer than the erasure, and bring the name back.

@@ -67,9 +67,10 @@ export const changeLogNote = (key: string): string =>
 const logNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): string[] =>
   duplicates > 0n && !mapping.deleted ? [changeLogNote(columnOf(staged, 'key'))] : [];
 
-/** Compares 64 bits of each whole key's hash, which is quicker than comparing their texts. */
+/** The first 64 bits of a whole key's hash, which are quicker to compare than its text. */
+const SHORT_HASH = 'coalesce("import/line", "import/key")';
 const mayRepeatKeys = (sql: Sql): Promise<boolean> =>
-  hasRows(sql, '(SELECT 1 FROM incoming GROUP BY coalesce("import/line", "import/key") HAVING count(*) > 1)');
+  hasRows(sql, `(SELECT 1 FROM incoming HAVING count(DISTINCT ${SHORT_HASH}) < count(*))`);
 
 /** Drops the rows that repeat a key within the file. Throws ImportError KeyNotUnique. */
 export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
@@ -116,8 +117,6 @@ const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean
 
 /** A sale that moves to another customer stays with the first one too, unless a row deletes it. */
 const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly string[]> => {
-  // Keys that each subject counts for themselves, such as visit 1, 2 and 3, say nothing here.
-  if (await mayRepeatKeys(sql)) return [];
   const fresh = '(FROM incoming WHERE NOT deleted AND number NOT IN (SELECT number FROM matches))';
   const moved = await countRows(
     sql,
@@ -125,7 +124,8 @@ const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly
        ON i."import/key" = r."import/key" AND ${equalSql('i', 'r', ['"import/line"'])}`,
   );
   const note = `column ${columnOf(staged, 'key')}: ${moved} rows have the key of another subject's record, which stays; to move a record, delete it by mapping.deleted`;
-  return moved === 0n ? [] : [note];
+  // Keys that each subject counts for themselves, such as visit 1, 2 and 3, say nothing here.
+  return moved === 0n || (await mayRepeatKeys(sql)) ? [] : [note];
 };
 
 const removeMatches = async ({ sql, domain, id }: RecordStep, condition: string): Promise<bigint> => {
@@ -182,5 +182,6 @@ export const applyKeys = async (step: RecordStep): Promise<readonly Changes[]> =
 /** Dividends find copied records by each subject's smallest key (K4), so only that is kept. */
 export const saveSmallestKeys = ({ sql, domain, id }: RecordStep): Promise<void> =>
   sql.run(
-    `INSERT INTO ${keysTable(domain)} (subject, key, import) SELECT subject, min(hash), ${id} FROM incoming GROUP BY subject ORDER BY arg_min(number, hash)`,
+    `INSERT INTO ${keysTable(domain)} (subject, key, import) SELECT subject, hash, ${id} FROM incoming
+       WHERE number IN (SELECT arg_min(number, ${SHORT_HASH}) FROM incoming GROUP BY subject) ORDER BY number`,
   );

@@ -1,8 +1,7 @@
 /** Stores the staged rows of a file of records, with the corrections that its mapping asks for. */
-import type { Sql } from '../../store/database/database.ts';
 import { countRows, dropTables } from '../../store/database/tables.ts';
 import { insertRecords } from '../../store/records.ts';
-import { accountBatches, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
+import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { firstSeen, isAnyErased, PENDING, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { enrol, subjectPartitions } from '../../store/subjects/people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
@@ -54,11 +53,9 @@ const addProducers = ({ sql, staged: { producer } }: RecordStep): Promise<void> 
        FROM (SELECT DISTINCT ${producer === undefined ? 'producer AS address FROM staged' : '$producer AS address'}) s ANTI JOIN producers USING (address)`,
     { producer: producer ?? null },
   );
-/** Yields at least one journal entry. */
-const newAccounts = async function* (sql: Sql, range: AccountRange): AsyncGenerator<object, void> {
-  if (range.last < range.first) yield { accounts: NO_ACCOUNTS };
-  for await (const accounts of accountBatches(sql, range)) yield { accounts };
-};
+/** Returns at least one journal entry. */
+const newAccounts = (range: AccountRange): readonly object[] =>
+  Array.from(range.last < range.first ? [NO_ACCOUNTS] : accountReferences(range), (accounts) => ({ accounts }));
 
 interface Stored extends Pick<Loaded, 'rows' | 'source' | 'days' | 'gone'> {
   /** The number of rows that were read from the file. */
@@ -134,6 +131,6 @@ export const loadRecords = async (step: RecordStep, file: RecordFile): Promise<L
     deleted: sum('deleted'),
     unmatched,
     notes: [...new Set(changes.flatMap(({ notes = [] }) => notes))],
-    journaled: newAccounts(sql, accounts),
+    journaled: newAccounts(accounts),
   };
 };

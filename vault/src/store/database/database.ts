@@ -4,6 +4,7 @@
  * separate connections. DuckDB may access only the given folders. The only extension that it loads
  * is the signed httpfs, which provides the cipher for writing.
  */
+import { statSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBBlobValue, DuckDBInstance, type DuckDBConnection, type DuckDBValue } from '@duckdb/node-api';
@@ -107,6 +108,10 @@ interface RunningWrite {
   readonly startedAt: number;
   statements: number;
 }
+/** Runs a transaction's commit, at a time of its choice. */
+type Committing = (commit: () => Promise<void>) => Promise<void>;
+/** At 16 MiB of write-ahead log, DuckDB would make a checkpoint within some step's commit. */
+const CHECKPOINT_BYTES = 14 * 1024 ** 2;
 const MAX_READERS = 8;
 /** A pooled connection that serves one read at a time. */
 interface PooledReader {
@@ -138,6 +143,7 @@ export class Database {
   readonly #aside: DuckDBConnection;
   /** The name under which the file is attached. */
   #name = 'vault';
+  #path: string;
   #copies = 0;
   readonly #writing = new Mutex();
   /** The writes under way, oldest first: at most the writer's and one beside it. */
@@ -146,6 +152,8 @@ export class Database {
     turns: new Mutex(1000),
     connection: undefined,
   }));
+  readonly #promptReader: PooledReader = { turns: new Mutex(1000), connection: undefined };
+  #readsHeld: Promise<void> | undefined;
 
   readonly #onRead: DatabaseOptions['onRead'];
 
@@ -153,8 +161,10 @@ export class Database {
     instance: DuckDBInstance,
     writer: DuckDBConnection,
     aside: DuckDBConnection,
+    path: string,
     onRead: DatabaseOptions['onRead'],
   ) {
+    this.#path = path;
     this.#instance = instance;
     this.#onRead = onRead;
     this.#writer = writer;
@@ -166,6 +176,7 @@ export class Database {
    * file is damaged.
    */
   static async open(options: DatabaseOptions): Promise<Database> {
+    const path = join(options.folder, options.file ?? 'vault.db');
     const spill = join(options.folder, 'spill');
     const store = storeFolder(options.folder);
     for (const folder of [spill, store]) await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -197,7 +208,7 @@ export class Database {
       // connection and cannot be made once the configuration is locked.
       for (const connection of [writer, aside])
         await connection.run('SET enable_progress_bar = true; SET enable_progress_bar_print = false');
-      await writer.run(attach(join(options.folder, options.file ?? 'vault.db'), 'vault', options.key));
+      await writer.run(attach(path, 'vault', options.key));
       await writer.run(`SET allowed_directories = [${[...options.folders, store].map(quoteLiteral).join(', ')}]`);
       await writer.run('SET enable_external_access = false');
       await writer.run('SET lock_configuration = true');
@@ -215,7 +226,7 @@ export class Database {
     // The file is locked now, so no other process uses the rest.
     for (const name of await readdir(spill))
       if (join(spill, name) !== ownSpill) await rm(join(spill, name), { recursive: true, force: true });
-    return new Database(instance, writer, aside, options.onRead);
+    return new Database(instance, writer, aside, path, options.onRead);
   }
 
   /**
@@ -229,20 +240,27 @@ export class Database {
    * Like `write`, but other writes go on meanwhile. The caller ensures that they change other rows,
    * and that no second such write, `rekey` or `close` runs at the same time.
    */
-  async writeAside<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
+  async writeAside<T>(work: (sql: Sql) => Promise<T>, committing: Committing): Promise<T> {
     await this.#aside.run(`USE ${this.#name}`);
     try {
       return await this.#watched(this.#aside, (running) =>
-        this.#transact(running, (sql) => work({ ...sql, isAside: true })),
+        this.#transact(running, (sql) => work({ ...sql, isAside: true }), committing),
       );
     } finally {
       await this.#aside.run('USE memory');
     }
   }
-  #transact<T>(running: RunningWrite, work: (sql: Sql) => Promise<T>): Promise<T> {
-    return transaction(running.connection, this.#name, 'BEGIN TRANSACTION', (sql) =>
-      work(withStatementCallback(sql, () => void running.statements++)),
-    );
+  #transact<T>(running: RunningWrite, work: (sql: Sql) => Promise<T>, committing?: Committing): Promise<T> {
+    const counting = (sql: Sql): Promise<T> => work(withStatementCallback(sql, () => void running.statements++));
+    return transaction(running.connection, this.#name, 'BEGIN TRANSACTION', counting, committing);
+  }
+  get isCheckpointDue(): boolean {
+    return (statSync(`${this.#path}.wal`, { throwIfNoEntry: false })?.size ?? 0) >= CHECKPOINT_BYTES;
+  }
+  /** Throws StoreError. */
+  async checkpointIfDue(): Promise<void> {
+    if (this.isCheckpointDue)
+      await this.#withWriteLock(() => this.#writer.run(`CHECKPOINT ${this.#name}`)).catch(rethrow);
   }
   #withWriteLock<T>(work: (running: RunningWrite) => Promise<T>): Promise<T> {
     return this.#writing.run(() => this.#watched(this.#writer, work));
@@ -274,20 +292,31 @@ export class Database {
       transaction(connection, this.#name, 'BEGIN TRANSACTION READ ONLY', work),
     );
   }
+  /** Makes later reads wait until the database has what was acknowledged, or fail with `stored`. */
+  holdReads(stored: Promise<void>): void {
+    this.#readsHeld = stored;
+  }
+  /** Like `read`, for a revocation's lookups. It is never held, so consents may be stale. */
+  readAtOnce<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
+    const read = (connection: DuckDBConnection): Promise<T> =>
+      transaction(connection, this.#name, 'BEGIN TRANSACTION READ ONLY', work);
+    return this.#promptReader.turns.run(() => this.#connected(this.#promptReader, read));
+  }
   /** Like `read`, for a single statement, which needs no explicit transaction. */
   readOne<T>(statement: (sql: Sql) => Promise<T>, what = 'other'): Promise<T> {
     return this.#withConnection(what, (connection) => statement(sqlOn(connection, this.#name)).catch(rethrow));
   }
   #withConnection<T>(what: string, work: (connection: DuckDBConnection) => Promise<T>): Promise<T> {
-    return this.#withReader(what, async (reader) => {
-      try {
-        reader.connection ??= await this.#connect();
-        return await work(reader.connection);
-      } catch (error) {
-        closeReader(reader);
-        throw error;
-      }
-    });
+    return this.#withReader(what, (reader) => this.#connected(reader, work));
+  }
+  async #connected<T>(reader: PooledReader, work: (connection: DuckDBConnection) => Promise<T>): Promise<T> {
+    try {
+      reader.connection ??= await this.#connect();
+      return await work(reader.connection);
+    } catch (error) {
+      closeReader(reader);
+      throw error;
+    }
   }
   /**
    * Lets `take` copy a consistent view into temporary tables, so that a slow consumer blocks
@@ -312,6 +341,7 @@ export class Database {
     });
   }
   async #withReader<T>(what: string, work: (reader: PooledReader) => Promise<T>): Promise<T> {
+    if (this.#readsHeld) await this.#readsHeld;
     // A read may take minutes, so the others avoid its connection.
     const reader = this.#readers.reduce((best, next) => (next.turns.waiting < best.turns.waiting ? next : best));
     const begun = performance.now();
@@ -328,7 +358,8 @@ export class Database {
   }
   /** Waits for running reads, then closes their connections. */
   async #closeReaders(): Promise<void> {
-    for (const reader of this.#readers) await reader.turns.run(() => Promise.resolve(closeReader(reader)));
+    for (const reader of [...this.#readers, this.#promptReader])
+      await reader.turns.run(() => Promise.resolve(closeReader(reader)));
   }
 
   /**
@@ -399,6 +430,7 @@ export class Database {
       }
       await this.#writer.run(`USE ${next}`);
       this.#name = next;
+      this.#path = path;
       // Reads that are still running began in the old file.
       await this.#closeReaders();
       await this.#writer.run(`DETACH ${before}`);
@@ -422,23 +454,26 @@ const transaction = async <T>(
   catalog: string,
   begin: string,
   work: (sql: Sql) => Promise<T>,
+  committing: Committing = (commit) => commit(),
 ): Promise<T> => {
   await connection.run(begin);
-  let result: T;
+  let isOpen = true;
   try {
-    result = await work(sqlOn(connection, catalog));
-  } catch (error) {
-    await connection.run('ROLLBACK').catch((rollbackError: unknown) => {
-      throw new StoreError('StoreBroken', `the store could not roll back (${kindOf(rollbackError)})`, rollbackError);
+    const result = await work(sqlOn(connection, catalog));
+    await committing(async () => {
+      isOpen = false;
+      await connection.run('COMMIT').catch((error: unknown) => {
+        throw wrapStoreError('could not commit', error);
+      });
     });
+    return result;
+  } catch (error) {
+    if (isOpen)
+      await connection.run('ROLLBACK').catch((rollbackError: unknown) => {
+        throw new StoreError('StoreBroken', `the store could not roll back (${kindOf(rollbackError)})`, rollbackError);
+      });
     return rethrow(error);
   }
-  try {
-    await connection.run('COMMIT');
-  } catch (error) {
-    throw wrapStoreError('could not commit', error);
-  }
-  return result;
 };
 const rethrow = (error: unknown): never => {
   throw isCodedError(error) ? error : wrapStoreError('failed', error);

@@ -236,6 +236,13 @@ const migrations: readonly (readonly string[])[] = [
        columns VARCHAR NOT NULL, outcome VARCHAR NOT NULL, earnings BIGINT NOT NULL, is_final BOOLEAN NOT NULL, sequence BIGINT,
        line VARCHAR NOT NULL)`,
   ],
+  // Compressing the hashes would take longer than computing them, again at each checkpoint.
+  [
+    'CREATE TABLE plain_accounts (id BIGINT NOT NULL, hash VARCHAR NOT NULL USING COMPRESSION uncompressed)',
+    'INSERT INTO plain_accounts FROM accounts',
+    'DROP TABLE accounts',
+    'ALTER TABLE plain_accounts RENAME TO accounts',
+  ],
 ];
 export const SCHEMA_VERSION = migrations.length;
 

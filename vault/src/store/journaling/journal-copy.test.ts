@@ -343,7 +343,7 @@ test('B8: a file of many subjects is many small entries, copied part by part, wh
   let store = await start('a');
   await copied(store, 'backup');
   store = await start('a');
-  const many = (columns: string): string => `SELECT 'person-' || i AS subject, ${columns} FROM range(65000) t(i)`;
+  const many = (columns: string): string => `SELECT 'person-' || i AS subject, ${columns} FROM range(90000) t(i)`;
   const records = `DATE '2017-03-01' AS "purchase.day", 'coffee' AS "purchase.commodity", '25-34' AS "household.age", '${PRODUCER}' AS producer`;
   const file = async (select: string) => ({ path: await parquetOf(store, select), format: 'parquet' as const });
   await importRecords(store, DOMAIN, await file(many(records)), () => undefined);
@@ -366,7 +366,7 @@ test('B8: a file of many subjects is many small entries, copied part by part, wh
       ),
     );
   const before = await counted(store);
-  expect(before).toMatchObject([{ consents: 260_000n }]);
+  expect(before).toMatchObject([{ consents: 360_000n }]);
   await stop(store);
   expect(await counted(await start('backup'))).toEqual(before);
 });

@@ -4,26 +4,29 @@
  * is acknowledged, and its new accounts can be used, only after that (rule B8).
  */
 import { equalBytes } from '@scs/protocol/core';
+import type { JournalCopy } from '../../journal/copy.ts';
 import type { Sql } from '../database/database.ts';
 import { importEntries } from './import-entries.ts';
-import { chainEntries } from './table.ts';
+import { chainAfter, journalHead } from './table.ts';
 
 /** This many entries take about 500 KB, and keep the writer for 30 ms. */
 const ENTRIES_PER_STEP = 16n;
 
+const nextPlace = async (sql: Sql): Promise<bigint> =>
+  (await sql.rows('SELECT coalesce(max(place), 0) + 1 AS next FROM journal'))[0]!['next'] as bigint;
 /** Returns the place of the first waiting entry, or undefined if none waits. */
 export const firstWaiting = async (sql: Sql): Promise<bigint | undefined> => {
-  const [row] = await sql.rows('SELECT coalesce(max(place), 0) + 1 AS next FROM journal');
-  const next = row!['next'] as bigint;
+  const next = await nextPlace(sql);
   return (await sql.rows(`SELECT 1 FROM import_entries WHERE place = ${next} LIMIT 1`)).length > 0 ? next : undefined;
 };
 
-/** Links the next entries into the journal. Returns false if more may be waiting. */
-export const chainWaitingEntries = async (sql: Sql): Promise<boolean> => {
-  const first = await firstWaiting(sql);
-  if (first === undefined) return true;
+/** Links the next entries into the journal and its copy. Returns false if more may be waiting. */
+export const chainWaitingEntries = async (sql: Sql, copy: JournalCopy | undefined): Promise<boolean> => {
+  const first = await nextPlace(sql);
   const entries = await importEntries(sql, first, first + ENTRIES_PER_STEP - 1n);
-  await chainEntries(sql, entries);
+  const head = await journalHead(sql);
+  const chain = await chainAfter(sql, head, entries);
+  await copy?.append(head, chain);
   return entries.length < ENTRIES_PER_STEP;
 };
 

@@ -11,7 +11,6 @@ import { consentKinds } from '@scs/protocol/resources';
 import { savePart } from '../dividends/leaves.ts';
 import { eraseAccount } from '../subjects/consents.ts';
 import { forgetImportedObjects, recordErasure, recordSeen } from '../subjects/erasures.ts';
-import type { SqlCell } from '../database/columns.ts';
 import type { Sql } from '../database/database.ts';
 import { dropDocument } from '../subjects/document-rows.ts';
 import { recordFeatureSet } from '../snapshots/features.ts';
@@ -41,6 +40,7 @@ import {
 } from '../budget/reservations.ts';
 import { JournalError } from '../../journal/copy.ts';
 import { firstWaiting, waitsAt } from './outbox.ts';
+import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.ts';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 
 const usage = z.enum(usages);
@@ -57,11 +57,10 @@ const Entry = z.discriminatedUnion('kind', [
    * `more` means that further entries of the same file follow. If the copy ends before them, the
    * file must be imported again.
    */
-  z.object({
+  JournaledConsents.extend({
     kind: z.literal('consents'),
     accounts,
     digest: z.string(),
-    said: z.string(),
     ground: z.object({ basis: z.string(), time: amount }).exactOptional(),
     more: z.literal(true).exactOptional(),
   }),
@@ -170,14 +169,8 @@ const replayAccounts = async (sql: Sql, { first, hashes }: z.infer<typeof accoun
   ]);
   for (const table of ['accounts', 'nameless']) await sql.append(table, rows);
 };
-/** Parses a row of the `consents` table. */
-const parseConsentRow = (text: string): readonly SqlCell[] => {
-  const match = /^(\d{1,18}) ([a-z]{1,20}) (true|false) (\d{1,18})$/.exec(text);
-  if (!match) throw new RangeError('malformed consent');
-  return [BigInt(match[1]!), match[2]!, match[3] === 'true', BigInt(match[4]!)];
-};
-const replayConsents = async (sql: Sql, { said, ground }: Of<'consents'>): Promise<void> => {
-  const rows = said === '' ? [] : said.split(',').map(parseConsentRow);
+const replayConsents = async (sql: Sql, { ground, ...entry }: Of<'consents'>): Promise<void> => {
+  const rows = consentRowsOf(entry);
   await sql.append('consents', rows);
   if (!ground) return;
   const grants = rows.filter(([, , granted]) => granted);

@@ -59,16 +59,23 @@ export const journalRow = (
   kind: string,
   place?: bigint,
 ): readonly SqlCell[] => [sequence, kind, place === undefined ? entry : new Uint8Array(), nonce, head, place ?? null];
-/** Appends the entries in order, and returns the last one's sequence. */
-export const chainEntries = async (sql: Sql, entries: readonly EncodedEntry[]): Promise<bigint> => {
-  let head = await journalHead(sql);
-  const rows = entries.map(({ kind, entry, place }) => {
-    const next = chained(head, entry);
-    head = next;
-    return journalRow(next, kind, place);
-  });
-  await sql.append('journal', rows);
-  return head.sequence;
+/** Appends the entries in order after the journal's `head`, and returns them. */
+export const chainAfter = async (
+  sql: Sql,
+  head: JournalHead,
+  entries: readonly EncodedEntry[],
+): Promise<readonly JournalEntry[]> => {
+  const chain: JournalEntry[] = [];
+  for (const { entry } of entries) chain.push(chained(chain.at(-1) ?? head, entry));
+  await sql.append(
+    'journal',
+    entries.map(({ kind, place }, i) => journalRow(chain[i]!, kind, place)),
+  );
+  return chain;
+};
+const chainEntries = async (sql: Sql, entries: readonly EncodedEntry[]): Promise<bigint> => {
+  const head = await journalHead(sql);
+  return ((await chainAfter(sql, head, entries)).at(-1) ?? head).sequence;
 };
 /** Leaves the entries for the writer (`outbox.ts`). */
 const leaveEntries = async (sql: Sql, entries: readonly EncodedEntry[]): Promise<bigint> => {

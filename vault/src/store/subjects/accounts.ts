@@ -30,25 +30,23 @@ export const lastAccount = async (sql: Sql): Promise<bigint> => {
   return row!['last'] as bigint;
 };
 
-/** The number of accounts read per query. */
-const MAX_ACCOUNTS = 20_000n;
+/** Returns the hashes of the accounts, concatenated in order. */
+export const accountHashes = async (sql: Sql, { first, last }: AccountRange): Promise<string> => {
+  const [row] = await sql.rows(
+    `SELECT coalesce(string_agg(hash, '' ORDER BY id), '') AS hashes FROM accounts WHERE id BETWEEN ${first} AND ${last}`,
+  );
+  return String(row!['hashes']);
+};
+
+/** This is low because DuckDB holds several copies of 2,048 entries when it commits a replay. */
+const ACCOUNTS_PER_ENTRY = 500n;
 /**
- * The limit on hash characters per journal entry. It is low because DuckDB holds several copies of
- * 2,048 entries in memory when it commits.
+ * Divides an import's new accounts among its journal entries. In place of the hashes, each part has
+ * `..` and its last account, which `import-entries.ts` resolves.
  */
-const MAX_HASHES = 500 * 64;
-/** Yields new accounts in batches that each fit one journal entry. */
-export const accountBatches = async function* (
-  sql: Sql,
-  { first, last }: AccountRange,
-): AsyncGenerator<NewAccounts, undefined> {
-  for (let from = first; from <= last; from += MAX_ACCOUNTS) {
-    const [row] = await sql.rows(
-      "SELECT string_agg(hash, '' ORDER BY id) AS hashes FROM accounts WHERE id BETWEEN $from::BIGINT AND least($from::BIGINT + $most::BIGINT - 1, $last::BIGINT)",
-      { from, last, most: MAX_ACCOUNTS },
-    );
-    const hashes = String(row!['hashes']);
-    for (let at = 0; at < hashes.length; at += MAX_HASHES)
-      yield { first: from + BigInt(at / 64), hashes: hashes.slice(at, at + MAX_HASHES) };
+export const accountReferences = function* ({ first, last }: AccountRange): Generator<NewAccounts, void> {
+  for (let from = first; from <= last; from += ACCOUNTS_PER_ENTRY) {
+    const end = from + ACCOUNTS_PER_ENTRY - 1n;
+    yield { first: from, hashes: `..${end < last ? end : last}` };
   }
 };

@@ -7,6 +7,7 @@ import { decodeCanonical } from '@scs/protocol/core';
 import type { SubjectSet } from '@scs/protocol/task';
 import { quoteLiteral, type Row, type Sql } from '../database/database.ts';
 import type { JournalKind } from '../../journal/chain.ts';
+import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.ts';
 import { journalHead, journalWhere } from '../journaling/table.ts';
 import { LATEST_CONSENT_SQL } from './consents.ts';
 import { readWords, SubjectBits, wordsSql } from './subject-bits.ts';
@@ -41,12 +42,11 @@ const UNRELATED: readonly JournalKind[] = [
 const MAX_DECISIONS_IN_WRITER = 256;
 /** Beyond these numbers of entries, it is cheaper to read all consents again. */
 const MAX_DECISIONS = 20_000;
-const MAX_IMPORTED_ENTRIES = 64;
+const MAX_IMPORTED_ENTRIES = 16;
 /** This many accounts are read at a time, which bounds the memory. */
 const ACCOUNTS_PER_READ = 4_194_304;
 
 const Decision = z.object({ account: z.bigint(), usage: z.string().optional(), granted: z.boolean().default(false) });
-const Imported = z.object({ said: z.string() });
 const contentOf = (row: Row): unknown => decodeCanonical(Uint8Array.from(row['entry'] as Uint8Array));
 const isDecision = (row: Row): boolean => row['kind'] === 'consent' || row['kind'] === 'erase';
 
@@ -85,7 +85,9 @@ const followChanges = async (sql: Sql, usage: string, roll: ConsentRoll): Promis
   const imported =
     others.length === 0 ? [] : await journalWhere(sql, `sequence > ${roll.sequence} AND kind = 'consents'`);
   // An imported consent may be older than a stored one, so only the table can tell what holds.
-  const ids = imported.flatMap(({ entry }) => Imported.parse(decodeCanonical(entry)).said.match(/(?<=^|,)\d+/g) ?? []);
+  const ids = imported
+    .flatMap(({ entry }) => consentRowsOf(JournaledConsents.parse(decodeCanonical(entry))))
+    .map(([id]) => id);
   if (ids.length === 0) return bits.toSet();
   const listed = consentingSql("id IN (SELECT unnest(string_split($ids, ','))::BIGINT)");
   return (await readWords(sql, listed, { usage, ids: ids.join(',') }, bits.remove(ids.map(Number)))).toSet();

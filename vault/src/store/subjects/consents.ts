@@ -3,13 +3,14 @@
  * `protocol/src/rules/budget/consent.ts`, for all subjects at once.
  */
 import { guessSubjectKind, normalizeName, normalizeSubject } from '@scs/ingest';
+import { ConsentPacker, CONSENTS_PER_ENTRY, type PackedConsents } from '../../journal/packed-consents.ts';
 import type { Sql } from '../database/database.ts';
 import { hasRows } from '../database/tables.ts';
 import { namingOf, normalFormOf } from './spellings.ts';
 import { forgetImportedObjects, recordErasure } from './erasures.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { eraseRecords } from '../records.ts';
-import { accountBatches, NO_ACCOUNTS, subjectHashSql, type AccountRange, type NewAccounts } from './accounts.ts';
+import { accountReferences, NO_ACCOUNTS, subjectHashSql, type AccountRange, type NewAccounts } from './accounts.ts';
 import { accountsReachedBy } from './twins.ts';
 
 /** For each account and usage, the latest entry wins. A revocation wins a tie. */
@@ -19,13 +20,10 @@ export const GROUND_TIME = 0;
 /** A table expression of the accounts that consent to `$usage`. */
 export const CONSENTING = `(SELECT id FROM (SELECT id, ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE usage = $usage GROUP BY id) WHERE granted)`;
 
-/**
- * One journal entry's part of the added consents. `said` is a comma-separated list of `id usage
- * granted time`.
- */
+/** One journal entry's part of the added consents. */
 interface AddedConsents {
   readonly accounts: NewAccounts;
-  readonly said: string;
+  readonly packed: readonly PackedConsents[];
 }
 /**
  * Adds the consents in `source` (columns id, usage, granted, time). `addedConsents` yields their
@@ -36,27 +34,33 @@ export const addConsents = async (sql: Sql, source: string): Promise<void> => {
   if (await hasRows(sql, `${source} JOIN erasures USING (id)`)) await forgetImportedObjects(sql);
 };
 
-/**
- * Batch sizes for queries and journal entries. `MAX_HASHES` in `accounts.ts` explains why entries
- * are small.
- */
-const ENTRIES_PER_QUERY = 40;
-const CONSENTS_PER_ENTRY = 1_000;
+/** This many accounts are read at a time, which bounds the memory. */
+const ACCOUNTS_PER_READ = 1_048_576;
 /** The order within an entry means nothing, because the time of a consent decides. */
-const encodeConsents = async function* (sql: Sql, source: string): AsyncGenerator<string, void> {
-  await sql.run(
-    `CREATE OR REPLACE TEMP TABLE said AS SELECT (row_number() OVER () - 1) // ${CONSENTS_PER_ENTRY} AS entry, *
-       FROM (SELECT id, usage, granted, time FROM ${source} ORDER BY id, usage, time)`,
-  );
-  for (let from = 0; ; from += ENTRIES_PER_QUERY) {
-    const entries = await sql.rows(
-      `SELECT string_agg(concat_ws(' ', id, usage, granted, time), ',') AS said FROM said
-         WHERE entry >= ${from} AND entry < ${from + ENTRIES_PER_QUERY} GROUP BY entry ORDER BY entry`,
+const packConsents = async function* (sql: Sql, source: string): AsyncGenerator<readonly PackedConsents[], void> {
+  const packer = new ConsentPacker();
+  const entries: PackedConsents[][] = [[]];
+  let count = 0;
+  for (const group of await sql.rows(
+    `SELECT DISTINCT usage, granted, id - id % ${ACCOUNTS_PER_READ} AS first FROM ${source} ORDER BY granted, usage, first`,
+  )) {
+    const { usage, granted, first } = group as { usage: string; granted: boolean; first: bigint };
+    const flush = (): void => void entries.at(-1)!.push(...packer.take(usage, granted));
+    await sql.sums(
+      `SELECT id::UINTEGER AS account, time::BIGINT FROM ${source}
+         WHERE usage = $usage AND granted = $granted AND id >= ${first} AND id < ${first} + ${ACCOUNTS_PER_READ} ORDER BY account`,
+      { usage, granted },
+      (id, time) => {
+        packer.add(id, time);
+        if (++count % CONSENTS_PER_ENTRY > 0) return;
+        flush();
+        entries.push([]);
+      },
     );
-    for (const { said } of entries) yield String(said);
-    if (entries.length < ENTRIES_PER_QUERY) break;
+    flush();
+    yield* entries.splice(0, entries.length - 1);
   }
-  await sql.run('DROP TABLE said');
+  yield* entries.filter((entry) => entry.length > 0);
 };
 /** Yields at least one journal entry for the added consents, with the new accounts first. */
 export const addedConsents = async function* (
@@ -65,16 +69,16 @@ export const addedConsents = async function* (
   range: AccountRange,
 ): AsyncGenerator<AddedConsents, void> {
   let accounts: NewAccounts = NO_ACCOUNTS;
-  for await (const piece of accountBatches(sql, range)) {
-    if (accounts !== NO_ACCOUNTS) yield { accounts, said: '' };
+  for (const piece of accountReferences(range)) {
+    if (accounts !== NO_ACCOUNTS) yield { accounts, packed: [] };
     accounts = piece;
   }
   let yielded = false;
-  for await (const said of encodeConsents(sql, source)) {
-    yield { accounts, said };
+  for await (const packed of packConsents(sql, source)) {
+    yield { accounts, packed };
     [accounts, yielded] = [NO_ACCOUNTS, true];
   }
-  if (!yielded) yield { accounts, said: '' };
+  if (!yielded) yield { accounts, packed: [] };
 };
 
 /**

@@ -4,12 +4,13 @@
  */
 import type { ConsentEntry } from '@scs/protocol/rules';
 import type { Sql } from '../database/database.ts';
-import type { WriterTransaction } from '../writer.ts';
-import { NO_ACCOUNTS, type NewAccounts } from './accounts.ts';
+import type { Writer, WriterTransaction, WriterView } from '../writer.ts';
+import type { NewAccounts } from './accounts.ts';
+import { addDecision, journaledDecision, type Decision } from './decision-rows.ts';
 import { forgetImportedObjects } from './erasures.ts';
 import { forgetOwnRevocation } from './own-revocations.ts';
 import { namesakesOf } from './spellings.ts';
-import { enrolOne } from './subjects.ts';
+import { enrolOne, subjectId } from './subjects.ts';
 import { accountsReachedBy } from './twins.ts';
 
 interface History {
@@ -43,46 +44,103 @@ const historyOf = async (sql: Sql, id: bigint, usage: string): Promise<History> 
  * The stored time is always after the latest consent or erasure, so that a wrong clock cannot undo
  * the decision.
  */
-const write = async (
-  { sql, buffer, journal, cache }: WriterTransaction,
-  { id, latest, wasErased, hasRevoked }: History,
-  accounts: NewAccounts,
-  { usage, state, time: said }: ConsentEntry,
-): Promise<void> => {
-  const time = BigInt(said) > latest ? BigInt(said) : latest + 1n;
-  const granted = state === 'granted';
-  if (wasErased) await forgetImportedObjects(sql);
-  if (granted && hasRevoked) await forgetOwnRevocation(sql, id, usage);
-  if (!granted && !hasRevoked) buffer.add('own_revocations', [id, usage]);
-  buffer.add('consents', [id, usage, granted, time]);
-  journal('consent', { accounts, account: id, usage, granted, time });
+const decisionOf = async (sql: Sql, id: bigint, { usage, state, time }: ConsentEntry): Promise<Decision> => {
+  const { latest, ...history } = await historyOf(sql, id, usage);
+  return { ...history, usage, granted: state === 'granted', time: BigInt(time) > latest ? BigInt(time) : latest + 1n };
+};
+const write = async (transaction: WriterTransaction, decision: Decision, accounts?: NewAccounts): Promise<void> => {
+  const { sql, buffer, journal, cache } = transaction;
+  if (decision.wasErased) await forgetImportedObjects(sql);
+  if (decision.granted && decision.hasRevoked) await forgetOwnRevocation(sql, decision.id, decision.usage);
+  addDecision(buffer, decision);
+  journal('consent', journaledDecision(decision, accounts));
   cache.noteConsent();
   await buffer.flush();
 };
 
 /**
- * A revocation applies to every spelling of the name. Returns false, and writes nothing, if a
- * running import may change the same rows: a newcomer needs an account, and somebody who was erased
- * brings old files back.
+ * A revocation applies to every spelling of the name. Returns undefined if a running import may
+ * change the same rows: a newcomer needs an account, and somebody who was erased brings old files
+ * back.
  */
-export const recordDecision = async (
-  transaction: WriterTransaction,
+const decisionsOf = async (
+  { sql, lastAccount }: WriterView,
   entry: ConsentEntry,
-  subjectKey: string,
-): Promise<boolean> => {
-  const { sql, lastAccount } = transaction;
+): Promise<readonly Decision[] | undefined> => {
   const found = await namesakesOf(sql, entry.subject);
   const reached =
     entry.state === 'revoked'
       ? await accountsReachedBy(sql, entry.subject, 'revocation', found)
       : found.own.slice(0, 1);
-  const histories: History[] = [];
-  for (const { id } of reached) histories.push(await historyOf(sql, id, entry.usage));
-  if (lastAccount !== undefined)
-    if (found.own.length === 0 || histories.some(({ id, wasErased }) => id > lastAccount || wasErased)) return false;
-  for (const history of histories) await write(transaction, history, NO_ACCOUNTS, entry);
-  if (histories.length > 0) return true;
+  const decisions: Decision[] = [];
+  for (const { id } of reached) decisions.push(await decisionOf(sql, id, entry));
+  if (lastAccount === undefined) return decisions;
+  const mustWait = found.own.length === 0 || decisions.some(({ id, wasErased }) => id > lastAccount || wasErased);
+  return mustWait ? undefined : decisions;
+};
+/** Returns false, and writes nothing, if the decision must wait for the running import. */
+const record = async (transaction: WriterTransaction, entry: ConsentEntry, subjectKey: string): Promise<boolean> => {
+  const { sql } = transaction;
+  const decisions = await decisionsOf(transaction, entry);
+  if (!decisions) return false;
+  for (const decision of decisions) await write(transaction, decision);
+  if (decisions.length > 0) return true;
   const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey);
-  await write(transaction, await historyOf(sql, id, entry.usage), accounts, entry);
+  await write(transaction, await decisionOf(sql, id, entry), accounts);
   return true;
 };
+
+/** Each waiting grant costs a lookup. */
+const MAX_PASSED_GRANTS = 4;
+/**
+ * Returns the revocations that may take the bypass: all of the entry's, or none. A revocation must
+ * not pass an earlier grant of its account, which would then undo it.
+ */
+const passingDecisions = async (
+  view: WriterView,
+  entry: ConsentEntry,
+  grants: readonly ConsentEntry[],
+): Promise<readonly Decision[]> => {
+  if (entry.state === 'granted' || grants.length > MAX_PASSED_GRANTS) return [];
+  const granting = new Set<bigint | undefined>();
+  for (const { subject } of grants) granting.add(await subjectId(view.sql, subject));
+  const decisions = (await decisionsOf(view, entry)) ?? [];
+  return decisions.some(({ id, wasErased }) => wasErased || granting.has(id)) ? [] : decisions;
+};
+
+/** Leads each decision through the writer or past it. */
+export class Decisions {
+  readonly #writer: Writer;
+  readonly #subjectKey: string;
+  readonly #now: () => number;
+  /** The grants that are not stored yet. */
+  readonly #grants = new Set<ConsentEntry>();
+
+  constructor(writer: Writer, subjectKey: string, now: () => number) {
+    this.#writer = writer;
+    this.#subjectKey = subjectKey;
+    this.#now = now;
+  }
+
+  async record(given: ConsentEntry): Promise<void> {
+    const entry = { ...given };
+    const dated = ({ lastAccount }: WriterView): ConsentEntry => {
+      // An import cannot see this decision, so the time must beat every consent in its file.
+      if (lastAccount !== undefined) entry.time = Math.max(entry.time, this.#now());
+      return entry;
+    };
+    const attempt = (): Promise<boolean> =>
+      this.#writer.runBatched('consent', (transaction) => record(transaction, dated(transaction), this.#subjectKey));
+    if (entry.state === 'granted') this.#grants.add(entry);
+    try {
+      const grants = [...this.#grants].filter(({ usage }) => usage === entry.usage);
+      // A grant queues at the bypass too, so that it stays behind a revocation that is turned back.
+      const passing = this.#writer.bypass((view) => passingDecisions(view, dated(view), grants));
+      if (passing && (await passing)) return;
+      let isRecorded = await attempt();
+      while (!isRecorded) isRecorded = await this.#writer.betweenImports(attempt);
+    } finally {
+      this.#grants.delete(entry);
+    }
+  }
+}

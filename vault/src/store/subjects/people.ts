@@ -27,19 +27,14 @@ const NORMALIZED = `(SELECT written, coalesce(name, former, tidy, written) AS na
   FROM mentioned LEFT JOIN respelled USING (written))`;
 const BEST = '(rank::BIGINT << 48) + id';
 
-/**
- * Creates `people` for the column `written` of `source`. A name leads to the account of its exact
- * spelling, else to the one that release 4 made of it, else to that of its normal form, else of
- * another spelling. An account without a name, after an erasure or a restore, is found by its hash.
- * `id` is NULL for a newcomer, who is `unfit` if the name is not of the Vault's kind. An unfit name
- * with a `former` form is an impossible phone number. `estimate` is about the number of names.
- */
-export const identify = async (sql: Sql, source: string, subjectKey: string, estimate = 1): Promise<SubjectNaming> => {
-  const { formerAccounts = 0, ...naming } = (await savedNaming(sql)) ?? { ...CODES, formerAccounts: 0 };
-  await sql.run('CREATE OR REPLACE TEMP TABLE mentioned (written VARCHAR)');
-  for (const part of subjectPartitions(estimate, 'written'))
-    await sql.run(`INSERT INTO mentioned SELECT DISTINCT written FROM ${source} WHERE ${part}`);
-  const isRespelled = await respell(sql, 'mentioned', naming);
+interface Matching {
+  readonly subjectKey: string;
+  readonly estimate: number;
+  readonly formerAccounts: number;
+  readonly isRespelled: boolean;
+}
+const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
+  const { subjectKey, estimate, formerAccounts, isRespelled } = matching;
   await sql.run('CREATE OR REPLACE TEMP TABLE known (written VARCHAR, spelling VARCHAR, rank INTEGER, id BIGINT)');
   for (const part of subjectPartitions(estimate, 'spelling'))
     await sql.run(
@@ -64,6 +59,33 @@ export const identify = async (sql: Sql, source: string, subjectKey: string, est
     `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
        SELECT written, arg_min(id, ${BEST}) AS id, arg_min(spelling, ${BEST}) AS spelling FROM known GROUP BY written) USING (written)`,
   );
+};
+/** One join is enough where every name has one spelling, and every account a name. */
+const matchExactly = async (sql: Sql, estimate: number): Promise<void> => {
+  for (const [i, part] of subjectPartitions(estimate, 'written').entries())
+    await sql.run(
+      `${i === 0 ? 'CREATE OR REPLACE TEMP TABLE people AS' : 'INSERT INTO people'}
+         SELECT written, written AS name, NULL::VARCHAR AS former, id, NULL::VARCHAR AS spelling, false AS unfit
+         FROM (FROM mentioned WHERE ${part}) LEFT JOIN (SELECT id, subject AS written FROM subjects WHERE ${part}) USING (written)`,
+    );
+};
+
+/**
+ * Creates `people` for the column `written` of `source`. A name leads to the account of its exact
+ * spelling, else to the one that release 4 made of it, else to that of its normal form, else of
+ * another spelling. An account without a name, after an erasure or a restore, is found by its hash.
+ * `id` is NULL for a newcomer, who is `unfit` if the name is not of the Vault's kind. An unfit name
+ * with a `former` form is an impossible phone number. `estimate` is about the number of names.
+ */
+export const identify = async (sql: Sql, source: string, subjectKey: string, estimate = 1): Promise<SubjectNaming> => {
+  const { formerAccounts = 0, ...naming } = (await savedNaming(sql)) ?? { ...CODES, formerAccounts: 0 };
+  await sql.run('CREATE OR REPLACE TEMP TABLE mentioned (written VARCHAR)');
+  for (const part of subjectPartitions(estimate, 'written'))
+    await sql.run(`INSERT INTO mentioned SELECT DISTINCT written FROM ${source} WHERE ${part}`);
+  const isRespelled = await respell(sql, 'mentioned', naming);
+  if (isRespelled || (await hasRows(sql, '(SELECT id FROM nameless UNION ALL SELECT id FROM spellings)')))
+    await matchSpellings(sql, { subjectKey, estimate, formerAccounts, isRespelled });
+  else await matchExactly(sql, estimate);
   await dropTables(sql, 'mentioned', 'respelled', 'known');
   return naming;
 };

@@ -2,6 +2,7 @@
  * The data stored about a subject, and who used it for what (rule C4). It is meant for the subject
  * and must never be logged.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { usages, type Usage } from '@scs/protocol/governance';
 import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
 import { keysOf } from './subject-keys.ts';
@@ -14,6 +15,7 @@ import { CHARGING_RESERVATIONS } from '../budget/cohorts.ts';
 import { LEDGER_OF_RANGE } from '../budget/ledger.ts';
 import { joinOfRow, type JoinTerms } from '../budget/reservations.ts';
 import { recordsTable, type RecordColumn } from '../database/schema.ts';
+import type { Decision } from './decision-rows.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';
 
@@ -232,13 +234,26 @@ export const readSubjectRecords = (
 };
 export const readSubjectFeatures = (store: VaultStore, subject: string): Promise<readonly SubjectFeatures[]> =>
   readForSubject<readonly SubjectFeatures[]>('features', { store, subject }, [], featuresOf);
-export const readSubjectConsents = (store: VaultStore, subject: string): Promise<SubjectConsents> =>
-  readForSubject(
-    'consents',
-    { store, subject },
-    { consents: usages.map((usage) => ({ usage, granted: false })), history: [] },
-    consentsOf,
-  );
+const withRevocation = ({ consents, history }: SubjectConsents, revocation: Decision): SubjectConsents => {
+  const entry = consentHistoryEntryOf({ ...revocation });
+  if (history.some((stored) => isDeepStrictEqual(stored, entry))) return { consents, history };
+  return {
+    consents: consentKinds.flatMap((usage) =>
+      usage === entry.usage ? [{ usage, granted: false }] : consents.filter((consent) => consent.usage === usage),
+    ),
+    history: [...history, entry].slice(-MAX_LISTED),
+  };
+};
+/** The answer to a revocation shows these, so they do not wait until the database has it. */
+export const readSubjectConsents = (store: VaultStore, subject: string): Promise<SubjectConsents> => {
+  const { bypassed, database } = store;
+  const read = async (sql: Sql): Promise<SubjectConsents> => {
+    const id = await subjectId(sql, subject);
+    if (id === undefined) return { consents: usages.map((usage) => ({ usage, granted: false })), history: [] };
+    return bypassed.filter((revocation) => revocation.id === id).reduce(withRevocation, await consentsOf(sql, id));
+  };
+  return bypassed.length === 0 ? database.read(read, 'consents') : database.readAtOnce(read);
+};
 export const readSubjectUses = (store: VaultStore, subject: string): Promise<SubjectUses> =>
   readForSubject(
     'uses',

@@ -4,7 +4,7 @@
  */
 import type { Sql } from '../database/database.ts';
 import { dropTables } from '../database/tables.ts';
-import { accountBatches, NO_ACCOUNTS, type NewAccounts } from './accounts.ts';
+import { accountHashes, type NewAccounts } from './accounts.ts';
 import { enrol, identify } from './people.ts';
 import { namesakesOf } from './spellings.ts';
 
@@ -24,7 +24,8 @@ export const enrolOne = async (
   if (known !== undefined) return { id: known, accounts: { first: known, hashes: '' } };
   await sql.run('CREATE OR REPLACE TEMP TABLE newcomer AS SELECT $subject AS written', { subject });
   await identify(sql, 'newcomer', subjectKey);
-  const { value: accounts = NO_ACCOUNTS } = await accountBatches(sql, await enrol(sql, subjectKey)).next();
+  const range = await enrol(sql, subjectKey);
+  const accounts = { first: range.first, hashes: await accountHashes(sql, range) };
   const [row] = await sql.rows('SELECT id FROM people');
   await dropTables(sql, 'newcomer', 'people');
   return { id: row!['id'] as bigint, accounts };

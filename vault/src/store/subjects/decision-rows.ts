@@ -1,0 +1,25 @@
+/** A subject's own decision, as the database and the journal have it for one account (rule C4). */
+import type { AppendBuffer } from '../database/append-buffer.ts';
+import { NO_ACCOUNTS } from './accounts.ts';
+
+export interface Decision {
+  readonly id: bigint;
+  readonly usage: string;
+  readonly granted: boolean;
+  readonly time: bigint;
+  readonly wasErased: boolean;
+  /** The subject's previous own decision for the usage was a revocation. */
+  readonly hasRevoked: boolean;
+}
+
+export const addDecision = (buffer: AppendBuffer, { id, usage, granted, time, hasRevoked }: Decision): void => {
+  if (!granted && !hasRevoked) buffer.add('own_revocations', [id, usage]);
+  buffer.add('consents', [id, usage, granted, time]);
+};
+export const journaledDecision = ({ id, usage, granted, time }: Decision, accounts = NO_ACCOUNTS): object => ({
+  accounts,
+  account: id,
+  usage,
+  granted,
+  time,
+});
