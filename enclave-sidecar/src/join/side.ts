@@ -18,7 +18,7 @@ export const fieldCount = (plan: Plan, vault: string): number =>
 export const poolingOf = (plan: Plan, vault: string): PoolRows =>
   rowPooling(partialShapes(joinPlanOf(plan), sideOf(plan, vault)));
 
-/** A subject's number, and their pair in the two arrays of the sort. */
+/** A subject's number, their range and place in the sort, and a share of its buffers. */
 const INDEX_BYTES = 20;
 /** The memory that a slice needs for the rows of so many subjects' size class. */
 export const sliceBytes = (plan: Plan, vault: string, subjects: number): number =>

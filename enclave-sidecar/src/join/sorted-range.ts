@@ -1,0 +1,93 @@
+/**
+ * Sorts and pools the rows of one range of pseudonyms. Pseudonyms are uniform, so a bucket sort
+ * puts about one row into each bucket.
+ */
+import { JOIN_KEY_BYTES, joinRowBytes, rangeCapacity, type JoinSideSize } from '@scs/protocol/task';
+import type { PoolRows } from '@scs/proto';
+
+export const KEY_WORDS = JOIN_KEY_BYTES / 4;
+/** The joiner compares two little-endian halves of 64 bits, so this word decides first. */
+export const LEADING_WORD = 1;
+export const ROWS_AT_ONCE = 1024;
+const FIRST_FIELD = JOIN_KEY_BYTES / 8;
+const NO_ROW = -1;
+
+/** Returns -1, 0 or 1 for the keys at two indices, in the joiner's order. */
+const compareKeys = (words: Int32Array, a: number, b: number): number => {
+  for (let rank = 0; rank < KEY_WORDS; rank++) {
+    const word = rank ^ LEADING_WORD;
+    if (words[a + word] !== words[b + word]) return words[a + word]! >>> 0 < words[b + word]! >>> 0 ? -1 : 1;
+  }
+  return 0;
+};
+
+export class SortedRange {
+  /** The words of a row. */
+  readonly #width: number;
+  readonly #capacity: number;
+  readonly #ranges: number;
+  readonly #pool: PoolRows;
+  /** The rows in the order of their arrival. */
+  readonly #words: Int32Array;
+  readonly #doubles: Float64Array;
+  /** The next row of each row in its bucket, and from `#capacity` on the first of each bucket. */
+  readonly #links: Int32Array;
+  readonly #bucketShift: number;
+  #count = 0;
+
+  constructor(size: JoinSideSize, pool: PoolRows) {
+    this.#width = joinRowBytes(size.fields) >> 2;
+    this.#capacity = rangeCapacity(size);
+    this.#ranges = size.ranges;
+    this.#pool = pool;
+    this.#words = new Int32Array((this.#capacity + ROWS_AT_ONCE) * this.#width);
+    this.#doubles = new Float64Array(this.#words.buffer);
+    this.#bucketShift = Math.clz32(this.#capacity);
+    this.#links = new Int32Array(this.#capacity + 2 ** (32 - this.#bucketShift)).fill(NO_ROW);
+  }
+
+  /** The place for the next rows, which are `ROWS_AT_ONCE` at most. */
+  inbox(rows: number): Int32Array {
+    return this.#words.subarray(this.#count * this.#width, (this.#count + rows) * this.#width);
+  }
+
+  /** Adds the rows of the inbox in order. Throws RangeError beyond the range's capacity. */
+  add(rows: number): void {
+    const end = this.#count + rows;
+    for (let row = this.#count; row < end; row++) this.#addRow(row * this.#width);
+  }
+
+  #addRow(from: number): void {
+    const words = this.#words;
+    const links = this.#links;
+    const width = this.#width;
+    // The multiplication drops the bits that all pseudonyms of a range share.
+    let link = this.#capacity + (Math.imul(words[from + LEADING_WORD]!, this.#ranges) >>> this.#bucketShift);
+    for (; links[link] !== NO_ROW; link = links[link]!) {
+      const at = links[link]! * width;
+      const order = compareKeys(words, at, from);
+      if (order === 0) return this.#pool(this.#doubles, at / 2 + FIRST_FIELD, this.#doubles, from / 2 + FIRST_FIELD);
+      if (order > 0) break;
+    }
+    if (this.#count === this.#capacity) throw new RangeError('a range of pseudonyms exceeds its capacity');
+    const row = this.#count++;
+    if (row * width < from) words.copyWithin(row * width, from, from + width);
+    links[row] = links[link]!;
+    links[link] = row;
+  }
+
+  /** Writes the rows in order, and returns their number of words. The range is then empty. */
+  moveTo(into: Int32Array): number {
+    const words = this.#words;
+    const links = this.#links;
+    const width = this.#width;
+    this.#count = 0;
+    let filled = 0;
+    for (let bucket = this.#capacity; bucket < links.length; bucket++) {
+      for (let row = links[bucket]!; row !== NO_ROW; row = links[row]!)
+        for (let word = 0; word < width; word++) into[filled++] = words[row * width + word]!;
+      links[bucket] = NO_ROW;
+    }
+    return filled;
+  }
+}
