@@ -3,12 +3,17 @@
  * subject of a segment's dictionary, whereas a join takes as long as a simple question.
  */
 import type { LockedDatabase } from './locked-database.ts';
+import { chunksOf } from './sql/person-rows.ts';
 import type { Input } from './sql/records.ts';
 import type { Columns } from './statement.ts';
 
 /** Subjects that lie further apart are joined instead. */
 const MAX_MASK_BITS = 2n ** 22n;
 const ONE = '1'.charCodeAt(0);
+
+const setOnes = (bits: Uint8Array, places: Int32Array): void => {
+  for (let i = 0; i < places.length; i++) bits[places[i]!] = ONE;
+};
 
 export const eligibleMask = async (
   database: LockedDatabase,
@@ -24,8 +29,6 @@ export const eligibleMask = async (
   const from = first - 1n;
   const bits = Buffer.alloc(Number(last - from) + 2, '0');
   const sql = `SELECT CAST(subject - (${from}) AS INTEGER) FROM read_parquet($1) WHERE subject IS NOT NULL`;
-  await database.integers({ sql, parameters }, ([places]) => {
-    for (const place of places!) bits[place] = ONE;
-  });
+  for (const [places] of chunksOf(await database.result({ sql, parameters }))) setOnes(bits, places!.words);
   return { from, bits: bits.toString('latin1') };
 };

@@ -39,10 +39,13 @@ export const addGroup = (
   group: Float64Array,
   from: number,
 ): void => {
-  const [width, count] = [columns.length, row + first];
-  const end = count + 1 + Math.min(limit, rows[count]!) * width;
+  const width = columns.length;
+  const count = row + first;
+  // As a double, this number would make doubles of all the indices.
+  const slots = Math.min(limit, rows[count]! | 0);
+  const end = count + 1 + slots * width;
   let at = count + 1;
-  for (let slot = 0; slot < Math.min(limit, rows[count]!); slot++, at += width) {
+  for (let slot = 0; slot < slots; slot++, at += width) {
     let key = 0;
     while (key < keys && rows[at + key] === group[from + key]) key++;
     if (key === keys) {

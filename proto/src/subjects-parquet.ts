@@ -55,11 +55,16 @@ const footer = (count: number, pageBytes: number): number[] => {
 };
 
 export const subjectsParquet = (ids: Uint32Array): Uint8Array => {
-  const values = Buffer.alloc(8 * ids.length);
-  for (let i = 0; i < ids.length; i++) values.writeUInt32LE(ids[i]!, 8 * i);
+  const valueBytes = 8 * ids.length;
   const header = Uint8Array.from(pageHeader(ids.length));
-  const metadata = Uint8Array.from(footer(ids.length, header.length + values.length));
-  const length = Buffer.alloc(4);
-  length.writeUInt32LE(metadata.length);
-  return Buffer.concat([MAGIC, header, values, metadata, length, MAGIC]);
+  const metadata = Uint8Array.from(footer(ids.length, header.length + valueBytes));
+  const first = MAGIC.length + header.length;
+  const file = Buffer.alloc(first + valueBytes + metadata.length + 4 + MAGIC.length);
+  file.set([...MAGIC, ...header]);
+  file.set(metadata, first + valueBytes);
+  file.writeUInt32LE(metadata.length, first + valueBytes + metadata.length);
+  file.set(MAGIC, file.length - MAGIC.length);
+  const values = new DataView(file.buffer, file.byteOffset + first, valueBytes);
+  for (let i = 0; i < ids.length; i++) values.setUint32(8 * i, ids[i]!, true);
+  return file;
 };

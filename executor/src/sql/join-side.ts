@@ -30,14 +30,13 @@ interface Rows {
   readonly places: Int32Array;
 }
 
-const placesOf = ({ mask }: Input, subjects: number): Int32Array => {
-  const places = new Int32Array(mask?.bits.length ?? subjects);
-  for (let i = 0, place = 0; i < places.length; i++) {
-    places[i] = place;
-    place += mask ? mask.bits.charCodeAt(i) & 1 : 1;
-  }
-  return places;
+const onesBefore = (digits: Uint8Array): Int32Array => {
+  const ones = new Int32Array(digits.length);
+  for (let i = 1; i < ones.length; i++) ones[i] = ones[i - 1]! + (digits[i - 1]! & 1);
+  return ones;
 };
+const placesOf = ({ mask }: Input, subjects: number): Int32Array =>
+  onesBefore(mask ? Buffer.from(mask.bits, 'latin1') : Buffer.alloc(subjects, '1'));
 
 /** A query of a number for the subject, and these columns. A join would double its time. */
 const numbered = ({ columns, files }: ExecutionContext, parameters: SqlParameters, selected: string, from: string) =>
