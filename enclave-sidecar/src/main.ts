@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import { pino } from 'pino';
-import { isFreshProcess, writeTerminationMessage } from '@scs/runtime';
+import { allowHeapToDouble, isFreshProcess, writeTerminationMessage } from '@scs/runtime';
 import { serveEvidence } from './attestation/evidence-server.ts';
 import { THIS_GUEST } from './attestation/hardware.ts';
 import { readEnvironment } from './config.ts';
@@ -16,6 +16,7 @@ import { keepWarm } from './warm/warm-pod.ts';
 
 const PERMANENT_FAILURE_EXIT_CODE = 3;
 
+allowHeapToDouble();
 const log = pino({ name: 'scs-enclave-sidecar' });
 const stop = new AbortController();
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop.abort());

@@ -31,7 +31,7 @@ import { open } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { parseArgs } from 'node:util';
 import { fileFormats } from '@scs/protocol/resources';
-import { errorCode, writeTerminationMessage } from '@scs/runtime';
+import { allowHeapToDouble, errorCode, writeTerminationMessage } from '@scs/runtime';
 import {
   runSubjectCommand,
   activateFrom,
@@ -210,6 +210,7 @@ const run = async (args: readonly string[]): Promise<number> => {
   }
 };
 
+allowHeapToDouble();
 try {
   process.exitCode = await run(process.argv.slice(2));
 } catch (error) {

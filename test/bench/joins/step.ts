@@ -10,6 +10,7 @@ import { outputSize, rowLayout } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass, pseudonymRanges, SubjectSet, type JoinSideSize } from '@scs/protocol/task';
 import { liftPlan, membersOf, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
 import { partialShapes, rowPooling, subjectsParquet } from '@scs/proto';
+import { allowHeapToDouble } from '@scs/runtime';
 import { hashedInto } from '@scs/enclave-sidecar/internal/join/binding.ts';
 import { joinSides } from '@scs/enclave-sidecar/internal/join/join-sides.ts';
 import { pseudonymousRanges } from '@scs/enclave-sidecar/internal/join/pseudonyms.ts';
@@ -87,6 +88,8 @@ const joiner = (): Promise<bigint[]> =>
     })),
   );
 
+// The sidecar's program does the same.
+if (role !== 'executor') allowHeapToDouble();
 const roles = { executor, sidecar, joiner };
 const began = processorMs();
 const numbers = (await roles[role]()) ?? [];
