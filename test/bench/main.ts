@@ -11,7 +11,7 @@ import { fits } from './fits/benchmark.ts';
 import { joins } from './joins/benchmark.ts';
 import { lookalike } from './joins/lookalike.ts';
 import { latency } from './latency.ts';
-import { living, size } from './living/benchmark.ts';
+import { largeQuestion, living, size } from './living/benchmark.ts';
 import { memory } from './memory/benchmark.ts';
 import { years } from './memory/years.ts';
 import { pluginStart } from './plugin-start.ts';
@@ -58,6 +58,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   delivery     a night's 100,000 rows into a Vault of 30 M records, beside an empty Vault
   living       a Vault that changes: questions with real enclaves beside bare DuckDB, revocations, memory, the volume
   size         a Vault that grows: processor time and memory of its imports and of a question, beside bare DuckDB
+  question     one question over 10 M records that skip the import, beside bare DuckDB
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
   sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
   sql-breakdowns whether the top three departments of each age are found or called uncertain
@@ -85,7 +86,7 @@ Without names: all, in this order. The figures go into docs/reference/benchmarks
   --quick      small sizes, to see that it works; writes nothing
   --attach     latency, sql-wait, sql-report: on the demo that runs already, instead of a cluster made anew
   --tasks N,M  throughput: these numbers of tasks instead of 100,1000; living, years: one number instead of 1000, 20000
-  --records N,M  vault, living, size, try: these numbers of records instead of 1000000,10000000; delivery, sql-speed, pods: one number
+  --records N,M  vault, living, size, try: these numbers of records instead of 1000000,10000000; delivery, question, sql-speed, pods: one number
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed: only these recipes; writes nothing
@@ -140,6 +141,8 @@ const main = async (): Promise<void> => {
         counts('--tasks', values.tasks ?? (values.quick ? '10' : '1000'), 5).at(-1)!,
       ),
     size: () => size(counts('--records', values.records ?? (values.quick ? '100000,200000' : '1000000,10000000'), 10)),
+    question: () =>
+      largeQuestion(counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 10).at(-1)!),
     'sql-accuracy': () => sqlAccuracy(values.quick),
     'sql-coverage': () =>
       values.quick ? sqlCoverage(4, 2) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!),

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { run } from '../../../scripts/host/run.ts';
 import { mebibytes, median, milliseconds, quantile, seconds, times } from '../figures.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
+import type { LargeQuestionFigures } from './large-question.ts';
 import type { QuestionFigures } from './question.ts';
 import type { SizeFigures } from './size.ts';
 import type { VolumeFigures } from './volume.ts';
@@ -107,6 +108,31 @@ export const size = async (sizes: readonly number[]): Promise<BenchReport> => {
           ...(['vault', 'sidecar', 'executor'] as const).map((name) =>
             row(`most memory: ${name}`, (of) => mebibytes(of.peaks[name])),
           ),
+        ],
+      },
+    ],
+  };
+};
+
+const beside = (ms: number, bareMs: number): string[] => [seconds(ms), seconds(bareMs), times(ms, bareMs)];
+export const largeQuestion = async (records: number): Promise<BenchReport> => {
+  process.stderr.write(`filling a Vault with ${count(records)} records, and asking it\n`);
+  const { asked, bare } = await child<LargeQuestionFigures>('large-question.ts', records);
+  return {
+    name: 'question',
+    work: [
+      "The Vault, the enclaves and the question of the benchmark `living`, at rest. Records and consents are written by SQL, ten records to a household, and an earlier reservation has listed who consents. The answer is checked against the Vault's tables. Bare DuckDB groups the same rows by subject and cell; the better of two runs.",
+      "Processor time is the work before the answer's time is padded. The submitter waits for the elapsed time.",
+    ],
+    tables: [
+      {
+        head: [`${count(records)} records`, 'question', 'bare DuckDB', 'ratio'],
+        rows: [
+          ['processor time', ...beside(asked.vaultMs + asked.enclaveMs, bare.processorMs)],
+          ['of it, the executor', seconds(asked.executorMs), '', ''],
+          ['of it, the sidecar', seconds(asked.enclaveMs - asked.executorMs), '', ''],
+          ['of it, the Vault and the masters', seconds(asked.vaultMs), '', ''],
+          ['elapsed, with the padding', ...beside(asked.wallMs, bare.wallMs)],
         ],
       },
     ],

@@ -14,7 +14,7 @@ import { measureTiming, NOTHING, plus, type Timing } from '../vault/measure.ts';
 
 export const THREADS = 2;
 const MAX_RECORDS_PER_FILE = 10_000_000;
-const RECORDS_PER_HOUSEHOLD = 10;
+export const RECORDS_PER_HOUSEHOLD = 10;
 /** Beyond this, further files bring more records of the same households. */
 const MAX_HOUSEHOLDS = 10_000_000;
 

@@ -2,7 +2,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { processorMs } from '../machine.ts';
 import { measureTiming } from '../vault/measure.ts';
 import { startRealGroup, type Asked } from './real-group.ts';
 import { bytesBelow, Shop } from './shop.ts';
@@ -34,9 +33,8 @@ const growTo = async (records: number, before: Step | undefined): Promise<Step> 
   const cut = await measureTiming(() => shop.store.compact());
   // The first question also lists who consents.
   if (!before) await group.ask();
-  const begun = processorMs();
   const asked = await group.ask();
-  const questionMs = processorMs() - begun + asked.enclaveMs;
+  const questionMs = asked.vaultMs + asked.enclaveMs;
   await check(shop.store, asked);
   return {
     records,
