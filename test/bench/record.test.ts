@@ -11,7 +11,7 @@ const pagesIn = (folder: string): string[] =>
 const sqlWait = async (): Promise<BenchReport> => ({
   name: 'sql-wait',
   work: ['One question.'],
-  tables: [{ head: ['wait', 'median'], rows: [['from Enter to the answer', '1.23 s']] }],
+  tables: [{ head: ['wait', 'after a change'], rows: [['from Enter to the answer', '1.23 s']] }],
 });
 /** A copy of the pages, on a machine whose load takes these values and stays at the last. */
 const aRecorder = (...shares: number[]) => {

@@ -20,8 +20,8 @@ const HEADLINES: readonly Headline[] = [
   {
     benchmark: 'sql-wait',
     label: 'A count in SQL, from Enter to the answer',
-    figure: ['from Enter to the answer', 'median'],
-    baseline: ['its Task alone', 'the Task', 'median'],
+    figure: ['from Enter to the answer', 'after a change'],
+    baseline: ['its Task alone', 'the Task', 'after a change'],
   },
   {
     benchmark: 'start',
