@@ -97,14 +97,35 @@ test('B8: a store that fails to write it shows nothing until a start has replaye
   expect(await names(CONSENTING)).toBe('ann');
 });
 
-test('a long write-ahead log gets its checkpoint in a pause, which a revocation passes', async () => {
+const lengthenLog = async (): Promise<void> => {
+  const { database } = store;
+  const ballast = (i: number) => [`ballast/${i}`, new Uint8Array(2 ** 20)];
+  for (let i = 0; !database.isCheckpointDue; i++) await store.write('look', (sql) => sql.append('meta', [ballast(i)]));
+};
+const duringCheckpoint = async (work: () => Promise<void>): Promise<void> => {
   const { database } = store;
   const checkpoint = database.checkpointIfDue.bind(database);
   const done = Promise.withResolvers<void>();
-  database.checkpointIfDue = () => decide('revoked').then(checkpoint).then(done.resolve, done.reject);
-  const ballast = (i: number) => [`ballast/${i}`, new Uint8Array(2 ** 20)];
-  for (let i = 0; !database.isCheckpointDue; i++) await store.write('look', (sql) => sql.append('meta', [ballast(i)]));
+  database.checkpointIfDue = () => work().then(checkpoint).then(done.resolve, done.reject);
+  await lengthenLog();
   await done.promise;
+};
+
+test('a long write-ahead log gets its checkpoint in a pause, which a revocation passes', async () => {
+  await duringCheckpoint(() => decide('revoked'));
   expect(await names(CONSENTING)).toBe('ann');
-  expect(database.isCheckpointDue).toBe(false);
+  expect(store.database.isCheckpointDue).toBe(false);
+});
+
+test('an import succeeds although a long read puts off its checkpoint', async () => {
+  const asked = { task: 't', submitter: 'x', nonce: 't', domain: DOMAIN, ask: 1n, limit: 9n };
+  await store.reserve({ ...asked, usage: 'marketing' });
+  await store.database.read(async (sql) => {
+    await sql.rows('FROM reservations');
+    await store.release('t');
+    await lengthenLog();
+    await fill(store, [bought('cem')], [granted('cem')]);
+    expect(store.database.isCheckpointDue).toBe(true);
+  });
+  expect(await names(CONSENTING)).toBe('ann bob cem');
 });

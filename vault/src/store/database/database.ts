@@ -259,8 +259,11 @@ export class Database {
   }
   /** Throws StoreError. */
   async checkpointIfDue(): Promise<void> {
-    if (this.isCheckpointDue)
-      await this.#withWriteLock(() => this.#writer.run(`CHECKPOINT ${this.#name}`)).catch(rethrow);
+    if (!this.isCheckpointDue) return;
+    await this.#withWriteLock(() => this.#writer.run(`CHECKPOINT ${this.#name}`)).catch((error: unknown) => {
+      // DuckDB refuses while a read is older than some update. A later step tries again.
+      if (!String(error).includes('Cannot CHECKPOINT')) rethrow(error);
+    });
   }
   #withWriteLock<T>(work: (running: RunningWrite) => Promise<T>): Promise<T> {
     return this.#writing.run(() => this.#watched(this.#writer, work));
