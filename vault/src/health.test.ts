@@ -24,6 +24,8 @@ test('C4: /metrics does not tell how often subjects act, nor how many were activ
     await store.addKey({ subject: 'ann', publicKey: actorKey('phone').publicKey, by: 'subject' });
     await store.write('activate', () => Promise.resolve());
     await store.erase('ann');
+    // A checkpoint that DuckDB refuses is tried again after each of these steps.
+    probes.timeStep('checkpoint', 1);
     probes.countCall('Release', 'ConsentChanged');
     expect(await metrics()).not.toMatch(/ConsentChanged/);
     expect(await steps()).toEqual(before);

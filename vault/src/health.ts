@@ -25,7 +25,15 @@ const STEP_SECONDS = [0.1, 1, 10, 60];
  * Metrics must not reveal how often subjects act or how many were activated (C4). These steps are
  * timed only in the log, and releases stopped by a revocation are not counted.
  */
-const UNREPORTED: ReadonlySet<string> = new Set(['consent', 'erase', 'key', 'activate', 'orphans', 'ConsentChanged']);
+const UNREPORTED: ReadonlySet<string> = new Set([
+  'consent',
+  'erase',
+  'key',
+  'activate',
+  'orphans',
+  'checkpoint',
+  'ConsentChanged',
+]);
 /**
  * Rounds up to the bucket's limit, so that the histogram's sum reveals no more than its buckets.
  */
