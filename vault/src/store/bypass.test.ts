@@ -129,3 +129,14 @@ test('an import succeeds although a long read puts off its checkpoint', async ()
   });
   expect(await names(CONSENTING)).toBe('ann bob cem');
 });
+
+test("C4: a newcomer's revocation stays behind their grant, although it reaches a known twin", async () => {
+  const states = ['granted', 'revoked'] as const;
+  let decided: Promise<void>[] = [];
+  await duringCheckpoint(async () => {
+    decided = states.map((state) => store.consent({ subject: 'Bob', usage: 'marketing', state, time: 1 }));
+    await store.consent({ subject: 'ann', usage: 'training', state: 'revoked', time: 1 });
+  });
+  await Promise.all(decided);
+  expect(await names(CONSENTING)).toBe('ann');
+});

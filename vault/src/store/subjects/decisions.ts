@@ -104,6 +104,8 @@ const passingDecisions = async (
   if (entry.state === 'granted' || grants.length > MAX_PASSED_GRANTS) return [];
   const granting = new Set<bigint | undefined>();
   for (const { subject } of grants) granting.add(await subjectId(view.sql, subject));
+  // A newcomer's grant has yet to create the account that this revocation must reach.
+  if (granting.has(undefined) && (await subjectId(view.sql, entry.subject)) === undefined) return [];
   const decisions = (await decisionsOf(view, entry)) ?? [];
   return decisions.some(({ id, wasErased }) => wasErased || granting.has(id)) ? [] : decisions;
 };
