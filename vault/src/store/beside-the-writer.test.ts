@@ -17,7 +17,7 @@ import {
 } from '../testing/a-store.ts';
 import { chargesOf } from '../testing/store-contents.ts';
 import type { Reservation } from './budget/reservations.ts';
-import { firstBrokenSequence } from './journaling/table.ts';
+import { firstBrokenSequence, journalWhere } from './journaling/table.ts';
 import type { StoreOptions } from './store-options.ts';
 import { readSubjectRecords, readSubjectUses } from './subjects/subject-view.ts';
 import { commitmentsOf } from './task-steps.ts';
@@ -226,3 +226,21 @@ test.each(['the same process', 'a replay'])(
     expect(await rows('FROM kept_parts')).toEqual([]);
   },
 );
+
+test('the entries of two imports are read without those of a large import between them', async () => {
+  await open();
+  await grantMany(1);
+  await importMany(1000);
+  await grantMany(1001);
+  const cells: unknown[] = [];
+  const entries = await store.database.read((sql) => {
+    const noting = async (query: string) => {
+      const found = await sql.rows(query);
+      cells.push(...found.flatMap((row) => Object.values(row)));
+      return found;
+    };
+    return journalWhere({ ...sql, rows: noting }, "kind = 'consents'");
+  });
+  expect(entries).toHaveLength(2);
+  expect(cells.filter((cell) => typeof cell === 'string').join('').length).toBeLessThan(10_000);
+});

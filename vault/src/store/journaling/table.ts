@@ -129,8 +129,10 @@ export const journalWhere = async (sql: Sql, condition: string): Promise<readonl
     `SELECT sequence, head, nonce, entry, place FROM journal WHERE ${condition} ORDER BY sequence`,
   );
   const places = rows.flatMap(({ place }) => (place === null ? [] : [place as bigint]));
-  const imported = places.length === 0 ? [] : await importEntries(sql, places[0]!, places.at(-1)!);
-  const texts = new Map<unknown, Uint8Array>(imported.map(({ place, entry }) => [place, entry]));
+  const texts = new Map<unknown, Uint8Array>();
+  // A large import may lie between two runs of places.
+  for (const run of Map.groupBy(places, (place, i) => place - BigInt(i)).values())
+    for (const { place, entry } of await importEntries(sql, run[0]!, run.at(-1)!)) texts.set(place, entry);
   return rows.map((row) => ({
     sequence: row['sequence'] as bigint,
     head: String(row['head']),
