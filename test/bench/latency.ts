@@ -67,7 +67,8 @@ const signedTask = async ({ group }: Stage, name: string): Promise<TaskObject> =
     /epsilon: .*/,
     `epsilon: "${EPSILON}"`,
   );
-  writeFileSync(file, text.replace(/usage: .*/, `usage: ${USAGE}`));
+  // The demo's genesis has room for more Vaults than it runs.
+  writeFileSync(file, text.replace(/usage: .*/, `usage: ${USAGE}`).replace('quorum: all', 'quorum: 3'));
   return parse(
     await group.symphony('sign', '-f', file, '--name', name, '--keys', group.keys('submitter-roastery')),
   ) as TaskObject;
