@@ -142,7 +142,7 @@ const main = async (): Promise<void> => {
       ),
     size: () => size(counts('--records', values.records ?? (values.quick ? '100000,200000' : '1000000,10000000'), 10)),
     question: () =>
-      largeQuestion(counts('--records', values.records ?? (values.quick ? '100000' : '10000000'), 10).at(-1)!),
+      largeQuestion(counts('--records', values.records ?? (values.quick ? '100000' : '100000000'), 10).at(-1)!),
     'sql-accuracy': () => sqlAccuracy(values.quick),
     'sql-coverage': () =>
       values.quick ? sqlCoverage(4, 2) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!),

@@ -67,8 +67,8 @@ const HEADLINES: readonly Headline[] = [
   { benchmark: 'memory', label: "A master's memory for 10,000 finished tasks", figure: ['added by', 'resident'] },
   {
     benchmark: 'years',
-    label: 'Its heap for all later tasks, with forgetting',
-    figure: ['added by', 'heap and buffers'],
+    label: 'Its heap for 10,000 more, with forgetting',
+    figure: ['added by the last 10,000', 'heap and buffers'],
   },
   {
     benchmark: 'vault',
@@ -78,11 +78,17 @@ const HEADLINES: readonly Headline[] = [
   },
   {
     benchmark: 'living',
-    label: 'A question over a large Vault, while it changes',
+    label: 'A question over 10 million records, while they change',
     figure: ['a question under change', 'Vault'],
     baseline: ['bare DuckDB', 'bare DuckDB', 'beside'],
   },
   { benchmark: 'living', label: 'A revocation meanwhile, 99 % within', figure: ['all of these', '99 %'] },
+  {
+    benchmark: 'question',
+    label: 'A question over 100 million records, at rest',
+    figure: ['elapsed', 'question'],
+    baseline: ['bare DuckDB', 'elapsed', 'bare DuckDB'],
+  },
   {
     benchmark: 'delivery',
     label: "Processor time of a night's delivery, with corrections, into the largest Vault",
@@ -101,6 +107,12 @@ const HEADLINES: readonly Headline[] = [
     label: 'Error of weekly sales in SQL, over 2,469 households, with no bounds given',
     figure: ['spend by week', 'SCS'],
     baseline: ['PipelineDP with the best bound', 'spend by week', 'PipelineDP, vector'],
+  },
+  {
+    benchmark: 'sql-accuracy',
+    label: 'The same for the buyers of each category',
+    figure: ['buyers by category', 'SCS'],
+    baseline: ['PipelineDP with the best bound', 'buyers by category', 'PipelineDP, sums'],
   },
   {
     benchmark: 'sql-coverage',
