@@ -5,14 +5,17 @@
  */
 import { PostgresError, type Postgres, type Row } from '../postgres.ts';
 import { cellsJson, type Cell } from './cells.ts';
-import type { PrintableBlock, PrintableColumn, PrintableMeasure, PrintableStatement } from './printable.ts';
+import {
+  sampleFunction,
+  type PrintableBlock,
+  type PrintableColumn,
+  type PrintableMeasure,
+  type PrintableStatement,
+} from './printable.ts';
 import { rowNames, type CellsByBlock } from './simulation.ts';
 
 /** A single draw may leave a rounded value as it is. */
 const PROBES = [0, 1, 2, 3];
-
-const holdsSampling = ({ statistic }: PrintableMeasure): boolean =>
-  statistic.kind === 'sampleMean' || (statistic.kind === 'quantile' && statistic.sample === true);
 
 const drawingOnly = (measure: PrintableMeasure, block: PrintableBlock, cells: readonly Cell[]): Cell[] =>
   cells.map(({ keys, values }) => ({
@@ -30,7 +33,7 @@ export const correlationFactors = (
   postgres: Postgres,
   shown: readonly Row[],
 ): ((row: number, column: number) => number) => {
-  const sampled = blocks.flatMap(({ measures }) => measures.filter(holdsSampling));
+  const sampled = blocks.flatMap(({ measures }) => measures.filter(({ statistic }) => sampleFunction(statistic)));
   if (sampled.length < 2) return () => 1;
   const probe = (measure: PrintableMeasure, draw: number): ReadonlyMap<string, Row | undefined> => {
     const parameters = blocks.map((block) => cellsJson(block, drawingOnly(measure, block, cells.get(block)!), draw));

@@ -6,9 +6,9 @@
 import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
 import { withoutWeights } from '../cell-weights.ts';
-import type { PresentedMeasure, PresentedStatement, PresentedSum } from './presentation.ts';
+import type { PresentedMeasure, PresentedStatement, PresentedSum, Statistic } from './presentation.ts';
 
-export type { Statistic } from './presentation.ts';
+export type { Statistic };
 export type PrintableMeasure = PresentedMeasure;
 export type PrintableBlock = PresentedStatement['blocks'][number];
 type PresentedAggregate = PresentedStatement['aggregates'][number];
@@ -45,6 +45,12 @@ export interface AggregateSource {
   readonly planned: SumsStatement;
   readonly isJoined: boolean;
 }
+
+/** The function's name in SQL, if its interval holds the error of sampling. */
+export const sampleFunction = (statistic: Statistic): string | undefined => {
+  if (statistic.kind === 'sampleMean') return 'sample_avg';
+  return statistic.kind === 'quantile' && statistic.sample ? 'sample_median' : undefined;
+};
 
 const misfit = (): ScsError =>
   new ScsError('PresentationInvalid', "The Task's presentation does not fit its plan. Ask its SQL again.");

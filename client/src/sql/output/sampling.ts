@@ -1,16 +1,10 @@
 /** Says whether intervals are about the people asked, or about those whom they are a sample of. */
 import type { Statement } from '../../api.ts';
-import type { PrintableStatement, Statistic } from '../answer/printable.ts';
+import { sampleFunction, type PrintableStatement, type Statistic } from '../answer/printable.ts';
 import type { PrintableAnswer } from './printable-answer.ts';
 
 const statisticsOf = ({ blocks }: PrintableStatement): Statistic[] =>
   blocks.flatMap(({ measures }) => measures.map(({ statistic }) => statistic));
-
-/** The function's name in SQL, if its interval holds the error of sampling. */
-const sampleFunction = (statistic: Statistic): string | undefined => {
-  if (statistic.kind === 'sampleMean') return 'sample_avg';
-  return statistic.kind === 'quantile' && statistic.sample ? 'sample_median' : undefined;
-};
 
 export const intervalsCover = (statement: PrintableStatement): Statement['intervalsCover'] => {
   const statistics = statisticsOf(statement);
