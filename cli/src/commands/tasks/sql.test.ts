@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { Catalogue } from '@scs/protocol/catalogue';
+import { tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION, type TaskSpec } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { generateSealKey } from '@scs/proto';
 import { connect } from '@scs/client';
+import { parseYaml } from '@scs/client/core';
 import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
 import { PRESENTATION, presentationAnnotation } from '@scs/client/internal/sql/presentation-annotation.ts';
 import { replan } from '@scs/client/internal/sql/replanning.ts';
@@ -20,8 +21,7 @@ import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { passedChecks } from '@scs/client/internal/verify/check.ts';
 import { sqlCheck } from '@scs/client/internal/verify/sql.ts';
 import { JOIN_STARTERS } from '@scs/client/internal/sql/starters.ts';
-import { catalogueOption } from '../../genesis/catalogue-file.ts';
-import type { Invocation } from '../../shell/command.ts';
+import { readCatalogue, readChanges } from '../../genesis/catalogue-file.ts';
 import { symphony } from '../../testing/cli.ts';
 
 const catalogue = aSqlCatalogue();
@@ -270,15 +270,13 @@ test('sign writes the day in the place of current_date, and only such a text ver
 
 describe('joins of examples/campaign-lift', () => {
   const inRepository = (path: string): string => join(import.meta.dirname, '../../../..', path);
-  const read = async (path: string, base: Catalogue): Promise<Catalogue> =>
-    (await catalogueOption({ text: () => inRepository(path) } as unknown as Invocation, async () => base))!;
+  const read = (path: string): string => readFileSync(inRepository(path), 'utf8');
   let example: Catalogue;
   const offline = (...args: string[]): string[] => [...args, '--genesis', at('example.bin')];
-  beforeAll(async () => {
-    example = await read(
-      'examples/campaign-lift/catalogue-change.yaml',
-      await read('examples/demo/catalogue.yaml', catalogue),
-    );
+  beforeAll(() => {
+    const demo = readCatalogue(read('examples/demo/catalogue.yaml'), 'catalogue.yaml', 'CatalogueInvalid');
+    const change = parseYaml(read('examples/campaign-lift/catalogue-change.yaml'), 'change.yaml', 'CatalogueInvalid');
+    example = tryChanges(demo, readChanges(change).changes).catalogue;
     writeFileSync(at('example.bin'), encodeGenesis(aGenesis({ catalogue: example })));
   });
 
