@@ -58,7 +58,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   delivery     a night's 100,000 rows into a Vault of 30 M records, beside an empty Vault
   living       a Vault that changes: questions with real enclaves beside bare DuckDB, revocations, memory, the volume
   size         a Vault that grows: processor time and memory of its imports and of a question, beside bare DuckDB
-  question     one question over 10 M records that skip the import, beside bare DuckDB
+  question     one question over 100 M records that skip the import, beside bare DuckDB
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
   sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
   sql-breakdowns whether the top three departments of each age are found or called uncertain

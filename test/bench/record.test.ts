@@ -60,3 +60,8 @@ test('the short page has the figures of the full results, and lacks none', () =>
   expect(blockOf(summary!, 'summary')).toBe(summaryOf(results!));
   expect(summary).not.toContain('not measured');
 });
+
+test('a headline that names a size takes no figure of another size', () => {
+  const results = pagesIn(manual.folder)[1]!.replace('| 100,000,000 records |', '| 1,000,000 records |');
+  expect(summaryOf(results)).toContain('| A question over 100 million records, at rest | not measured |');
+});

@@ -12,6 +12,8 @@ type Cell = readonly [row: string, column: string];
 interface Headline {
   readonly benchmark: string;
   readonly label: string;
+  /** If the label names a size: only a table whose heading has this size counts. */
+  readonly size?: string;
   readonly figure: Cell;
   readonly baseline?: readonly [label: string, ...Cell];
 }
@@ -79,13 +81,20 @@ const HEADLINES: readonly Headline[] = [
   {
     benchmark: 'living',
     label: 'A question over 10 million records, while they change',
+    size: '10,000,000 records',
     figure: ['a question under change', 'Vault'],
     baseline: ['bare DuckDB', 'bare DuckDB', 'beside'],
   },
-  { benchmark: 'living', label: 'A revocation meanwhile, 99 % within', figure: ['all of these', '99 %'] },
+  {
+    benchmark: 'living',
+    label: 'A revocation meanwhile, 99 % within',
+    size: '10,000,000 records',
+    figure: ['all of these', '99 %'],
+  },
   {
     benchmark: 'question',
     label: 'A question over 100 million records, at rest',
+    size: '100,000,000 records',
     figure: ['elapsed', 'question'],
     baseline: ['bare DuckDB', 'elapsed', 'bare DuckDB'],
   },
@@ -182,12 +191,13 @@ const cellsOf = (line: string): string[] =>
     .map((cell) => cell.trim());
 
 /** Where several tables have the cell, the last one counts: it has the largest data set. */
-const cellIn = (block: string, [row, column]: Cell): string | undefined =>
+const cellIn = (block: string, [row, column]: Cell, size = ''): string | undefined =>
   block
     .split('\n\n')
     .filter((paragraph) => paragraph.startsWith('|'))
     .flatMap((table) => {
       const [head = '', , ...lines] = table.trim().split('\n');
+      if (!head.includes(` ${size}`)) return [];
       const line = lines.find((one) =>
         [one, one.replace(/^\| \d+ /, '| ')].some((text) => text.startsWith(`| ${row}`)),
       );
@@ -201,9 +211,9 @@ const cellIn = (block: string, [row, column]: Cell): string | undefined =>
  */
 export const summaryOf = (results: string): string => {
   const recorded = HEADLINES.filter(({ benchmark }) => !blockOf(results, benchmark).startsWith('Not measured yet'));
-  const rows = recorded.map(({ benchmark, label, figure, baseline }) => {
+  const rows = recorded.map(({ benchmark, label, size, figure, baseline }) => {
     const block = blockOf(results, benchmark);
-    const value = (cell: Cell): string => cellIn(block, cell) ?? 'not measured';
+    const value = (cell: Cell): string => cellIn(block, cell, size) ?? 'not measured';
     const heading = [...results.slice(0, results.indexOf(block)).matchAll(/^## (.+)$/gm)].at(-1)?.[1] ?? '';
     const anchor = heading.toLowerCase().replaceAll("'", '').replaceAll(' ', '-');
     const link = `[\`${benchmark}\`](${RESULTS_PAGE}#${anchor})`;
