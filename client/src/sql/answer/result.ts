@@ -102,11 +102,14 @@ const directValues = ({ measures }: PrintableColumn, cells: CellsByBlock): ((tex
     const { statistic, whole } = found[0]!.measure;
     const range = rangeOf(statistic);
     const clamp = (value: number): number => Math.min(range.high, Math.max(range.low, value));
-    const [low, high] = [Math.min(...intervals.map((one) => one.low)), Math.max(...intervals.map((one) => one.high))];
+    // An impossible number takes its far end along. Else a count far below zero would seem exact.
+    const shift = clamp(Number(text)) - Number(text);
+    const low = Math.min(...intervals.map((one) => one.low)) + Math.min(0, shift);
+    const high = Math.max(...intervals.map((one) => one.high)) + Math.max(0, shift);
     const interval = whole
       ? { low: clamp(Math.floor(low)), high: clamp(Math.ceil(high)) }
       : { low: clamp(low), high: clamp(high) };
-    return { text: clamp(Number(text)) === Number(text) ? text : String(clamp(Number(text))), interval };
+    return { text: shift === 0 ? text : String(clamp(Number(text))), interval };
   };
 };
 

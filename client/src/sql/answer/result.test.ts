@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { isMarked } from '../output/values.ts';
+import { planReport } from '../planner/plan-report.ts';
+import { loadPostgres } from '../postgres.ts';
+import { aSqlCatalogue } from '../testing/catalogue.ts';
+import { statementResult } from './result.ts';
+
+const PEOPLE = { values: [100], deviation: 5 };
+
+test.each([
+  [50, '50', 246],
+  [0, '0', 196],
+  [-195, '0', 196],
+  [-250, '0', 196],
+])('a count of %i, under noise of 100, is shown as %s and may be up to %i', async (noised, text, high) => {
+  const postgres = await loadPostgres();
+  const source = { text: 'SELECT count(*) FROM retail.purchase', name: 'statement' };
+  const [statement] = planReport(source, aSqlCatalogue(), postgres).statements;
+  const answer = { sums: [PEOPLE, { values: [noised], deviation: 100 }], scaledDown: undefined };
+  const shown = statementResult(statement!, [answer], postgres).rows[0]![0]!;
+  expect(shown).toEqual({ text, interval: { low: 0, high } });
+  expect(isMarked(shown)).toBe(true);
+});
