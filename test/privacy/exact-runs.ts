@@ -17,7 +17,7 @@ export const moduleOf = (task: TaskBuilder): ProgramInputs => {
   return module === undefined ? {} : { module: Buffer.from(module, 'base64') };
 };
 
-const LIMITS = { memoryBytes: 2 ** 28, timeoutMs: 60_000, wait: () => Promise.resolve() };
+const LIMITS = { timeoutMs: 60_000, wait: () => Promise.resolve() };
 
 export const snapshotOfPurchases = (purchases: readonly Purchase[]): Promise<TestSnapshot> =>
   snapshotOfRows(
@@ -35,8 +35,9 @@ export const exactNumbers = async (
   { database, input }: TestSnapshot,
   plan: Plan,
   given: ProgramInputs = {},
+  memoryBytes = 2 ** 28,
 ): Promise<readonly bigint[]> => {
-  const outcome = await evaluate({ ...LIMITS, database, plan, files: { ...input, ...given } });
+  const outcome = await evaluate({ ...LIMITS, memoryBytes, database, plan, files: { ...input, ...given } });
   if (!outcome.ok) throw new Error(outcome.fault.message);
   return outcome.value.cells;
 };

@@ -69,8 +69,11 @@ test('B7, T1: an audience in SQL costs Ann no more than the ledger takes, and se
     const { sqlPlan } = planAudience({ text, name: 'statement' }, { best }, aCatalogueWithRefunds(), postgres);
     return { title: text, task: aTask().audience(decodeSignedPlan(sqlPlan), best), event: 'nothing' };
   });
+  // Among a few people the threshold nearly always selects all, and sampling would measure nothing.
+  const many = Array.from({ length: 120 }, (_, i) => ({ ...crowd[0]!, subject: `buyer ${i}`, cents: 100 * i }));
+  const rivals = [...others, ...many, ...refunds(many)];
   const { leak, losses } = await audit(
-    { kind: 'no records', sides: [[...hers, ...refunds(hers), ...others], others] },
+    { kind: 'no records', sides: [[...hers, ...refunds(hers), ...rivals], rivals] },
     questions,
   );
   expect(leak).toBeUndefined();
@@ -112,6 +115,9 @@ if (LONG_RUN) {
 const rowsOfAnn = ({ rows, isOnePerSubject }: GeneratedTable): GeneratedTable['rows'] =>
   [...rows, ...rows, ...rows].slice(0, isOnePerSubject ? 2 : 100).map((row) => ({ ...row, subject: ANN }));
 
+/** With less, the executor refuses some of these products for their worst case (ADR 0110). */
+const MEMORY_BYTES = 2 ** 30;
+
 test.for(soak({ short: [1], long: [1, 2, 3, 4, 5, 6] }))(
   'B7, C2: in generated statements over the tables of seed %i, Ann adds just her own bounded numbers',
   { timeout: 120_000 },
@@ -137,8 +143,9 @@ test.for(soak({ short: [1], long: [1, 2, 3, 4, 5, 6] }))(
       const resolved = resolveTerms(task.signed(genesis).spec, genesis.catalogue, genesis.policy, 0);
       if (!resolved.ok) throw new Error(`${text}: ${JSON.stringify(resolved.rejection)}`);
       const { plan } = resolved.value;
-      const difference = differenceOf(await exactNumbers(all, plan), await exactNumbers(without, plan));
-      expect(difference, text).toEqual(await exactNumbers(alone, plan));
+      const numbersOf = (snapshot: typeof all) => exactNumbers(snapshot, plan, {}, MEMORY_BYTES);
+      const difference = differenceOf(await numbersOf(all), await numbersOf(without));
+      expect(difference, text).toEqual(await numbersOf(alone));
       const loss = exactLoss({
         plan,
         vaults: ['alder/shoppers'],
