@@ -115,7 +115,7 @@ if (LONG_RUN) {
 const rowsOfAnn = ({ rows, isOnePerSubject }: GeneratedTable): GeneratedTable['rows'] =>
   [...rows, ...rows, ...rows].slice(0, isOnePerSubject ? 2 : 100).map((row) => ({ ...row, subject: ANN }));
 
-/** With less, the executor refuses some of these products for their worst case (ADR 0110). */
+/** With 256 MiB, the executor refuses one of these products for its worst case (ADR 0110). */
 const MEMORY_BYTES = 2 ** 30;
 
 test.for(soak({ short: [1], long: [1, 2, 3, 4, 5, 6] }))(

@@ -102,14 +102,15 @@ const directValues = ({ measures }: PrintableColumn, cells: CellsByBlock): ((tex
     const { statistic, whole } = found[0]!.measure;
     const range = rangeOf(statistic);
     const clamp = (value: number): number => Math.min(range.high, Math.max(range.low, value));
-    // An impossible number takes its far end along. Else a count far below zero would seem exact.
-    const shift = clamp(Number(text)) - Number(text);
+    const clamped = clamp(Number(text));
+    // The interval follows a clamped value. Otherwise a count of -250 ±196 would get 0 to 0.
+    const shift = clamped - Number(text);
     const low = Math.min(...intervals.map((one) => one.low)) + Math.min(0, shift);
     const high = Math.max(...intervals.map((one) => one.high)) + Math.max(0, shift);
     const interval = whole
       ? { low: clamp(Math.floor(low)), high: clamp(Math.ceil(high)) }
       : { low: clamp(low), high: clamp(high) };
-    return { text: shift === 0 ? text : String(clamp(Number(text))), interval };
+    return { text: shift === 0 ? text : String(clamped), interval };
   };
 };
 
