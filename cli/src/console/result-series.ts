@@ -36,7 +36,7 @@ const counts = ({ cells, halfWidth95: width }: Printed): ChartSeries => ({
   range: INTERVAL,
   points: cells.map(({ label, count }) => ({
     label,
-    ...(count !== undefined && { value: count, from: Math.max(0, count - width), to: count + width }),
+    ...(count !== undefined && { value: count, from: Math.max(0, count - width), to: Math.max(0, count) + width }),
   })),
 });
 const quantileSeries = (hasInterval: boolean): Pick<ChartSeries, 'range' | 'note'> =>

@@ -29,7 +29,7 @@ test('S5: counts have intervals, and a suppressed cell has no row', () => {
 });
 test('a negative noisy count is shown as zero, and marked', () => {
   expect(textOf(result([{ label: 'all', count: -12n }], { vaults: 1 }))).toMatch(
-    /^Mostly noise: count \(all\)\..*\n\n.*\n +0  ±0 \*\n/,
+    /^Mostly noise: count \(all\)\..*\n\n.*\n +0  0 to 6 \*\n/,
   );
 });
 test('the only cell is suppressed', () => {

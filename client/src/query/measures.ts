@@ -3,7 +3,7 @@ import { attributeLabelOf, type AttributeLabel, type Catalogue } from '@scs/prot
 import type { PlanMeasure } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
 import { countHalfWidth, clampInterval, rankHalfWidth, sumHalfWidth } from './interval.ts';
-import type { AdditiveMeasure, QuantileMeasure } from './interval.ts';
+import type { AdditiveMeasure, NoiseParameters, QuantileMeasure } from './interval.ts';
 
 /** Formats a / b with two decimals, rounded half up, such as "38.13". b must be positive. */
 export const formatRatio = (a: bigint, b: bigint): string => {
@@ -41,14 +41,14 @@ export interface MeasureDisplay {
   readonly note?: string;
 }
 
-/** A noisy count may be negative. Its interval ends at zero, as a number of people does. */
-export const displayCount = (result: TaskResult, count: bigint): MeasureDisplay => {
+/** A noisy count may be negative. It then gets the interval of a count of 0. */
+export const displayCount = (result: NoiseParameters, count: bigint): MeasureDisplay => {
   const width = BigInt(countHalfWidth(result));
-  const atLeastZero = (end: bigint): string => String(end < 0n ? 0n : end);
+  const atLeastZero = (people: bigint): bigint => (people < 0n ? 0n : people);
   return {
     value: String(count),
-    from: atLeastZero(count - width),
-    to: atLeastZero(count + width),
+    from: String(atLeastZero(count - width)),
+    to: String(atLeastZero(count) + width),
     ...(count <= width && { mostlyNoise: true }),
   };
 };

@@ -17,8 +17,9 @@ export const mapped = ({ value, low, high }: Estimate, change: (number: number) 
   high: change(high),
 });
 
+/** A negative count becomes 0 first, so that its interval keeps its width. */
 export const noisedCount = (value: number, noise: number): Estimate =>
-  mapped(around(value, noise), (count) => Math.max(0, Math.round(count)));
+  mapped(around(Math.max(0, value), noise), (count) => Math.max(0, Math.round(count)));
 
 /** No approximation here is good for a smaller p-value. */
 const LEAST_P = 1e-12;

@@ -4,8 +4,16 @@ import { planReport } from '../planner/plan-report.ts';
 import { loadPostgres } from '../postgres.ts';
 import { aSqlCatalogue } from '../testing/catalogue.ts';
 import { statementResult } from './result.ts';
+import type { DerivableAnswer } from './roll-up.ts';
 
 const PEOPLE = { values: [100], deviation: 5 };
+
+const countResult = async (answer: DerivableAnswer) => {
+  const postgres = await loadPostgres();
+  const source = { text: 'SELECT count(*) FROM retail.purchase', name: 'statement' };
+  const [statement] = planReport(source, aSqlCatalogue(), postgres).statements;
+  return statementResult(statement!, [answer], postgres);
+};
 
 test.each([
   [50, '50', 246],
@@ -13,11 +21,13 @@ test.each([
   [-195, '0', 196],
   [-250, '0', 196],
 ])('a count of %i, under noise of 100, is shown as %s and may be up to %i', async (noised, text, high) => {
-  const postgres = await loadPostgres();
-  const source = { text: 'SELECT count(*) FROM retail.purchase', name: 'statement' };
-  const [statement] = planReport(source, aSqlCatalogue(), postgres).statements;
   const answer = { sums: [PEOPLE, { values: [noised], deviation: 100 }], scaledDown: undefined };
-  const shown = statementResult(statement!, [answer], postgres).rows[0]![0]!;
+  const shown = (await countResult(answer)).rows[0]![0]!;
   expect(shown).toEqual({ text, interval: { low: 0, high } });
   expect(isMarked(shown)).toBe(true);
+});
+
+test('a negative count of the people who were scaled down keeps the width of its interval', async () => {
+  const result = await countResult({ sums: [PEOPLE, PEOPLE], scaledDown: { values: [-250], deviation: 100 } });
+  expect(result.scaledDown).toEqual({ value: 0, interval: { low: 0, high: 196 } });
 });

@@ -141,7 +141,8 @@ const coversNoiseOnly = ({ measures }: PrintableColumn, estimated: readonly Esti
 const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefined => {
   const [most] = counts.flatMap((count) => count ?? []).toSorted((a, b) => b.values[0]! - a.values[0]!);
   if (!most) return undefined;
-  const people = (deviations: number): number => Math.max(0, Math.round(most.values[0]! + deviations * most.deviation));
+  const count = Math.max(0, most.values[0]!);
+  const people = (deviations: number): number => Math.max(0, Math.round(count + deviations * most.deviation));
   return { value: people(0), interval: { low: people(-Z95), high: people(Z95) } };
 };
 
