@@ -10,6 +10,7 @@ import { chartImageNames, imageSpec } from '../../images/specs.ts';
 import { down, ensureKubectl, isRunning, loadImages, up, userKubeconfig } from '../cluster/cluster.ts';
 import { buildImage, bundleProgram, localRef, type Image } from '../../images/oci/build-image.ts';
 import { writeArchive } from '../cluster/load.ts';
+import { defaultName } from '../../scripts/host/paths.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { groupFolder } from './folders.ts';
@@ -22,13 +23,13 @@ export interface ClusterUnderTest {
 }
 
 /** Starts the embedded cluster. With `fresh`, nothing from an earlier run remains. */
-export const embeddedCluster = async (fresh: boolean): Promise<ClusterUnderTest> => {
-  if (fresh && isRunning('default')) await step('stopping the cluster of an earlier run', () => down());
-  const { kubeconfig } = await up();
+export const embeddedCluster = async (fresh: boolean, name = defaultName): Promise<ClusterUnderTest> => {
+  if (fresh && isRunning(name)) await step('stopping the cluster of an earlier run', () => down({ name }));
+  const { kubeconfig } = await up({ name });
   return {
     kubeconfig,
-    userKubeconfig: (user) => Promise.resolve(userKubeconfig(user)),
-    load: async (images) => void (await loadImages(images)),
+    userKubeconfig: (user) => Promise.resolve(userKubeconfig(user, [], name)),
+    load: async (images) => void (await loadImages(images, name)),
   };
 };
 

@@ -53,6 +53,8 @@ export interface SceneScript<Data> {
   readonly enterpriseValues: readonly string[];
   /** Images that no pod of the scene runs. They are neither built nor loaded. */
   readonly unusedImages?: readonly string[];
+  /** The embedded cluster's name, if it is not the demo's. */
+  readonly clusterName?: string;
   /** Returns the YAML of the Vault and of the objects that it needs to start. */
   readonly manifest: (group: DemoGroup, enterprise: Enterprise) => string;
   readonly load: (kubectl: DemoSystem['kubectl'], enterprise: Enterprise, data: Data) => Promise<void>;
@@ -90,7 +92,7 @@ export const setUp = async <Data>(
     step('keys and genesis: masters, enterprises and submitters', async () =>
       makeGroup(name, await sidecarMeasurement(), true, script.files),
     ),
-    clusterWithImages(context, script.unusedImages),
+    clusterWithImages(context, script.unusedImages, script.clusterName),
   ]);
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
@@ -125,10 +127,11 @@ export const setUp = async <Data>(
 const clusterWithImages = async (
   context: string | undefined,
   unused?: readonly string[],
+  clusterName?: string,
 ): Promise<ClusterUnderTest> => {
   const [built, cluster] = await Promise.all([
     step('images of the programs, without Docker', () => buildImages(unused)),
-    context ? namedCluster(context) : embeddedCluster(true),
+    context ? namedCluster(context) : embeddedCluster(true, clusterName),
   ]);
   await step('images into the cluster', () => cluster.load(built));
   return cluster;
