@@ -11,21 +11,10 @@ const root = resolve(import.meta.dirname, '..');
 const check = process.argv.includes('--check');
 const PAGES = ['*.md', 'docs/**/*.md', '{charts,contracts,test}/*/README.md'];
 
-/**
- * Prettier takes a minute for all files, and oxfmt two seconds. They agree except on a few union
- * types, so Prettier gets only the files that oxfmt would change.
- */
 const formatSources = (): boolean => {
-  const { status, stdout, stderr, error } = spawnSync('oxfmt', ['--list-different'], { cwd: root, encoding: 'utf8' });
+  const { status, error } = spawnSync('oxfmt', check ? ['--list-different'] : [], { cwd: root, stdio: 'inherit' });
   if (error) throw error;
-  if (status === 0) return true;
-  const files = stdout.split('\n').filter((file) => file !== '');
-  if (status !== 1 || files.length === 0) {
-    console.error(stderr);
-    return false;
-  }
-  const args = [check ? '--check' : '--write', '--ignore-unknown', '--log-level=warn', ...files];
-  return spawnSync('prettier', args, { cwd: root, stdio: 'inherit' }).status === 0;
+  return status === 0;
 };
 
 const formatPage = async (file: string): Promise<boolean> => {

@@ -3,7 +3,13 @@ import type { Kubeconfig } from './kube/kubeconfig.ts';
 
 /** The plugin's options that say where a group is, by the names of their flags. */
 export type SettingName =
-  'kubeconfig' | 'context' | 'namespace' | 'genesis' | 'system-namespace' | 'chain-url' | 'keys';
+  | 'kubeconfig'
+  | 'context'
+  | 'namespace'
+  | 'genesis'
+  | 'system-namespace'
+  | 'chain-url'
+  | 'keys';
 
 /** How to reach a group. The plugin fills it from its flags, and `connect` from its options. */
 export interface Settings {

@@ -12,7 +12,8 @@ export type ExecutorFault =
   | { readonly code: 'ExecutorTimeout'; readonly message: string };
 
 export type ExecutorOutcome<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly fault: ExecutorFault };
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly fault: ExecutorFault };
 export const done = <T>(value: T): ExecutorOutcome<T> => ({ ok: true, value });
 export const failed = (code: ExecutorFault['code'], message: string): ExecutorOutcome<never> => ({
   ok: false,

@@ -54,7 +54,13 @@ export interface FileColumn {
 }
 /** The reason why a record does not map. */
 export type UnmatchedReason =
-  'Missing' | 'TypeInvalid' | 'OutOfRange' | 'TooLong' | 'ValueUnknown' | 'Erased' | 'RevokedBySubject';
+  | 'Missing'
+  | 'TypeInvalid'
+  | 'OutOfRange'
+  | 'TooLong'
+  | 'ValueUnknown'
+  | 'Erased'
+  | 'RevokedBySubject';
 export const MAX_TEXT_LENGTH = 4096;
 export const MAX_NAME_LENGTH = 256;
 /** The labels of a report's totals row, which appear in place of a person. */

@@ -28,10 +28,8 @@ beforeAll(async () => {
       done(null, create(StatusReplySchema, { genesis: callerIdentity(call, authorities) ?? 'nobody' })),
   });
   port = await new Promise((resolve, reject) =>
-    server.bindAsync(
-      '127.0.0.1:0',
-      serverCredentials(parts.get(masterIdentity(0))!.tls, authorities),
-      (error, bound) => (error ? reject(error) : resolve(bound)),
+    server.bindAsync('127.0.0.1:0', serverCredentials(parts.get(masterIdentity(0))!.tls, authorities), (error, bound) =>
+      error ? reject(error) : resolve(bound),
     ),
   );
 });

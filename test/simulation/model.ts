@@ -34,7 +34,10 @@ interface State {
 }
 /** Rules that a variant breaks, to see that the checker would notice. */
 export type BrokenRule =
-  'votes before the chain took it' | 'the last one wins' | 'one signature is enough' | 'signs what is untrue';
+  | 'votes before the chain took it'
+  | 'the last one wins'
+  | 'one signature is enough'
+  | 'signs what is untrue';
 export interface ModelOptions {
   /**
    * Whether one master lies. It signs and votes for everything, makes invalid blocks, and sends

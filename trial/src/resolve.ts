@@ -19,7 +19,8 @@ export interface LocalVault {
   readonly tables?: readonly string[] | undefined;
   /** A Vault without records still adds its noise. */
   readonly snapshot?:
-    (Pick<LocalSnapshot, 'run' | 'unboundedSums'> & Partial<Pick<LocalSnapshot, 'peopleByKey'>>) | undefined;
+    | (Pick<LocalSnapshot, 'run' | 'unboundedSums'> & Partial<Pick<LocalSnapshot, 'peopleByKey'>>)
+    | undefined;
   /** As in a Vault's manifest. */
   readonly sharedNoise?: { readonly minimumColluding: number } | undefined;
 }

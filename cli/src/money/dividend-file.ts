@@ -21,7 +21,12 @@ export const DIVIDENDS_HELP = `  --dividends FILE      proofs from the Vault: {"
 const MAX_FILE_CHARS = 32 * 1024 * 1024;
 
 export type ClaimState =
-  'claimable' | 'claimed' | 'expired' | 'not published' | 'proof does not fit' | 'above the total';
+  | 'claimable'
+  | 'claimed'
+  | 'expired'
+  | 'not published'
+  | 'proof does not fit'
+  | 'above the total';
 export interface AssessedClaim {
   readonly claim: DividendClaim;
   readonly state: ClaimState;

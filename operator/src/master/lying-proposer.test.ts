@@ -112,7 +112,15 @@ interface Scene {
 /** A world with one task in the given stage, seen by the voter. */
 const scene = (
   stage:
-    'none' | 'accepted' | 'resolving' | 'dispatched' | 'ready' | 'released' | 'aggregating' | 'verifying' | 'awaiting',
+    | 'none'
+    | 'accepted'
+    | 'resolving'
+    | 'dispatched'
+    | 'ready'
+    | 'released'
+    | 'aggregating'
+    | 'verifying'
+    | 'awaiting',
 ): Scene => {
   const world = World.ready(genesis);
   const sight = sightOf(world);

@@ -67,7 +67,8 @@ export const nextState = (state: (typeof attributeStates)[number]): (typeof attr
   attributeStates[attributeStates.indexOf(state) + 1];
 
 export type CatalogueChangeResult =
-  { readonly ok: true; readonly catalogue: Catalogue } | { readonly ok: false; readonly problem: string };
+  | { readonly ok: true; readonly catalogue: Catalogue }
+  | { readonly ok: false; readonly problem: string };
 const no = (problem: string): CatalogueChangeResult => ({ ok: false, problem });
 
 const moveIn = <A extends CanonicalAttribute | QueryAttribute>(

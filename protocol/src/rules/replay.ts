@@ -34,7 +34,8 @@ export interface ReplayFault {
   readonly generation?: bigint;
 }
 export type ReplayStep =
-  { readonly ok: true; readonly replayed: Replayed } | { readonly ok: false; readonly fault: ReplayFault };
+  | { readonly ok: true; readonly replayed: Replayed }
+  | { readonly ok: false; readonly fault: ReplayFault };
 
 export const replayStart = (genesis: Genesis): Replayed => ({ state: initialState(genesis), blocks: 0n, commands: 0n });
 

@@ -38,7 +38,7 @@ interface Anniversaries {
 
 export type Cut = { readonly origin: Origin; readonly path: PlanPath } & (
   | /** Where this day begins. A fraction is a time of day. */ { readonly kind: 'day'; readonly day: number }
-    /** At the start of each period, after the day is moved by `shift`. */
+  /** At the start of each period, after the day is moved by `shift`. */
   | { readonly kind: 'period'; readonly period: Stride; readonly shift: number }
   /** No cut: a filter keeps only the days in [from, until), so cuts outside of them do nothing. */
   | { readonly kind: 'range'; readonly from: number; readonly until: number }

@@ -10,7 +10,7 @@ import type { PlanPath } from './problem.ts';
 /** How a value depends on an origin. */
 export type Trace = { readonly origin: Origin } & (
   | /** It is one of the attribute's texts. */ { readonly form: 'text' }
-    /** It is sign * day + offset. With `orFixed`, it may be a fixed value in place of that. */
+  /** It is sign * day + offset. With `orFixed`, it may be a fixed value in place of that. */
   | {
       readonly form: 'linear';
       readonly sign: number;

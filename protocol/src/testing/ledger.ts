@@ -26,7 +26,8 @@ export type LedgerFault =
   | { readonly code: 'ReservationCommitted'; readonly task: string }
   | { readonly code: 'AboveReservation'; readonly reserved: bigint; readonly asked: bigint };
 export type LedgerStep =
-  { readonly ok: true; readonly ledger: Ledger } | { readonly ok: false; readonly fault: LedgerFault };
+  | { readonly ok: true; readonly ledger: Ledger }
+  | { readonly ok: false; readonly fault: LedgerFault };
 
 export const emptyLedger: Ledger = { accounts: new Map(), reservations: new Map() };
 const NOTHING: Account = { reserved: 0n, spent: 0n };

@@ -46,7 +46,8 @@ export interface SliceReleaseRequest {
   readonly enc: Uint8Array;
 }
 export type ReleaseOutcome =
-  { readonly ok: true; readonly height: bigint } | { readonly ok: false; readonly refusal: Refusal };
+  | { readonly ok: true; readonly height: bigint }
+  | { readonly ok: false; readonly refusal: Refusal };
 const refusedRelease = (code: string, message: string): ReleaseOutcome => ({
   ok: false,
   refusal: refusal(code, message),

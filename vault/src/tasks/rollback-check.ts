@@ -31,7 +31,8 @@ interface RollbackCheckContext {
   readonly masters: CertifiedLeafReader;
 }
 type NextJournalHead =
-  { readonly ok: true; readonly journal: JournalHead } | { readonly ok: false; readonly refusal: Refusal };
+  | { readonly ok: true; readonly journal: JournalHead }
+  | { readonly ok: false; readonly refusal: Refusal };
 const READ_TIMEOUT_MS = 8_000;
 
 /**

@@ -33,7 +33,9 @@ export interface CallContext {
 }
 
 type Call =
-  ServerUnaryCall<unknown, unknown> | ServerWritableStream<unknown, unknown> | ServerReadableStream<unknown, unknown>;
+  | ServerUnaryCall<unknown, unknown>
+  | ServerWritableStream<unknown, unknown>
+  | ServerReadableStream<unknown, unknown>;
 const identified = (call: Call, context: CallContext): string => {
   const identity = callerIdentity(call, context.authorities);
   if (identity === undefined || !context.admits(identity))

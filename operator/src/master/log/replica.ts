@@ -44,7 +44,8 @@ export interface EvaluatedBlock {
   readonly state: State;
 }
 export type Evaluation =
-  { readonly ok: true; readonly evaluated: EvaluatedBlock } | { readonly ok: false; readonly fault: CommandFault };
+  | { readonly ok: true; readonly evaluated: EvaluatedBlock }
+  | { readonly ok: false; readonly fault: CommandFault };
 
 export type ReplicaErrorCode =
   /** A peer sent an uncertified or invalid block. */

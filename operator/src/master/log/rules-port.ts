@@ -6,7 +6,8 @@ export interface CommandFault {
   readonly message: string;
 }
 export type ApplyResult =
-  { readonly ok: true; readonly state: State } | { readonly ok: false; readonly fault: CommandFault };
+  | { readonly ok: true; readonly state: State }
+  | { readonly ok: false; readonly fault: CommandFault };
 
 export interface Rules {
   /** The state at height 0. */

@@ -17,7 +17,8 @@ export interface VotingOptions {
 }
 /** `lacking` means that the block's bytes or the second vote are still missing. */
 export type VotingOutcome =
-  { readonly kind: 'decided' | 'lacking' } | { readonly kind: 'refused'; readonly fault: CommandFault };
+  | { readonly kind: 'decided' | 'lacking' }
+  | { readonly kind: 'refused'; readonly fault: CommandFault };
 
 /** Throws DiskError, including `VoteExists`, or ReplicaError if this master must halt. */
 export const voteFor = async (o: VotingOptions, anchored: AnchoredBlock): Promise<VotingOutcome> => {

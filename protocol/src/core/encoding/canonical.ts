@@ -6,7 +6,13 @@
 import { fromUtf8, utf8 } from './bytes.ts';
 
 export type Canonical =
-  null | boolean | number | bigint | string | readonly Canonical[] | { readonly [key: string]: Canonical | undefined };
+  | null
+  | boolean
+  | number
+  | bigint
+  | string
+  | readonly Canonical[]
+  | { readonly [key: string]: Canonical | undefined };
 
 /**
  * Matches text that JSON need not escape: no quotes, backslashes, control characters or surrogates.

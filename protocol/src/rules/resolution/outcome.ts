@@ -4,7 +4,8 @@ import type { Rejection } from '../../core/rejection.ts';
 
 /** A value, or the reason why it could not be resolved. */
 export type Resolved<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly rejection: Rejection };
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly rejection: Rejection };
 export const resolved = <T>(value: T): Resolved<T> => ({ ok: true, value });
 export const refused = <T>(rejection: Rejection): Resolved<T> => ({ ok: false, rejection });
 /** Returns all values, or the first rejection. */

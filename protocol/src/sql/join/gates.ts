@@ -20,7 +20,7 @@ interface Range {
 export type Gate = Range &
   (
     | /** Its value is `low`. */ { readonly op: 'constant' }
-      /** A field of the row of one of the join's Vaults. */
+    /** A field of the row of one of the join's Vaults. */
     | { readonly op: 'input'; readonly member: number; readonly field: number }
     | { readonly op: Operation; readonly a: number; readonly b: number }
     /** `b` where `a` is 1, and `c` where it is 0. */

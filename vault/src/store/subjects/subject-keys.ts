@@ -18,7 +18,8 @@ export interface KeyChange {
   readonly time: number;
 }
 export type KeyChangeOutcome =
-  { readonly ok: true } | { readonly ok: false; readonly code: 'KeyTaken' | 'TooManyKeys' };
+  | { readonly ok: true }
+  | { readonly ok: false; readonly code: 'KeyTaken' | 'TooManyKeys' };
 export const MAX_KEYS = 8;
 
 const ownerOf = async (sql: Sql, publicKey: string): Promise<bigint | undefined> => {

@@ -96,7 +96,13 @@ export interface Disk {
 }
 
 export type DiskErrorCode =
-  'DiskInUse' | 'DiskCorrupt' | 'DiskForeign' | 'DiskFormat' | 'DiskFull' | 'DiskFailed' | 'VoteExists';
+  | 'DiskInUse'
+  | 'DiskCorrupt'
+  | 'DiskForeign'
+  | 'DiskFormat'
+  | 'DiskFull'
+  | 'DiskFailed'
+  | 'VoteExists';
 const advice: { readonly [F in DiskErrorCode]: string } = {
   DiskInUse: 'Another process has the file open; a master runs once. Stop the other one.',
   DiskCorrupt:
