@@ -38,7 +38,7 @@ usage: cluster.ts <command> [options]
   tools                 install what the cluster needs, and print where kubectl and helm are
     --kwok                 kwok too (benchmarks)
 
-  --name <name>         another state folder (default: "${defaultName}"); one full cluster runs at a time
+  --name <name>         another state folder (default: "${defaultName}"); a network namespace takes one full cluster
 `;
 
 /** Path of the administrator's kubeconfig of a running cluster. Throws when it isn't up. */

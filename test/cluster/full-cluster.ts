@@ -24,6 +24,7 @@ import {
   writeNodeFiles,
 } from './node.ts';
 import { hasCondition } from './objects.ts';
+import { currentNetwork } from './own-network.ts';
 import { defaultName, stateFolder } from '../../scripts/host/paths.ts';
 import { freePorts } from './ports.ts';
 import { say, step } from '../../scripts/host/progress.ts';
@@ -115,7 +116,7 @@ const bringUp = async (cluster: Cluster, tools: Tools, coredns: string, rate: Ra
   const { folder } = cluster;
   const paths = await prepareNode(firstNode, folder, join(folder, 'pki'));
   const forwardingBefore = await makeNetwork();
-  writeFileSync(join(folder, 'cluster.json'), JSON.stringify({ forwardingBefore }));
+  writeFileSync(join(folder, 'cluster.json'), JSON.stringify({ forwardingBefore, network: currentNetwork() }));
   const [etcdPort = 0, peerPort = 0] = await freePorts(2);
   const layout = {
     folder,
@@ -211,6 +212,9 @@ export const down = async ({
   if (purge) rmSync(`${folder}.lock`, { force: true });
 };
 
+/** The content of `cluster.json`. */
+type NetworkFacts = { forwardingBefore?: string; network?: string };
+
 const takeDown = async (folder: string): Promise<void> => {
   if (!existsSync(folder)) return;
   const records = recordedProcesses(folder);
@@ -223,9 +227,8 @@ const takeDown = async (folder: string): Promise<void> => {
   await removeLeftovers(folder);
   const facts = join(folder, 'cluster.json');
   if (!existsSync(facts)) return;
-  const saved: unknown = JSON.parse(readFileSync(facts, 'utf8'));
-  const before =
-    typeof saved === 'object' && saved !== null && 'forwardingBefore' in saved ? saved.forwardingBefore : undefined;
-  await removeNetwork(typeof before === 'string' ? before : undefined);
+  const { forwardingBefore, network = currentNetwork() } = JSON.parse(readFileSync(facts, 'utf8')) as NetworkFacts;
+  // Another namespace ends with its processes. The interface in this one is then another cluster's.
+  if (network === currentNetwork()) await removeNetwork(forwardingBefore);
   rmSync(facts);
 };

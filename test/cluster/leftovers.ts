@@ -112,15 +112,27 @@ const removeCgroup = (folder: string): void => {
   }
 };
 
+/** Clusters share these folders, so another one may add or remove a file at any moment. */
+const despiteOthers = (work: () => void): void => {
+  try {
+    work();
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTEMPTY')))
+      throw error;
+  }
+};
+
 /** The kubelet links each log into /var/log/containers; those of our pods point into our folder. */
 const removeLogLinks = (folder: string): void => {
   const links = '/var/log/containers';
   if (!existsSync(links)) return;
   for (const name of readdirSync(links)) {
     const link = join(links, name);
-    if (lstatSync(link).isSymbolicLink() && readlinkSync(link).startsWith(`${folder}/`)) unlinkSync(link);
+    despiteOthers(() => {
+      if (lstatSync(link).isSymbolicLink() && readlinkSync(link).startsWith(`${folder}/`)) unlinkSync(link);
+    });
   }
-  if (readdirSync(links).length === 0) rmdirSync(links);
+  despiteOthers(() => rmdirSync(links));
 };
 
 /** Removes the network plugins' cached results that name a network namespace in our folder. */
@@ -129,7 +141,9 @@ const removeNetworkResults = (folder: string): void => {
   if (!existsSync(results)) return;
   for (const name of readdirSync(results)) {
     const file = join(results, name);
-    if (readFileSync(file, 'utf8').includes(`${folder}/`)) unlinkSync(file);
+    despiteOthers(() => {
+      if (readFileSync(file, 'utf8').includes(`${folder}/`)) unlinkSync(file);
+    });
   }
 };
 

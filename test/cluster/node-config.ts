@@ -44,6 +44,9 @@ oom_score = 0
   address = "${containerdSocket(folder)}"
 [plugins."io.containerd.internal.v1.opt"]
   path = "${folder}/containerd/opt"
+# containerd 2 would take over the one socket for NRI plugins that a machine has.
+[plugins."io.containerd.nri.v1.nri"]
+  disable = true
 [plugins."io.containerd.grpc.v1.cri"]
   sandbox_image = "${pauseImage}"
   # Without CAP_SYS_RESOURCE (root in a sandbox) nobody may lower an OOM score.

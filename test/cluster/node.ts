@@ -1,5 +1,5 @@
 /** The programs of one node: containerd, the kubelet and kube-proxy. */
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryRun } from '../../scripts/host/run.ts';
 import { until } from './api.ts';
@@ -32,7 +32,15 @@ export const prepareNode = async (node: NodeIdentity, folder: string, pki: strin
   const isUnified = hierarchies[0] === cgroupRoots()[0];
   for (const root of isUnified ? hierarchies.slice(0, 1) : hierarchies)
     mkdirSync(join(root, cgroupOf(folder)), { recursive: true });
+  if (isUnified && cgroupOf(folder) !== '/') delegateControllers(hierarchies[0]!);
   return { node, folder, pki, plugins: pluginFolder(), snapshotter: await snapshotterFor(folder) };
+};
+
+/** With cgroup v2, the kubelet refuses a control group that lacks one of these controllers. */
+const delegateControllers = (root: string): void => {
+  const available = readFileSync(join(root, 'cgroup.controllers'), 'utf8').trim().split(' ');
+  for (const controller of ['cpu', 'cpuset', 'memory', 'hugetlb', 'pids'])
+    if (available.includes(controller)) writeFileSync(join(root, 'cgroup.subtree_control'), `+${controller}`);
 };
 
 /** overlayfs where the file system below can carry it, else plain copies. */
