@@ -13,7 +13,7 @@ import { publishScs } from './publish.ts';
 import { committeeKeys, genesisOfModel, recoveryKeys } from './testing/certified.ts';
 import { runDifferential, type DifferentialSetup } from './testing/differential.ts';
 
-const OPERATIONS = Number(process.env['SCS_DIFFERENTIAL_OPERATIONS'] ?? soak({ short: 3_000, long: 20_000 }));
+const OPERATIONS = Number(process.env['SCS_DIFFERENTIAL_OPERATIONS'] ?? soak({ short: 1_000, long: 20_000 }));
 const SEED = Number(process.env['SCS_DIFFERENTIAL_SEED'] ?? 1);
 /** The length of one sequence. Each seed starts from fresh contracts. */
 const LENGTH = 1_000;

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { AccountAddress } from '@aptos-labs/ts-sdk';
 import { genesisDigest } from '@scs/protocol/governance';
 import { encodeGenesisFile } from '@scs/protocol/log';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/replacement.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
@@ -42,57 +43,63 @@ test('G7: from a genesis file to contracts that hold its digest and allocations;
   expect(await devnet.aptos.getAccountInfo({ accountAddress: payer })).toMatchObject({ sequence_number: '0' });
 });
 
-test("the program reads the genesis file of a later generation, and funds the new master's gas account", async () => {
-  const world = World.ready(genesis);
-  const replace = replacementCommand(world.genesisDigest, { master: 1, key: 7 });
-  world.block(replace);
-  world.advance(genesis.policy.epoch.lengthMs);
-  const votes = [0, 2].map((master) => [master, master] as const);
-  const link = replacementLink(
-    world.state,
-    certificateOf(world.blocks.at(-1)!, world.genesisDigest, world.state, votes),
-  );
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-set-up-'));
-  const file = join(folder.path, 'genesis-1.bin');
-  writeFileSync(file, encodeGenesisFile(genesis, [link]));
-  writeFileSync(join(folder.path, 'account.key'), publisherKey);
-  const options = ['--genesis', file, '--keys', folder.path, '--chain-url', `${devnet.url}/v1`, '--devnet'];
-  const { stdout } = await promisify(execFile)(process.execPath, [join(import.meta.dirname, 'set-up.ts'), ...options]);
-  expect(stdout).toContain(genesis.chain.contract);
-  const account = {
-    accountAddress: replace.statement.terms.rewardAddress,
-    asset: '0x1::aptos_coin::AptosCoin',
-  } as const;
-  expect(await devnet.aptos.getBalance(account)).toBeGreaterThan(0);
-});
+if (LONG_RUN)
+  test("the program reads the genesis file of a later generation, and funds the new master's gas account", async () => {
+    const world = World.ready(genesis);
+    const replace = replacementCommand(world.genesisDigest, { master: 1, key: 7 });
+    world.block(replace);
+    world.advance(genesis.policy.epoch.lengthMs);
+    const votes = [0, 2].map((master) => [master, master] as const);
+    const link = replacementLink(
+      world.state,
+      certificateOf(world.blocks.at(-1)!, world.genesisDigest, world.state, votes),
+    );
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-set-up-'));
+    const file = join(folder.path, 'genesis-1.bin');
+    writeFileSync(file, encodeGenesisFile(genesis, [link]));
+    writeFileSync(join(folder.path, 'account.key'), publisherKey);
+    const options = ['--genesis', file, '--keys', folder.path, '--chain-url', `${devnet.url}/v1`, '--devnet'];
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      join(import.meta.dirname, 'set-up.ts'),
+      ...options,
+    ]);
+    expect(stdout).toContain(genesis.chain.contract);
+    const account = {
+      accountAddress: replace.statement.terms.rewardAddress,
+      asset: '0x1::aptos_coin::AptosCoin',
+    } as const;
+    expect(await devnet.aptos.getBalance(account)).toBeGreaterThan(0);
+  });
 
-test('G7: allocations are one transaction, whose price rises until their storage fits; too many are refused', async () => {
-  const publisher = await fundedAccount(devnet.aptos, 100_000_000_000);
-  const publish = (length: number) => {
-    const allocations = Array.from({ length }, (_, i) => ({
-      address: `0x${(i + 1_000).toString(16).padStart(64, '0')}`,
-      amount: 5n,
-    }));
-    return publishScs({ aptos: devnet.aptos, publisher, genesis: { ...contractGenesisOf(genesis), allocations } });
-  };
-  await expect(publish(600)).rejects.toThrow(/600 allocations.*EXECUTION_LIMIT_REACHED.*fewer accounts/s);
-  const done = await devnet.aptos.getTransactionByHash({ transactionHash: (await publish(400)).initialized! });
-  expect(done).toMatchObject({ success: true });
-  expect(Number('gas_unit_price' in done && done.gas_unit_price)).toBeGreaterThan(100);
-});
+if (LONG_RUN)
+  test('G7: allocations are one transaction, whose price rises until their storage fits; too many are refused', async () => {
+    const publisher = await fundedAccount(devnet.aptos, 100_000_000_000);
+    const publish = (length: number) => {
+      const allocations = Array.from({ length }, (_, i) => ({
+        address: `0x${(i + 1_000).toString(16).padStart(64, '0')}`,
+        amount: 5n,
+      }));
+      return publishScs({ aptos: devnet.aptos, publisher, genesis: { ...contractGenesisOf(genesis), allocations } });
+    };
+    await expect(publish(600)).rejects.toThrow(/600 allocations.*EXECUTION_LIMIT_REACHED.*fewer accounts/s);
+    const done = await devnet.aptos.getTransactionByHash({ transactionHash: (await publish(400)).initialized! });
+    expect(done).toMatchObject({ success: true });
+    expect(Number('gas_unit_price' in done && done.gas_unit_price)).toBeGreaterThan(100);
+  });
 
-test('with the funds that the manual names, the register is published after the contracts, and that is told', async () => {
-  const what = {
-    aptos: devnet.aptos,
-    publisher: await fundedAccount(
-      devnet.aptos,
-      50_000_000 + 1_000_000 * contractGenesisOf(genesis).allocations.length,
-    ),
-    genesis: contractGenesisOf(genesis),
-  };
-  await publishOnce(what, 'scs', { scs: what.publisher.accountAddress.toStringLong() });
-  expect((await publishScs(what)).published).toMatch(/^0x/);
-});
+if (LONG_RUN)
+  test('with the funds that the manual names, the register is published after the contracts, and that is told', async () => {
+    const what = {
+      aptos: devnet.aptos,
+      publisher: await fundedAccount(
+        devnet.aptos,
+        50_000_000 + 1_000_000 * contractGenesisOf(genesis).allocations.length,
+      ),
+      genesis: contractGenesisOf(genesis),
+    };
+    await publishOnce(what, 'scs', { scs: what.publisher.accountAddress.toStringLong() });
+    expect((await publishScs(what)).published).toMatch(/^0x/);
+  });
 
 test('another key than the publisher named in the genesis is refused before anything is sent', async () => {
   await expect(

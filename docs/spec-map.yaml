@@ -19,7 +19,7 @@ N1:
     - operator/src/master/witness.ts#createWitness
   test:
     - operator/src/master/log/anchored-log.test.ts
-    - test/integration/agreement.test.ts
+    - test/integration/agreement.long.test.ts
     - operator/src/master/lying-proposer.test.ts
     - test/e2e/runbooks.long.test.ts
     - protocol/src/rules/lying-proposer.test.ts
@@ -56,7 +56,7 @@ N3:
     - protocol/src/rules/settlement/credits.test.ts
     - protocol/src/economy/economics-rewards.test.ts
     - protocol/src/rules/members/joining.test.ts
-    - test/integration/joining.test.ts
+    - test/integration/joining.long.test.ts
 N4:
   says: >-
     People take part without running a node: producers, whose data earn, and submitters, who ask.
@@ -66,7 +66,7 @@ N4:
     - operator/src/master/registrations.ts#reconcileRegistrations
   test:
     - protocol/src/rules/members/joining.test.ts
-    - test/integration/joining.test.ts
+    - test/integration/joining.long.test.ts
 N5:
   says: >-
     A Task carries a signature over its whole spec by the Aptos key of its submitter, and each
@@ -77,8 +77,7 @@ N5:
     - protocol/src/task/authorization.ts#authorizationMessage
   test:
     - protocol/src/rules/admission/admission.test.ts
-    - test/integration/chart-admission.test.ts
-    - test/integration/chart-submitter.test.ts
+    - test/integration/charts.test.ts
 N6:
   says: >-
     The status of a custom resource shows what the masters' log says and decides nothing. It carries
@@ -136,7 +135,7 @@ N9:
     - client/src/masters/recovery.ts#newClaim
   test:
     - contracts/order/order.test.ts
-    - test/integration/agreement.test.ts
+    - test/integration/agreement.long.test.ts
     - protocol/src/log/succession.test.ts
     - contracts/scs/tests/recovery_tests.move
     - test/integration/recover.test.ts
@@ -240,7 +239,7 @@ T7:
     - operator/src/master/log/storage/finished-records.ts#FinishedRecords
   test:
     - operator/src/master/log/storage/finished-records.test.ts
-    - test/integration/crds.test.ts
+    - test/integration/charts.test.ts
 T8:
   says: >-
     The submitter gets the sealed result as soon as the command that fixes the charge is decided.
@@ -265,7 +264,7 @@ T9:
     - operator/src/master/forgetting/forgotten-tasks.ts#ForgottenTasks
   test:
     - operator/src/master/forgetting/forgetting.test.ts
-    - test/integration/governance.test.ts
+    - test/integration/governance.long.test.ts
     - protocol/src/rules/retention/forget.test.ts
 
 E1:
@@ -728,7 +727,7 @@ A2:
   test:
     - enclave-sidecar/src/warm/turns.test.ts
     - vault/src/store/snapshots/snapshots.test.ts
-    - vault/src/store/snapshots/compaction-crash.test.ts
+    - vault/src/store/snapshots/compaction-crash.long.test.ts
     - executor/src/warm-work.test.ts
     - runtime/src/fresh-process.test.ts
     - protocol/src/attestation/verify-attestation.test.ts
@@ -942,7 +941,7 @@ I1:
     - operator/src/master/projection/round-starter.ts#RoundStarter
   test:
     - protocol/src/rules/execution/training.test.ts
-    - test/integration/training.test.ts
+    - test/integration/training.long.test.ts
 I2:
   says: >-
     A round starts only from the verified aggregate of the round before it. A failed round ends the
@@ -955,7 +954,7 @@ I2:
   test:
     - protocol/src/rules/execution/training.test.ts
     - enclave-sidecar/src/sealed-model.test.ts
-    - test/integration/training.test.ts
+    - test/integration/training.long.test.ts
 I3:
   says: >-
     A training task may last several epochs. Each round settles in the epoch in which it is
@@ -974,7 +973,7 @@ H1:
     - operator/src/master/challenges/status.ts#challengeStatus
   test:
     - protocol/src/rules/challenges/challenges.test.ts
-    - test/integration/challenges.test.ts
+    - test/integration/challenges.long.test.ts
 H2:
   says: >-
     Anyone may challenge a verified result, or one part of it, until the task's challenge window
@@ -983,7 +982,7 @@ H2:
     - protocol/src/rules/challenges/open-challenge.ts#openChallenge
   test:
     - protocol/src/rules/challenges/challenges.test.ts
-    - test/integration/challenges.test.ts
+    - test/integration/challenges.long.test.ts
 H3:
   says: >-
     A review repeats the disputed step in a fresh enclave, or checks the proof again, and two
@@ -995,7 +994,7 @@ H3:
   test:
     - protocol/src/rules/challenges/challenges.test.ts
     - proto/src/disclosure.test.ts
-    - test/integration/challenges.test.ts
+    - test/integration/challenges.long.test.ts
 H4:
   says: >-
     A challenger bonds SYM. The bond comes back with a share of the penalty if the challenge is
@@ -1015,10 +1014,10 @@ H5:
     - vault/src/tasks/open-slice.ts#openSlice
   test:
     - protocol/src/rules/challenges/challenge-money.test.ts
-    - protocol/src/rules/challenges/nothing-stuck.test.ts
+    - protocol/src/rules/challenges/nothing-stuck.long.test.ts
     - contracts/decided-batches.test.ts
     - protocol/src/rules/challenges/challenges.test.ts
-    - test/integration/challenges.test.ts
+    - test/integration/challenges.long.test.ts
 
 P1:
   says: >-
@@ -1079,7 +1078,7 @@ P5:
     - contracts/scs/sources/recovery.move#complete
   test:
     - protocol/src/rules/members/replace-master.test.ts
-    - test/integration/replacement.test.ts
+    - test/integration/replacement.long.test.ts
     - proto/src/masters-succession.test.ts
     - contracts/scs/tests/committee_tests.move
     - contracts/scs/tests/recovery_tests.move
@@ -1167,7 +1166,7 @@ K6:
     - protocol/src/economy/dividend-shares.ts#dividendRate
     - vault/src/dividends/dividends.ts#Dividends
   test:
-    - test/privacy/dividends.test.ts
+    - test/privacy/dividends.long.test.ts
     - contracts/scs/tests/dividends_tests.move
     - contracts/differential.test.ts
     - protocol/src/rules/settlement/dividend-pots.test.ts
@@ -1242,7 +1241,7 @@ G1:
     - protocol/src/rules/governance/governance-record.test.ts
     - contracts/scs/tests/governance_tests.move
     - protocol/src/rules/governance/policy-versions.test.ts
-    - test/integration/governance.test.ts
+    - test/integration/governance.long.test.ts
 G2:
   says: >-
     Settlement, rewards and privacy budgets are counted by epochs. A task that is verified after the
@@ -1303,7 +1302,7 @@ G5:
     - protocol/src/rules/common/versions.test.ts
     - test/integration/replace.test.ts
     - protocol/src/rules/governance/proposals.test.ts
-    - test/integration/governance.test.ts
+    - test/integration/governance.long.test.ts
 G6:
   says: >-
     Governance sets parameters and processes no task.
@@ -1320,7 +1319,7 @@ G7:
     - protocol/src/rules/genesis-state.ts#initialState
     - operator/src/master/projection/projector.ts#Projector
   test:
-    - test/integration/crds.test.ts
+    - test/integration/charts.test.ts
 
 X1:
   says: >-
@@ -1379,5 +1378,5 @@ X4:
   test:
     - protocol/src/rules/common/versions.test.ts
     - protocol/src/rules/earlier-versions.test.ts
-    - test/integration/two-builds.test.ts
+    - test/integration/two-builds.long.test.ts
     - protocol/src/rules/lying-proposer.test.ts

@@ -16,6 +16,7 @@ import {
   type SliceInput,
   type TaskResult,
 } from '@scs/protocol/task';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { noiseCells } from '@scs/protocol/testing/noise.ts';
 import { aCatalogueOfNumbers, chipOf, MEASUREMENT, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { MAX_SQL_OUTPUT_VALUES, readAnswers, unitsOf } from '@scs/protocol/sql';
@@ -127,27 +128,28 @@ describe('a query, enclave by enclave', () => {
     expect(result.cells[2]).toEqual({ label: 'unknown' });
   });
 
-  test('B7, S5, M3: a report of the most numbers is noised in each slice, suppressed by cell, and proven', async () => {
-    const cells = Array.from({ length: MAX_SQL_OUTPUT_VALUES / 2 }, (_, i) => String(i));
-    const sql = planOf([scan('spend')], [{ value: column('spend'), cells }], [sumOf({ fn: 'count' })]);
-    await using group = await TestGroup.start(
-      (task) => task.sql(sql),
-      (genesis) => ({ ...genesis, catalogue: aCatalogueOfNumbers() }),
-    );
-    const person = unitsOf('1').bound;
-    const exact = [100n, 700n].flatMap((count) => cells.map((_, cell) => (cell === 5 ? count * person : 0n)));
-    for (const vault of vaultNames) await group.slice(vault, { cells: () => exact });
-    await (
-      await group.aggregator()
-    ).ended;
-    const [record, result] = [group.world.task(group.uid), await resultOf(group)];
-    expect(record.state).toBe('awaiting_settlement');
-    expect(verifyResultOpening(result, record.plan!, releasedSum(record)!)).toBe(true);
-    for (const [i, { values, deviation }] of readAnswers(sql, result)[0]!.sums.entries()) {
-      expect(values.filter((value) => value !== null)).toHaveLength(1);
-      expect(Math.abs(values[5]! - [300, 2100][i]!)).toBeLessThan(6 * deviation);
-    }
-  });
+  if (LONG_RUN)
+    test('B7, S5, M3: a report of the most numbers is noised in each slice, suppressed by cell, and proven', async () => {
+      const cells = Array.from({ length: MAX_SQL_OUTPUT_VALUES / 2 }, (_, i) => String(i));
+      const sql = planOf([scan('spend')], [{ value: column('spend'), cells }], [sumOf({ fn: 'count' })]);
+      await using group = await TestGroup.start(
+        (task) => task.sql(sql),
+        (genesis) => ({ ...genesis, catalogue: aCatalogueOfNumbers() }),
+      );
+      const person = unitsOf('1').bound;
+      const exact = [100n, 700n].flatMap((count) => cells.map((_, cell) => (cell === 5 ? count * person : 0n)));
+      for (const vault of vaultNames) await group.slice(vault, { cells: () => exact });
+      await (
+        await group.aggregator()
+      ).ended;
+      const [record, result] = [group.world.task(group.uid), await resultOf(group)];
+      expect(record.state).toBe('awaiting_settlement');
+      expect(verifyResultOpening(result, record.plan!, releasedSum(record)!)).toBe(true);
+      for (const [i, { values, deviation }] of readAnswers(sql, result)[0]!.sums.entries()) {
+        expect(values.filter((value) => value !== null)).toHaveLength(1);
+        expect(Math.abs(values[5]! - [300, 2100][i]!)).toBeLessThan(6 * deviation);
+      }
+    });
 
   test('T1: who is in an audience goes to their own Vault alone; the aggregate has the noisy size', async () => {
     await using group = await TestGroup.start((task) => task.asking({ audience: { expiresSeconds: 3600 } }));
@@ -237,35 +239,37 @@ describe('a query, enclave by enclave', () => {
     expect((await resultOf(group)).cells[0]).toEqual({ label: 'under_45', count: expectedSums(group)[0] });
   });
 
-  test('M4: an aggregator of another enterprise takes over; the one before ends', async () => {
-    await using group = await TestGroup.start();
-    const first = await group.aggregator();
-    await group.until(() => first.phases.includes('waiting'));
-    await startSlices(group);
-    // The first aggregator is kept from finishing, so the rules replace its enterprise.
-    group.masters.tamper = (_, blob) =>
-      group.world.task(group.uid).aggregator === 0 ? new Promise(() => undefined) : Promise.resolve(blob);
-    await group.until(() => group.world.task(group.uid).survivors !== undefined);
-    group.world.advance(group.world.genesis.policy.windows.aggregatorReplaceMs + 1);
-    group.masters.changed();
-    expect(await first.ended).toBe('Replaced');
-    const second = await group.aggregator();
-    expect(await second.ended).toBe('TaskEnded');
-    expect(group.world.task(group.uid).state).toBe('awaiting_settlement');
-  });
+  if (LONG_RUN)
+    test('M4: an aggregator of another enterprise takes over; the one before ends', async () => {
+      await using group = await TestGroup.start();
+      const first = await group.aggregator();
+      await group.until(() => first.phases.includes('waiting'));
+      await startSlices(group);
+      // The first aggregator is kept from finishing, so the rules replace its enterprise.
+      group.masters.tamper = (_, blob) =>
+        group.world.task(group.uid).aggregator === 0 ? new Promise(() => undefined) : Promise.resolve(blob);
+      await group.until(() => group.world.task(group.uid).survivors !== undefined);
+      group.world.advance(group.world.genesis.policy.windows.aggregatorReplaceMs + 1);
+      group.masters.changed();
+      expect(await first.ended).toBe('Replaced');
+      const second = await group.aggregator();
+      expect(await second.ended).toBe('TaskEnded');
+      expect(group.world.task(group.uid).state).toBe('awaiting_settlement');
+    });
 
-  test('M4: an aggregator whose pod starts after its turn has passed still finishes the task', async () => {
-    await using group = await TestGroup.start();
-    const slow = group.world.aggregator(group.uid);
-    await startSlices(group);
-    await group.until(() => group.world.task(group.uid).survivors !== undefined);
-    group.world.advance(group.world.genesis.policy.windows.aggregatorReplaceMs + 1);
-    group.masters.changed();
-    expect(group.world.aggregator(group.uid)).not.toEqual(slow);
-    expect(await (await group.aggregator({}, slow)).ended).toBe('TaskEnded');
-    expect(group.world.aggregator(group.uid)).toEqual(slow);
-    expect((await resultOf(group)).cells[0]).toEqual({ label: 'under_45', count: expectedSums(group)[0] });
-  });
+  if (LONG_RUN)
+    test('M4: an aggregator whose pod starts after its turn has passed still finishes the task', async () => {
+      await using group = await TestGroup.start();
+      const slow = group.world.aggregator(group.uid);
+      await startSlices(group);
+      await group.until(() => group.world.task(group.uid).survivors !== undefined);
+      group.world.advance(group.world.genesis.policy.windows.aggregatorReplaceMs + 1);
+      group.masters.changed();
+      expect(group.world.aggregator(group.uid)).not.toEqual(slow);
+      expect(await (await group.aggregator({}, slow)).ended).toBe('TaskEnded');
+      expect(group.world.aggregator(group.uid)).toEqual(slow);
+      expect((await resultOf(group)).cells[0]).toEqual({ label: 'under_45', count: expectedSums(group)[0] });
+    });
 
   test('M4: at the deadline the survivors are those that released; the sum is over them', async () => {
     await using group = await TestGroup.start();

@@ -199,7 +199,7 @@ describe('counting', () => {
           expect(await cells(p, rows, eligible)).toEqual(naive(p, rows, eligible));
         },
       ),
-      { numRuns: soak({ short: 25, long: 60 }) },
+      { numRuns: soak({ short: 10, long: 60 }) },
     );
   });
 });

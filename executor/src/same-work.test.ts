@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { compile, compileAudience } from './sql/query.ts';
 import { runPlan, type PlanInputs, type PlanResult } from './run-plan.ts';
 import { rangesFor } from './subject-ranges.ts';
@@ -63,19 +64,20 @@ test('B4: in little memory, everybody is counted as well as a few are', async ()
   }
 });
 
-test('B4: one person with more values than there is memory for fails no query of hash groups', async () => {
-  const snapshot = await written(
-    `SELECT 1::BIGINT AS subject, 'x' AS text UNION ALL SELECT 2, repeat('v', 90) || i FROM range(100000) t(i)`,
-  );
-  const eligible = await written('SELECT unnest([1, 2])::BIGINT AS subject');
-  const where: Plan['where'] = [[{ op: 'hash', column: 'text', key: 'ab'.repeat(32), groups: 2, in: [0, 1] }]];
-  const { cells } = await found(
-    plan({ where, group: { cells: [{ label: 'all' }] }, cellsPerSubject: 1 }),
-    { snapshot, eligible },
-    32 * MIB,
-  );
-  expect(cells).toEqual([2n]);
-});
+if (LONG_RUN)
+  test('B4: one person with more values than there is memory for fails no query of hash groups', async () => {
+    const snapshot = await written(
+      `SELECT 1::BIGINT AS subject, 'x' AS text UNION ALL SELECT 2, repeat('v', 90) || i FROM range(100000) t(i)`,
+    );
+    const eligible = await written('SELECT unnest([1, 2])::BIGINT AS subject');
+    const where: Plan['where'] = [[{ op: 'hash', column: 'text', key: 'ab'.repeat(32), groups: 2, in: [0, 1] }]];
+    const { cells } = await found(
+      plan({ where, group: { cells: [{ label: 'all' }] }, cellsPerSubject: 1 }),
+      { snapshot, eligible },
+      32 * MIB,
+    );
+    expect(cells).toEqual([2n]);
+  });
 
 test('T1: an audience is the same from many ranges of subjects', async () => {
   const subjects = 30_000;

@@ -9,7 +9,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['vault/src/store/snapshots/{snapshots,compaction-crash}.test.ts', 600],
   ['test/privacy/neighbours.test.ts', 600],
   // These use real databases, processes and servers, which a fresh machine must download first.
-  ['{vault,executor,contracts,trial,test,charts,images,scripts/host}/**', 180],
+  ['{vault,executor,contracts,trial,test,charts,images,scripts/host,scripts/testing}/**', 180],
   ['cli/build.test.ts', 180],
   ['enclave-sidecar/src/{enclave,aggregator/masked-sum,join/**/*,slice/review,slice/kept-features}.test.ts', 60],
   ['proto/src/{connection,masters-*}.test.ts', 60],
@@ -35,6 +35,6 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ],
 ];
 
-/** `file` is relative to the repository. */
+/** `file` is relative to the repository. The table names a long file without `.long`. */
 export const limitSecondsOf = (file: string): number =>
-  LIMITS.find(([files]) => matchesGlob(file, files))?.[1] ?? DEFAULT_LIMIT_SECONDS;
+  LIMITS.find(([files]) => matchesGlob(file.replace('.long.test', '.test'), files))?.[1] ?? DEFAULT_LIMIT_SECONDS;

@@ -101,18 +101,19 @@ const findingBounds = ofAnybody({
 });
 const QUESTIONS = [moving, counting, averaging, findingBounds, certifiedPlan(attributionPlan(2))];
 
-test.each(Object.keys(PEOPLE))(
-  'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',
-  async (title) => {
-    const observations: Observation[] = [];
-    for (const plan of QUESTIONS) observations.push(...(await audit.observe(plan, PEOPLE[title]!, REMOVALS)));
-    const losses = observations.map(exactLoss);
-    expect(leaksIn(losses)).toEqual([]);
-    // Questions in which Ann stays far below the bounds would hide missing clipping.
-    expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.8);
-    if (LONG_RUN) expect(observations.flatMap((seen) => sampledLeak(seen) ?? [])).toEqual([]);
-  },
-);
+if (LONG_RUN)
+  test.each(Object.keys(PEOPLE))(
+    'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',
+    async (title) => {
+      const observations: Observation[] = [];
+      for (const plan of QUESTIONS) observations.push(...(await audit.observe(plan, PEOPLE[title]!, REMOVALS)));
+      const losses = observations.map(exactLoss);
+      expect(leaksIn(losses)).toEqual([]);
+      // Questions in which Ann stays far below the bounds would hide missing clipping.
+      expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.8);
+      if (LONG_RUN) expect(observations.flatMap((seen) => sampledLeak(seen) ?? [])).toEqual([]);
+    },
+  );
 
 /** Ann has the greatest value of each feature, so she adds a whole bound to each sum. */
 const LOOKALIKE = `SELECT email, email IN (SELECT email FROM contact) AS member,

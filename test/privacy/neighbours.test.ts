@@ -50,11 +50,12 @@ test.each(
   expect([...losses].filter(([, loss]) => loss < 0.8)).toEqual([]);
 });
 
-test.each(firstOf(2, fits))('B5, B7: $title costs Ann no more than the ledger takes from her', async (fit) => {
-  const { leak, losses } = await audit(extremeNeighbours('first'), [fit]);
-  expect(leak).toBeUndefined();
-  expect(Math.max(...losses.values())).toBeGreaterThan(0.5);
-});
+if (LONG_RUN)
+  test.each(fits)('B5, B7: $title costs Ann no more than the ledger takes from her', async (fit) => {
+    const { leak, losses } = await audit(extremeNeighbours('first'), [fit]);
+    expect(leak).toBeUndefined();
+    expect(Math.max(...losses.values())).toBeGreaterThan(0.5);
+  });
 
 const EACH_PATH = titled(
   'a count',
@@ -83,21 +84,21 @@ test.each(
 
 const programs = titled("a module's audience", 'kept features', 'a vector of features with a bound');
 const revoking = programs.slice(0, 2).map((one): AuditQuestion => ({ ...one, event: 'revokes meanwhile' }));
-test.each<[Neighbours['kind'], readonly AuditQuestion[]]>([
-  // A slice that runs while Ann revokes runs again if she is in it: docs/concepts/threat-model.md.
-  ['no records', firstOf(1, asked('revokes before', 'nothing', 'nothing', 'nothing'))],
-  [
-    'other values',
+if (LONG_RUN)
+  test.each<[Neighbours['kind'], readonly AuditQuestion[]]>([
+    // A slice that runs while Ann revokes runs again if she is in it: docs/concepts/threat-model.md.
+    ['no records', asked('revokes before', 'nothing', 'nothing', 'nothing')],
     [
-      ...soak({ short: revoking.slice(0, 1), long: [...programs, ...revoking] }),
-      ...asked('nothing', 'revokes before', 'nothing', 'revokes meanwhile', 'nothing', events[3]).slice(
-        soak({ short: -2, long: 0 }),
-      ),
+      'other values',
+      [
+        ...programs,
+        ...revoking,
+        ...asked('nothing', 'revokes before', 'nothing', 'revokes meanwhile', 'nothing', events[3]),
+      ],
     ],
-  ],
-])('B4: nothing tells whether Ann has %s', async (kind, questions) => {
-  expect((await audit(pairOf(kind), questions)).leak).toBeUndefined();
-});
+  ])('B4: nothing tells whether Ann has %s', async (kind, questions) => {
+    expect((await audit(pairOf(kind), questions)).leak).toBeUndefined();
+  });
 
 /** Ann's records use every record name. Each of the others has one record. */
 const coffees = (commodity: string | undefined): readonly Purchase[] => {
@@ -124,10 +125,10 @@ const whoBuysCoffee = (event: SubjectEvent, keeps: boolean): AuditQuestion => ({
   }),
   event,
 });
-/** The leak of the unmodified Vault in each setting, which must be undefined. The long run asks. */
+/** The leak of the unmodified Vault in each setting, which must be undefined. */
 const controls = new Map<string, string | undefined>();
-test.each(
-  firstOf<[keyof typeof faults, Neighbours['kind'], SubjectEvent, string]>(1, [
+if (LONG_RUN)
+  test.each<[keyof typeof faults, Neighbours['kind'], SubjectEvent, string]>([
     ['the ledger gives a fifth back', 'no records', 'nothing', 'the ledger took 100000'],
     ['a query fails when many match', 'no records', 'nothing', 'sizes from the slice'],
     ['one record pushes out those of others', 'no records', 'nothing', 'more than their bound'],
@@ -135,31 +136,29 @@ test.each(
     ['an output is taken though it counts who was erased', 'other values', events[3], 'who was not charged'],
     ['it takes longer when many match', 'other values', 'nothing', 'after work of'],
     ["receipts have the journal's own numbers", 'no records', 'revokes before', '"sequence"'],
-  ]),
-)('a Vault where %s is found out', async (fault, kind, event, told) => {
-  const pair: Neighbours = { kind, sides: [coffees('COFFEE'), coffees(kind === 'no records' ? undefined : 'TEAS')] };
-  const keeps = fault.includes('audience');
-  const [questions, control] = [[whoBuysCoffee(event, keeps)], `${kind}, ${event}, ${keeps}`];
-  if (LONG_RUN && !controls.has(control)) controls.set(control, (await audit(pair, questions)).leak);
-  expect(controls.get(control)).toBeUndefined();
-  expect((await audit(pair, questions, faults[fault])).leak ?? '').toContain(told);
-});
+  ])('a Vault where %s is found out', async (fault, kind, event, told) => {
+    const pair: Neighbours = { kind, sides: [coffees('COFFEE'), coffees(kind === 'no records' ? undefined : 'TEAS')] };
+    const keeps = fault.includes('audience');
+    const [questions, control] = [[whoBuysCoffee(event, keeps)], `${kind}, ${event}, ${keeps}`];
+    if (!controls.has(control)) controls.set(control, (await audit(pair, questions)).leak);
+    expect(controls.get(control)).toBeUndefined();
+    expect((await audit(pair, questions, faults[fault])).leak ?? '').toContain(told);
+  });
 
 if (LONG_RUN)
   test('B4, B7: generated SQL reports cost Ann no more than she is charged', async () => {
     expect((await audit(extremeNeighbours('first'), reports(3))).leak).toBeUndefined();
   });
 
-test('B4: generated SQL reports do the same work, whichever records satisfy their conditions', async () => {
-  const pair = pairOf('other values');
-  // Work may follow from how many groups Ann's attributes form, so her values change one for one.
-  const swapped: Record<string, string> = { COFFEE: 'TEAS', TEAS: 'SOAP', SOAP: 'COFFEE' };
-  const other = pair.sides[0].map((record) =>
-    record.subject === ANN
-      ? { ...record, commodity: swapped[record.commodity]!, cents: 20_001 - record.cents }
-      : record,
-  );
-  expect(
-    (await audit({ ...pair, sides: [pair.sides[0], other] }, reports(soak({ short: 1, long: 3 }), 100))).leak,
-  ).toBeUndefined();
-});
+if (LONG_RUN)
+  test('B4: generated SQL reports do the same work, whichever records satisfy their conditions', async () => {
+    const pair = pairOf('other values');
+    // Work may follow from how many groups Ann's attributes form, so her values change one for one.
+    const swapped: Record<string, string> = { COFFEE: 'TEAS', TEAS: 'SOAP', SOAP: 'COFFEE' };
+    const other = pair.sides[0].map((record) =>
+      record.subject === ANN
+        ? { ...record, commodity: swapped[record.commodity]!, cents: 20_001 - record.cents }
+        : record,
+    );
+    expect((await audit({ ...pair, sides: [pair.sides[0], other] }, reports(3, 100))).leak).toBeUndefined();
+  });

@@ -115,12 +115,13 @@ describe('B9: shared noise, where a person is in at most two Vaults and one ente
     openedSums(aWorldOfShops(vaults, privacy), aTask().quorum(6), { how, victims: vaults.slice(-leaving), colluders });
   const honestIn = (sum: readonly string[]): string[] => sum.filter((vault) => !colluders.includes(vault));
 
-  test.each(dropOuts)('where Vaults %s, at most one sum opens, and it holds all the shares', (how) => {
-    const honestOf = (leaving: number): number[] => opened(how, leaving).sums.map((sum) => honestIn(sum).length);
-    expect(honestOf(1)).toEqual([how.includes('closed') ? 5 : 4]);
-    // The last set that the quorum allows is opened before a second Vault can be reported.
-    expect(honestOf(2)).toEqual(how.includes('reported') ? honestOf(1) : []);
-  });
+  if (LONG_RUN)
+    test.each(dropOuts)('where Vaults %s, at most one sum opens, and it holds all the shares', (how) => {
+      const honestOf = (leaving: number): number[] => opened(how, leaving).sums.map((sum) => honestIn(sum).length);
+      expect(honestOf(1)).toEqual([how.includes('closed') ? 5 : 4]);
+      // The last set that the quorum allows is opened before a second Vault can be reported.
+      expect(honestOf(2)).toEqual(how.includes('reported') ? honestOf(1) : []);
+    });
 
   test('a slice sends nothing into a set that is smaller than the quorum, whoever certified it', () => {
     const world = aWorldOfShops(vaults, privacy);

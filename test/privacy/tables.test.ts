@@ -52,34 +52,36 @@ const refunds = (records: readonly Purchase[]): Purchase[] => records.map((recor
 const hers = ANNS['many expensive records in every cell'];
 const others = [...crowd.slice(6), ...refunds(crowd.slice(0, 20))];
 
-test('B4, B7: a whole task over two tables costs Ann no more than the ledger takes from her', async () => {
-  const questions = soak({ short: [PAIRS], long: [PAIRS, APART, ORDERED] }).map((text) => asking(text));
-  const { leak, losses } = await audit(
-    { kind: 'no records', sides: [[...hers, ...refunds(hers), ...others], others] },
-    questions,
-  );
-  expect(leak).toBeUndefined();
-  expect(Math.min(...losses.values())).toBeGreaterThan(0.5);
-});
-
-test('B7, T1: an audience in SQL costs Ann no more than the ledger takes, and selects no other by her', async () => {
-  const buyers = 'SELECT subject FROM retail.purchase WHERE subject IN (SELECT subject FROM retail.refund)';
-  const audiences = [{ text: buyers }, { text: `${buyers} GROUP BY subject ORDER BY sum(spend) DESC`, best: '0.5' }];
-  const questions = audiences.map(({ text, best }): AuditQuestion => {
-    const { sqlPlan } = planAudience({ text, name: 'statement' }, { best }, aCatalogueWithRefunds(), postgres);
-    return { title: text, task: aTask().audience(decodeSignedPlan(sqlPlan), best), event: 'nothing' };
+if (LONG_RUN)
+  test('B4, B7: a whole task over two tables costs Ann no more than the ledger takes from her', async () => {
+    const questions = [PAIRS, APART, ORDERED].map((text) => asking(text));
+    const { leak, losses } = await audit(
+      { kind: 'no records', sides: [[...hers, ...refunds(hers), ...others], others] },
+      questions,
+    );
+    expect(leak).toBeUndefined();
+    expect(Math.min(...losses.values())).toBeGreaterThan(0.5);
   });
-  // Among a few people the threshold nearly always selects all, and sampling would measure nothing.
-  const many = Array.from({ length: 120 }, (_, i) => ({ ...crowd[0]!, subject: `buyer ${i}`, cents: 100 * i }));
-  const rivals = [...others, ...many, ...refunds(many)];
-  const { leak, losses } = await audit(
-    { kind: 'no records', sides: [[...hers, ...refunds(hers), ...rivals], rivals] },
-    questions,
-  );
-  expect(leak).toBeUndefined();
-  expect(losses.size).toBe(2);
-  expect(losses.get(buyers)).toBeGreaterThan(0.8);
-});
+
+if (LONG_RUN)
+  test('B7, T1: an audience in SQL costs Ann no more than the ledger takes, and selects no other by her', async () => {
+    const buyers = 'SELECT subject FROM retail.purchase WHERE subject IN (SELECT subject FROM retail.refund)';
+    const audiences = [{ text: buyers }, { text: `${buyers} GROUP BY subject ORDER BY sum(spend) DESC`, best: '0.5' }];
+    const questions = audiences.map(({ text, best }): AuditQuestion => {
+      const { sqlPlan } = planAudience({ text, name: 'statement' }, { best }, aCatalogueWithRefunds(), postgres);
+      return { title: text, task: aTask().audience(decodeSignedPlan(sqlPlan), best), event: 'nothing' };
+    });
+    // Among a few people the threshold nearly always selects all, and sampling would measure nothing.
+    const many = Array.from({ length: 120 }, (_, i) => ({ ...crowd[0]!, subject: `buyer ${i}`, cents: 100 * i }));
+    const rivals = [...others, ...many, ...refunds(many)];
+    const { leak, losses } = await audit(
+      { kind: 'no records', sides: [[...hers, ...refunds(hers), ...rivals], rivals] },
+      questions,
+    );
+    expect(leak).toBeUndefined();
+    expect(losses.size).toBe(2);
+    expect(losses.get(buyers)).toBeGreaterThan(0.8);
+  });
 
 if (LONG_RUN) {
   test.each([

@@ -2,27 +2,35 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { tryRun } from '../../scripts/host/run.ts';
 import { repository } from '../demo/folders.ts';
 import { pythonEnvironment } from './environment.ts';
 
 const FOLDER = 'python/tests';
-const names = readdirSync(join(repository, FOLDER))
+/** These plan and answer SQL in the plugin, which takes most of the time. */
+const SLOW = /test_the_notebook_tries|test_a_trial_fits/;
+const all = readdirSync(join(repository, FOLDER))
   .filter((file) => /^test_\w+\.py$/.test(file))
   .flatMap((file) =>
     [...readFileSync(join(repository, FOLDER, file), 'utf8').matchAll(/^def (test_\w+)/gm)].map(
       ([, name]) => `${file}::${name}`,
     ),
   );
+const names = soak({ short: all.filter((name) => !SLOW.test(name)), long: all });
 
 let printed: string;
 beforeAll(async () => {
   const env = await pythonEnvironment(join(repository, 'cli/src/main.ts'));
-  const { stdout, stderr } = await tryRun('python3', ['-m', 'pytest', '--quiet', '--color=no', '-rA'], {
-    cwd: repository,
-    env,
-    timeoutMs: 500_000,
-  });
+  const { stdout, stderr } = await tryRun(
+    'python3',
+    ['-m', 'pytest', '--quiet', '--color=no', '-rA', ...names.map((name) => `${FOLDER}/${name}`)],
+    {
+      cwd: repository,
+      env,
+      timeoutMs: 500_000,
+    },
+  );
   printed = stdout + stderr;
 });
 

@@ -18,6 +18,7 @@ import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { nameQuoter } from '@scs/client/internal/sql/names.ts';
 import { TaskTerms } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { LocalGroup, LocalRunner } from '@scs/trial';
@@ -63,20 +64,21 @@ const BY_BRAND = 'SELECT brand, sum(spend) AS cents FROM purchase GROUP BY 1 ORD
 const HOUSEHOLDS = 'SELECT count(DISTINCT subject) AS households FROM purchase';
 
 describe('Tasks and budget', () => {
-  test('sixteen statements take one Task for bounds and one for answers, within one budget', async () => {
-    const vaults = newVaults();
-    const { statements } = await asked(
-      vaults,
-      recipes()
-        .map(({ sql }) => sql)
-        .join('\n'),
-      { rho: 0.5 },
-    );
-    expect(statements).toHaveLength(16);
-    expect(purposes(vaults)).toEqual(['bounds', 'answer']);
-    expect(spent(vaults)).toBeLessThanOrEqual(0.5);
-    expect(spent(vaults)).toBeGreaterThan(0.499);
-  });
+  if (LONG_RUN)
+    test('sixteen statements take one Task for bounds and one for answers, within one budget', async () => {
+      const vaults = newVaults();
+      const { statements } = await asked(
+        vaults,
+        recipes()
+          .map(({ sql }) => sql)
+          .join('\n'),
+        { rho: 0.5 },
+      );
+      expect(statements).toHaveLength(16);
+      expect(purposes(vaults)).toEqual(['bounds', 'answer']);
+      expect(spent(vaults)).toBeLessThanOrEqual(0.5);
+      expect(spent(vaults)).toBeGreaterThan(0.499);
+    });
 
   test('no bound is sought where it follows from the statement, or is given', async () => {
     const vaults = newVaults();
@@ -170,51 +172,53 @@ describe('intervals hold the truth in at least 94 of 100 runs', () => {
     'sum(quantity)': 25,
   };
 
-  test.each([
-    ['a count', 'count(*)', 12],
-    ['a sum', 'sum(spend)', 12],
-    ['a mean', 'avg(spend)', 12],
-    ['a deviation', 'stddev(spend)', 12],
-    ['a median', 'percentile_cont(0.5) WITHIN GROUP (ORDER BY spend)', 1],
-    ['a ratio', 'sum(spend) / sum(quantity)', 8],
-    ['a change', 'sum(spend) - lag(sum(spend), 1, 0) OVER (ORDER BY category, department, age_band)', 3],
-  ])('%s', async (_, measure, runs) => {
-    const text = `SELECT category, department, age_band, ${measure} FROM purchase WHERE ${CELLS} ORDER BY 1, 2, 3`;
-    const { sums } = planReport({ text, name: 'report' }, catalogue, postgres).statements[0]!.aggregates[0]!;
-    const bounds = new Map(Object.entries(BOUNDS).filter(([name]) => sums.some(({ label }) => label === name)));
-    const { rows: truth } = await reference.rows(text);
-    const intervals = [];
-    for (let seed = 0; seed < runs; seed++) {
-      const { rows } = (await asked(newVaults(seed), text, { rho: 20, maxRho: 20, bounds })).statements[0]!.result;
-      expect(rows).toHaveLength(truth.length);
-      intervals.push(...rows.map((row, i) => ({ ...row[3]!.interval!, truth: Number(truth[i]![3]) })));
-    }
-    const covered =
-      intervals.filter(({ low, high, truth: value }) => low <= value && value <= high).length / intervals.length;
-    expect(covered).toBeGreaterThanOrEqual(0.94);
-    expect(intervals.filter(({ low, high }) => Number.isFinite(high - low)).length).toBeGreaterThan(
-      0.9 * intervals.length,
-    );
-  });
+  if (LONG_RUN)
+    test.each([
+      ['a count', 'count(*)', 12],
+      ['a sum', 'sum(spend)', 12],
+      ['a mean', 'avg(spend)', 12],
+      ['a deviation', 'stddev(spend)', 12],
+      ['a median', 'percentile_cont(0.5) WITHIN GROUP (ORDER BY spend)', 1],
+      ['a ratio', 'sum(spend) / sum(quantity)', 8],
+      ['a change', 'sum(spend) - lag(sum(spend), 1, 0) OVER (ORDER BY category, department, age_band)', 3],
+    ])('%s', async (_, measure, runs) => {
+      const text = `SELECT category, department, age_band, ${measure} FROM purchase WHERE ${CELLS} ORDER BY 1, 2, 3`;
+      const { sums } = planReport({ text, name: 'report' }, catalogue, postgres).statements[0]!.aggregates[0]!;
+      const bounds = new Map(Object.entries(BOUNDS).filter(([name]) => sums.some(({ label }) => label === name)));
+      const { rows: truth } = await reference.rows(text);
+      const intervals = [];
+      for (let seed = 0; seed < runs; seed++) {
+        const { rows } = (await asked(newVaults(seed), text, { rho: 20, maxRho: 20, bounds })).statements[0]!.result;
+        expect(rows).toHaveLength(truth.length);
+        intervals.push(...rows.map((row, i) => ({ ...row[3]!.interval!, truth: Number(truth[i]![3]) })));
+      }
+      const covered =
+        intervals.filter(({ low, high, truth: value }) => low <= value && value <= high).length / intervals.length;
+      expect(covered).toBeGreaterThanOrEqual(0.94);
+      expect(intervals.filter(({ low, high }) => Number.isFinite(high - low)).length).toBeGreaterThan(
+        0.9 * intervals.length,
+      );
+    });
 
   // The cells of a group are nearly equal, which is the hardest case for these.
-  test('the total, the largest, the smallest and a count of cells', async () => {
-    const text = `SELECT department, age_band, sum(n), max(n), min(n), count(*) FILTER (WHERE n > 105)
+  if (LONG_RUN)
+    test('the total, the largest, the smallest and a count of cells', async () => {
+      const text = `SELECT department, age_band, sum(n), max(n), min(n), count(*) FILTER (WHERE n > 105)
       FROM (SELECT department, age_band, count(DISTINCT subject) AS n FROM purchase WHERE ${CELLS}) cells
       GROUP BY 1, 2 ORDER BY 1, 2`;
-    const { rows: truth } = await reference.rows(text);
-    const rows = [];
-    for (let seed = 0; seed < 10; seed++)
-      rows.push(...(await asked(newVaults(seed), text, { rho: 2, maxRho: 2 })).statements[0]!.result.rows);
-    expect(rows).toHaveLength(10 * truth.length);
-    for (const column of [2, 3, 4, 5]) {
-      const held = rows.filter((row, i) => {
-        const [{ low, high }, value] = [row[column]!.interval!, Number(truth[i % truth.length]![column])];
-        return low <= value && value <= high;
-      });
-      expect(held.length / rows.length, `column ${column}`).toBeGreaterThanOrEqual(0.94);
-    }
-  });
+      const { rows: truth } = await reference.rows(text);
+      const rows = [];
+      for (let seed = 0; seed < 10; seed++)
+        rows.push(...(await asked(newVaults(seed), text, { rho: 2, maxRho: 2 })).statements[0]!.result.rows);
+      expect(rows).toHaveLength(10 * truth.length);
+      for (const column of [2, 3, 4, 5]) {
+        const held = rows.filter((row, i) => {
+          const [{ low, high }, value] = [row[column]!.interval!, Number(truth[i % truth.length]![column])];
+          return low <= value && value <= high;
+        });
+        expect(held.length / rows.length, `column ${column}`).toBeGreaterThanOrEqual(0.94);
+      }
+    });
 });
 
 describe('computed numbers', () => {

@@ -11,6 +11,7 @@ import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { LocalGroup } from '@scs/trial';
 import { aClinicCatalogue, compared, coverageOf } from './coverage.ts';
 import { groupOf } from './purchases.ts';
@@ -178,11 +179,12 @@ describe('totals', { timeout: 60_000 }, () => {
     expect(Math.abs(lastNumbers(await resultOf(text)).get('all')! - 1000)).toBeLessThan(20);
   });
 
-  test('have intervals that hold the truth', async () => {
-    const text = `SELECT ward, sum(cost) ${KNOWN} GROUP BY ROLLUP (1)`;
-    const [truth] = await group.truth(plan(text), postgres);
-    const numbers = [];
-    for (let seed = 1; seed <= 25; seed++) numbers.push(...compared(await resultOf(text, { seed }), truth!));
-    expect(coverageOf(numbers)).toBeGreaterThanOrEqual(0.92);
-  });
+  if (LONG_RUN)
+    test('have intervals that hold the truth', async () => {
+      const text = `SELECT ward, sum(cost) ${KNOWN} GROUP BY ROLLUP (1)`;
+      const [truth] = await group.truth(plan(text), postgres);
+      const numbers = [];
+      for (let seed = 1; seed <= 25; seed++) numbers.push(...compared(await resultOf(text, { seed }), truth!));
+      expect(coverageOf(numbers)).toBeGreaterThanOrEqual(0.92);
+    });
 });

@@ -18,6 +18,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { tablesOf } from '@scs/protocol/sql';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { groupOf, seededRandom } from './purchases.ts';
 
 const inExamples = (file: string): string => join(import.meta.dirname, '../../examples', file);
@@ -57,56 +58,58 @@ const asked = async (text: string, seed = 1) => {
 
 const holds = ({ low, high }: Pick<Estimate, 'low' | 'high'>, truth: number): boolean => low <= truth && truth <= high;
 
-test("the hospitals' table is one Task, and its differences hold the population's", async () => {
-  const verdicts: boolean[] = [];
-  for (let seed = 1; seed <= 8; seed++) {
-    const { rows, requests, intervalsCover, notes } = await asked(COHORT, seed);
-    const cell = (name: string, column: string) =>
-      rows.find((row) => row['characteristic'] === name)![column] as Estimate;
-    expect([requests.length, intervalsCover]).toEqual([1, 'mixed']);
-    expect(notes.join()).toMatch(/sample_avg and sample_median hold the error of sampling .* others leave out/);
-    expect(cell('patients', 'died').value).toBeCloseTo(300, -1);
-    expect(Math.abs(cell('age SD', 'survived').value - 14.7)).toBeLessThan(1);
-    expect(cell('age mean', 'difference').low).toBeGreaterThan(6);
-    verdicts.push(...Object.entries(DIFFERENCES).map(([name, truth]) => holds(cell(name, 'difference'), truth)));
-  }
-  expect(verdicts.filter(Boolean).length).toBeGreaterThanOrEqual(29);
-});
+if (LONG_RUN)
+  test("the hospitals' table is one Task, and its differences hold the population's", async () => {
+    const verdicts: boolean[] = [];
+    for (let seed = 1; seed <= 8; seed++) {
+      const { rows, requests, intervalsCover, notes } = await asked(COHORT, seed);
+      const cell = (name: string, column: string) =>
+        rows.find((row) => row['characteristic'] === name)![column] as Estimate;
+      expect([requests.length, intervalsCover]).toEqual([1, 'mixed']);
+      expect(notes.join()).toMatch(/sample_avg and sample_median hold the error of sampling .* others leave out/);
+      expect(cell('patients', 'died').value).toBeCloseTo(300, -1);
+      expect(Math.abs(cell('age SD', 'survived').value - 14.7)).toBeLessThan(1);
+      expect(cell('age mean', 'difference').low).toBeGreaterThan(6);
+      verdicts.push(...Object.entries(DIFFERENCES).map(([name, truth]) => holds(cell(name, 'difference'), truth)));
+    }
+    expect(verdicts.filter(Boolean).length).toBeGreaterThanOrEqual(29);
+  });
 
-test.each`
-  sample       | deviation | least   | most
-  ${true}      | ${0.1}    | ${0.93} | ${1}
-  ${true}      | ${2}      | ${0.93} | ${1}
-  ${undefined} | ${0.1}    | ${0}    | ${0.85}
-`(
-  'a difference of medians covers from $least to $most, with sample $sample and noise $deviation',
-  ({ sample, deviation, least, most }) => {
-    const normal = seededNormal(1);
-    const { int } = seededRandom(1);
-    const edges = Array.from({ length: 51 }, (_, i) => i);
-    const measure = {
-      statistic: { kind: 'quantile', fraction: 0.5, edges, whole: false, sample },
-      sums: [0],
-      type: 'float8',
-      whole: false,
-    } as const;
-    const aMedian = (seed: number) => {
-      const values = edges.slice(1).map(() => deviation * normal());
-      for (let person = 0; person < 150; person++) values[int(0, 49)]!++;
-      const noised = { values, deviation };
-      return noisedValue(measure, [{ ...noisedSum(noised, seed), noised }], 0, seed);
-    };
-    const verdicts = Array.from({ length: 200 }, (_, run) => {
-      const a = aMedian(2 * run);
-      const b = aMedian(2 * run + 1);
-      const draws = b.draws().map((draw, i) => draw - a.draws()[i]!);
-      return holds(intervalAround(b.value - a.value, draws), 0);
-    });
-    const coverage = verdicts.filter(Boolean).length / verdicts.length;
-    expect(coverage).toBeGreaterThanOrEqual(least);
-    expect(coverage).toBeLessThanOrEqual(most);
-  },
-);
+if (LONG_RUN)
+  test.each`
+    sample       | deviation | least   | most
+    ${true}      | ${0.1}    | ${0.93} | ${1}
+    ${true}      | ${2}      | ${0.93} | ${1}
+    ${undefined} | ${0.1}    | ${0}    | ${0.85}
+  `(
+    'a difference of medians covers from $least to $most, with sample $sample and noise $deviation',
+    ({ sample, deviation, least, most }) => {
+      const normal = seededNormal(1);
+      const { int } = seededRandom(1);
+      const edges = Array.from({ length: 51 }, (_, i) => i);
+      const measure = {
+        statistic: { kind: 'quantile', fraction: 0.5, edges, whole: false, sample },
+        sums: [0],
+        type: 'float8',
+        whole: false,
+      } as const;
+      const aMedian = (seed: number) => {
+        const values = edges.slice(1).map(() => deviation * normal());
+        for (let person = 0; person < 150; person++) values[int(0, 49)]!++;
+        const noised = { values, deviation };
+        return noisedValue(measure, [{ ...noisedSum(noised, seed), noised }], 0, seed);
+      };
+      const verdicts = Array.from({ length: 200 }, (_, run) => {
+        const a = aMedian(2 * run);
+        const b = aMedian(2 * run + 1);
+        const draws = b.draws().map((draw, i) => draw - a.draws()[i]!);
+        return holds(intervalAround(b.value - a.value, draws), 0);
+      });
+      const coverage = verdicts.filter(Boolean).length / verdicts.length;
+      expect(coverage).toBeGreaterThanOrEqual(least);
+      expect(coverage).toBeLessThanOrEqual(most);
+    },
+  );
 
 test('new cohort writes a table of the columns that fit, which can be asked as it is', async () => {
   const { out } = await symphony(['new', 'cohort', '--catalogue', TABLES]);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Policy } from '@scs/protocol/governance';
 import { readAnswers } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { BRAND, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql.ts';
 import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
@@ -142,27 +143,28 @@ describe('noise', () => {
       sharedNoise: { minimumColluding: 1 },
     }));
 
-  test.each([
-    { privacy: {}, setting: { draws: 5, threshold: 30 } },
-    { privacy: { vaultsPerPerson: 1, colludingEnterprises: 1 }, setting: { draws: 1.25, threshold: 10 } },
-  ])('has the variance of $setting.draws Vaults under $privacy', async ({ privacy, setting }) => {
-    const group = groupOf(sharing(), privacy);
-    expect(group.settingOf(reportOf(PEOPLE))).toEqual(setting);
-    const rho = 0.02;
-    const seeds = 400;
-    const runner = group.runner();
-    await ask(await prepare(reportOf(PEOPLE), { rho, maxRho: rho, fresh: false }, setting, runner), runner, postgres);
-    for (const noise of [true, 'normal'] as const) {
-      let squares = 0;
-      for (let seed = 0; seed < seeds; seed++) {
-        const release = await group.runner({ seed, noise }).run(runner.requests[0]!);
-        squares += (readAnswers(release.plan, release)[0]!.sums[0]!.values[0]! - 100) ** 2;
+  if (LONG_RUN)
+    test.each([
+      { privacy: {}, setting: { draws: 5, threshold: 30 } },
+      { privacy: { vaultsPerPerson: 1, colludingEnterprises: 1 }, setting: { draws: 1.25, threshold: 10 } },
+    ])('has the variance of $setting.draws Vaults under $privacy', async ({ privacy, setting }) => {
+      const group = groupOf(sharing(), privacy);
+      expect(group.settingOf(reportOf(PEOPLE))).toEqual(setting);
+      const rho = 0.02;
+      const seeds = 400;
+      const runner = group.runner();
+      await ask(await prepare(reportOf(PEOPLE), { rho, maxRho: rho, fresh: false }, setting, runner), runner, postgres);
+      for (const noise of [true, 'normal'] as const) {
+        let squares = 0;
+        for (let seed = 0; seed < seeds; seed++) {
+          const release = await group.runner({ seed, noise }).run(runner.requests[0]!);
+          squares += (readAnswers(release.plan, release)[0]!.sums[0]!.values[0]! - 100) ** 2;
+        }
+        const ratio = squares / seeds / (setting.draws / (2 * rho));
+        expect(ratio).toBeGreaterThan(0.8);
+        expect(ratio).toBeLessThan(1.25);
       }
-      const ratio = squares / seeds / (setting.draws / (2 * rho));
-      expect(ratio).toBeGreaterThan(0.8);
-      expect(ratio).toBeLessThan(1.25);
-    }
-  });
+    });
 
   test('is drawn again without reading the records, also for another budget', async () => {
     const snapshot = await snapshotOfRows(catalogue, buyers(100, 'usual', 'COFFEE', 256));

@@ -5,6 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { mountedCredentials, PART_BYTES, S3Bucket } from '@scs/runtime/cloud';
 import { KmsSource } from './keys/kms-source.ts';
 import { BadDay, cutOff, halfAnAnswer, kmsError, s3Error, type ProxiedRequest } from './testing/bad-day.ts';
@@ -50,31 +51,33 @@ const large = async function* (): AsyncGenerator<Uint8Array, void> {
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
 
 describe('a bucket', () => {
-  test.each([
-    ['an error in an answer of 200', s3Error(200, 'InternalError')],
-    ['an error in an answer of 200, with more behind it', s3Error(200, 'InternalError', 'late', '\n')],
-    ['nothing but 200', s3Error(200, '')],
-  ])('an upload that ends with %s has failed', async (_what, answer) => {
-    day.on(completing, answer);
-    await expect(bucket().put('large', large())).rejects.toMatchObject({
-      code: expect.stringMatching(/CloudUnavailable|CloudMissing/) as unknown,
+  if (LONG_RUN)
+    test.each([
+      ['an error in an answer of 200', s3Error(200, 'InternalError')],
+      ['an error in an answer of 200, with more behind it', s3Error(200, 'InternalError', 'late', '\n')],
+      ['nothing but 200', s3Error(200, '')],
+    ])('an upload that ends with %s has failed', async (_what, answer) => {
+      day.on(completing, answer);
+      await expect(bucket().put('large', large())).rejects.toMatchObject({
+        code: expect.stringMatching(/CloudUnavailable|CloudMissing/) as unknown,
+      });
+      day.over();
+      await expect(bucket().stat('large')).rejects.toMatchObject({ code: 'CloudMissing' });
     });
-    day.over();
-    await expect(bucket().stat('large')).rejects.toMatchObject({ code: 'CloudMissing' });
-  });
 
-  test('an upload that is cut off goes on; one whose content breaks off leaves nothing', async () => {
-    day.on(({ url }) => url.includes('partNumber=2'), cutOff, 1);
-    await bucket().put('cut', large());
-    expect(await bucket().stat('cut')).toMatchObject({ bytes: LARGE });
-    const broken = async function* () {
-      yield* large();
-      throw new Error('the disk broke');
-    };
-    await expect(bucket().put('broken', broken())).rejects.toMatchObject({ code: 'CloudUnavailable' });
-    await expect(bucket().stat('broken')).rejects.toMatchObject({ code: 'CloudMissing' });
-    expect(day.asked.some(({ method, url }) => method === 'DELETE' && url.includes('uploadId='))).toBe(true);
-  });
+  if (LONG_RUN)
+    test('an upload that is cut off goes on; one whose content breaks off leaves nothing', async () => {
+      day.on(({ url }) => url.includes('partNumber=2'), cutOff, 1);
+      await bucket().put('cut', large());
+      expect(await bucket().stat('cut')).toMatchObject({ bytes: LARGE });
+      const broken = async function* () {
+        yield* large();
+        throw new Error('the disk broke');
+      };
+      await expect(bucket().put('broken', broken())).rejects.toMatchObject({ code: 'CloudUnavailable' });
+      await expect(bucket().stat('broken')).rejects.toMatchObject({ code: 'CloudMissing' });
+      expect(day.asked.some(({ method, url }) => method === 'DELETE' && url.includes('uploadId='))).toBe(true);
+    });
 
   test('half an answer is read again; it is never taken for the whole', async () => {
     await bucket().put('text', [bytes('all of it')]);

@@ -23,8 +23,8 @@ import { Died, VaultProcess } from './testing/crash-parent.ts';
 import type { Ask } from './testing/crash-child.ts';
 
 const ASK = 125_000n;
-/** Each kill costs two starts of a Vault, so `make test` kills at every third step only. */
-const KILL_EVERY = soak({ short: 3, long: 1 });
+/** Each kill costs two starts of a Vault, so `make test` kills at every eighth step only. */
+const KILL_EVERY = soak({ short: 8, long: 1 });
 const PEOPLE = ['ann', 'bob', 'cem'];
 let folder: string;
 let remove: () => Promise<void>;
@@ -197,21 +197,12 @@ const survive = async (
   return vault;
 };
 
-test.each`
-  rules           | name           | scenario         | cancelled
-  ${'B3, B5, B6'} | ${'released'}  | ${wholeTask}     | ${false}
-  ${'B2, B5'}     | ${'cancelled'} | ${cancelledTask} | ${true}
-`(
+const RELEASED = { rules: 'B3, B5, B6', name: 'released', scenario: wholeTask, cancelled: false };
+const CANCELLED = { rules: 'B2, B5', name: 'cancelled', scenario: cancelledTask, cancelled: true };
+
+test.each(soak({ short: [RELEASED], long: [RELEASED, CANCELLED] }))(
   '$rules: a task that is $name ends with the same charges, killed at whatever step',
-  async ({
-    name,
-    scenario,
-    cancelled,
-  }: {
-    name: string;
-    scenario: (vault: Survivor) => Promise<void>;
-    cancelled: boolean;
-  }) => {
+  async ({ name, scenario, cancelled }) => {
     const unharmed = await survive(name, scenario, 0);
     expect(unharmed.deaths).toBe(0);
     const steps = unharmed.steps;

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SubjectSet, type SnapshotInput } from '@scs/protocol/task';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { GrpcClient, VaultNode } from '@scs/proto';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
@@ -139,28 +140,29 @@ test('C2: during a hold a revocation waits, so the output is stored first and th
   expect(await revoked).toMatchObject({ task: uid });
 });
 
-test('drain: a call in hand ends, a new one is refused, and then the server is gone', async () => {
-  const enclave = await SliceEnclave.start(masters.world.genesisDigest);
-  masters.world.block(enclave.ready(uid));
-  const client = clientOf('alder');
-  const { input } = await enclave.receive(
-    client.openSlice({ task: uid, sealKey: enclave.sealKey, readsRanges: true }),
-    masters.world.task(uid).envelope!,
-  );
-  const { output: _, ...request } = await enclave.compute(uid, input as SnapshotInput, [1n, 2n, 3n]);
-  const stored = Promise.withResolvers<void>();
-  const decided = Promise.withResolvers<void>();
-  const submit = masters.submit.bind(masters);
-  masters.submit = async (command) => {
-    stored.resolve();
-    await decided.promise;
-    return submit(command);
-  };
-  const release = client.release(request);
-  await stored.promise;
-  const closed = server.close();
-  await expect(clientOf('alder').health({})).rejects.toMatchObject({ code: 14 });
-  decided.resolve();
-  expect(await release).toMatchObject({ code: '', height: masters.world.height });
-  await closed;
-});
+if (LONG_RUN)
+  test('drain: a call in hand ends, a new one is refused, and then the server is gone', async () => {
+    const enclave = await SliceEnclave.start(masters.world.genesisDigest);
+    masters.world.block(enclave.ready(uid));
+    const client = clientOf('alder');
+    const { input } = await enclave.receive(
+      client.openSlice({ task: uid, sealKey: enclave.sealKey, readsRanges: true }),
+      masters.world.task(uid).envelope!,
+    );
+    const { output: _, ...request } = await enclave.compute(uid, input as SnapshotInput, [1n, 2n, 3n]);
+    const stored = Promise.withResolvers<void>();
+    const decided = Promise.withResolvers<void>();
+    const submit = masters.submit.bind(masters);
+    masters.submit = async (command) => {
+      stored.resolve();
+      await decided.promise;
+      return submit(command);
+    };
+    const release = client.release(request);
+    await stored.promise;
+    const closed = server.close();
+    await expect(clientOf('alder').health({})).rejects.toMatchObject({ code: 14 });
+    decided.resolve();
+    expect(await release).toMatchObject({ code: '', height: masters.world.height });
+    await closed;
+  });

@@ -3,6 +3,7 @@ import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { aCatalogue, aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { httpfsExtension } from '../scripts/fetch-extensions.ts';
 import { makeBackup, timeOfBackup } from './backup/backup.ts';
@@ -96,23 +97,24 @@ test('B8: without spec.journal, an older volume catches up, also after the copy 
   await expect(start()).rejects.toMatchObject({ code: 'JournalLost' });
 });
 
-test('B8: a restore that fails leaves the Vault as it was, and one that works is served once', async () => {
-  await askToRestore('first', '20200101T000000Z');
-  expect((await start()).lastRestore?.error).toBe(
-    `BackupMissing: there is no backup 20200101T000000Z; the newest are ${backup}`,
-  );
-  expect(await subjects()).toEqual(['ann', 'bob', 'dee']);
-  await askToRestore('second');
-  const { store, lastRestore } = await start();
-  expect([lastRestore, await subjects(), await consenting()]).toEqual([
-    { request: 'second', backup },
-    ['ann', 'bob'],
-    ['ann'],
-  ]);
-  await fill(store, [bought('eve')], []);
-  await start();
-  expect(await subjects()).toEqual(['ann', 'bob', 'eve']);
-});
+if (LONG_RUN)
+  test('B8: a restore that fails leaves the Vault as it was, and one that works is served once', async () => {
+    await askToRestore('first', '20200101T000000Z');
+    expect((await start()).lastRestore?.error).toBe(
+      `BackupMissing: there is no backup 20200101T000000Z; the newest are ${backup}`,
+    );
+    expect(await subjects()).toEqual(['ann', 'bob', 'dee']);
+    await askToRestore('second');
+    const { store, lastRestore } = await start();
+    expect([lastRestore, await subjects(), await consenting()]).toEqual([
+      { request: 'second', backup },
+      ['ann', 'bob'],
+      ['ann'],
+    ]);
+    await fill(store, [bought('eve')], []);
+    await start();
+    expect(await subjects()).toEqual(['ann', 'bob', 'eve']);
+  });
 
 test('B8: an empty volume beside a journal makes no new Vault, and is restored on request', async () => {
   await stop();
@@ -126,41 +128,43 @@ test('B8: an empty volume beside a journal makes no new Vault, and is restored o
   expect(await consenting()).toEqual(['ann']);
 });
 
-test('B8: a lost copy is rebuilt from the volume that the operator vouches for, and from no other', async () => {
-  const rebuildAt = Number((await running!.store.journal()).sequence);
-  await stop();
-  await empty('journal');
-  await askToRestore('first');
-  await expect(start()).rejects.toMatchObject({
-    code: 'JournalLost',
-    message: expect.stringContaining(`rebuildAt to ${rebuildAt}.`) as unknown,
+if (LONG_RUN)
+  test('B8: a lost copy is rebuilt from the volume that the operator vouches for, and from no other', async () => {
+    const rebuildAt = Number((await running!.store.journal()).sequence);
+    await stop();
+    await empty('journal');
+    await askToRestore('first');
+    await expect(start()).rejects.toMatchObject({
+      code: 'JournalLost',
+      message: expect.stringContaining(`rebuildAt to ${rebuildAt}.`) as unknown,
+    });
+    await rm(at('spec/restore.json'));
+    await start({ journal: { rebuildAt } });
+    expect(await consenting()).toEqual(['ann']);
+    await putBack();
+    await empty('journal');
+    await expect(start({ journal: { rebuildAt } })).rejects.toMatchObject({ code: 'JournalLost' });
+    const { store } = await start({ journal: { lost: true } });
+    expect([await consenting(), (await readinessOf(store)).reason]).toEqual([[], 'JournalDeclaredLost']);
   });
-  await rm(at('spec/restore.json'));
-  await start({ journal: { rebuildAt } });
-  expect(await consenting()).toEqual(['ann']);
-  await putBack();
-  await empty('journal');
-  await expect(start({ journal: { rebuildAt } })).rejects.toMatchObject({ code: 'JournalLost' });
-  const { store } = await start({ journal: { lost: true } });
-  expect([await consenting(), (await readinessOf(store)).reason]).toEqual([[], 'JournalDeclaredLost']);
-});
 
-test('B8: a backup that a new key has locked does not count, and is replaced at once', async () => {
-  const config = await configOf();
-  let now = timeOfBackup(backup) + 60_000;
-  const upkeep = new Maintenance({
-    ...running!,
-    manifest: config.manifest,
-    place: backupStorageOf(config),
-    log: silent,
-    now: () => now,
+if (LONG_RUN)
+  test('B8: a backup that a new key has locked does not count, and is replaced at once', async () => {
+    const config = await configOf();
+    let now = timeOfBackup(backup) + 60_000;
+    const upkeep = new Maintenance({
+      ...running!,
+      manifest: config.manifest,
+      place: backupStorageOf(config),
+      log: silent,
+      now: () => now,
+    });
+    await writeFile(at('previous'), 'ab'.repeat(32));
+    await writeFile(at('key'), 'cd'.repeat(32));
+    await upkeep.runDueJobs();
+    expect(Date.parse(upkeep.lastBackupTime!)).toBe(timeOfBackup(backup));
+    await rm(at('previous'));
+    now += 60_000;
+    await upkeep.runDueJobs();
+    expect(Date.parse(upkeep.lastBackupTime!)).toBe(now);
   });
-  await writeFile(at('previous'), 'ab'.repeat(32));
-  await writeFile(at('key'), 'cd'.repeat(32));
-  await upkeep.runDueJobs();
-  expect(Date.parse(upkeep.lastBackupTime!)).toBe(timeOfBackup(backup));
-  await rm(at('previous'));
-  now += 60_000;
-  await upkeep.runDueJobs();
-  expect(Date.parse(upkeep.lastBackupTime!)).toBe(now);
-});

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { TDX_ROOT } from '@scs/protocol/testing/tdx.ts';
 import { AGENT_POLICY, aRelease } from '../testing/a-release.ts';
 import { symphony } from '../testing/cli.ts';
@@ -66,15 +67,16 @@ test.each([
   expect(await measure('--initdata', INITDATA)).toMatchObject({ code: 1, out: '', err: expect.stringContaining(code) });
 });
 
-test('a damaged archive is refused, or gives the true measurement', async () => {
-  const file = at('dist/images/scs-enclave-sidecar.tar');
-  const whole = readFileSync(file);
-  const damaged = fc.asyncProperty(fc.nat(whole.length - 1), fc.option(fc.nat(255)), async (place, byte) => {
-    writeFileSync(file, byte === null ? whole.subarray(0, place) : whole.with(place, byte));
-    const { code, out, err } = await measure();
-    expect(code === 0 ? out : err).toContain(code === 0 ? MEASUREMENT : '(ImageInvalid)');
+if (LONG_RUN)
+  test('a damaged archive is refused, or gives the true measurement', async () => {
+    const file = at('dist/images/scs-enclave-sidecar.tar');
+    const whole = readFileSync(file);
+    const damaged = fc.asyncProperty(fc.nat(whole.length - 1), fc.option(fc.nat(255)), async (place, byte) => {
+      writeFileSync(file, byte === null ? whole.subarray(0, place) : whole.with(place, byte));
+      const { code, out, err } = await measure();
+      expect(code === 0 ? out : err).toContain(code === 0 ? MEASUREMENT : '(ImageInvalid)');
+    });
+    await fc.assert(damaged, { seed: 1, numRuns: 100 });
+    rmSync(file);
+    expect((await measure()).err).toContain(`There is no ${file}`);
   });
-  await fc.assert(damaged, { seed: 1, numRuns: 100 });
-  rmSync(file);
-  expect((await measure()).err).toContain(`There is no ${file}`);
-});

@@ -11,6 +11,7 @@ import { attest, reportData, type Attestation, type EnclaveIdentity } from '@scs
 import { encodeGenesis } from '@scs/protocol/governance';
 import { aGenesis, aPolicy, chipOf } from '@scs/protocol/testing/genesis.ts';
 import { onHardware } from '@scs/protocol/testing/hardware.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { enact } from '@scs/protocol/testing/proposals.ts';
 import { attestTdx, PPID, TDX_ROOT } from '@scs/protocol/testing/tdx.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
@@ -105,30 +106,34 @@ test.each([
   expect(await verify(await simulated(commits[name]), ...REBUILD)).toMatch(sentence);
 });
 
-test.each([
-  ['right', /exit 0: Source: .* gives what they attested. This covers their images/],
-  ['otherExecutor', /exit 1: FAIL source +the attested initdata allows registry.example\/scs-executor@/],
-] as const)('A2: on hardware, from measure through a vote for the commit "%s" to a rebuild', async (name, sentence) => {
-  writeFileSync(at('policy.rego'), AGENT_POLICY);
-  const options = [
-    '--policy',
-    at('policy.rego'),
-    '--registry',
-    'registry.example',
-    '--out',
-    at('initdata.toml'),
-    '-o',
-    'value',
-  ];
-  const { out } = await symphony(['measure', await aRelease(at('dist'), commits[name]), ...options]);
-  const task = await settledTask({
-    genesis: onHardware([TDX_ROOT], [PPID]),
-    prepare: (world) => {
-      enact(world, { kind: 'policy', ...parseAllowOption([out]) });
-      attesting(world, (identity) => attestTdx(reportData(identity), { body: { 184: out.slice(0, 64) } }));
+if (LONG_RUN)
+  test.each([
+    ['right', /exit 0: Source: .* gives what they attested. This covers their images/],
+    ['otherExecutor', /exit 1: FAIL source +the attested initdata allows registry.example\/scs-executor@/],
+  ] as const)(
+    'A2: on hardware, from measure through a vote for the commit "%s" to a rebuild',
+    async (name, sentence) => {
+      writeFileSync(at('policy.rego'), AGENT_POLICY);
+      const options = [
+        '--policy',
+        at('policy.rego'),
+        '--registry',
+        'registry.example',
+        '--out',
+        at('initdata.toml'),
+        '-o',
+        'value',
+      ];
+      const { out } = await symphony(['measure', await aRelease(at('dist'), commits[name]), ...options]);
+      const task = await settledTask({
+        genesis: onHardware([TDX_ROOT], [PPID]),
+        prepare: (world) => {
+          enact(world, { kind: 'policy', ...parseAllowOption([out]) });
+          attesting(world, (identity) => attestTdx(reportData(identity), { body: { 184: out.slice(0, 64) } }));
+        },
+      });
+      expect(await verify(task)).toContain(`commit ${commits[name]}, on the word of two masters (policy version 2)`);
+      expect(await verify(task, ...REBUILD)).toContain('(InitdataMissing)');
+      expect(await verify(task, ...REBUILD, '--initdata', at('initdata.toml'))).toMatch(sentence);
     },
-  });
-  expect(await verify(task)).toContain(`commit ${commits[name]}, on the word of two masters (policy version 2)`);
-  expect(await verify(task, ...REBUILD)).toContain('(InitdataMissing)');
-  expect(await verify(task, ...REBUILD, '--initdata', at('initdata.toml'))).toMatch(sentence);
-});
+  );

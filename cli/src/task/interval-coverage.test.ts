@@ -5,6 +5,7 @@ import { quantileOfHistogram } from '@scs/protocol/privacy';
 import { decodeTaskResult, encodeTaskResult, withQuantileRanges, type TaskResult } from '@scs/protocol/task';
 import { computing } from '@scs/protocol/testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { displayMeasure } from '@scs/client/internal/query/measures.ts';
 import { vectorSums } from '@scs/client/internal/query/vector.ts';
@@ -46,32 +47,33 @@ const quantilePlan = (rank: string, epsilon: string): Plan => {
   const plan = measuring({ kind: 'quantile', rank }, epsilon);
   return { ...plan, measures: plan.measures!.map((measure) => ({ ...measure, grid })) };
 };
-test.each([
-  { name: 'a few in each bin', rank: '0.5', epsilon: '0.1', bins: [30, 30, 30, 30, 30, 30, 30, 30], widest: 8 },
-  {
-    name: 'two humps with nothing between',
-    rank: '0.5',
-    epsilon: '0.5',
-    bins: [0, 500, 0, 0, 0, 0, 502, 0],
-    widest: 6,
-  },
-  { name: 'a thin tail', rank: '0.95', epsilon: '0.3', bins: [200, 100, 50, 20, 10, 8, 6, 6], widest: 6 },
-  { name: 'many subjects', rank: '0.5', epsilon: '0.5', bins: [900, 900, 900, 900, 900, 900, 900, 0], widest: 1 },
-])('a quantile: $name', ({ rank, epsilon, bins, widest }) => {
-  const plan = quantilePlan(rank, epsilon);
-  const exact = bins.map(BigInt);
-  const wanted = { numerator: BigInt(Number(rank) * 100), denominator: 100n };
-  const truth = grid[quantileOfHistogram(exact, wanted)]!;
-  const shown = runs((run) => {
-    const sums = noisySums(plan, [exact.reduce((a, b) => a + b), ...exact], run);
-    const values = [BigInt(grid[quantileOfHistogram(sums.slice(1), wanted)]!)];
-    const result = withQuantileRanges(resultOf(plan, { count: sums[0]! > 0n ? sums[0]! : 1n, values }), plan, sums);
-    const { from = -Infinity, below = Infinity } = displayMeasure(result, result.cells[0]!, 0);
-    return grid.filter((value) => value >= Number(from) && value < Number(below));
+if (LONG_RUN)
+  test.each([
+    { name: 'a few in each bin', rank: '0.5', epsilon: '0.1', bins: [30, 30, 30, 30, 30, 30, 30, 30], widest: 8 },
+    {
+      name: 'two humps with nothing between',
+      rank: '0.5',
+      epsilon: '0.5',
+      bins: [0, 500, 0, 0, 0, 0, 502, 0],
+      widest: 6,
+    },
+    { name: 'a thin tail', rank: '0.95', epsilon: '0.3', bins: [200, 100, 50, 20, 10, 8, 6, 6], widest: 6 },
+    { name: 'many subjects', rank: '0.5', epsilon: '0.5', bins: [900, 900, 900, 900, 900, 900, 900, 0], widest: 1 },
+  ])('a quantile: $name', ({ rank, epsilon, bins, widest }) => {
+    const plan = quantilePlan(rank, epsilon);
+    const exact = bins.map(BigInt);
+    const wanted = { numerator: BigInt(Number(rank) * 100), denominator: 100n };
+    const truth = grid[quantileOfHistogram(exact, wanted)]!;
+    const shown = runs((run) => {
+      const sums = noisySums(plan, [exact.reduce((a, b) => a + b), ...exact], run);
+      const values = [BigInt(grid[quantileOfHistogram(sums.slice(1), wanted)]!)];
+      const result = withQuantileRanges(resultOf(plan, { count: sums[0]! > 0n ? sums[0]! : 1n, values }), plan, sums);
+      const { from = -Infinity, below = Infinity } = displayMeasure(result, result.cells[0]!, 0);
+      return grid.filter((value) => value >= Number(from) && value < Number(below));
+    });
+    expect(shown.filter((steps) => steps.includes(truth)).length).toBeGreaterThanOrEqual(LEAST_HITS);
+    expect(shown.map(({ length }) => length).toSorted((a, b) => a - b)[RUNS / 2]).toBeLessThanOrEqual(widest);
   });
-  expect(shown.filter((steps) => steps.includes(truth)).length).toBeGreaterThanOrEqual(LEAST_HITS);
-  expect(shown.map(({ length }) => length).toSorted((a, b) => a - b)[RUNS / 2]).toBeLessThanOrEqual(widest);
-});
 
 test('B4: the ranges of quantiles survive sealing, and its size does not tell whether they are shown', () => {
   const plan = quantilePlan('0.5', '0.5');

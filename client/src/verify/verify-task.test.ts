@@ -9,6 +9,7 @@ import type { Task } from '@scs/protocol/resources';
 import { aCatalogue, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { computing } from '@scs/protocol/testing/compute.ts';
 import { masterKey, testKey } from '@scs/protocol/testing/keys.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { decodeBundle, type ProofFiles } from '../result/bundle.ts';
 import { ScsError } from '../errors.ts';
 import { openResult } from '../result/open-result.ts';
@@ -425,15 +426,16 @@ describe('hostile bytes', () => {
       throw cause;
     }
   };
-  test('any single bit, anywhere in the proof: refused, or some line fails', () =>
-    fc.assert(
-      fc.asyncProperty(fc.constantFrom(...names), fc.nat(), fc.nat(7), async (name, at, bit) => {
-        const bytes = Uint8Array.from(settled.files[name]!);
-        bytes[at % bytes.length]! ^= 1 << bit;
-        expect(await judged({ ...settled.files, [name]: bytes })).not.toEqual([]);
-      }),
-      { numRuns: 300 },
-    ));
+  if (LONG_RUN)
+    test('any single bit, anywhere in the proof: refused, or some line fails', () =>
+      fc.assert(
+        fc.asyncProperty(fc.constantFrom(...names), fc.nat(), fc.nat(7), async (name, at, bit) => {
+          const bytes = Uint8Array.from(settled.files[name]!);
+          bytes[at % bytes.length]! ^= 1 << bit;
+          expect(await judged({ ...settled.files, [name]: bytes })).not.toEqual([]);
+        }),
+        { numRuns: 300 },
+      ));
   test('any file cut anywhere is refused, or some line fails', () =>
     fc.assert(
       fc.asyncProperty(

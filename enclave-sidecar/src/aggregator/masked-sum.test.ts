@@ -13,6 +13,7 @@ import {
 } from '@scs/protocol/task';
 import { maskingMs } from '@scs/protocol/rules';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { withPlaces } from '@scs/protocol/testing/many-vaults.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { open, packSealed, seal, unpackSealed } from '@scs/proto';
@@ -105,14 +106,15 @@ test('M3: a slice that is gone after its release is dropped, and no key of its s
   ]);
 });
 
-test('M3, B6: a slice that restarts while the aggregator waits joins a new set with its stored output', async () => {
-  await using group = await TestGroup.start();
-  await (await released(group)).stop();
-  await group.aggregator();
-  await group.until(() => group.masters.blobs.size === 2);
-  await group.slice(birch, { idle: true });
-  await expectSumOf(group, vaultNames);
-});
+if (LONG_RUN)
+  test('M3, B6: a slice that restarts while the aggregator waits joins a new set with its stored output', async () => {
+    await using group = await TestGroup.start();
+    await (await released(group)).stop();
+    await group.aggregator();
+    await group.until(() => group.masters.blobs.size === 2);
+    await group.slice(birch, { idle: true });
+    await expectSumOf(group, vaultNames);
+  });
 
 test('M3: a slice that withholds its keys stays in the sum', async () => {
   await using group = await TestGroup.start();
@@ -122,17 +124,18 @@ test('M3: a slice that withholds its keys stays in the sum', async () => {
   await expectSumOf(group, vaultNames);
 });
 
-test('M3: an aggregator that is lost after the closing is followed by one that adds the same Vaults', async () => {
-  await using group = await TestGroup.start();
-  await released(group);
-  group.masters.tamper = async (_, blob) => (recordOf(group).maskSet?.stage === 'closed' ? never : blob);
-  const first = await group.aggregator();
-  await group.until(() => findings(group).length > 0);
-  await first.stop();
-  await group.aggregator();
-  await expectSumOf(group, vaultNames);
-  expect(recordOf(group).maskSet?.stage).toBe('fixed');
-});
+if (LONG_RUN)
+  test('M3: an aggregator that is lost after the closing is followed by one that adds the same Vaults', async () => {
+    await using group = await TestGroup.start();
+    await released(group);
+    group.masters.tamper = async (_, blob) => (recordOf(group).maskSet?.stage === 'closed' ? never : blob);
+    const first = await group.aggregator();
+    await group.until(() => findings(group).length > 0);
+    await first.stop();
+    await group.aggregator();
+    await expectSumOf(group, vaultNames);
+    expect(recordOf(group).maskSet?.stage).toBe('fixed');
+  });
 
 test('M3: a slice that sends other numbers is named, and the sum is made without it', async () => {
   await using group = await TestGroup.start();
@@ -185,19 +188,20 @@ test('M3: two enclaves agree on a secret that a third has not, and a key of smal
   expect(a.secretWith('00'.repeat(32))).toEqual(new Uint8Array(32));
 });
 
-test('M3, N1: the enclaves of a wide task add up their outputs, although a master withholds pieces', async () => {
-  const more = [1, 2, 3, 4, 5, 6].map((i) => `alder/more-${i}`);
-  await using group = await TestGroup.start(
-    (task, world) => {
-      world.block(...more.map((vault) => registerCommand(world, anOffer(vault))));
-      return task.epsilon('0.2').maxFee('50');
-    },
-    (genesis) => withPlaces(genesis, 9),
-  );
-  let reads = 0;
-  group.masters.tamperPieces = (pieces) => (reads++ % 5 === 0 ? pieces.slice(0, -1) : pieces);
-  const vaults = [...group.vaults.keys()];
-  await Promise.all([group.aggregator(), ...vaults.map((vault) => group.slice(vault))]);
-  await expectSumOf(group, vaults);
-  expect([recordOf(group).wide, findings(group)]).toEqual([true, [{ kind: 'complete' }]]);
-});
+if (LONG_RUN)
+  test('M3, N1: the enclaves of a wide task add up their outputs, although a master withholds pieces', async () => {
+    const more = [1, 2, 3, 4, 5, 6].map((i) => `alder/more-${i}`);
+    await using group = await TestGroup.start(
+      (task, world) => {
+        world.block(...more.map((vault) => registerCommand(world, anOffer(vault))));
+        return task.epsilon('0.2').maxFee('50');
+      },
+      (genesis) => withPlaces(genesis, 9),
+    );
+    let reads = 0;
+    group.masters.tamperPieces = (pieces) => (reads++ % 5 === 0 ? pieces.slice(0, -1) : pieces);
+    const vaults = [...group.vaults.keys()];
+    await Promise.all([group.aggregator(), ...vaults.map((vault) => group.slice(vault))]);
+    await expectSumOf(group, vaults);
+    expect([recordOf(group).wide, findings(group)]).toEqual([true, [{ kind: 'complete' }]]);
+  });

@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { JOIN, joinSetOf, runningReview, type TaskRecord } from '@scs/protocol/task';
 import { challenge, slashesOf } from '@scs/protocol/testing/challenges.ts';
 import { aPolicy, enterprises, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { BRAND, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
 import { brokenSide } from '../testing/broken-side.ts';
 import type { TestEnclave } from '../testing/enclave.ts';
@@ -50,34 +51,36 @@ describe.each([
   { says: 'the digest of the rows that it sends', claimed: fewerRows!, refuses: 'slice' },
   { says: 'the digest of its first rows', claimed: allRows!, refuses: 'joiner' },
 ])('a broken slice leaves one person out, and names $says', ({ claimed, refuses }) => {
-  test('after a restart, no second result comes about', async () => {
-    await using group = await startJoin(plan);
-    certify(group, await answered(group));
-    const [retailer] = await startSides(group, [1, 2]);
-    await breakBrand(group, claimed, 'slice');
-    const joiner = await group.aggregator();
-    expect(await outcome(refuses === 'joiner' ? joiner : retailer!, joiner)).toBe('refused');
-    expect(results(group)).toHaveLength(1);
-  });
+  if (LONG_RUN)
+    test('after a restart, no second result comes about', async () => {
+      await using group = await startJoin(plan);
+      certify(group, await answered(group));
+      const [retailer] = await startSides(group, [1, 2]);
+      await breakBrand(group, claimed, 'slice');
+      const joiner = await group.aggregator();
+      expect(await outcome(refuses === 'joiner' ? joiner : retailer!, joiner)).toBe('refused');
+      expect(results(group)).toHaveLength(1);
+    });
 
-  test('a challenge has no finding on the joiner, and costs nobody stake', async () => {
-    await using group = await startJoin(plan);
-    await answered(group);
-    challenge(group.world, group.uid);
-    group.masters.changed();
-    const address = runningReview(taskOf(group), JOIN)!.host!;
-    const name = enterprises.find((each) => group.world.address(each) === address)!;
-    const [retailer] = await startSides(group, [1, 2], 'review');
-    await breakBrand(group, claimed, 'review');
-    const joiner = await group.aggregator({ role: 'review' }, { address, name });
-    expect(await outcome(refuses === 'joiner' ? joiner : retailer!, joiner)).toBe('refused');
-    group.world.advance(2 * aPolicy().windows.executionMs + 10_000);
-    expect(taskOf(group).reviews!.map(({ finding }) => finding)).toEqual([
-      'ReviewLapsed',
-      ...vaultNames.map(() => 'ReplayMatches'),
-    ]);
-    expect(slashesOf(group.world)).toEqual([]);
-  });
+  if (LONG_RUN)
+    test('a challenge has no finding on the joiner, and costs nobody stake', async () => {
+      await using group = await startJoin(plan);
+      await answered(group);
+      challenge(group.world, group.uid);
+      group.masters.changed();
+      const address = runningReview(taskOf(group), JOIN)!.host!;
+      const name = enterprises.find((each) => group.world.address(each) === address)!;
+      const [retailer] = await startSides(group, [1, 2], 'review');
+      await breakBrand(group, claimed, 'review');
+      const joiner = await group.aggregator({ role: 'review' }, { address, name });
+      expect(await outcome(refuses === 'joiner' ? joiner : retailer!, joiner)).toBe('refused');
+      group.world.advance(2 * aPolicy().windows.executionMs + 10_000);
+      expect(taskOf(group).reviews!.map(({ finding }) => finding)).toEqual([
+        'ReviewLapsed',
+        ...vaultNames.map(() => 'ReplayMatches'),
+      ]);
+      expect(slashesOf(group.world)).toEqual([]);
+    });
 });
 
 test("two lying masters certify a partner's second release, and no second result comes about", async () => {
@@ -104,9 +107,10 @@ test('two lying masters certify another plan under the same envelope, and no res
   expect([await outcome(joiner, joiner), results(group)]).toEqual(['refused', []]);
 });
 
-test('X4: under version 4 a join runs unbound, with the messages of release 4', async () => {
-  await using group = await startJoin(plan, { protocolVersion: 4 });
-  await answered(group);
-  const exchanged = new Set(group.masters.put.filter((name) => /(key|digest)$/.test(name)));
-  expect([...exchanged]).toEqual([expect.stringMatching(`^slice/${alder}/.*/key$`)]);
-});
+if (LONG_RUN)
+  test('X4: under version 4 a join runs unbound, with the messages of release 4', async () => {
+    await using group = await startJoin(plan, { protocolVersion: 4 });
+    await answered(group);
+    const exchanged = new Set(group.masters.put.filter((name) => /(key|digest)$/.test(name)));
+    expect([...exchanged]).toEqual([expect.stringMatching(`^slice/${alder}/.*/key$`)]);
+  });

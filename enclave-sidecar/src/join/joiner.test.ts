@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { JOIN, joinedCommitment, joinSetOf, runningReview } from '@scs/protocol/task';
 import { challenge } from '@scs/protocol/testing/challenges.ts';
 import { enterprises, MEASUREMENT, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { liftPlan } from '@scs/protocol/testing/sql-join.ts';
 import type { TestGroup } from '../testing/group.ts';
 import { liftSubjects, liftTruth, openJoin, startJoin, startSide } from '../testing/join-group.ts';
@@ -58,24 +59,25 @@ test('J4: a replay finds out a joiner that committed to another result', async (
   expect((await replayed(group))[JOIN]).toBe('ReplayDiffers');
 });
 
-test('J3, B6: a slice and a joiner that die are replaced, and neither a master nor a Vault can alter rows', async () => {
-  await using group = await startJoin(plan);
-  const [first] = await startSides(group);
-  group.masters.tamper = (name, blob) => Promise.resolve(name.endsWith('/1') ? blob.with(9, blob[9]! ^ 1) : blob);
-  const joiner = await group.aggregator();
-  await group.until(() => vaultNames.every((vault) => hasHead(group, vault)));
-  const { stored } = group.vaults.get(alder)!;
-  await Promise.all([first!.stop(), joiner.stop()]);
-  expect(taskOf(group).state).toBe('dispatched');
+if (LONG_RUN)
+  test('J3, B6: a slice and a joiner that die are replaced, and neither a master nor a Vault can alter rows', async () => {
+    await using group = await startJoin(plan);
+    const [first] = await startSides(group);
+    group.masters.tamper = (name, blob) => Promise.resolve(name.endsWith('/1') ? blob.with(9, blob[9]! ^ 1) : blob);
+    const joiner = await group.aggregator();
+    await group.until(() => vaultNames.every((vault) => hasHead(group, vault)));
+    const { stored } = group.vaults.get(alder)!;
+    await Promise.all([first!.stop(), joiner.stop()]);
+    expect(taskOf(group).state).toBe('dispatched');
 
-  group.masters.tamper = (_, blob) => Promise.resolve(blob);
-  const altered = await startSide(group, plan, 0, liftSubjects[0]!.toReversed());
-  await expect(altered.ended).rejects.toMatchObject({ code: 'VaultFaulty' });
-  await startSide(group, plan, 0, liftSubjects[0]!);
-  expect(await (await group.aggregator()).ended).toBe('TaskEnded');
-  expect((await openJoin(group)).exact).toEqual(liftTruth(1000, 600, 7000));
-  expect(group.vaults.get(alder)!.stored).toBe(stored);
-});
+    group.masters.tamper = (_, blob) => Promise.resolve(blob);
+    const altered = await startSide(group, plan, 0, liftSubjects[0]!.toReversed());
+    await expect(altered.ended).rejects.toMatchObject({ code: 'VaultFaulty' });
+    await startSide(group, plan, 0, liftSubjects[0]!);
+    expect(await (await group.aggregator()).ended).toBe('TaskEnded');
+    expect((await openJoin(group)).exact).toEqual(liftTruth(1000, 600, 7000));
+    expect(group.vaults.get(alder)!.stored).toBe(stored);
+  });
 
 test("C5: a joiner gets no rows unless its measurement is in the Vault's own list", async () => {
   await using group = await startJoin(plan);

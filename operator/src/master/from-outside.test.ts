@@ -40,6 +40,7 @@ import {
   Peers,
   SignRequestSchema,
 } from '@scs/proto';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { digestOf, masterKey } from '@scs/protocol/testing/keys.ts';
@@ -264,17 +265,18 @@ const kept = (right: readonly Uint8Array[]): fc.Arbitrary<readonly Uint8Array[]>
 test.each(readers)('$name: read where it is right', async ({ right, read }) => {
   await expect((async () => read(...right))()).resolves.not.toThrow();
 });
-test.each(readers)(
-  '$name: bent, it is refused as its callers expect, or is something else that is right',
-  ({ right, read, refusals }) =>
-    fc.assert(
-      fc.asyncProperty(kept(right), async (parts) => {
-        try {
-          await read(...parts);
-        } catch (error) {
-          if (!refusals.some((kind) => error instanceof kind)) throw error;
-        }
-      }),
-      { numRuns: 300, seed: 4 },
-    ),
-);
+if (LONG_RUN)
+  test.each(readers)(
+    '$name: bent, it is refused as its callers expect, or is something else that is right',
+    ({ right, read, refusals }) =>
+      fc.assert(
+        fc.asyncProperty(kept(right), async (parts) => {
+          try {
+            await read(...parts);
+          } catch (error) {
+            if (!refusals.some((kind) => error instanceof kind)) throw error;
+          }
+        }),
+        { numRuns: 300, seed: 4 },
+      ),
+  );

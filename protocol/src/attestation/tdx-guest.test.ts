@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { LONG_RUN } from '../testing/long-run.ts';
 import { attestationFault, guestOf } from './verify-attestation.ts';
 import { reportData, type Attestation } from './attestation.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
@@ -128,20 +129,22 @@ test('A5: nothing may be added, and no part of the collateral may be missing', (
       expect(problem({ ...good, collateral: good.collateral.with(i, other) })).toMatch(/collateral lacks/);
 });
 
-test('A5: every altered byte of a quote breaks its signatures', () => {
-  const raw = fromHex(good.report);
-  const accepted = [...raw.keys()].filter((i) => {
-    const guest = guestOf({ ...good, report: hex(raw.with(i, raw[i]! ^ 1)) }, AN_HOUR);
-    return typeof guest !== 'string' && guest.genuine(group.enclave) === undefined;
+if (LONG_RUN)
+  test('A5: every altered byte of a quote breaks its signatures', () => {
+    const raw = fromHex(good.report);
+    const accepted = [...raw.keys()].filter((i) => {
+      const guest = guestOf({ ...good, report: hex(raw.with(i, raw[i]! ^ 1)) }, AN_HOUR);
+      return typeof guest !== 'string' && guest.genuine(group.enclave) === undefined;
+    });
+    expect(accepted).toEqual([]);
   });
-  expect(accepted).toEqual([]);
-});
 
-test.each([0, 1, 2, 3, 4])('A5: every altered character of collateral %i is refused', (part) => {
-  const text = Buffer.from(good.collateral[part]!);
-  const altered = (i: number) => good.collateral.with(part, Buffer.from(text.with(i, text[i]! ^ 1)).toString());
-  expect([...text.keys()].filter((i) => problem({ ...good, collateral: altered(i) }) === undefined)).toEqual([]);
-});
+if (LONG_RUN)
+  test.each([0, 1, 2, 3, 4])('A5: every altered character of collateral %i is refused', (part) => {
+    const text = Buffer.from(good.collateral[part]!);
+    const altered = (i: number) => good.collateral.with(part, Buffer.from(text.with(i, text[i]! ^ 1)).toString());
+    expect([...text.keys()].filter((i) => problem({ ...good, collateral: altered(i) }) === undefined)).toEqual([]);
+  });
 
 test('A5: quotes and lists that are cut and spliced never throw', () => {
   fc.assert(

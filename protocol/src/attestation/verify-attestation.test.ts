@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
+import { LONG_RUN } from '../testing/long-run.ts';
 import { attestationFault } from './verify-attestation.ts';
 import type { Attestation, EnclaveIdentity } from './attestation.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
@@ -179,11 +180,12 @@ describe('simulated enclaves', () => {
     expect(problem({ ...good, collateral: [] })).toMatch(/collateral/);
   });
 
-  test('A5: every altered byte of the report is refused', () => {
-    const good = attest(chip, identity, measurement);
-    for (let i = 0; i < SNP_REPORT_BYTES; i++)
-      expect(problem({ ...good, report: flipByte(good.report, i) }), `byte ${i}`).toBeDefined();
-  });
+  if (LONG_RUN)
+    test('A5: every altered byte of the report is refused', () => {
+      const good = attest(chip, identity, measurement);
+      for (let i = 0; i < SNP_REPORT_BYTES; i++)
+        expect(problem({ ...good, report: flipByte(good.report, i) }), `byte ${i}`).toBeDefined();
+    });
 
   test('A2: where chips are registered, only those count', () => {
     const registered = (chips: string[]) => genesisWith({ kind: 'simulated', root: root.publicKey }, chips);
@@ -208,26 +210,27 @@ describe('SEV-SNP', () => {
       ).toBeDefined();
   });
 
-  test.each([0, 1])('A5: every altered byte of certificate %i is refused, in DER and in PEM', (which) => {
-    const pem = good.collateral[which]!;
-    const replaced = (text: string): Attestation => ({
-      ...good,
-      collateral: good.collateral.map((c, i) => (i === which ? text : c)),
+  if (LONG_RUN)
+    test.each([0, 1])('A5: every altered byte of certificate %i is refused, in DER and in PEM', (which) => {
+      const pem = good.collateral[which]!;
+      const replaced = (text: string): Attestation => ({
+        ...good,
+        collateral: good.collateral.map((c, i) => (i === which ? text : c)),
+      });
+      const der = Buffer.from(new X509Certificate(pem).raw);
+      for (let i = 0; i < der.length; i++) {
+        const altered = Buffer.from(der);
+        altered[i]! ^= 1;
+        const body = altered.toString('base64').replace(/.{64}/g, '$&\n');
+        const text = `-----BEGIN CERTIFICATE-----\n${body.replace(/\n$/, '')}\n-----END CERTIFICATE-----\n`;
+        expect(problem(replaced(text), hardware, hardwarePolicy), `DER byte ${i}`).toBeDefined();
+      }
+      for (let i = 0; i < pem.length; i++) {
+        const text = pem.slice(0, i) + String.fromCodePoint(pem.codePointAt(i)! ^ 1) + pem.slice(i + 1);
+        expect(problem(replaced(text), hardware, hardwarePolicy), `PEM character ${i}`).toBeDefined();
+      }
+      expect(problem(replaced(`${pem}\n`), hardware, hardwarePolicy)).toMatch(/collateral/);
     });
-    const der = Buffer.from(new X509Certificate(pem).raw);
-    for (let i = 0; i < der.length; i++) {
-      const altered = Buffer.from(der);
-      altered[i]! ^= 1;
-      const body = altered.toString('base64').replace(/.{64}/g, '$&\n');
-      const text = `-----BEGIN CERTIFICATE-----\n${body.replace(/\n$/, '')}\n-----END CERTIFICATE-----\n`;
-      expect(problem(replaced(text), hardware, hardwarePolicy), `DER byte ${i}`).toBeDefined();
-    }
-    for (let i = 0; i < pem.length; i++) {
-      const text = pem.slice(0, i) + String.fromCodePoint(pem.codePointAt(i)! ^ 1) + pem.slice(i + 1);
-      expect(problem(replaced(text), hardware, hardwarePolicy), `PEM character ${i}`).toBeDefined();
-    }
-    expect(problem(replaced(`${pem}\n`), hardware, hardwarePolicy)).toMatch(/collateral/);
-  });
 
   const other = testChip(snp.chipId, snp.tcb);
   const cases: readonly [what: string, attestation: Attestation, expected: RegExp][] = [

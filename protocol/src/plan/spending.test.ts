@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { LONG_RUN } from '../testing/long-run.ts';
 import { noiseOutput } from './output-noise.ts';
 import { roundSums } from './models/training.ts';
 import { trainingOf } from './compute-plan.ts';
@@ -34,25 +35,26 @@ test.each<[string, TaskBuilder, number, string]>([
   ).toBe(text);
 });
 
-test("B7: an audit of a training finds more than the Task's epsilon, and no more than the loss that is shown", () => {
-  const world = aWorldForTraining();
-  const parent = world.submit(aTrainTask({ rounds: 1 }).epsilon('1'));
-  const plan = world.task(world.submit(roundCommand(world, parent))).plan!;
-  const sums = roundSums(trainingOf(plan.compute)!, 0, []);
-  sums.add([8, 8, 1]);
-  const ann = sums.total();
-  const along = (exact: readonly bigint[], side: number): number[] =>
-    Array.from({ length: 6000 }, (_, run) => {
-      const seed = new Uint8Array(32).fill(side);
-      new DataView(seed.buffer).setUint32(0, run);
-      return noiseOutput(seed, exact, plan).reduce((dot, n, i) => dot + Number(n * ann[i]!), 0);
-    });
-  const { epsilon, delta } = privacyLoss(spendingOf(plan, 1));
-  const nobody = ann.map(() => 0n);
-  const audited = epsilonLowerBound([along(ann, 1), along(nobody, 2)], delta);
-  expect(audited).toBeGreaterThan(1);
-  expect(audited).toBeLessThanOrEqual(Number(epsilon));
-});
+if (LONG_RUN)
+  test("B7: an audit of a training finds more than the Task's epsilon, and no more than the loss that is shown", () => {
+    const world = aWorldForTraining();
+    const parent = world.submit(aTrainTask({ rounds: 1 }).epsilon('1'));
+    const plan = world.task(world.submit(roundCommand(world, parent))).plan!;
+    const sums = roundSums(trainingOf(plan.compute)!, 0, []);
+    sums.add([8, 8, 1]);
+    const ann = sums.total();
+    const along = (exact: readonly bigint[], side: number): number[] =>
+      Array.from({ length: 6000 }, (_, run) => {
+        const seed = new Uint8Array(32).fill(side);
+        new DataView(seed.buffer).setUint32(0, run);
+        return noiseOutput(seed, exact, plan).reduce((dot, n, i) => dot + Number(n * ann[i]!), 0);
+      });
+    const { epsilon, delta } = privacyLoss(spendingOf(plan, 1));
+    const nobody = ann.map(() => 0n);
+    const audited = epsilonLowerBound([along(ann, 1), along(nobody, 2)], delta);
+    expect(audited).toBeGreaterThan(1);
+    expect(audited).toBeLessThanOrEqual(Number(epsilon));
+  });
 
 test('B7: subjects are told what their budgets and one task can lose', () => {
   const genesis = aGenesis();

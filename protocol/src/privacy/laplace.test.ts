@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { LONG_RUN } from '../testing/long-run.ts';
 import { digitsOf, digitThresholds, discreteLaplace, queryScale, type Scale } from './laplace.ts';
 import { noiseCells } from '../testing/noise.ts';
 
@@ -105,18 +106,19 @@ describe('B7: privacy, from the thresholds themselves', () => {
     [500_000n, Array.from({ length: 256 }, (_, d) => d)],
     [100_000n, [0, 1, 2, 3, 10, 100, 500, 1000, 1278, 1279]],
   ];
-  test.each(audited)(
-    'B7: neighbours differ by at most e^epsilon (1 + 2^-60) at epsilon %i/10^6',
-    (epsilon, offsets) => {
-      const masses = geometricMass(queryScale(1, epsilon));
-      const shrink = expMinus(epsilon, 1_000_000n);
-      for (const d of offsets) {
-        const [here, next] = [differenceMass(masses, d), differenceMass(masses, d + 1)];
-        expect(next < here, `mass rises at ${d}`).toBe(true);
-        expect(next * (1n << 512n) * ((1n << 60n) + 1n) >= here * shrink * (1n << 60n), `ratio at ${d}`).toBe(true);
-      }
-    },
-  );
+  if (LONG_RUN)
+    test.each(audited)(
+      'B7: neighbours differ by at most e^epsilon (1 + 2^-60) at epsilon %i/10^6',
+      (epsilon, offsets) => {
+        const masses = geometricMass(queryScale(1, epsilon));
+        const shrink = expMinus(epsilon, 1_000_000n);
+        for (const d of offsets) {
+          const [here, next] = [differenceMass(masses, d), differenceMass(masses, d + 1)];
+          expect(next < here, `mass rises at ${d}`).toBe(true);
+          expect(next * (1n << 512n) * ((1n << 60n) + 1n) >= here * shrink * (1n << 60n), `ratio at ${d}`).toBe(true);
+        }
+      },
+    );
 
   test('B7: what the audit leaves out weighs less than 2^-100', () => {
     for (const epsilon of [500_000n, 1_000_000n]) {

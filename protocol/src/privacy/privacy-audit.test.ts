@@ -5,6 +5,7 @@
  * does not. The runs are seeded.
  */
 import { expect, test } from 'vitest';
+import { LONG_RUN } from '../testing/long-run.ts';
 import { discreteLaplace, queryScale, sumScale } from './laplace.ts';
 import type { PlanMeasure } from '../plan/plan.ts';
 import { epsilonLowerBound } from '../testing/least-epsilon.ts';
@@ -78,19 +79,20 @@ test('B7: a clipped sum loses no more than its epsilon', () => {
   expect(found).toBeGreaterThan(0.6);
 });
 
-test('B7: a Gaussian loses no more than its rho converts to; with a quarter of its scale the audit catches it', () => {
-  const delta = { numerator: 1n, denominator: 1000n };
-  const [rho, bound] = [125_000n, 4n];
-  const gaussian =
-    (microRho: bigint): Mechanism =>
-    (seed, input) =>
-      discreteGaussian(seed, 0, RUNS, gaussianVariance(bound, microRho)).map(
-        (noise) => input.length * Number(bound) + Number(noise),
-      );
-  const promised = Number(epsilonOfRho(rho, delta)) / 1e6;
-  expect(epsilonAtLeast(gaussian(rho), one, 0.001)).toBeLessThanOrEqual(promised);
-  expect(epsilonAtLeast(gaussian(16n * rho), one, 0.001)).toBeGreaterThan(promised);
-});
+if (LONG_RUN)
+  test('B7: a Gaussian loses no more than its rho converts to; with a quarter of its scale the audit catches it', () => {
+    const delta = { numerator: 1n, denominator: 1000n };
+    const [rho, bound] = [125_000n, 4n];
+    const gaussian =
+      (microRho: bigint): Mechanism =>
+      (seed, input) =>
+        discreteGaussian(seed, 0, RUNS, gaussianVariance(bound, microRho)).map(
+          (noise) => input.length * Number(bound) + Number(noise),
+        );
+    const promised = Number(epsilonOfRho(rho, delta)) / 1e6;
+    expect(epsilonAtLeast(gaussian(rho), one, 0.001)).toBeLessThanOrEqual(promised);
+    expect(epsilonAtLeast(gaussian(16n * rho), one, 0.001)).toBeGreaterThan(promised);
+  });
 
 test('B7: counts and sums of one output together lose no more than the epsilon that they share', () => {
   const sum = { kind: 'sum', column: 'c', low: 0, high: 9 } as const;
@@ -124,31 +126,34 @@ const epsilonOfShift = (shift: number, variance: number, delta: number): number 
   return Math.max(...places.map((x) => Math.log(Math.max(atLeast(x - shift) - delta, 0) / atLeast(x))));
 };
 
-test('B7: the histogram of a quantile loses no more than its share; with noise for one cell of two the audit catches it', () => {
-  const median: PlanMeasure = { kind: 'quantile', column: 'c', rank: { numerator: 1, denominator: 2 }, grid: [0, 5] };
-  // One long output: two cells a run, and each subject of the run is in both.
-  const cells = Array.from({ length: RUNS }, () => ({ label: 'one of two' }));
-  const upperBins =
-    (cellsPerSubject: number): Mechanism =>
-    (seed, input) => {
-      const bins = [input.filter((v) => v < 5), input.filter((v) => v >= 5)].map(({ length }) => BigInt(length));
-      const exact = [...cells.map(() => BigInt(input.length)), ...cells.flatMap(() => bins)];
-      const noised = noiseOutput(seed, exact, {
-        group: { cells },
-        measures: [median],
-        cellsPerSubject,
-        epsilon: 2n * MICRO,
-      });
-      const histograms = noised.slice(cells.length);
-      return Array.from({ length: RUNS / 2 }, (_, run) => Number(histograms[4 * run + 1]! + histograms[4 * run + 3]!));
-    };
-  const neighbours = [people, people.slice(0, -1)] as const;
-  // The share is 1, so rho is 1/2 and each bin's variance 2 / (2 rho) = 2; of two bins the sum has
-  // 4, and a subject moves it by 2.
-  const owed = epsilonOfShift(2, 4, 0.1);
-  expect(owed).toBeLessThanOrEqual(Number(epsilonOfRho(500_000n, { numerator: 1n, denominator: 10n })) / 1e6);
-  const found = epsilonAtLeast(upperBins(2), neighbours, 0.1);
-  expect(found).toBeLessThanOrEqual(owed);
-  expect(found).toBeGreaterThan(owed * 0.5);
-  expect(epsilonAtLeast(upperBins(1), neighbours, 0.1)).toBeGreaterThan(owed);
-});
+if (LONG_RUN)
+  test('B7: the histogram of a quantile loses no more than its share; with noise for one cell of two the audit catches it', () => {
+    const median: PlanMeasure = { kind: 'quantile', column: 'c', rank: { numerator: 1, denominator: 2 }, grid: [0, 5] };
+    // One long output: two cells a run, and each subject of the run is in both.
+    const cells = Array.from({ length: RUNS }, () => ({ label: 'one of two' }));
+    const upperBins =
+      (cellsPerSubject: number): Mechanism =>
+      (seed, input) => {
+        const bins = [input.filter((v) => v < 5), input.filter((v) => v >= 5)].map(({ length }) => BigInt(length));
+        const exact = [...cells.map(() => BigInt(input.length)), ...cells.flatMap(() => bins)];
+        const noised = noiseOutput(seed, exact, {
+          group: { cells },
+          measures: [median],
+          cellsPerSubject,
+          epsilon: 2n * MICRO,
+        });
+        const histograms = noised.slice(cells.length);
+        return Array.from({ length: RUNS / 2 }, (_, run) =>
+          Number(histograms[4 * run + 1]! + histograms[4 * run + 3]!),
+        );
+      };
+    const neighbours = [people, people.slice(0, -1)] as const;
+    // The share is 1, so rho is 1/2 and each bin's variance 2 / (2 rho) = 2; of two bins the sum has
+    // 4, and a subject moves it by 2.
+    const owed = epsilonOfShift(2, 4, 0.1);
+    expect(owed).toBeLessThanOrEqual(Number(epsilonOfRho(500_000n, { numerator: 1n, denominator: 10n })) / 1e6);
+    const found = epsilonAtLeast(upperBins(2), neighbours, 0.1);
+    expect(found).toBeLessThanOrEqual(owed);
+    expect(found).toBeGreaterThan(owed * 0.5);
+    expect(epsilonAtLeast(upperBins(1), neighbours, 0.1)).toBeGreaterThan(owed);
+  });

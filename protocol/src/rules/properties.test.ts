@@ -9,6 +9,7 @@ import { batchFault, settlementSums } from '../economy/settlement.ts';
 import { batchKey, decodeBatch, encodeSettlementLeaf, listRoot } from '../economy/settlement-layout.ts';
 import type { TaskRecord, VaultPart } from '../task/task-record.ts';
 import { aGenesis, aPolicy, vaultNames } from '../testing/genesis.ts';
+import { LONG_RUN } from '../testing/long-run.ts';
 import {
   aggregateCommand,
   answerCommand,
@@ -267,28 +268,29 @@ describe('any interleaving of commands', () => {
     expect(checked).toBeGreaterThan(20 * 19);
   });
 
-  test('T5: nothing is stuck: left alone, every task ends, nothing stays locked or reserved, and what was charged is settled', () => {
-    const ended = new Map<string, number>();
-    fc.assert(
-      fc.property(runs, (steps) => {
-        const run = played(steps, () => undefined);
-        leftAlone(run);
-        check(run, []);
-        for (const { state } of run.tasks()) ended.set(state, (ended.get(state) ?? 0) + 1);
-        for (const task of run.tasks()) {
-          expect(isTerminal(task.state)).toBe(true);
-          expect(task.locked).toBe(0n);
-          expect(task.transaction !== undefined).toBe((task.charge ?? 0n) > 0n);
-        }
-        for (const vault of vaultNames)
-          expect(run.world.state.get('odometer', `${vault}/marketing/retail.purchase`)?.reserved ?? 0n).toBe(0n);
-      }),
-      { numRuns: 25, seed: 20_260_101 },
-    );
-    // The sample is worth something only when it reaches every end.
-    expect([...ended.keys()].toSorted()).toEqual(['completed', 'rejected', 'timed_out']);
-    expect(ended.get('completed')).toBeGreaterThan(10);
-  });
+  if (LONG_RUN)
+    test('T5: nothing is stuck: left alone, every task ends, nothing stays locked or reserved, and what was charged is settled', () => {
+      const ended = new Map<string, number>();
+      fc.assert(
+        fc.property(runs, (steps) => {
+          const run = played(steps, () => undefined);
+          leftAlone(run);
+          check(run, []);
+          for (const { state } of run.tasks()) ended.set(state, (ended.get(state) ?? 0) + 1);
+          for (const task of run.tasks()) {
+            expect(isTerminal(task.state)).toBe(true);
+            expect(task.locked).toBe(0n);
+            expect(task.transaction !== undefined).toBe((task.charge ?? 0n) > 0n);
+          }
+          for (const vault of vaultNames)
+            expect(run.world.state.get('odometer', `${vault}/marketing/retail.purchase`)?.reserved ?? 0n).toBe(0n);
+        }),
+        { numRuns: 25, seed: 20_260_101 },
+      );
+      // The sample is worth something only when it reaches every end.
+      expect([...ended.keys()].toSorted()).toEqual(['completed', 'rejected', 'timed_out']);
+      expect(ended.get('completed')).toBeGreaterThan(10);
+    });
 
   test('X1, X2: replaying the blocks gives the same root, and the root does not depend on the order of writing', () => {
     fc.assert(

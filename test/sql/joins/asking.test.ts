@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { BRAND, EMAIL, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
 import { Engine } from '@scs/cli/internal/serve/engine/engine.ts';
 import { DEFAULT_SETTINGS } from '@scs/cli/internal/serve/settings.ts';
@@ -109,30 +110,31 @@ describe('an answer', () => {
   });
 });
 
-test("the interval of a lift holds the population's, whether sampling or noise is larger", () => {
-  const [measure] = plan(starter('lift')).statements[0]!.blocks[0]!.measures.filter(({ sums }) => sums.length === 3);
-  const normal = seededNormal(7);
-  let seed = 0;
-  /** An arm of 400 people who spend `mean` with a deviation of 10. */
-  const armOf = (mean: number, noise: number) => {
-    const spent = Array.from({ length: 400 }, () => mean + 10 * normal());
-    const sums = [0, 1, 2].map((power) => {
-      const deviation = noise * 50 ** power;
-      const noised = { values: [spent.reduce((sum, x) => sum + x ** power, 0) + deviation * normal()], deviation };
-      return { ...noisedSum(noised, ++seed), noised };
-    });
-    return noisedValue({ ...measure!, sums: [0, 1, 2] }, sums, 0, ++seed);
-  };
-  for (const noise of [0.1, 4, 20]) {
-    const covered = Array.from({ length: 300 }, () => {
-      const [sent, control] = [armOf(23, noise), armOf(20, noise)];
-      const draws = sent.draws().map((draw, run) => draw - control.draws()[run]!);
-      const { low, high } = intervalAround(sent.value - control.value, draws);
-      return low <= 3 && high >= 3;
-    });
-    expect(covered.filter(Boolean).length / 300).toSatisfy((share: number) => share > 0.92 && share < 0.99);
-  }
-});
+if (LONG_RUN)
+  test("the interval of a lift holds the population's, whether sampling or noise is larger", () => {
+    const [measure] = plan(starter('lift')).statements[0]!.blocks[0]!.measures.filter(({ sums }) => sums.length === 3);
+    const normal = seededNormal(7);
+    let seed = 0;
+    /** An arm of 400 people who spend `mean` with a deviation of 10. */
+    const armOf = (mean: number, noise: number) => {
+      const spent = Array.from({ length: 400 }, () => mean + 10 * normal());
+      const sums = [0, 1, 2].map((power) => {
+        const deviation = noise * 50 ** power;
+        const noised = { values: [spent.reduce((sum, x) => sum + x ** power, 0) + deviation * normal()], deviation };
+        return { ...noisedSum(noised, ++seed), noised };
+      });
+      return noisedValue({ ...measure!, sums: [0, 1, 2] }, sums, 0, ++seed);
+    };
+    for (const noise of [0.1, 4, 20]) {
+      const covered = Array.from({ length: 300 }, () => {
+        const [sent, control] = [armOf(23, noise), armOf(20, noise)];
+        const draws = sent.draws().map((draw, run) => draw - control.draws()[run]!);
+        const { low, high } = intervalAround(sent.value - control.value, draws);
+        return low <= 3 && high >= 3;
+      });
+      expect(covered.filter(Boolean).length / 300).toSatisfy((share: number) => share > 0.92 && share < 0.99);
+    }
+  });
 
 describe('J2: the Vaults of a join', () => {
   const everybody = [...MEMBERS.map(({ vault }) => vault), 'cedar/main'];
@@ -233,26 +235,27 @@ test('S4: two tables need the approval of governance, and an alias makes no join
   expect(plan('SELECT count(*) AS email FROM purchase ORDER BY email').join).toBeUndefined();
 });
 
-test("serve describes and plans a client's join", async () => {
-  // The engine changes its PostgreSQL's role, and later files share this thread's.
-  const engine = new Engine(await startPostgres());
-  engine.install(catalogue);
-  for (const sql of [starter('lift'), starter('attribution').replace('FROM retail.purchase', '$&(events => 4)')]) {
-    const { key } = plan(sql).statements[0]!.aggregates[0]!;
-    expect(engine.describe(sql, [], DEFAULT_SETTINGS).fields!.length).toBeGreaterThan(2);
+if (LONG_RUN)
+  test("serve describes and plans a client's join", async () => {
+    // The engine changes its PostgreSQL's role, and later files share this thread's.
+    const engine = new Engine(await startPostgres());
+    engine.install(catalogue);
+    for (const sql of [starter('lift'), starter('attribution').replace('FROM retail.purchase', '$&(events => 4)')]) {
+      const { key } = plan(sql).statements[0]!.aggregates[0]!;
+      expect(engine.describe(sql, [], DEFAULT_SETTINGS).fields!.length).toBeGreaterThan(2);
+      expect(
+        engine.run({ sql, parameters: NO_PARAMETERS, formats: [], settings: DEFAULT_SETTINGS, periods: {} }),
+      ).toMatchObject({
+        kind: 'ask',
+        question: { report: { join: { identifier: { name: 'email' } }, statements: [{ aggregates: [{ key }] }] } },
+      });
+    }
+    // A dashboard's series gets its days from the table that it draws, whichever is scanned first.
+    const sql = `SELECT date_trunc('month', day), count(*) FROM purchase WHERE ${MEMBER} GROUP BY 1`;
+    const periods = { 'retail.purchase': { first: '2017-02-13', last: '2017-03-25' } };
     expect(
-      engine.run({ sql, parameters: NO_PARAMETERS, formats: [], settings: DEFAULT_SETTINGS, periods: {} }),
+      engine.run({ sql, parameters: NO_PARAMETERS, formats: [], settings: DEFAULT_SETTINGS, periods }),
     ).toMatchObject({
-      kind: 'ask',
-      question: { report: { join: { identifier: { name: 'email' } }, statements: [{ aggregates: [{ key }] }] } },
+      question: { notices: [{ message: expect.stringContaining('runs from 2017-02-01 to 2017-03-31') }] },
     });
-  }
-  // A dashboard's series gets its days from the table that it draws, whichever is scanned first.
-  const sql = `SELECT date_trunc('month', day), count(*) FROM purchase WHERE ${MEMBER} GROUP BY 1`;
-  const periods = { 'retail.purchase': { first: '2017-02-13', last: '2017-03-25' } };
-  expect(
-    engine.run({ sql, parameters: NO_PARAMETERS, formats: [], settings: DEFAULT_SETTINGS, periods }),
-  ).toMatchObject({
-    question: { notices: [{ message: expect.stringContaining('runs from 2017-02-01 to 2017-03-31') }] },
   });
-});

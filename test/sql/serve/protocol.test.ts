@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { frame, int16, int32, list, string, value } from '@scs/cli/internal/serve/wire/messages.ts';
 import { beginExchange, verifierOf } from '@scs/cli/internal/serve/wire/scram.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { cancel, outline, query, RawClient, signedIn, startup, untyped } from './raw-client.ts';
 import { connectTo, serveSimulated, type Served, type TestClient } from './served.ts';
 
@@ -98,21 +99,23 @@ test.each([
 describe('one connection holds up no other', () => {
   const ENDLESS = 'SELECT pg_sleep(3600)';
 
-  test('a statement that computes without end, until it is cancelled with the right key', async () => {
-    using slow = await signedIn(served.port);
-    const pid = slow.send(query(ENDLESS)).key.readInt32BE();
-    await expect.poll(() => stateOf(pid)).toBe('active');
-    await cancel(served.port, Buffer.concat([int32(pid), int32(~slow.key.readInt32BE(4))]));
-    expect(await stateOf(pid)).toBe('active');
-    await cancel(served.port, slow.key);
-    expect(outline(await slow.until('Z'))).toBe('E(57014)Z');
-    expect(outline(await slow.send(query('SELECT 1')).until('Z'))).toBe('TDCZ');
-  });
+  if (LONG_RUN)
+    test('a statement that computes without end, until it is cancelled with the right key', async () => {
+      using slow = await signedIn(served.port);
+      const pid = slow.send(query(ENDLESS)).key.readInt32BE();
+      await expect.poll(() => stateOf(pid)).toBe('active');
+      await cancel(served.port, Buffer.concat([int32(pid), int32(~slow.key.readInt32BE(4))]));
+      expect(await stateOf(pid)).toBe('active');
+      await cancel(served.port, slow.key);
+      expect(outline(await slow.until('Z'))).toBe('E(57014)Z');
+      expect(outline(await slow.send(query('SELECT 1')).until('Z'))).toBe('TDCZ');
+    });
 
-  test('statement_timeout ends it too', async () => {
-    const client = await served.connect({ statement_timeout: 200 });
-    expect((await client.refusal(ENDLESS)).code).toBe('57014');
-  });
+  if (LONG_RUN)
+    test('statement_timeout ends it too', async () => {
+      const client = await served.connect({ statement_timeout: 200 });
+      expect((await client.refusal(ENDLESS)).code).toBe('57014');
+    });
 
   test("Superset's Stop ends the connection that it names", async () => {
     using client = await signedIn(served.port);
@@ -168,40 +171,42 @@ describe('fuzzing', () => {
     return copy;
   };
 
-  test('messages in any order, with damaged bodies, get whole answers and leave the connection usable', () =>
-    fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.tuple(valid, fc.oneof(fc.constant([]), edits)), { minLength: 4, maxLength: 16 }),
-        async (script) => {
-          using client = await signedIn(served.port);
-          const bytes = script.map(([message, changes]) => damaged(message, changes, 5));
-          const answers = outline(
-            await client.send(...bytes, SYNC, query('ROLLBACK'), query('SELECT 1'), GOODBYE).until(),
-          );
-          expect(answers).toMatch(/ZCS*ZTDCZ$/);
-          expect(answers).not.toMatch(/XX000|54000/);
-        },
-      ),
-      { numRuns },
-    ));
+  if (LONG_RUN)
+    test('messages in any order, with damaged bodies, get whole answers and leave the connection usable', () =>
+      fc.assert(
+        fc.asyncProperty(
+          fc.array(fc.tuple(valid, fc.oneof(fc.constant([]), edits)), { minLength: 4, maxLength: 16 }),
+          async (script) => {
+            using client = await signedIn(served.port);
+            const bytes = script.map(([message, changes]) => damaged(message, changes, 5));
+            const answers = outline(
+              await client.send(...bytes, SYNC, query('ROLLBACK'), query('SELECT 1'), GOODBYE).until(),
+            );
+            expect(answers).toMatch(/ZCS*ZTDCZ$/);
+            expect(answers).not.toMatch(/XX000|54000/);
+          },
+        ),
+        { numRuns },
+      ));
 
-  test('damaged frames and sign-ins end one connection, and nobody gets in', () => {
-    const first = frame('p', string('SCRAM-SHA-256'), value(Buffer.from('n,,n=,r=nonce')));
-    const signIn = Buffer.concat([
-      startup(),
-      first,
-      frame('p', Buffer.from(`c=biws,r=nonce,p=${btoa('x'.repeat(32))}`)),
-    ]);
-    return fc.assert(
-      fc.asyncProperty(edits, fc.array(valid, { minLength: 1 }), edits, async (early, messages, late) => {
-        using stranger = new RawClient(served.port);
-        stranger.socket.end(Buffer.concat([damaged(signIn, early, 0), query('SELECT 1')]));
-        expect(outline(await stranger.until())).not.toMatch(/[KZ]|XX000/);
-        using client = await signedIn(served.port);
-        client.socket.end(damaged(Buffer.concat(messages), late, 0));
-        expect(outline(await client.until())).not.toContain('XX000');
-      }),
-      { numRuns },
-    );
-  });
+  if (LONG_RUN)
+    test('damaged frames and sign-ins end one connection, and nobody gets in', () => {
+      const first = frame('p', string('SCRAM-SHA-256'), value(Buffer.from('n,,n=,r=nonce')));
+      const signIn = Buffer.concat([
+        startup(),
+        first,
+        frame('p', Buffer.from(`c=biws,r=nonce,p=${btoa('x'.repeat(32))}`)),
+      ]);
+      return fc.assert(
+        fc.asyncProperty(edits, fc.array(valid, { minLength: 1 }), edits, async (early, messages, late) => {
+          using stranger = new RawClient(served.port);
+          stranger.socket.end(Buffer.concat([damaged(signIn, early, 0), query('SELECT 1')]));
+          expect(outline(await stranger.until())).not.toMatch(/[KZ]|XX000/);
+          using client = await signedIn(served.port);
+          client.socket.end(damaged(Buffer.concat(messages), late, 0));
+          expect(outline(await client.until())).not.toContain('XX000');
+        }),
+        { numRuns },
+      );
+    });
 });

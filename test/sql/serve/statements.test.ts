@@ -1,6 +1,7 @@
 /** The statements that people and their tools send, through node-postgres. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Purchase } from '../purchases.ts';
 import { serveSimulated, type Served, type TestClient } from './served.ts';
 
@@ -278,23 +279,24 @@ describe("a dashboard's series", () => {
     expect(served.logged.join('\n')).toContain('Warning: purchase_day is asked');
   });
 
-  test.each([
-    [
-      series('week', `WHERE purchase_day >= TO_DATE('2017-01-01', 'YYYY-MM-DD') AND purchase_day < '2017-03-01'`),
-      '2017-01-02 to 2017-02-26. It leaves out',
-    ],
-    [series('month', `WHERE purchase_day >= '2017-03-10 11:30:00'::timestamp`), '2017-03-11 to 2017-12-31, since'],
-    [
-      `SELECT CAST(DATE_TRUNC('week', (purchase_day + INTERVAL '1 day')) AS date) + INTERVAL '-1 day', count(*) FROM purchase GROUP BY 1`,
-      '2015-12-27 to 2018-01-06',
-    ],
-    [
-      `SELECT CAST(TRUNC(EXTRACT(YEAR FROM "p"."purchase_day")) AS INTEGER), SUM(spend) FROM purchase "p" GROUP BY 1 HAVING (COUNT(1) > 0)`,
-      '2016-01-01 to 2017-12-31',
-    ],
-  ])('%s runs from %s', async (sql, range) => {
-    expect((await client.rows(`EXPLAIN ${sql}`)).join('\n')).toContain(`The series runs from ${range}`);
-  });
+  if (LONG_RUN)
+    test.each([
+      [
+        series('week', `WHERE purchase_day >= TO_DATE('2017-01-01', 'YYYY-MM-DD') AND purchase_day < '2017-03-01'`),
+        '2017-01-02 to 2017-02-26. It leaves out',
+      ],
+      [series('month', `WHERE purchase_day >= '2017-03-10 11:30:00'::timestamp`), '2017-03-11 to 2017-12-31, since'],
+      [
+        `SELECT CAST(DATE_TRUNC('week', (purchase_day + INTERVAL '1 day')) AS date) + INTERVAL '-1 day', count(*) FROM purchase GROUP BY 1`,
+        '2015-12-27 to 2018-01-06',
+      ],
+      [
+        `SELECT CAST(TRUNC(EXTRACT(YEAR FROM "p"."purchase_day")) AS INTEGER), SUM(spend) FROM purchase "p" GROUP BY 1 HAVING (COUNT(1) > 0)`,
+        '2016-01-01 to 2017-12-31',
+      ],
+    ])('%s runs from %s', async (sql, range) => {
+      expect((await client.rows(`EXPLAIN ${sql}`)).join('\n')).toContain(`The series runs from ${range}`);
+    });
 
   const grafana = (seconds: string, groupBy = '1'): string =>
     `SELECT floor(extract(epoch from purchase_day)/${seconds})*${seconds} AS "time", count(*) AS purchases
@@ -311,15 +313,16 @@ describe("a dashboard's series", () => {
     );
   });
 
-  test.each([
-    ['21600', '1'],
-    ['86400', '"time"'],
-    ['604800', 'floor(extract(epoch from purchase_day)/604800)*604800'],
-  ])("Grafana's buckets of %s seconds become weeks, also under GROUP BY %s", async (seconds, groupBy) => {
-    const lines = (await client.rows(`EXPLAIN ${grafana(seconds, groupBy)}`)).join('\n');
-    expect(lines).toContain('each row holds the whole week');
-    expect(lines).toContain('The series runs from 2017-01-02 to 2017-12-31');
-  });
+  if (LONG_RUN)
+    test.each([
+      ['21600', '1'],
+      ['86400', '"time"'],
+      ['604800', 'floor(extract(epoch from purchase_day)/604800)*604800'],
+    ])("Grafana's buckets of %s seconds become weeks, also under GROUP BY %s", async (seconds, groupBy) => {
+      const lines = (await client.rows(`EXPLAIN ${grafana(seconds, groupBy)}`)).join('\n');
+      expect(lines).toContain('each row holds the whole week');
+      expect(lines).toContain('The series runs from 2017-01-02 to 2017-12-31');
+    });
 
   test('a bare day is never read as a week, and scs.adapt turns all of this off', async () => {
     expect((await client.refusal('SELECT purchase_day, count(*) FROM purchase GROUP BY 1')).message).toContain(
@@ -329,16 +332,17 @@ describe("a dashboard's series", () => {
     expect((await client.refusal(series('year'))).message).toContain('SqlCellsUnknown');
   });
 
-  test("a period begins at midnight in the connection's zone, and costs the same everywhere", async () => {
-    const sql = series('year', 'WHERE purchase_day >= $1::timestamptz AND purchase_day < $2::timestamptz');
-    const [[, count]] = (await client.rows(sql, '2017-01-01 00:00Z', '2018-01-01 00:00Z')) as [unknown[]];
-    const paid = newTasks();
-    const western = await served.connect({ options: '-c TimeZone=America/New_York' });
-    expect(await western.rows(sql, '2017-01-01 05:00Z', '2018-01-01 05:00Z')).toEqual([
-      ['2017-01-01 00:00:00-05', count],
-    ]);
-    expect(newTasks()).toBe(paid);
-  });
+  if (LONG_RUN)
+    test("a period begins at midnight in the connection's zone, and costs the same everywhere", async () => {
+      const sql = series('year', 'WHERE purchase_day >= $1::timestamptz AND purchase_day < $2::timestamptz');
+      const [[, count]] = (await client.rows(sql, '2017-01-01 00:00Z', '2018-01-01 00:00Z')) as [unknown[]];
+      const paid = newTasks();
+      const western = await served.connect({ options: '-c TimeZone=America/New_York' });
+      expect(await western.rows(sql, '2017-01-01 05:00Z', '2018-01-01 05:00Z')).toEqual([
+        ['2017-01-01 00:00:00-05', count],
+      ]);
+      expect(newTasks()).toBe(paid);
+    });
 
   test("the terminal repeats a stored answer's warnings and notes too, once", async () => {
     const sql = (period: string): string => series(period, `WHERE purchase_day BETWEEN '2017-01-02' AND '2017-01-29'`);

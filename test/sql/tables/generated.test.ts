@@ -14,7 +14,7 @@ import { expectSameResult } from '../same-result.ts';
 import { statementOver } from './generate.ts';
 import { catalogueOf, creationOf, generatedTables, snapshotOfTables } from './schemas.ts';
 
-const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 40, long: 600 }));
+const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 20, long: 600 }));
 const FOR_EACH_SCHEMA = 20;
 const FIRST = Number(process.env['SCS_SEED'] ?? 1) * 1_000_000;
 

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { isBitmapOfSize } from '../store/audiences.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore, VAULT } from '../testing/a-store.ts';
@@ -145,40 +146,42 @@ class Taker implements Webhook {
     return this.loses-- > 0 ? Promise.reject(new WebhookError('WebhookUnreachable', 'away')) : Promise.resolve();
   }
 }
-test('T1, C2: an answer that was lost has nobody activated twice, whoever revoked and whatever the message is since', async () => {
-  const webhook = new Taker();
-  webhook.loses = 1;
-  await stored('t1', [0, 1, 2, 3]);
-  await store.commit('t1', 10n, 3n);
-  await expect(run('t1', webhook)).rejects.toMatchObject({ code: 'WebhookUnreachable' });
-  const [first] = webhook.reached;
-  const say = (state: 'granted' | 'revoked') =>
-    store.consent({ subject: first!, usage: 'marketing', state, time: START });
-  await say('revoked');
-  expect(await activate('t1', 'Another coupon', { store, webhook, log, now })).toEqual({ ok: true, activated: 3 });
-  expect(webhook.asked[1]!.subjects).not.toContain(first);
-  await say('granted');
-  expect(await run('t1', webhook)).toEqual({ ok: true, activated: 0 });
-  expect(webhook.reached).toHaveLength(4);
-  expect(new Set(webhook.reached).size).toBe(4);
-});
+if (LONG_RUN)
+  test('T1, C2: an answer that was lost has nobody activated twice, whoever revoked and whatever the message is since', async () => {
+    const webhook = new Taker();
+    webhook.loses = 1;
+    await stored('t1', [0, 1, 2, 3]);
+    await store.commit('t1', 10n, 3n);
+    await expect(run('t1', webhook)).rejects.toMatchObject({ code: 'WebhookUnreachable' });
+    const [first] = webhook.reached;
+    const say = (state: 'granted' | 'revoked') =>
+      store.consent({ subject: first!, usage: 'marketing', state, time: START });
+    await say('revoked');
+    expect(await activate('t1', 'Another coupon', { store, webhook, log, now })).toEqual({ ok: true, activated: 3 });
+    expect(webhook.asked[1]!.subjects).not.toContain(first);
+    await say('granted');
+    expect(await run('t1', webhook)).toEqual({ ok: true, activated: 0 });
+    expect(webhook.reached).toHaveLength(4);
+    expect(new Set(webhook.reached).size).toBe(4);
+  });
 
-test('T1, C2: while all of a batch have revoked, it waits; the others are reached', async () => {
-  const webhook = new Taker();
-  webhook.loses = 1;
-  await stored('t1', [0]);
-  await store.commit('t1', 10n, 3n);
-  await expect(run('t1', webhook)).rejects.toMatchObject({ code: 'WebhookUnreachable' });
-  const [only] = webhook.reached;
-  const say = (state: 'granted' | 'revoked') =>
-    store.consent({ subject: only!, usage: 'marketing', state, time: START });
-  await say('revoked');
-  expect(await run('t1', webhook)).toEqual({ ok: true, activated: 0 });
-  expect(webhook.asked).toHaveLength(1);
-  await say('granted');
-  await run('t1', webhook);
-  expect(webhook.reached).toEqual([only]);
-});
+if (LONG_RUN)
+  test('T1, C2: while all of a batch have revoked, it waits; the others are reached', async () => {
+    const webhook = new Taker();
+    webhook.loses = 1;
+    await stored('t1', [0]);
+    await store.commit('t1', 10n, 3n);
+    await expect(run('t1', webhook)).rejects.toMatchObject({ code: 'WebhookUnreachable' });
+    const [only] = webhook.reached;
+    const say = (state: 'granted' | 'revoked') =>
+      store.consent({ subject: only!, usage: 'marketing', state, time: START });
+    await say('revoked');
+    expect(await run('t1', webhook)).toEqual({ ok: true, activated: 0 });
+    expect(webhook.asked).toHaveLength(1);
+    await say('granted');
+    await run('t1', webhook);
+    expect(webhook.reached).toEqual([only]);
+  });
 
 test('A3: an audience that is not of the charged subjects is refused, and nothing is stored', async () => {
   expect(await stored('t1', [1], 3)).toBe('AudienceUnfit');
@@ -192,37 +195,39 @@ test('A3: an audience that is not of the charged subjects is refused, and nothin
   ]).toEqual([true, false, true]);
 });
 
-test('B8: a restored Vault knows the audience, and whom it activated', async () => {
-  const webhook = new Recorder();
-  await store.close();
-  await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
-  store = await open('a');
-  await stored('t1', [0, 1]);
-  await store.commit('t1', 10n, 3n);
-  await run('t1', webhook);
-  await stored('t2', [3]);
-  await store.commit('t2', 10n, 4n);
-  await store.close();
-  store = await open('backup');
-  expect(await run('t1', webhook)).toEqual({ ok: true, activated: 0 });
-  expect((await listReadyAudiences({ store, now })).map(({ task }) => task)).toEqual(['t1', 't2']);
-});
+if (LONG_RUN)
+  test('B8: a restored Vault knows the audience, and whom it activated', async () => {
+    const webhook = new Recorder();
+    await store.close();
+    await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
+    store = await open('a');
+    await stored('t1', [0, 1]);
+    await store.commit('t1', 10n, 3n);
+    await run('t1', webhook);
+    await stored('t2', [3]);
+    await store.commit('t2', 10n, 4n);
+    await store.close();
+    store = await open('backup');
+    expect(await run('t1', webhook)).toEqual({ ok: true, activated: 0 });
+    expect((await listReadyAudiences({ store, now })).map(({ task }) => task)).toEqual(['t1', 't2']);
+  });
 
-test('B8: a Vault that was restored between a batch and its answer repeats it under the same key', async () => {
-  const webhook = new Taker();
-  webhook.loses = 1;
-  await store.close();
-  await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
-  store = await open('a');
-  await stored('t1', [0, 1]);
-  await store.commit('t1', 10n, 3n);
-  await expect(run('t1', webhook)).rejects.toMatchObject({ code: 'WebhookUnreachable' });
-  await store.close();
-  store = await open('backup');
-  await fill(store, people.map(bought), []);
-  await run('t1', webhook);
-  expect(webhook.asked[1]).toEqual(webhook.asked[0]);
-});
+if (LONG_RUN)
+  test('B8: a Vault that was restored between a batch and its answer repeats it under the same key', async () => {
+    const webhook = new Taker();
+    webhook.loses = 1;
+    await store.close();
+    await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
+    store = await open('a');
+    await stored('t1', [0, 1]);
+    await store.commit('t1', 10n, 3n);
+    await expect(run('t1', webhook)).rejects.toMatchObject({ code: 'WebhookUnreachable' });
+    await store.close();
+    store = await open('backup');
+    await fill(store, people.map(bought), []);
+    await run('t1', webhook);
+    expect(webhook.asked[1]).toEqual(webhook.asked[0]);
+  });
 
 test('over HTTP: signed, no redirects, only https beyond this machine', async () => {
   const came: { body: string; headers: NodeJS.Dict<string | string[]> }[] = [];

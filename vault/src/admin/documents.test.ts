@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import * as z from 'zod';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { activationCommands } from '../activation/commands.ts';
 import { KeyManager } from '../keys/key-file.ts';
@@ -65,12 +66,13 @@ test('a document is added, listed, read and removed; each look at it is noted fo
   expect(await requestDocuments(data, 'GET', 'document', one)).toMatchObject({ ok: false, code: 'DocumentUnknown' });
 });
 
-test('the largest one goes through; what is larger, of nobody, or of half a record, is refused', async () => {
-  const largest = Buffer.alloc(MAX_DOCUMENT_BYTES, 7);
-  const { document } = Added.parse(await add(largest));
-  const read = Read.parse(await requestDocuments(data, 'GET', 'document', { subject: 'ann', document }));
-  expect(Buffer.from(read.content, 'base64').equals(largest)).toBe(true);
-  await expect(add(Buffer.alloc(MAX_DOCUMENT_BYTES + 1))).rejects.toThrow(`more than ${MAX_DOCUMENT_BYTES} bytes`);
-  expect(await add(PDF, { subject: 'bob' })).toMatchObject({ ok: false, code: 'SubjectUnknown' });
-  expect(await add(PDF, { record: 'r1' })).toMatchObject({ ok: false, code: 'RequestInvalid' });
-});
+if (LONG_RUN)
+  test('the largest one goes through; what is larger, of nobody, or of half a record, is refused', async () => {
+    const largest = Buffer.alloc(MAX_DOCUMENT_BYTES, 7);
+    const { document } = Added.parse(await add(largest));
+    const read = Read.parse(await requestDocuments(data, 'GET', 'document', { subject: 'ann', document }));
+    expect(Buffer.from(read.content, 'base64').equals(largest)).toBe(true);
+    await expect(add(Buffer.alloc(MAX_DOCUMENT_BYTES + 1))).rejects.toThrow(`more than ${MAX_DOCUMENT_BYTES} bytes`);
+    expect(await add(PDF, { subject: 'bob' })).toMatchObject({ ok: false, code: 'SubjectUnknown' });
+    expect(await add(PDF, { record: 'r1' })).toMatchObject({ ok: false, code: 'RequestInvalid' });
+  });

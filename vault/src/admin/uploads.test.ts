@@ -6,6 +6,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aFolder, DOMAIN, PRODUCER } from '../testing/a-store.ts';
 import { importFrom, runSubjectCommand, runVaultCommand } from './client.ts';
 import { receiveUpload, removeAbandonedUploads } from './uploads.ts';
@@ -45,26 +46,27 @@ const aVault = async () => {
   };
 };
 
-test('no byte is sent twice and no row is stored twice, though the connection breaks and the Vault is killed twice', async () => {
-  const { data, start, send } = await aVault();
-  const first = await start('import records:uncommitted');
-  expect(await send(Buffer.alloc(FILE.length))).toMatchObject({ code: 'FileChanged' });
-  expect(await send(FILE.subarray(0, 1000))).toEqual({ code: 'FormatInvalid', sent: 1000 });
-  expect(await send()).toEqual({ code: 'VaultStopped', sent: FILE.length - 1000 });
-  await first.ended;
+if (LONG_RUN)
+  test('no byte is sent twice and no row is stored twice, though the connection breaks and the Vault is killed twice', async () => {
+    const { data, start, send } = await aVault();
+    const first = await start('import records:uncommitted');
+    expect(await send(Buffer.alloc(FILE.length))).toMatchObject({ code: 'FileChanged' });
+    expect(await send(FILE.subarray(0, 1000))).toEqual({ code: 'FormatInvalid', sent: 1000 });
+    expect(await send()).toEqual({ code: 'VaultStopped', sent: FILE.length - 1000 });
+    await first.ended;
 
-  const second = await start('import records:after');
-  expect(await send()).toEqual({ code: 'VaultStopped', sent: 0 });
-  await second.ended;
+    const second = await start('import records:after');
+    expect(await send()).toEqual({ code: 'VaultStopped', sent: 0 });
+    await second.ended;
 
-  await start();
-  expect(await readdir(join(data, 'incoming'))).toEqual([expect.stringMatching(/^upload-/)]);
-  expect(await send()).toEqual({ ok: true, fresh: false, rows: '0', sent: 0 });
-  const reports: unknown[] = [];
-  await runVaultCommand(data, 'imports', (line) => reports.push(JSON.parse(line)));
-  expect(reports).toMatchObject([{ stored: '300', producers: [{ records: '300' }] }]);
-  expect(await readdir(join(data, 'incoming'))).toEqual([]);
-});
+    await start();
+    expect(await readdir(join(data, 'incoming'))).toEqual([expect.stringMatching(/^upload-/)]);
+    expect(await send()).toEqual({ ok: true, fresh: false, rows: '0', sent: 0 });
+    const reports: unknown[] = [];
+    await runVaultCommand(data, 'imports', (line) => reports.push(JSON.parse(line)));
+    expect(reports).toMatchObject([{ stored: '300', producers: [{ records: '300' }] }]);
+    expect(await readdir(join(data, 'incoming'))).toEqual([]);
+  });
 
 test('a kept part is unreadable, and an erasure removes it without stopping a running upload', async () => {
   const { data, start, send } = await aVault();

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { S3Bucket } from '@scs/runtime/cloud';
 import { EntrySeal } from '../journal/copy.ts';
@@ -79,7 +80,7 @@ const ask = (task: string, more: object = {}) => ({
 });
 const people = ['ann', 'bob', 'cem'];
 
-describe.each(['folder', 'bucket'])('in a %s', (kind) => {
+describe.each(soak({ short: ['folder'], long: ['folder', 'bucket'] }))('in a %s', (kind) => {
   test('B8: a Vault from a backup serves nothing until it has caught up; then it knows what was spent, revoked and erased', async () => {
     const place = placeOf(kind);
     const store = await start('a', { journalCopy });
@@ -115,48 +116,49 @@ describe.each(['folder', 'bucket'])('in a %s', (kind) => {
     await expect(start('b')).rejects.toMatchObject({ code: 'JournalUnavailable' });
   });
 
-  test('H5: a task that was released before or after the backup has the same inputs in the restored Vault', async () => {
-    const place = placeOf(kind);
-    const store = await start('a', { journalCopy, rangeLimits: { rows: 2, bytes: 2 ** 20 } });
-    await fill(store, people.map(bought), people.map(granted));
-    const release = async (task: string, revoker: string): Promise<void> => {
-      await store.reserve(ask(task));
-      await store.consent({ subject: revoker, usage: 'marketing', state: 'revoked', time: Date.now() });
-      const reservation = (await store.refresh(task))!;
-      const { snapshot, consent } = commitmentsOf(reservation, await store.snapshot(reservation.snapshot));
-      const bytes = { output: Uint8Array.of(1), evidence: Uint8Array.of(2) };
-      await store.storeOutput({
-        task,
-        envelope: 'e',
-        snapshotCommitment: snapshot,
-        consentCommitment: consent,
-        ...bytes,
-      });
-      await store.commit(task, 10n, 1n);
-    };
-    const inputsOf = async (of: VaultStore, task: string) => {
-      const reservation = (await of.reservation(task))!;
-      const commitments = commitmentsOf(reservation, await of.snapshot(reservation.snapshot));
-      return [
-        commitments,
-        await snapshotRows(of, reservation.snapshot),
-        (await of.eligible(reservation)).ids(),
-        await of.output(task),
-      ];
-    };
-    await release('before', 'ann');
-    await fill(store, [{ ...bought('bob'), commodity: 'tea' }], []);
-    await store.compact();
-    await makeBackup(store, keeperOf('a'), place, NOON);
-    await release('after', 'bob');
-    await store.erase('cem');
-    const inputs = [await inputsOf(store, 'before'), await inputsOf(store, 'after')];
-    await stop(store);
-    await restored('b', place);
-    const again = await start('b', { journalCopy });
-    await again.compact();
-    expect([await inputsOf(again, 'before'), await inputsOf(again, 'after')]).toEqual(inputs);
-  });
+  if (LONG_RUN)
+    test('H5: a task that was released before or after the backup has the same inputs in the restored Vault', async () => {
+      const place = placeOf(kind);
+      const store = await start('a', { journalCopy, rangeLimits: { rows: 2, bytes: 2 ** 20 } });
+      await fill(store, people.map(bought), people.map(granted));
+      const release = async (task: string, revoker: string): Promise<void> => {
+        await store.reserve(ask(task));
+        await store.consent({ subject: revoker, usage: 'marketing', state: 'revoked', time: Date.now() });
+        const reservation = (await store.refresh(task))!;
+        const { snapshot, consent } = commitmentsOf(reservation, await store.snapshot(reservation.snapshot));
+        const bytes = { output: Uint8Array.of(1), evidence: Uint8Array.of(2) };
+        await store.storeOutput({
+          task,
+          envelope: 'e',
+          snapshotCommitment: snapshot,
+          consentCommitment: consent,
+          ...bytes,
+        });
+        await store.commit(task, 10n, 1n);
+      };
+      const inputsOf = async (of: VaultStore, task: string) => {
+        const reservation = (await of.reservation(task))!;
+        const commitments = commitmentsOf(reservation, await of.snapshot(reservation.snapshot));
+        return [
+          commitments,
+          await snapshotRows(of, reservation.snapshot),
+          (await of.eligible(reservation)).ids(),
+          await of.output(task),
+        ];
+      };
+      await release('before', 'ann');
+      await fill(store, [{ ...bought('bob'), commodity: 'tea' }], []);
+      await store.compact();
+      await makeBackup(store, keeperOf('a'), place, NOON);
+      await release('after', 'bob');
+      await store.erase('cem');
+      const inputs = [await inputsOf(store, 'before'), await inputsOf(store, 'after')];
+      await stop(store);
+      await restored('b', place);
+      const again = await start('b', { journalCopy });
+      await again.compact();
+      expect([await inputsOf(again, 'before'), await inputsOf(again, 'after')]).toEqual(inputs);
+    });
 
   test('backups go on while it works and its key is rotated; old ones go, and what was cut short', async () => {
     const place = placeOf(kind);
@@ -225,38 +227,39 @@ const others = (place: BackupStorage): BackupStorage => ({
   remove: (name) => place.remove(name),
 });
 
-test('a bucket that says yes and keeps nothing: the older backup stays until a new one was read back, and the condition says so', async () => {
-  const store = await start('a');
-  await fill(store, people.map(bought), people.map(granted));
-  const day = await BadDay.before(moto.endpoint);
-  const place = new BucketBackupStorage(bucket(day.endpoint), `backup/${VAULT}/`);
-  let now = NOON;
-  const upkeep = upkeepOf(store, place, () => now);
-  await upkeep.runDueJobs();
-  const [first] = await listBackups(place);
-  expect(first).toBe(backupId(NOON));
-  day.on(({ method, url }) => method === 'PUT' && url.includes('vault.db'), s3Error(200, 'InternalError'));
-  now += HOUR;
-  await upkeep.runDueJobs();
-  expect(upkeep.failure).toMatchObject({
-    reason: 'BackupFailed',
-    message: expect.stringContaining('BackupUnavailable: spec.backup: ') as unknown,
+if (LONG_RUN)
+  test('a bucket that says yes and keeps nothing: the older backup stays until a new one was read back, and the condition says so', async () => {
+    const store = await start('a');
+    await fill(store, people.map(bought), people.map(granted));
+    const day = await BadDay.before(moto.endpoint);
+    const place = new BucketBackupStorage(bucket(day.endpoint), `backup/${VAULT}/`);
+    let now = NOON;
+    const upkeep = upkeepOf(store, place, () => now);
+    await upkeep.runDueJobs();
+    const [first] = await listBackups(place);
+    expect(first).toBe(backupId(NOON));
+    day.on(({ method, url }) => method === 'PUT' && url.includes('vault.db'), s3Error(200, 'InternalError'));
+    now += HOUR;
+    await upkeep.runDueJobs();
+    expect(upkeep.failure).toMatchObject({
+      reason: 'BackupFailed',
+      message: expect.stringContaining('BackupUnavailable: spec.backup: ') as unknown,
+    });
+    expect(await listBackups(place)).toEqual([first]);
+    // An earlier version counted metadata without its file as a backup.
+    await place.put(`${backupId(now)}/backup.json`, aChunk('{}'));
+    expect(await listBackups(place)).toEqual([first]);
+    day.over();
+    const asked = day.asked.length;
+    await upkeep.runDueJobs();
+    expect(day.asked).toHaveLength(asked);
+    now += 2 * 60_000;
+    await upkeep.runDueJobs();
+    expect(upkeep.failure).toBeUndefined();
+    expect(await place.list()).toEqual(['backup.json', 'vault.db'].map((name) => `${backupId(now)}/${name}`));
+    expect(await restored('b', place)).toBe(true);
+    day.close();
   });
-  expect(await listBackups(place)).toEqual([first]);
-  // An earlier version counted metadata without its file as a backup.
-  await place.put(`${backupId(now)}/backup.json`, aChunk('{}'));
-  expect(await listBackups(place)).toEqual([first]);
-  day.over();
-  const asked = day.asked.length;
-  await upkeep.runDueJobs();
-  expect(day.asked).toHaveLength(asked);
-  now += 2 * 60_000;
-  await upkeep.runDueJobs();
-  expect(upkeep.failure).toBeUndefined();
-  expect(await place.list()).toEqual(['backup.json', 'vault.db'].map((name) => `${backupId(now)}/${name}`));
-  expect(await restored('b', place)).toBe(true);
-  day.close();
-});
 
 const halved = async function* (chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   for await (const chunk of chunks) yield chunk.subarray(0, chunk.length >> 1);
@@ -298,27 +301,28 @@ const killedAfter = (steps: number, place: BackupStorage): BackupStorage => {
     },
   };
 };
-test('killed anywhere between the first byte of a backup and the end of pruning, one backup opens, and the next pruning ends the work', async () => {
-  const store = await start('a');
-  await fill(store, people.map(bought), people.map(granted));
-  await makeBackup(store, keeperOf('a'), new FolderBackupStorage(join(folder, 'older')), NOON);
-  let done = false;
-  for (let steps = 0; !done; steps++) {
-    await cp(join(folder, 'older'), join(folder, `backups-${steps}`), { recursive: true });
-    const place = new FolderBackupStorage(join(folder, `backups-${steps}`));
-    done = await upkeepOf(store, killedAfter(steps, place), () => NOON + HOUR)
-      .backup()
-      .then(
-        () => true,
-        () => false,
-      );
-    expect(await restored(`restored-${steps}`, place)).toBe(true);
-    const newest = (await listBackups(place)).at(-1)!;
-    await pruneBackups(place, 1, newest);
-    expect((await place.list()).filter((name) => name < newest)).toEqual([]);
-  }
-  expect(await listBackups(new FolderBackupStorage(join(folder, 'backups-0')))).toEqual([backupId(NOON)]);
-});
+if (LONG_RUN)
+  test('killed anywhere between the first byte of a backup and the end of pruning, one backup opens, and the next pruning ends the work', async () => {
+    const store = await start('a');
+    await fill(store, people.map(bought), people.map(granted));
+    await makeBackup(store, keeperOf('a'), new FolderBackupStorage(join(folder, 'older')), NOON);
+    let done = false;
+    for (let steps = 0; !done; steps++) {
+      await cp(join(folder, 'older'), join(folder, `backups-${steps}`), { recursive: true });
+      const place = new FolderBackupStorage(join(folder, `backups-${steps}`));
+      done = await upkeepOf(store, killedAfter(steps, place), () => NOON + HOUR)
+        .backup()
+        .then(
+          () => true,
+          () => false,
+        );
+      expect(await restored(`restored-${steps}`, place)).toBe(true);
+      const newest = (await listBackups(place)).at(-1)!;
+      await pruneBackups(place, 1, newest);
+      expect((await place.list()).filter((name) => name < newest)).toEqual([]);
+    }
+    expect(await listBackups(new FolderBackupStorage(join(folder, 'backups-0')))).toEqual([backupId(NOON)]);
+  });
 
 test('a place that is away is a condition, no crash; times and ids are each other', async () => {
   const store = await start('a');
@@ -336,14 +340,15 @@ test('a place that is away is a condition, no crash; times and ids are each othe
   expect(await store.reserve(ask('goes on'))).toMatchObject({ ok: true });
 });
 
-test('objects of many parts arrive whole', async () => {
-  const bytes = Buffer.alloc(40 * 1024 ** 2, 'symphony');
-  const place = placeOf('bucket');
-  await place.put('id/large', inChunks(bytes));
-  const hash = createHash('sha256');
-  for await (const chunk of place.get('id/large')) hash.update(chunk);
-  expect(hash.digest('hex')).toBe(createHash('sha256').update(bytes).digest('hex'));
-});
+if (LONG_RUN)
+  test('objects of many parts arrive whole', async () => {
+    const bytes = Buffer.alloc(40 * 1024 ** 2, 'symphony');
+    const place = placeOf('bucket');
+    await place.put('id/large', inChunks(bytes));
+    const hash = createHash('sha256');
+    for await (const chunk of place.get('id/large')) hash.update(chunk);
+    expect(hash.digest('hex')).toBe(createHash('sha256').update(bytes).digest('hex'));
+  });
 
 const aChunk = async function* (bytes: string | Uint8Array): AsyncGenerator<Uint8Array, void> {
   yield await Promise.resolve(Buffer.from(bytes));

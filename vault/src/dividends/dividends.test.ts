@@ -17,6 +17,7 @@ import {
 import type { Command } from '@scs/protocol/log';
 import { potName } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -191,84 +192,88 @@ describe('K6: a Vault publishes its dividends', () => {
     expect(isPublished(world)).toBe(true);
   });
 
-  test('after a lost reply, and in a new process: the same leaves, once', async () => {
-    const { world, masters, dividends, again, store } = await scene({ s1: ANNA, s2: BERT });
-    masters.after = (command: Command) => {
-      if (command.type === 'vault.dividends') throw new Error('the reply was lost');
-    };
-    await expect(dividends.runOnce()).rejects.toThrow('lost');
-    masters.after = () => undefined;
-    // The data changes in between, but the committed leaves do not.
-    await store.erase('s2');
-    const restarted = again();
-    await restarted.runOnce();
-    await restarted.runOnce();
-    expect(masters.submitted.filter(({ type }) => type === 'vault.dividends')).toHaveLength(1);
-    expect((await restarted.earnedBy(BERT)).claims).toHaveLength(1);
-    expect(world.state.map.get(dividendKey(2n))).toBeUndefined();
-  });
-
-  test('B8: a Vault from an old backup has what was promised since, though who it was promised to is gone', async () => {
-    const { store, folder, masters, dividends, again } = await scene({ s1: ANNA, s2: BERT });
-    await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
-    await dividends.runOnce();
-    const promised = await dividends.earnedBy(BERT);
-    await store.erase('s2');
-    await mkdir(join(folder, 'restored', 'data'), { recursive: true });
-    await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));
-    const restored = await opened(folder, join(folder, 'restored'));
-    cleanups.push(() => restored.close());
-    const after = again(restored);
-    await after.runOnce();
-    expect(await after.earnedBy(BERT)).toEqual(promised);
-    expect(masters.submitted.filter(({ type }) => type === 'vault.dividends')).toHaveLength(1);
-    expect(await restored.database.read(firstBrokenSequence)).toBeUndefined();
-  });
-
-  test('B8: leaves in several parts; an attempt that ends between them promises nothing, also after a restore', async () => {
-    const accounts = Array.from({ length: LEAVES_PER_PART + 2 }, (_, i) => `0x${String(i + 1).padStart(64, '0')}`);
-    let parts = 0;
-    const failSecondPart = (step: string): void => {
-      if (step === 'dividends:before' && ++parts === 2) throw new Error('the Vault was killed');
-    };
-    const people = Object.fromEntries(accounts.map((account, i) => [`s${i}`, account]));
-    const { store, folder, world, dividends, again } = await scene(people, false, failSecondPart);
-    await mkdir(join(folder, 'restored', 'data'), { recursive: true });
-    await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
-    await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));
-    await expect(dividends.runOnce()).rejects.toThrow('killed');
-    expect([isPublished(world), (await dividends.earnedBy(accounts[0]!)).claims]).toEqual([false, []]);
-
-    await store.erase('s0');
-    await dividends.runOnce();
-    const restored = await opened(folder, join(folder, 'restored'));
-    cleanups.push(() => restored.close());
-    const after = again(restored);
-    await after.runOnce();
-    const { root } = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
-    for (const vault of [dividends, after]) {
-      expect((await vault.earnedBy(accounts[0]!)).claims).toEqual([]);
-      for (const account of [accounts[1]!, accounts.at(-1)!]) {
-        const { index, amount, path } = (await vault.earnedBy(account)).claims[0]!;
-        expect(hex(rootFromPath(index, 2 ** 21, dividendLeaf({ account, amount }), path)!)).toBe(root);
-      }
-    }
-  });
-
-  test('leaves as release 3 stored them, without a tree, give the same proofs at the first request', async () => {
-    const { store, dividends, again } = await scene({ s1: ANNA, s2: BERT });
-    await dividends.runOnce();
-    const promised = await dividends.earnedBy(BERT);
-    await store.database.write(async (sql) => {
-      const [row] = await sql.rows('DELETE FROM dividend_roots RETURNING root');
-      await sql.run('DELETE FROM dividend_pages');
-      const leaves = [ANNA, BERT].map((account) => `${account} ${promised.claims[0]!.amount}`).join(',');
-      await savePart(sql, { epoch: 0n, root: String(row!['root']), bits: 21n, leaves });
+  if (LONG_RUN)
+    test('after a lost reply, and in a new process: the same leaves, once', async () => {
+      const { world, masters, dividends, again, store } = await scene({ s1: ANNA, s2: BERT });
+      masters.after = (command: Command) => {
+        if (command.type === 'vault.dividends') throw new Error('the reply was lost');
+      };
+      await expect(dividends.runOnce()).rejects.toThrow('lost');
+      masters.after = () => undefined;
+      // The data changes in between, but the committed leaves do not.
+      await store.erase('s2');
+      const restarted = again();
+      await restarted.runOnce();
+      await restarted.runOnce();
+      expect(masters.submitted.filter(({ type }) => type === 'vault.dividends')).toHaveLength(1);
+      expect((await restarted.earnedBy(BERT)).claims).toHaveLength(1);
+      expect(world.state.map.get(dividendKey(2n))).toBeUndefined();
     });
-    await store.database.write((sql) => sql.run('UPDATE dividend_roots SET number = 1'));
-    const upgraded = again();
-    expect(await Promise.all([upgraded.earnedBy(BERT), upgraded.earnedBy(BERT)])).toEqual([promised, promised]);
-  });
+
+  if (LONG_RUN)
+    test('B8: a Vault from an old backup has what was promised since, though who it was promised to is gone', async () => {
+      const { store, folder, masters, dividends, again } = await scene({ s1: ANNA, s2: BERT });
+      await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
+      await dividends.runOnce();
+      const promised = await dividends.earnedBy(BERT);
+      await store.erase('s2');
+      await mkdir(join(folder, 'restored', 'data'), { recursive: true });
+      await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));
+      const restored = await opened(folder, join(folder, 'restored'));
+      cleanups.push(() => restored.close());
+      const after = again(restored);
+      await after.runOnce();
+      expect(await after.earnedBy(BERT)).toEqual(promised);
+      expect(masters.submitted.filter(({ type }) => type === 'vault.dividends')).toHaveLength(1);
+      expect(await restored.database.read(firstBrokenSequence)).toBeUndefined();
+    });
+
+  if (LONG_RUN)
+    test('B8: leaves in several parts; an attempt that ends between them promises nothing, also after a restore', async () => {
+      const accounts = Array.from({ length: LEAVES_PER_PART + 2 }, (_, i) => `0x${String(i + 1).padStart(64, '0')}`);
+      let parts = 0;
+      const failSecondPart = (step: string): void => {
+        if (step === 'dividends:before' && ++parts === 2) throw new Error('the Vault was killed');
+      };
+      const people = Object.fromEntries(accounts.map((account, i) => [`s${i}`, account]));
+      const { store, folder, world, dividends, again } = await scene(people, false, failSecondPart);
+      await mkdir(join(folder, 'restored', 'data'), { recursive: true });
+      await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
+      await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));
+      await expect(dividends.runOnce()).rejects.toThrow('killed');
+      expect([isPublished(world), (await dividends.earnedBy(accounts[0]!)).claims]).toEqual([false, []]);
+
+      await store.erase('s0');
+      await dividends.runOnce();
+      const restored = await opened(folder, join(folder, 'restored'));
+      cleanups.push(() => restored.close());
+      const after = again(restored);
+      await after.runOnce();
+      const { root } = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
+      for (const vault of [dividends, after]) {
+        expect((await vault.earnedBy(accounts[0]!)).claims).toEqual([]);
+        for (const account of [accounts[1]!, accounts.at(-1)!]) {
+          const { index, amount, path } = (await vault.earnedBy(account)).claims[0]!;
+          expect(hex(rootFromPath(index, 2 ** 21, dividendLeaf({ account, amount }), path)!)).toBe(root);
+        }
+      }
+    });
+
+  if (LONG_RUN)
+    test('leaves as release 3 stored them, without a tree, give the same proofs at the first request', async () => {
+      const { store, dividends, again } = await scene({ s1: ANNA, s2: BERT });
+      await dividends.runOnce();
+      const promised = await dividends.earnedBy(BERT);
+      await store.database.write(async (sql) => {
+        const [row] = await sql.rows('DELETE FROM dividend_roots RETURNING root');
+        await sql.run('DELETE FROM dividend_pages');
+        const leaves = [ANNA, BERT].map((account) => `${account} ${promised.claims[0]!.amount}`).join(',');
+        await savePart(sql, { epoch: 0n, root: String(row!['root']), bits: 21n, leaves });
+      });
+      await store.database.write((sql) => sql.run('UPDATE dividend_roots SET number = 1'));
+      const upgraded = again();
+      expect(await Promise.all([upgraded.earnedBy(BERT), upgraded.earnedBy(BERT)])).toEqual([promised, promised]);
+    });
 
   test("a subject counts with the share of each of the epoch's tasks that charged it", async () => {
     const { store } = await storeWith({ s1: ANNA, s2: [ANNA, BERT] });
@@ -306,30 +311,32 @@ describe('K6: a Vault publishes its dividends', () => {
   });
 });
 
-test('K6: a producer earns as much whether or not another knows its person, too', async () => {
-  const earnedOf = async (people: People, producer: string): Promise<bigint> => {
-    const { dividends } = await scene(people);
-    await dividends.runOnce();
-    return (await dividends.earnedBy(producer)).claims[0]!.amount;
-  };
-  for (const producer of [ANNA, BERT])
-    expect(await earnedOf({ s1: [ANNA, BERT] }, producer)).toBe(await earnedOf({ s1: producer }, producer));
-});
-
-test('K1, K6: two Vaults whose contents differ in one subject show the same figures', async () => {
-  const figuresOf = async (people: Readonly<Record<string, string>>) => {
-    const { world, dividends, masters } = await scene(people);
-    await dividends.runOnce();
-    const { root, ...figures } = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
-    const { root: _, ...pot } = world.state.must('pot', potName(0, OURS));
-    const { statement } = masters.submitted.find((c) => c.type === 'vault.dividends')!;
-    const { path, index, ...claim } = (await dividends.earnedBy(ANNA)).claims[0]!;
-    return {
-      root,
-      public: { figures, pot, told: Object.keys(statement), length: path.length, even: index % 2, claim },
+if (LONG_RUN)
+  test('K6: a producer earns as much whether or not another knows its person, too', async () => {
+    const earnedOf = async (people: People, producer: string): Promise<bigint> => {
+      const { dividends } = await scene(people);
+      await dividends.runOnce();
+      return (await dividends.earnedBy(producer)).claims[0]!.amount;
     };
-  };
-  const [one, two] = [await figuresOf({ s1: ANNA }), await figuresOf({ s1: ANNA, s2: BERT })];
-  expect(one.public).toEqual(two.public);
-  expect(one.root).not.toBe(two.root);
-});
+    for (const producer of [ANNA, BERT])
+      expect(await earnedOf({ s1: [ANNA, BERT] }, producer)).toBe(await earnedOf({ s1: producer }, producer));
+  });
+
+if (LONG_RUN)
+  test('K1, K6: two Vaults whose contents differ in one subject show the same figures', async () => {
+    const figuresOf = async (people: Readonly<Record<string, string>>) => {
+      const { world, dividends, masters } = await scene(people);
+      await dividends.runOnce();
+      const { root, ...figures } = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
+      const { root: _, ...pot } = world.state.must('pot', potName(0, OURS));
+      const { statement } = masters.submitted.find((c) => c.type === 'vault.dividends')!;
+      const { path, index, ...claim } = (await dividends.earnedBy(ANNA)).claims[0]!;
+      return {
+        root,
+        public: { figures, pot, told: Object.keys(statement), length: path.length, even: index % 2, claim },
+      };
+    };
+    const [one, two] = [await figuresOf({ s1: ANNA }), await figuresOf({ s1: ANNA, s2: BERT })];
+    expect(one.public).toEqual(two.public);
+    expect(one.root).not.toBe(two.root);
+  });

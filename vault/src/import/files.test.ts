@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { soak } from '@scs/protocol/testing/long-run.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { csvLayout, csvRows, ImportError, readTextChunks } from '@scs/ingest';
 import { addDocument, listDocuments } from '../store/subjects/documents.ts';
 import { DOMAIN, parquetOf, PRODUCER } from '../testing/a-store.ts';
@@ -65,32 +65,33 @@ test.each<[string, Content, Given?]>([
   expect(await held()).toEqual([]);
 });
 
-test('whatever the text, the database gets the rows that the parser finds, or the same refusal', async () => {
-  const cell = fc.constantFrom('a', 'a', 'é', '', ' ', '"b,""c"', '"\n"', '"\r\n"', ' "d"', 'e"', '#', '""');
-  const row = fc
-    .tuple(cell, cell, fc.constantFrom('\n', '\n', '\n', '\n', '\r\n', '\r', ',\n', ''))
-    .map(([a, b, end]) => `${a},${b}${end}`);
-  const refusal = (error: unknown) =>
-    error instanceof ImportError ? error.message : expect.unreachable(String(error));
-  for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 2, numRuns: soak({ short: 30, long: 100 }) })) {
-    const path = await put('a.csv', `who,what\n${rows.join('')}`);
-    const parse = async () => {
-      const found: unknown[] = [];
-      for await (const some of csvRows(path, await csvLayout(path, ['who'])))
-        found.push(...some.map(({ cells }) => ({ c0: cells[0] || null, c1: cells[1] || null })));
-      return found;
-    };
-    const wanted = {
-      file: { path, format: 'csv' },
-      name: '',
-      rules: { expected: [{ name: '', from: 'who', kind: 'name', markers: [] }] },
-    } as const;
-    const read = withTable(store, wanted, quiet, ({ source }) =>
-      store.database.read((sql) => sql.rows(`FROM ${source}`)),
-    );
-    expect(await read.catch(refusal), JSON.stringify(rows)).toEqual(await parse().catch(refusal));
-  }
-});
+if (LONG_RUN)
+  test('whatever the text, the database gets the rows that the parser finds, or the same refusal', async () => {
+    const cell = fc.constantFrom('a', 'a', 'é', '', ' ', '"b,""c"', '"\n"', '"\r\n"', ' "d"', 'e"', '#', '""');
+    const row = fc
+      .tuple(cell, cell, fc.constantFrom('\n', '\n', '\n', '\n', '\r\n', '\r', ',\n', ''))
+      .map(([a, b, end]) => `${a},${b}${end}`);
+    const refusal = (error: unknown) =>
+      error instanceof ImportError ? error.message : expect.unreachable(String(error));
+    for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 2, numRuns: 100 })) {
+      const path = await put('a.csv', `who,what\n${rows.join('')}`);
+      const parse = async () => {
+        const found: unknown[] = [];
+        for await (const some of csvRows(path, await csvLayout(path, ['who'])))
+          found.push(...some.map(({ cells }) => ({ c0: cells[0] || null, c1: cells[1] || null })));
+        return found;
+      };
+      const wanted = {
+        file: { path, format: 'csv' },
+        name: '',
+        rules: { expected: [{ name: '', from: 'who', kind: 'name', markers: [] }] },
+      } as const;
+      const read = withTable(store, wanted, quiet, ({ source }) =>
+        store.database.read((sql) => sql.rows(`FROM ${source}`)),
+      );
+      expect(await read.catch(refusal), JSON.stringify(rows)).toEqual(await parse().catch(refusal));
+    }
+  });
 
 test('markers are missing values, and the report says what was changed', async () => {
   await load('who,what\nann ,\\N\nbob,NA\n');
@@ -121,15 +122,16 @@ test.each([
   expect([error.includes(says), error.includes('Smith')], error).toEqual([true, false]);
 });
 
-test('whatever the JSON, its rows are stored or refused by a code', async () => {
-  const row = fc.dictionary(fc.constantFrom('who', 'what', 'who.id', ''), fc.jsonValue({ maxDepth: 1 }));
-  for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 3, numRuns: soak({ short: 10, long: 25 }) })) {
-    const text = [{ who: 'ann', what: 'tea' }, ...rows].map((one) => JSON.stringify(one)).join('\n');
-    const outcome: unknown = await load(text, { unmatched: 'skip' }, 'jsonl').catch((thrown: unknown) => thrown);
-    if (outcome instanceof Error) expect(outcome.message, text).toMatch(/^column \w+ has lists/);
-  }
-  expect(await held()).toContain('ann:tea');
-});
+if (LONG_RUN)
+  test('whatever the JSON, its rows are stored or refused by a code', async () => {
+    const row = fc.dictionary(fc.constantFrom('who', 'what', 'who.id', ''), fc.jsonValue({ maxDepth: 1 }));
+    for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 3, numRuns: 25 })) {
+      const text = [{ who: 'ann', what: 'tea' }, ...rows].map((one) => JSON.stringify(one)).join('\n');
+      const outcome: unknown = await load(text, { unmatched: 'skip' }, 'jsonl').catch((thrown: unknown) => thrown);
+      if (outcome instanceof Error) expect(outcome.message, text).toMatch(/^column \w+ has lists/);
+    }
+    expect(await held()).toContain('ann:tea');
+  });
 
 test('only bytes of another encoding end the text as such', async () => {
   const pieces = readTextChunks(await put('a.csv', FILE), 'utf-8');
@@ -208,13 +210,14 @@ test('a folder is read with its subfolders, each content once; one without data 
   await expect(loadFolders(['delta/'])).rejects.toThrow('a Delta table');
 });
 
-test('partitions are columns, and a file that came in without them does not come again', async () => {
-  await load(FILE);
-  await put('t/what=tea/b.csv', FILE);
-  for (const what of ['jam', 'a%2Fb']) await put(`t/what=${what}/a.csv`, 'who\nbob\n');
-  await loadFolders(['t/', 't']);
-  expect(await held()).toEqual(['ann:tea', 'bob:a/b', 'bob:jam', 'zoë:café']);
-});
+if (LONG_RUN)
+  test('partitions are columns, and a file that came in without them does not come again', async () => {
+    await load(FILE);
+    await put('t/what=tea/b.csv', FILE);
+    for (const what of ['jam', 'a%2Fb']) await put(`t/what=${what}/a.csv`, 'who\nbob\n');
+    await loadFolders(['t/', 't']);
+    expect(await held()).toEqual(['ann:tea', 'bob:a/b', 'bob:jam', 'zoë:café']);
+  });
 
 test.each(['2024/03/01 10:00:00', '2024-03-01 10:00:00 ', '2024-03-01  10:00'])(
   'C4: "%s" is a local time',

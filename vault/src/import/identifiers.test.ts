@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { IdentifierForm } from '@scs/protocol/catalogue';
 import { cellReader, fieldsOf, normalizeName } from '@scs/ingest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { recordsTable } from '../store/database/schema.ts';
 import { readSubjectView } from '../store/subjects/subject-view.ts';
 import { aFolder, CATALOGUE, DOMAIN, openStore, parquetOf } from '../testing/a-store.ts';
@@ -120,27 +121,28 @@ test.each<[Name, How, Record<string, string | null>]>([
   expect(byScript(name, cells, how)).toEqual(digests);
 });
 
-test('SQL and JavaScript read any cell alike', async () => {
-  const parts = [
-    'a',
-    'B',
-    '.',
-    '+',
-    '@',
-    '@gmail.com',
-    '@GoogleMail.com',
-    '@x.org',
-    ' ',
-    '65',
-    '1234567',
-    'É',
-    'E+1',
-    '-',
-  ];
-  const cells = fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 5 }), 400);
-  for (const name of Object.keys(FORMS) as Name[])
-    expect((await load(name, cells, {}, { unmatched: 'skip' })).digests, name).toEqual(byScript(name, cells));
-});
+if (LONG_RUN)
+  test('SQL and JavaScript read any cell alike', async () => {
+    const parts = [
+      'a',
+      'B',
+      '.',
+      '+',
+      '@',
+      '@gmail.com',
+      '@GoogleMail.com',
+      '@x.org',
+      ' ',
+      '65',
+      '1234567',
+      'É',
+      'E+1',
+      '-',
+    ];
+    const cells = fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 5 }), 400);
+    for (const name of Object.keys(FORMS) as Name[])
+      expect((await load(name, cells, {}, { unmatched: 'skip' })).digests, name).toEqual(byScript(name, cells));
+  });
 
 describe('a column that would match nobody is refused, with the way out', () => {
   test.each<[Name, How, string, RegExp]>([
@@ -185,19 +187,20 @@ test('C4: Parquet gives the same digests from numbers, and a subject sees only t
   expect((await readSubjectView(store, 'ann'))?.records[DOMAIN]).toMatchObject([record, record]);
 });
 
-test.each<[string, Given, bigint]>([
-  ['keyed', { key: 'k' }, 0n],
-  ['cumulative', { cumulative: true }, 0n],
-  ['corrected', { key: 'k', changed: 'replace' }, 3n],
-])("a %s file that repeats release 4's records adds only its new row", async (who, more, replaced) => {
-  const deliver = async (cells: readonly string[], how: How) => {
-    const file = await csvOf(['who,k,id', ...cells.map((cell, k) => `${who},${k},${cell}`)].join('\n'));
-    return importRecords(store, DOMAIN, file, () => undefined, { mapping: mappingOf('phone', how, more) });
-  };
-  await deliver([sha256('+141555501320'), sha256('+15550132'), sha256('+10447700900123')], { hashed: 'uid2' });
-  const result = await deliver(['4155550132.0', '555-0132', '0044 7700 900123', '415 555 0199'], { countryCode: 1 });
-  expect(result).toMatchObject({ rows: 1n + replaced, duplicates: 3n - replaced, replaced });
-});
+if (LONG_RUN)
+  test.each<[string, Given, bigint]>([
+    ['keyed', { key: 'k' }, 0n],
+    ['cumulative', { cumulative: true }, 0n],
+    ['corrected', { key: 'k', changed: 'replace' }, 3n],
+  ])("a %s file that repeats release 4's records adds only its new row", async (who, more, replaced) => {
+    const deliver = async (cells: readonly string[], how: How) => {
+      const file = await csvOf(['who,k,id', ...cells.map((cell, k) => `${who},${k},${cell}`)].join('\n'));
+      return importRecords(store, DOMAIN, file, () => undefined, { mapping: mappingOf('phone', how, more) });
+    };
+    await deliver([sha256('+141555501320'), sha256('+15550132'), sha256('+10447700900123')], { hashed: 'uid2' });
+    const result = await deliver(['4155550132.0', '555-0132', '0044 7700 900123', '415 555 0199'], { countryCode: 1 });
+    expect(result).toMatchObject({ rows: 1n + replaced, duplicates: 3n - replaced, replaced });
+  });
 
 test('a check proposes the column that names the subject as identifier too, and asks about hashes', async () => {
   const lines: string[] = [];

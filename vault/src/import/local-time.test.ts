@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { consentsNow } from '../testing/consents-now.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, openStore, parquetOf } from '../testing/a-store.ts';
@@ -104,33 +105,43 @@ test('C4: said an hour ago is no time to come, wherever it was; said today is to
   await expect(say('gus,marketing,granted,2024-12-01 12:00:01', 'UTC')).rejects.toThrow('between 1970 and now');
 });
 
-test('a file that came in with one time zone comes in with another', async () => {
-  const rows = 'hal,marketing,revoked,2024-06-01 21:00:00';
-  await store.consent({
-    subject: 'hal',
-    usage: 'marketing',
-    state: 'granted',
-    time: Date.parse('2024-06-01T22:00:00Z'),
+if (LONG_RUN)
+  test('a file that came in with one time zone comes in with another', async () => {
+    const rows = 'hal,marketing,revoked,2024-06-01 21:00:00';
+    await store.consent({
+      subject: 'hal',
+      usage: 'marketing',
+      state: 'granted',
+      time: Date.parse('2024-06-01T22:00:00Z'),
+    });
+    await say(rows, 'UTC');
+    expect(await consents('hal')).toBe(true);
+    expect(await say(rows, 'UTC')).toMatchObject({ fresh: false });
+    expect(await say(rows, 'America/New_York')).toMatchObject({ fresh: true });
+    expect(await consents('hal')).toBe(false);
   });
-  await say(rows, 'UTC');
-  expect(await consents('hal')).toBe(true);
-  expect(await say(rows, 'UTC')).toMatchObject({ fresh: false });
-  expect(await say(rows, 'America/New_York')).toMatchObject({ fresh: true });
-  expect(await consents('hal')).toBe(false);
-});
 
-test.each(['BST', 'CST', 'ist '])('C4: a time in %s is refused, because several zones are called so', async (zone) => {
-  await expect(say(`una,marketing,revoked,2024-07-01 21:30:00 ${zone}`, 'Europe/London')).rejects.toThrow(
-    'stand for several zones',
+if (LONG_RUN)
+  test.each(['BST', 'CST', 'ist '])(
+    'C4: a time in %s is refused, because several zones are called so',
+    async (zone) => {
+      await expect(say(`una,marketing,revoked,2024-07-01 21:30:00 ${zone}`, 'Europe/London')).rejects.toThrow(
+        'stand for several zones',
+      );
+    },
   );
-});
 
-test.each(['05:00:00.000 -0700', '14:00:00 +02:00', '07:00-05:00', '12:00Z', '12:00:00 UTC', '13:00:00 Europe/London'])(
-  'C4: %s is noon in UTC',
-  async (time) => {
+if (LONG_RUN)
+  test.each([
+    '05:00:00.000 -0700',
+    '14:00:00 +02:00',
+    '07:00-05:00',
+    '12:00Z',
+    '12:00:00 UTC',
+    '13:00:00 Europe/London',
+  ])('C4: %s is noon in UTC', async (time) => {
     const row = `uma ${time},marketing,revoked,2024-07-01 ${time}`;
     const noon = Date.parse('2024-07-01T12:00:00Z');
     await expect(say(row, undefined, noon - 1)).rejects.toThrow('between 1970 and now');
     expect(await say(row, undefined, noon)).toMatchObject({ rows: 1n });
-  },
-);
+  });

@@ -6,6 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { xorshift32 } from '@scs/protocol/testing/budget-walk.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { bought, DOMAIN, fill, parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
@@ -61,20 +62,21 @@ test('Parquet, cut anywhere, is refused whole', async () => {
   expect(await held()).toEqual(['before']);
 });
 
-test('Parquet with bytes altered is refused by a code or read, and never half', async () => {
-  const whole = await someRows();
-  const roll = xorshift32(5);
-  for (let i = 0; i < 30; i++) {
-    const altered = Buffer.from(whole);
-    for (let flips = 1 + roll(4); flips > 0; flips--) altered[roll(altered.length)] = roll(256);
-    const before = (await held()).length;
-    const code = await refusalOf(altered, 'parquet');
-    expect((await held()).length - before, `alteration ${i}: ${code ?? 'read'}`).toBe(code === undefined ? 40 : 0);
-  }
-  // The store goes on.
-  await fill(store, [bought('after')], []);
-  expect(await held()).toEqual(expect.arrayContaining(['after', 'before']));
-});
+if (LONG_RUN)
+  test('Parquet with bytes altered is refused by a code or read, and never half', async () => {
+    const whole = await someRows();
+    const roll = xorshift32(5);
+    for (let i = 0; i < 30; i++) {
+      const altered = Buffer.from(whole);
+      for (let flips = 1 + roll(4); flips > 0; flips--) altered[roll(altered.length)] = roll(256);
+      const before = (await held()).length;
+      const code = await refusalOf(altered, 'parquet');
+      expect((await held()).length - before, `alteration ${i}: ${code ?? 'read'}`).toBe(code === undefined ? 40 : 0);
+    }
+    // The store goes on.
+    await fill(store, [bought('after')], []);
+    expect(await held()).toEqual(expect.arrayContaining(['after', 'before']));
+  });
 
 test('what says that it is Parquet or CSV and is neither', async () => {
   const magic = Buffer.from('PAR1');

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping, S3Location, Source } from '@scs/protocol/resources';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { S3Bucket } from '@scs/runtime/cloud';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, CATALOGUE, DOMAIN, openStore, parquetOf, PRODUCER } from '../testing/a-store.ts';
@@ -126,25 +127,26 @@ test('a mapping renames, parses, translates; what does not map is counted by col
   expect(report!.unmatched).toContainEqual({ column: 'household', reason: 'Missing', rows: '1', firstRow: '3' });
 });
 
-test('a record that came before, in whatever file, is left out; erased, it comes again only with a new consent', async () => {
-  await writeFile(join(folder, 'import', 'days', '1.csv'), `${HEADER}r1,ann,01.03.2017,1,2,,x\n`);
-  const source: Source = { domain: DOMAIN, format: 'csv', path: 'days/', mapping: mapping({ unmatched: 'refuse' }) };
-  await load([source]);
-  await writeFile(
-    join(folder, 'import', 'days', '2.csv'),
-    `${HEADER}r1,ann,01.03.2017,1,2,,x\nr2,ann,02.03.2017,1,2,,x\n`,
-  );
-  await load([source]);
-  await load([source]);
-  expect(await records()).toHaveLength(2);
-  await store.erase('ann');
-  await writeFile(join(folder, 'import', 'days', '3.csv'), `${HEADER}r1,ann,05.03.2017,1,2,,x\n`);
-  await load([source]);
-  expect(await records()).toEqual([]);
-  await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
-  await load([source]);
-  expect(await records()).toMatchObject([{ day: '2017-03-01' }, { day: '2017-03-02' }]);
-});
+if (LONG_RUN)
+  test('a record that came before, in whatever file, is left out; erased, it comes again only with a new consent', async () => {
+    await writeFile(join(folder, 'import', 'days', '1.csv'), `${HEADER}r1,ann,01.03.2017,1,2,,x\n`);
+    const source: Source = { domain: DOMAIN, format: 'csv', path: 'days/', mapping: mapping({ unmatched: 'refuse' }) };
+    await load([source]);
+    await writeFile(
+      join(folder, 'import', 'days', '2.csv'),
+      `${HEADER}r1,ann,01.03.2017,1,2,,x\nr2,ann,02.03.2017,1,2,,x\n`,
+    );
+    await load([source]);
+    await load([source]);
+    expect(await records()).toHaveLength(2);
+    await store.erase('ann');
+    await writeFile(join(folder, 'import', 'days', '3.csv'), `${HEADER}r1,ann,05.03.2017,1,2,,x\n`);
+    await load([source]);
+    expect(await records()).toEqual([]);
+    await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
+    await load([source]);
+    expect(await records()).toMatchObject([{ day: '2017-03-01' }, { day: '2017-03-02' }]);
+  });
 
 test('of many files the whole ones stay; the bad one is named with column and row, and the load goes on when it is mended', async () => {
   const row = (name: string): string => `${HEADER}${name},ann,01.03.2017,1,2,,x\n`;
@@ -182,24 +184,25 @@ const parquet = (units: string, day = `DATE '2017-03-01'`, commodity = `'coffee'
   `SELECT ${subject} AS subject, ${day} AS "purchase.day", ${commodity} AS "purchase.commodity", ${units} AS "purchase.units",
      NULL::VARCHAR AS "household.age", '${PRODUCER}' AS producer`;
 const GOOD = parquet('1::DOUBLE');
-test.each`
-  wrong                         | select                                                                    | code              | says
-  ${'infinity'}                 | ${parquet("'inf'::DOUBLE")}                                               | ${'ValueInvalid'} | ${'purchase.units, row 2'}
-  ${'a fraction'}               | ${parquet('1.5::DOUBLE')}                                                 | ${'ValueInvalid'} | ${'purchase.units, row 2'}
-  ${'a number too large'}       | ${parquet('1e300::DOUBLE')}                                               | ${'ValueInvalid'} | ${'purchase.units, row 2'}
-  ${'a date beyond all'}        | ${parquet('1::DOUBLE', "DATE 'infinity'")}                                | ${'ValueInvalid'} | ${'purchase.day, row 2'}
-  ${'a date before all'}        | ${parquet('1::DOUBLE', "DATE '0044-03-15 (BC)'")}                         | ${'ValueInvalid'} | ${'purchase.day, row 2'}
-  ${'a year of two digits'}     | ${parquet('1::DOUBLE', "DATE '0024-03-01'")}                              | ${'ValueInvalid'} | ${'purchase.day, row 2'}
-  ${'a text beyond measure'}    | ${parquet('1::DOUBLE', "DATE '2017-03-01'", "repeat('x', 5000)")}         | ${'ValueInvalid'} | ${'purchase.commodity, row 2'}
-  ${'a subject beyond measure'} | ${parquet('1::DOUBLE', "DATE '2017-03-01'", "'tea'", "repeat('x', 300)")} | ${'ValueInvalid'} | ${'subject, row 2'}
-`('Parquet: $wrong is refused: $says', async ({ select, code, says }: Record<string, string>) => {
-  const path = await parquetOf(store, `${GOOD} UNION ALL ${select}`);
-  await expect(importRecords(store, DOMAIN, { path, format: 'parquet' }, quiet)).rejects.toMatchObject({
-    code,
-    message: expect.stringContaining(says!) as unknown,
+if (LONG_RUN)
+  test.each`
+    wrong                         | select                                                                    | code              | says
+    ${'infinity'}                 | ${parquet("'inf'::DOUBLE")}                                               | ${'ValueInvalid'} | ${'purchase.units, row 2'}
+    ${'a fraction'}               | ${parquet('1.5::DOUBLE')}                                                 | ${'ValueInvalid'} | ${'purchase.units, row 2'}
+    ${'a number too large'}       | ${parquet('1e300::DOUBLE')}                                               | ${'ValueInvalid'} | ${'purchase.units, row 2'}
+    ${'a date beyond all'}        | ${parquet('1::DOUBLE', "DATE 'infinity'")}                                | ${'ValueInvalid'} | ${'purchase.day, row 2'}
+    ${'a date before all'}        | ${parquet('1::DOUBLE', "DATE '0044-03-15 (BC)'")}                         | ${'ValueInvalid'} | ${'purchase.day, row 2'}
+    ${'a year of two digits'}     | ${parquet('1::DOUBLE', "DATE '0024-03-01'")}                              | ${'ValueInvalid'} | ${'purchase.day, row 2'}
+    ${'a text beyond measure'}    | ${parquet('1::DOUBLE', "DATE '2017-03-01'", "repeat('x', 5000)")}         | ${'ValueInvalid'} | ${'purchase.commodity, row 2'}
+    ${'a subject beyond measure'} | ${parquet('1::DOUBLE', "DATE '2017-03-01'", "'tea'", "repeat('x', 300)")} | ${'ValueInvalid'} | ${'subject, row 2'}
+  `('Parquet: $wrong is refused: $says', async ({ select, code, says }: Record<string, string>) => {
+    const path = await parquetOf(store, `${GOOD} UNION ALL ${select}`);
+    await expect(importRecords(store, DOMAIN, { path, format: 'parquet' }, quiet)).rejects.toMatchObject({
+      code,
+      message: expect.stringContaining(says!) as unknown,
+    });
+    expect(await records()).toEqual([]);
   });
-  expect(await records()).toEqual([]);
-});
 
 test.each`
   type                   | select                                                    | column
@@ -243,45 +246,47 @@ test('CSV: a malformed row is named by its number', async () => {
   });
 });
 
-test('from a bucket: objects come in once, a fetch that was cut short goes on, and nothing of it stays beside the Vault', async () => {
-  const bucket = bucketAt(s3());
-  await bucket.put('2017/a.csv', [Buffer.from(CSV)]);
-  await bucket.put('2017/b.csv', [Buffer.from(`${HEADER}r9,ann,04.03.2017,1,2,,x\n`)]);
-  await bucket.put('2017/readme.txt', [Buffer.from('not a source')]);
-  const source: Source = { domain: DOMAIN, format: 'csv', path: '2017/', s3: s3(), mapping: mapping() };
-  const lines: string[] = [];
-  await load([source], (line) => lines.push(line));
-  expect(lines).toContain('2017/a.csv: fetching, 100 %');
-  expect(await records()).toHaveLength(4);
-  expect(await readdir(store.folders.incoming)).toEqual([]);
-  lines.length = 0;
-  await load([source], (line) => lines.push(line));
-  expect(lines).toEqual([
-    '2017/: note: not read, for their endings: readme.txt',
-    '2017/: done: 2 of its files were imported before, nothing changed',
-  ]);
-  await expect(load([{ ...source, path: '2018/none.csv' }])).rejects.toMatchObject({
-    code: 'FileMissing',
-    message: '2018/none.csv is not in its bucket',
+if (LONG_RUN)
+  test('from a bucket: objects come in once, a fetch that was cut short goes on, and nothing of it stays beside the Vault', async () => {
+    const bucket = bucketAt(s3());
+    await bucket.put('2017/a.csv', [Buffer.from(CSV)]);
+    await bucket.put('2017/b.csv', [Buffer.from(`${HEADER}r9,ann,04.03.2017,1,2,,x\n`)]);
+    await bucket.put('2017/readme.txt', [Buffer.from('not a source')]);
+    const source: Source = { domain: DOMAIN, format: 'csv', path: '2017/', s3: s3(), mapping: mapping() };
+    const lines: string[] = [];
+    await load([source], (line) => lines.push(line));
+    expect(lines).toContain('2017/a.csv: fetching, 100 %');
+    expect(await records()).toHaveLength(4);
+    expect(await readdir(store.folders.incoming)).toEqual([]);
+    lines.length = 0;
+    await load([source], (line) => lines.push(line));
+    expect(lines).toEqual([
+      '2017/: note: not read, for their endings: readme.txt',
+      '2017/: done: 2 of its files were imported before, nothing changed',
+    ]);
+    await expect(load([{ ...source, path: '2018/none.csv' }])).rejects.toMatchObject({
+      code: 'FileMissing',
+      message: '2018/none.csv is not in its bucket',
+    });
   });
-});
 
-test('no plaintext stays beside the Vault: a start clears what a killed import left, but for fetches; a load, what no source wants any more', async () => {
-  await bucketAt(s3()).put('wrong.csv', [Buffer.from(`${HEADER}r1,ann,01.03.2017,1,two,,x\n`)]);
-  const source: Source = {
-    domain: DOMAIN,
-    format: 'csv',
-    path: 'wrong.csv',
-    s3: s3(),
-    mapping: mapping({ unmatched: 'refuse' }),
-  };
-  await expect(load([source])).rejects.toMatchObject({ code: 'ValueInvalid' });
-  const fetched = await readdir(store.folders.incoming);
-  expect(fetched).toHaveLength(1);
-  await writeFile(join(store.folders.incoming, randomUUID()), CSV);
-  await store.close();
-  store = await openStore(folder, { catalogue, importFolder: join(folder, 'import') });
-  expect(await readdir(store.folders.incoming)).toEqual(fetched);
-  await load([]);
-  expect(await readdir(store.folders.incoming)).toEqual([]);
-});
+if (LONG_RUN)
+  test('no plaintext stays beside the Vault: a start clears what a killed import left, but for fetches; a load, what no source wants any more', async () => {
+    await bucketAt(s3()).put('wrong.csv', [Buffer.from(`${HEADER}r1,ann,01.03.2017,1,two,,x\n`)]);
+    const source: Source = {
+      domain: DOMAIN,
+      format: 'csv',
+      path: 'wrong.csv',
+      s3: s3(),
+      mapping: mapping({ unmatched: 'refuse' }),
+    };
+    await expect(load([source])).rejects.toMatchObject({ code: 'ValueInvalid' });
+    const fetched = await readdir(store.folders.incoming);
+    expect(fetched).toHaveLength(1);
+    await writeFile(join(store.folders.incoming, randomUUID()), CSV);
+    await store.close();
+    store = await openStore(folder, { catalogue, importFolder: join(folder, 'import') });
+    expect(await readdir(store.folders.incoming)).toEqual(fetched);
+    await load([]);
+    expect(await readdir(store.folders.incoming)).toEqual([]);
+  });

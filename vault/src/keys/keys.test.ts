@@ -6,6 +6,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { clientSettings } from '@scs/runtime/cloud';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../testing/a-store.ts';
 import { access, Moto, REGION } from '../testing/moto.ts';
@@ -169,25 +170,26 @@ test('the data key is rotated while reservations go on; the file and key of befo
   expect(await again.unfinished()).toHaveLength(22);
 });
 
-test('a rotation that dies before or after the key file changed leaves one whole Vault', async () => {
-  const keeper = keeperOf(ring(secret()));
-  let store = await start(keeper);
-  await fill(store, [bought('ann')], [granted('ann')]);
-  const { file } = await keeper.open();
-  const unwritable = new KeyManager(join(folder, 'data'), {
-    ...ring(secret()),
-    preferred: {
-      name: 'secret',
-      wrap: () => Promise.reject(new Error('the source went away')),
-      unwrap: (bytes) => secret().unwrap(bytes),
-    },
+if (LONG_RUN)
+  test('a rotation that dies before or after the key file changed leaves one whole Vault', async () => {
+    const keeper = keeperOf(ring(secret()));
+    let store = await start(keeper);
+    await fill(store, [bought('ann')], [granted('ann')]);
+    const { file } = await keeper.open();
+    const unwritable = new KeyManager(join(folder, 'data'), {
+      ...ring(secret()),
+      preferred: {
+        name: 'secret',
+        wrap: () => Promise.reject(new Error('the source went away')),
+        unwrap: (bytes) => secret().unwrap(bytes),
+      },
+    });
+    await expect(rotateDataKey(store, unwritable)).rejects.toThrow('went away');
+    expect(await keeper.open()).toMatchObject({ file });
+    expect(await store.reserve(ask('goes on'))).toMatchObject({ ok: true });
+    await stop(store);
+    await writeFile(join(folder, 'data', 'store', 'vault-2.db'), 'half of a copy');
+    store = await start(keeper);
+    expect(await store.reservation('goes on')).toMatchObject({ state: 'reserved' });
+    expect(await readdir(join(folder, 'data', 'store'))).toEqual([]);
   });
-  await expect(rotateDataKey(store, unwritable)).rejects.toThrow('went away');
-  expect(await keeper.open()).toMatchObject({ file });
-  expect(await store.reserve(ask('goes on'))).toMatchObject({ ok: true });
-  await stop(store);
-  await writeFile(join(folder, 'data', 'store', 'vault-2.db'), 'half of a copy');
-  store = await start(keeper);
-  expect(await store.reservation('goes on')).toMatchObject({ state: 'reserved' });
-  expect(await readdir(join(folder, 'data', 'store'))).toEqual([]);
-});

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { encodeCanonical, utf8 } from '@scs/protocol/core';
 import { ReceiptReading } from '@scs/protocol/task';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { S3Bucket } from '@scs/runtime/cloud';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aReader, aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts';
@@ -223,24 +224,25 @@ describe('as a task', () => {
     ]);
   });
 
-  test("K4: a person's own receipt earns once, even if it was removed in between", async () => {
-    const { add, receipts } = await aScene();
-    const keep = async (subject: string, text: string, account: string) =>
-      receipts.keep(subject, (await add(subject, aReceipt({ text }))).document, {
-        ...CORRECTION,
-        total: 700 + text.length,
-        account,
-      });
-    const states = async (subject: string) =>
-      (await receipts.list(subject)).receipts.map(({ reward }) => reward.state).toSorted();
-    const { document } = await keep('ann', 'first picture', ANN.address);
-    await receipts.sendDueBatches();
-    await receipts.remove('ann', document);
-    await keep('ann', 'second picture', ANN.address);
-    for (const text of ['third picture', 'fourth picture']) await keep('ben', text, BEN.address);
-    await receipts.sendDueBatches();
-    expect([await states('ann'), await states('ben')]).toEqual([['none'], ['none', 'scored']]);
-  });
+  if (LONG_RUN)
+    test("K4: a person's own receipt earns once, even if it was removed in between", async () => {
+      const { add, receipts } = await aScene();
+      const keep = async (subject: string, text: string, account: string) =>
+        receipts.keep(subject, (await add(subject, aReceipt({ text }))).document, {
+          ...CORRECTION,
+          total: 700 + text.length,
+          account,
+        });
+      const states = async (subject: string) =>
+        (await receipts.list(subject)).receipts.map(({ reward }) => reward.state).toSorted();
+      const { document } = await keep('ann', 'first picture', ANN.address);
+      await receipts.sendDueBatches();
+      await receipts.remove('ann', document);
+      await keep('ann', 'second picture', ANN.address);
+      for (const text of ['third picture', 'fourth picture']) await keep('ben', text, BEN.address);
+      await receipts.sendDueBatches();
+      expect([await states('ann'), await states('ben')]).toEqual([['none'], ['none', 'scored']]);
+    });
 });
 
 describe('an epoch in which a Vault has scores and no paid task', () => {
@@ -257,94 +259,97 @@ describe('an epoch in which a Vault has scores and no paid task', () => {
     return { ...scene, dividends: new Dividends(scene), pot: () => world.state.must('pot', `${epoch}/${OURS}`) };
   };
 
-  test.each([0n, 10_000n])(
-    'K4: is settled with a surplus of %s, though its only producer is erased',
-    async (surplus) => {
-      const { store, receipts, dividends, pot } = await aClosedEpoch(surplus);
-      await store.erase('ann');
-      await dividends.runOnce();
-      await receipts.sendDueBatches();
-      expect(pot().root !== undefined).toBe(surplus > 0n);
-      expect(await store.database.read(openEpochs)).toEqual([]);
-    },
-  );
+  if (LONG_RUN)
+    test.each([0n, 10_000n])(
+      'K4: is settled with a surplus of %s, though its only producer is erased',
+      async (surplus) => {
+        const { store, receipts, dividends, pot } = await aClosedEpoch(surplus);
+        await store.erase('ann');
+        await dividends.runOnce();
+        await receipts.sendDueBatches();
+        expect(pot().root !== undefined).toBe(surplus > 0n);
+        expect(await store.database.read(openEpochs)).toEqual([]);
+      },
+    );
 
-  test('B8: can be claimed from a Vault that has only what the journal tells', async () => {
-    const { store, dividends } = await aClosedEpoch(10_000n);
-    await dividends.runOnce();
-    for (const loss of [
-      'DELETE FROM parse_tasks',
-      'DELETE FROM dividend_tasks',
-      'UPDATE dividend_roots SET number = NULL',
-    ])
-      await store.database.write((sql) => sql.run(loss));
-    await dividends.runOnce();
-    expect((await dividends.earnedBy(ANN.address)).claims).toMatchObject([{ amount: 5_000n }]);
-  });
+  if (LONG_RUN)
+    test('B8: can be claimed from a Vault that has only what the journal tells', async () => {
+      const { store, dividends } = await aClosedEpoch(10_000n);
+      await dividends.runOnce();
+      for (const loss of [
+        'DELETE FROM parse_tasks',
+        'DELETE FROM dividend_tasks',
+        'UPDATE dividend_roots SET number = NULL',
+      ])
+        await store.database.write((sql) => sql.run(loss));
+      await dividends.runOnce();
+      expect((await dividends.earnedBy(ANN.address)).claims).toMatchObject([{ amount: 5_000n }]);
+    });
 });
 
-test.each(['volume', 'bucket'])(
-  "T1: an enterprise's folder on a %s is read once, and says what it left out",
-  { timeout: 120_000 },
-  async (kind) => {
-    const moto = kind === 'bucket' ? await Moto.start() : undefined;
-    onTestFinished(() => moto?.stop());
-    await moto?.bucket('scans');
-    const s3 = moto && { bucket: 'scans', prefix: 'p/', region: REGION, endpoint: moto.endpoint };
-    const scene = await aScene({ receipts: { perPersonPerDay: 0, folders: [{ path: 'in', s3 }] } });
-    const { folder, store, manifest, recordsOf } = scene;
-    const blurred = aReceipt({ total: { value: 1, confidence: 30 } });
-    const files = {
-      'ann/2025/a.jpg': aReceipt(),
-      'ben/b.jpg': blurred,
-      'ben/c.png': CAT,
-      'ben/d.jpg': TORN,
-      'cleo/e.jpg': CAT,
-      'f.jpg': CAT,
-      'ann/.DS_Store': TORN,
-    };
-    for (const [name, reading] of Object.entries(files)) {
-      const [path, content] = [join(folder, 'in', name), utf8(JSON.stringify(reading))];
-      if (s3) await new S3Bucket(s3, access).putNew(`in/${name}`, content);
-      else await mkdir(dirname(path), { recursive: true }).then(() => writeFile(path, content));
-    }
-    const pass = async (): Promise<string> => {
-      const lines: string[] = [];
-      const places = { folder, bucket: () => new S3Bucket(s3!, access) };
-      await new ReceiptFolders({ ...scene, spec: manifest.receipts!, enterprise: ENTERPRISE, places }).read((line) =>
-        lines.push(line),
+if (LONG_RUN)
+  test.each(['volume', 'bucket'])(
+    "T1: an enterprise's folder on a %s is read once, and says what it left out",
+    { timeout: 120_000 },
+    async (kind) => {
+      const moto = kind === 'bucket' ? await Moto.start() : undefined;
+      onTestFinished(() => moto?.stop());
+      await moto?.bucket('scans');
+      const s3 = moto && { bucket: 'scans', prefix: 'p/', region: REGION, endpoint: moto.endpoint };
+      const scene = await aScene({ receipts: { perPersonPerDay: 0, folders: [{ path: 'in', s3 }] } });
+      const { folder, store, manifest, recordsOf } = scene;
+      const blurred = aReceipt({ total: { value: 1, confidence: 30 } });
+      const files = {
+        'ann/2025/a.jpg': aReceipt(),
+        'ben/b.jpg': blurred,
+        'ben/c.png': CAT,
+        'ben/d.jpg': TORN,
+        'cleo/e.jpg': CAT,
+        'f.jpg': CAT,
+        'ann/.DS_Store': TORN,
+      };
+      for (const [name, reading] of Object.entries(files)) {
+        const [path, content] = [join(folder, 'in', name), utf8(JSON.stringify(reading))];
+        if (s3) await new S3Bucket(s3, access).putNew(`in/${name}`, content);
+        else await mkdir(dirname(path), { recursive: true }).then(() => writeFile(path, content));
+      }
+      const pass = async (): Promise<string> => {
+        const lines: string[] = [];
+        const places = { folder, bucket: () => new S3Bucket(s3!, access) };
+        await new ReceiptFolders({ ...scene, spec: manifest.receipts!, enterprise: ENTERPRISE, places }).read((line) =>
+          lines.push(line),
+        );
+        return lines.join('\n');
+      };
+      const first = await pass();
+      for (const part of [
+        'done: 6 of 6',
+        '1 kept,',
+        '1 to be checked',
+        '1 kept as documents',
+        '3 left out',
+        '"ben/d.jpg": The file ends early',
+        '"f.jpg": It belongs to nobody',
+      ])
+        expect(`${first},`).toContain(part);
+      expect((await recordsOf('ann')).map((record) => record['receipt.item'])).toEqual(
+        expect.arrayContaining(['latte', 'Steamed bun']),
       );
-      return lines.join('\n');
-    };
-    const first = await pass();
-    for (const part of [
-      'done: 6 of 6',
-      '1 kept,',
-      '1 to be checked',
-      '1 kept as documents',
-      '3 left out',
-      '"ben/d.jpg": The file ends early',
-      '"f.jpg": It belongs to nobody',
-    ])
-      expect(`${first},`).toContain(part);
-    expect((await recordsOf('ann')).map((record) => record['receipt.item'])).toEqual(
-      expect.arrayContaining(['latte', 'Steamed bun']),
-    );
-    expect(await recordsOf('ben')).toEqual([]);
-    // A person earns by a receipt that waited for them, and not by one that the enterprise has
-    // claimed.
-    expect((await scene.keep('ann', aReceipt(), ANN.address)).reward.message).toContain('not yours');
-    await scene.keep('ben', blurred, BEN.address);
-    expect((await scene.receipts.list('ben')).account).toBe(BEN.address);
-    await store.erase('ann');
-    for (const subject of ['ann', 'cleo'])
-      await store.consent({ subject, usage: 'personal', state: 'granted', time: 2 });
-    expect(await pass()).toMatch(/6 files, 3 of them read before[^]*done: 3 of 3.*1 kept as documents/);
-    expect(await recordsOf('ann')).toEqual([]);
-    // A restored Vault has the journal, and not the list of files that were read since its backup.
-    await scene.receipts.remove('ben', (await scene.add('ben', blurred)).document);
-    await store.database.write((sql) => sql.run('DELETE FROM receipt_files'));
-    expect(await pass()).toMatch(/done: 6 of 6.*2 kept as documents/);
-    expect([await recordsOf('ann'), (await scene.receipts.list('ben')).total]).toEqual([[], 1]);
-  },
-);
+      expect(await recordsOf('ben')).toEqual([]);
+      // A person earns by a receipt that waited for them, and not by one that the enterprise has
+      // claimed.
+      expect((await scene.keep('ann', aReceipt(), ANN.address)).reward.message).toContain('not yours');
+      await scene.keep('ben', blurred, BEN.address);
+      expect((await scene.receipts.list('ben')).account).toBe(BEN.address);
+      await store.erase('ann');
+      for (const subject of ['ann', 'cleo'])
+        await store.consent({ subject, usage: 'personal', state: 'granted', time: 2 });
+      expect(await pass()).toMatch(/6 files, 3 of them read before[^]*done: 3 of 3.*1 kept as documents/);
+      expect(await recordsOf('ann')).toEqual([]);
+      // A restored Vault has the journal, and not the list of files that were read since its backup.
+      await scene.receipts.remove('ben', (await scene.add('ben', blurred)).document);
+      await store.database.write((sql) => sql.run('DELETE FROM receipt_files'));
+      expect(await pass()).toMatch(/done: 6 of 6.*2 kept as documents/);
+      expect([await recordsOf('ann'), (await scene.receipts.list('ben')).total]).toEqual([[], 1]);
+    },
+  );

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import https from 'node:https';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { importRecords } from '../import/import.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { Issuer, openRights, rightsManifest, send, type Answered } from '../testing/a-rights.ts';
@@ -49,18 +50,19 @@ const muchOf = async (subject: string, count: number): Promise<void> => {
   });
 };
 
-test('C4: more than 100,000 records, and more than 10,000 tasks, consents and looks: all of them, in their order', async () => {
-  await muchOf('ann', RECORDS);
-  const whole = Export.parse((await as('ann', '/v1/export')).json);
-  expect(whole.domains).toMatchObject([{ domain: DOMAIN, total: String(RECORDS) }]);
-  expect(new Set(whole.domains[0]!.records.map((record) => record['purchase.commodity'])).size).toBe(RECORDS);
-  expect(whole.uses.uses.map(({ task }) => task)).toEqual(Array.from({ length: LISTED }, (_, i) => `t${i + 1}`));
-  expect(whole.uses.accesses).toHaveLength(LISTED);
-  expect(whole.consents.history).toHaveLength(LISTED + 1);
-  const csv = await as('ann', `/v1/export?format=csv&domain=${DOMAIN}`);
-  expect(csv.text.split('\r\n')).toHaveLength(RECORDS + 2);
-  expect(refusals).toEqual([]);
-});
+if (LONG_RUN)
+  test('C4: more than 100,000 records, and more than 10,000 tasks, consents and looks: all of them, in their order', async () => {
+    await muchOf('ann', RECORDS);
+    const whole = Export.parse((await as('ann', '/v1/export')).json);
+    expect(whole.domains).toMatchObject([{ domain: DOMAIN, total: String(RECORDS) }]);
+    expect(new Set(whole.domains[0]!.records.map((record) => record['purchase.commodity'])).size).toBe(RECORDS);
+    expect(whole.uses.uses.map(({ task }) => task)).toEqual(Array.from({ length: LISTED }, (_, i) => `t${i + 1}`));
+    expect(whole.uses.accesses).toHaveLength(LISTED);
+    expect(whole.consents.history).toHaveLength(LISTED + 1);
+    const csv = await as('ann', `/v1/export?format=csv&domain=${DOMAIN}`);
+    expect(csv.text.split('\r\n')).toHaveLength(RECORDS + 2);
+    expect(refusals).toEqual([]);
+  });
 
 test('C4: of who is not known, an export says that nothing is held', async () => {
   expect(Export.parse((await as('nobody', '/v1/export')).json)).toMatchObject({
@@ -70,30 +72,31 @@ test('C4: of who is not known, an export says that nothing is held', async () =>
   });
 });
 
-test('who takes an export slowly keeps nobody else waiting, nor a new data key; few do so at once', async () => {
-  await muchOf('ann', 40_000);
-  const taking = Array.from({ length: 4 }, async () => {
-    const headers = { authorization: await authorization('ann') };
-    const request = https.get({
-      host: '127.0.0.1',
-      port: server.port,
-      path: '/v1/export',
-      agent: false,
-      rejectUnauthorized: false,
-      headers,
+if (LONG_RUN)
+  test('who takes an export slowly keeps nobody else waiting, nor a new data key; few do so at once', async () => {
+    await muchOf('ann', 40_000);
+    const taking = Array.from({ length: 4 }, async () => {
+      const headers = { authorization: await authorization('ann') };
+      const request = https.get({
+        host: '127.0.0.1',
+        port: server.port,
+        path: '/v1/export',
+        agent: false,
+        rejectUnauthorized: false,
+        headers,
+      });
+      const [response] = (await once(request, 'response')) as [import('node:http').IncomingMessage];
+      expect(response.statusCode).toBe(200);
+      return response;
     });
-    const [response] = (await once(request, 'response')) as [import('node:http').IncomingMessage];
-    expect(response.statusCode).toBe(200);
-    return response;
+    const slow = await Promise.all(taking);
+    expect((await as('bob', '/v1/export')).json).toMatchObject({ code: 'Busy' });
+    expect((await as('bob', '/v1/held')).json).toMatchObject({ domains: [{ total: '1' }] });
+    await store.rekey('cd'.repeat(32), () => Promise.resolve());
+    const [kept, ...gone] = slow;
+    for (const response of gone) response.destroy();
+    let text = '';
+    for await (const chunk of kept!) text += String(chunk);
+    expect(Export.parse(JSON.parse(text)).domains[0]!.records).toHaveLength(40_000);
+    await expect.poll(async () => (await as('bob', '/v1/export')).status).toBe(200);
   });
-  const slow = await Promise.all(taking);
-  expect((await as('bob', '/v1/export')).json).toMatchObject({ code: 'Busy' });
-  expect((await as('bob', '/v1/held')).json).toMatchObject({ domains: [{ total: '1' }] });
-  await store.rekey('cd'.repeat(32), () => Promise.resolve());
-  const [kept, ...gone] = slow;
-  for (const response of gone) response.destroy();
-  let text = '';
-  for await (const chunk of kept!) text += String(chunk);
-  expect(Export.parse(JSON.parse(text)).domains[0]!.records).toHaveLength(40_000);
-  await expect.poll(async () => (await as('bob', '/v1/export')).status).toBe(200);
-});

@@ -8,6 +8,7 @@ import { connect } from 'node:tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { addressOf } from '@scs/protocol/core';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Logger } from '@scs/runtime';
 import { addDocument } from '../store/subjects/documents.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -162,25 +163,26 @@ test('C4: exported as JSON and CSV, and noted for the subject', async () => {
   expect((await as('ann', { path: '/v1/export?format=csv' })).status).toBe(400);
 });
 
-test('C4: a change of who counts as a subject or an auditor is a look that each subject sees, once', async () => {
-  const seen = async () => ((await as('bob', { path: '/v1/uses' })).json as { accesses: object[] }).accesses;
-  const restart = async (jwks: string, more?: object) => {
-    await server.close();
-    server = await openRights(folder, store, rightsManifest(jwks, more), { now: () => now });
-  };
-  await restart(issuer.jwks);
-  expect(await seen()).toEqual([]);
-  // Anyone who can edit the manifest could install their own issuer, sign in as anybody, and
-  // restore the real one.
-  await restart((await Issuer.make()).jwks);
-  await restart(issuer.jwks, { auditorKeys: [] });
-  const time = new Date(now).toISOString();
-  const changed = { time, what: 'sign-in changed', by: 'operator' };
-  expect(await seen()).toEqual(
-    expect.arrayContaining([changed, changed, { time, what: 'auditors changed', by: 'operator' }]),
-  );
-  expect(await seen()).toHaveLength(3);
-});
+if (LONG_RUN)
+  test('C4: a change of who counts as a subject or an auditor is a look that each subject sees, once', async () => {
+    const seen = async () => ((await as('bob', { path: '/v1/uses' })).json as { accesses: object[] }).accesses;
+    const restart = async (jwks: string, more?: object) => {
+      await server.close();
+      server = await openRights(folder, store, rightsManifest(jwks, more), { now: () => now });
+    };
+    await restart(issuer.jwks);
+    expect(await seen()).toEqual([]);
+    // Anyone who can edit the manifest could install their own issuer, sign in as anybody, and
+    // restore the real one.
+    await restart((await Issuer.make()).jwks);
+    await restart(issuer.jwks, { auditorKeys: [] });
+    const time = new Date(now).toISOString();
+    const changed = { time, what: 'sign-in changed', by: 'operator' };
+    expect(await seen()).toEqual(
+      expect.arrayContaining([changed, changed, { time, what: 'auditors changed', by: 'operator' }]),
+    );
+    expect(await seen()).toHaveLength(3);
+  });
 
 test('C4: documents are listed with what is held, and taken one by one, by their subject alone', async () => {
   const content = Buffer.from('%PDF-1.7 a receipt');
@@ -368,73 +370,76 @@ test('a caller who asks too often waits, and keeps no other waiting', async () =
   expect((await as('ann', put('marketing', 'granted'))).status).toBe(200);
 });
 
-test('a signed request that was refused for its rate takes no nonce: one subject can not use up those of all', async () => {
-  await store.addKey({ subject: 'ann', publicKey: actorKey('phone').publicKey, by: 'operator' });
-  const sent = { path: '/v1/consents' };
-  for (let i = 0; i < 60; i++) expect((await byKey('phone', sent)).status).toBe(200);
-  const by = { seed: actorKey('phone').seed, vaultKey: store.keys.publicKey, nonce: 'nonce-of-one-too-many', now };
-  const headers = signed(sent, by);
-  expect((await send(server.port, { ...sent, headers })).status).toBe(429);
-  now += 2_000;
-  expect((await send(server.port, { ...sent, headers })).status).toBe(200);
-  expect((await send(server.port, { ...sent, headers })).json).toMatchObject({ code: 'RequestReplayed' });
-});
+if (LONG_RUN)
+  test('a signed request that was refused for its rate takes no nonce: one subject can not use up those of all', async () => {
+    await store.addKey({ subject: 'ann', publicKey: actorKey('phone').publicKey, by: 'operator' });
+    const sent = { path: '/v1/consents' };
+    for (let i = 0; i < 60; i++) expect((await byKey('phone', sent)).status).toBe(200);
+    const by = { seed: actorKey('phone').seed, vaultKey: store.keys.publicKey, nonce: 'nonce-of-one-too-many', now };
+    const headers = signed(sent, by);
+    expect((await send(server.port, { ...sent, headers })).status).toBe(429);
+    now += 2_000;
+    expect((await send(server.port, { ...sent, headers })).status).toBe(200);
+    expect((await send(server.port, { ...sent, headers })).json).toMatchObject({ code: 'RequestReplayed' });
+  });
 
-test('strangers wait for a lane of their own: keys that somebody made up keep no subject out, and no revocation', async () => {
-  await store.addKey({ subject: 'ann', publicKey: actorKey('phone').publicKey, by: 'operator' });
-  const held = Promise.withResolvers<boolean>();
-  let inside = 0;
-  const hasEarnings = () => {
-    inside++;
-    return held.promise;
-  };
-  const dividends = { hasEarnings, earnedBy: () => Promise.reject(new Error('nobody earned')) };
-  const crowded = await openRights(folder, store, rightsManifest(issuer.jwks), { now: () => now, dividends });
-  now += 60_000;
-  const asked = (name: string, sent: Sent) => {
-    const by = {
-      seed: actorKey(name).seed,
-      vaultKey: store.keys.publicKey,
-      nonce: `nonce-of-stranger-${++nonces}`,
-      now,
+if (LONG_RUN)
+  test('strangers wait for a lane of their own: keys that somebody made up keep no subject out, and no revocation', async () => {
+    await store.addKey({ subject: 'ann', publicKey: actorKey('phone').publicKey, by: 'operator' });
+    const held = Promise.withResolvers<boolean>();
+    let inside = 0;
+    const hasEarnings = () => {
+      inside++;
+      return held.promise;
     };
-    return send(crowded.port, { ...sent, headers: signed(sent, by) });
-  };
-  try {
-    const knocking = Array.from({ length: 33 }, (_, i) => asked(`stranger-${i}`, { path: '/v1/held' }));
-    expect(await Promise.race(knocking)).toMatchObject({ status: 503 });
-    expect(inside).toBe(1);
-    const authorization = `Bearer ${await token({ sub: 'ann' })}`;
-    expect((await send(crowded.port, { path: '/v1/held', headers: { authorization } })).status).toBe(200);
-    expect((await asked('phone', put('marketing', 'revoked'))).status).toBe(200);
-    held.resolve(false);
-    const codes = (await Promise.all(knocking)).map(({ status }) => status);
-    expect(codes.toSorted((a, b) => a - b)).toEqual([...Array<number>(32).fill(401), 503]);
-  } finally {
-    held.resolve(false);
-    await crowded.close();
-  }
-});
+    const dividends = { hasEarnings, earnedBy: () => Promise.reject(new Error('nobody earned')) };
+    const crowded = await openRights(folder, store, rightsManifest(issuer.jwks), { now: () => now, dividends });
+    now += 60_000;
+    const asked = (name: string, sent: Sent) => {
+      const by = {
+        seed: actorKey(name).seed,
+        vaultKey: store.keys.publicKey,
+        nonce: `nonce-of-stranger-${++nonces}`,
+        now,
+      };
+      return send(crowded.port, { ...sent, headers: signed(sent, by) });
+    };
+    try {
+      const knocking = Array.from({ length: 33 }, (_, i) => asked(`stranger-${i}`, { path: '/v1/held' }));
+      expect(await Promise.race(knocking)).toMatchObject({ status: 503 });
+      expect(inside).toBe(1);
+      const authorization = `Bearer ${await token({ sub: 'ann' })}`;
+      expect((await send(crowded.port, { path: '/v1/held', headers: { authorization } })).status).toBe(200);
+      expect((await asked('phone', put('marketing', 'revoked'))).status).toBe(200);
+      held.resolve(false);
+      const codes = (await Promise.all(knocking)).map(({ status }) => status);
+      expect(codes.toSorted((a, b) => a - b)).toEqual([...Array<number>(32).fill(401), 503]);
+    } finally {
+      held.resolve(false);
+      await crowded.close();
+    }
+  });
 
-test('C4: where all callers have one address, one who connects and says nothing, or asks too often, keeps no subject out', async () => {
-  const silent = await Promise.all(
-    Array.from({ length: 512 }, async () => {
-      const socket = net.connect(server.port, '127.0.0.1').on('error', () => undefined);
-      await once(socket, 'connect');
-      return socket;
-    }),
-  );
-  const agent = new https.Agent({ keepAlive: true });
-  try {
-    for (let i = 0; i < 200; i++) await byKey('stranger', { path: '/v1/held', agent });
-    expect((await byKey('stranger', { path: '/v1/held' })).status).toBe(429);
-    expect((await send(server.port, { path: '/v1/service' })).status).toBe(200);
-    expect((await as('ann', put('marketing', 'revoked'))).status).toBe(200);
-  } finally {
-    agent.destroy();
-    for (const socket of silent) socket.destroy();
-  }
-});
+if (LONG_RUN)
+  test('C4: where all callers have one address, one who connects and says nothing, or asks too often, keeps no subject out', async () => {
+    const silent = await Promise.all(
+      Array.from({ length: 512 }, async () => {
+        const socket = net.connect(server.port, '127.0.0.1').on('error', () => undefined);
+        await once(socket, 'connect');
+        return socket;
+      }),
+    );
+    const agent = new https.Agent({ keepAlive: true });
+    try {
+      for (let i = 0; i < 200; i++) await byKey('stranger', { path: '/v1/held', agent });
+      expect((await byKey('stranger', { path: '/v1/held' })).status).toBe(429);
+      expect((await send(server.port, { path: '/v1/service' })).status).toBe(200);
+      expect((await as('ann', put('marketing', 'revoked'))).status).toBe(200);
+    } finally {
+      agent.destroy();
+      for (const socket of silent) socket.destroy();
+    }
+  });
 
 test('without a certificate nobody is served; once it is there, and again when it is renewed, the present one is shown', async () => {
   const tls = join(folder, 'late');

@@ -2,6 +2,7 @@
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { importConsents, importRecords } from '../import/import.ts';
 import { JournalError } from '../journal/copy.ts';
 import {
@@ -112,28 +113,30 @@ test('C4: a revocation that passes an import of consents beats its grant, whatev
   ]);
 });
 
-test.each([1, 2])(
-  'B8: an import that is cut off at step %i of its journal is whole after a start, and in a backup',
-  async (step) => {
-    await open();
-    let steps = 0;
-    onStep = (name) => {
-      if (name === 'journal:uncommitted' && ++steps === step) throw new JournalError('JournalUnavailable', 'died here');
-    };
-    await expect(importMany(20_000)).rejects.toThrow('died here');
-    await store.close();
-    await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
-    for (const at of ['a', 'backup']) {
-      await open({}, at);
-      expect(await rows('SELECT count(*) AS n, count(DISTINCT hash) AS hashes FROM accounts')).toEqual([
-        { n: 20_000n, hashes: 20_000n },
-      ]);
-      expect(await rows("SELECT count(*) AS n FROM journal WHERE kind = 'records'")).toEqual([{ n: 40n }]);
-      expect(await rows('FROM import_entries ANTI JOIN journal USING (place)')).toEqual([]);
-      if (at === 'a') await store.close();
-    }
-  },
-);
+if (LONG_RUN)
+  test.each([1, 2])(
+    'B8: an import that is cut off at step %i of its journal is whole after a start, and in a backup',
+    async (step) => {
+      await open();
+      let steps = 0;
+      onStep = (name) => {
+        if (name === 'journal:uncommitted' && ++steps === step)
+          throw new JournalError('JournalUnavailable', 'died here');
+      };
+      await expect(importMany(20_000)).rejects.toThrow('died here');
+      await store.close();
+      await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
+      for (const at of ['a', 'backup']) {
+        await open({}, at);
+        expect(await rows('SELECT count(*) AS n, count(DISTINCT hash) AS hashes FROM accounts')).toEqual([
+          { n: 20_000n, hashes: 20_000n },
+        ]);
+        expect(await rows("SELECT count(*) AS n FROM journal WHERE kind = 'records'")).toEqual([{ n: 40n }]);
+        expect(await rows('FROM import_entries ANTI JOIN journal USING (place)')).toEqual([]);
+        if (at === 'a') await store.close();
+      }
+    },
+  );
 
 test('C2, B8: a file that comes twice is not acknowledged while its entries are on their way', async () => {
   await open();
@@ -160,87 +163,90 @@ test('B8: nobody is charged before the journal knows their account', async () =>
   expect((await store.eligible(await reserve('t2'))).size).toBe(3);
 });
 
-test('B5, B8: a reservation over many subjects takes several steps, and later ones store only the change', async () => {
-  await open({ wordsPerStep: 4 });
-  await importMany(1000);
-  await store.close();
-  await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
-  await open({ wordsPerStep: 4 });
-  await grantMany(1000);
-  await reserve('t1');
-  expect(await rows("SELECT count(*) AS n FROM journal WHERE kind = 'cohort'")).toEqual([{ n: 8n }]);
-  await revoke('s5');
-  await reserve('t2');
-  await store.consent({ subject: 's5', usage: 'marketing', state: 'granted', time: Date.now() });
-  await reserve('t3');
-  await revoke('s6');
-  await store.refresh('t3');
-  expect(await rows('SELECT count(*) AS n FROM cohort_changes')).toEqual([{ n: 34n }]);
-  for (const at of ['backup', undefined]) {
-    expect(Map.groupBy(await chargesOf(store), String).get('2')).toHaveLength(2);
-    expect(await rows('SELECT sum(reserved)::BIGINT AS sum FROM ledger')).toEqual([{ sum: 2998n }]);
-    const tasksOf = async (subject: string) =>
-      (await readSubjectUses(store, subject)).uses.map(({ task }) => task).toSorted();
-    expect([await tasksOf('s5'), await tasksOf('s6'), await tasksOf('s7')]).toEqual([
-      ['t1', 't3'],
-      ['t1', 't2'],
-      ['t1', 't2', 't3'],
-    ]);
-    if (at) await store.close().then(() => open({}, at));
-  }
-});
-
-test.each(['the same process', 'a replay'])(
-  'T1, C4: a large audience is listed in parts by %s, without those erased meanwhile',
-  async (by) => {
-    await open();
-    await importMany(20_000);
-    await grantMany(20_000);
-    const reservation = await reserve('t1');
-    const { snapshot, consent } = commitmentsOf(reservation, await store.snapshot(reservation.snapshot));
-    const bytes = { output: Uint8Array.of(1), evidence: Uint8Array.of(2) };
-    const audience = { bitmap: new Uint8Array(2500).fill(0b10), expiresSeconds: 60 };
-    await store.storeOutput({
-      task: 't1',
-      envelope: 'e',
-      snapshotCommitment: snapshot,
-      consentCommitment: consent,
-      ...bytes,
-      audience,
-    });
-    await store.erase(String((await rows('SELECT subject FROM subjects WHERE id = 16394'))[0]!['subject']));
+if (LONG_RUN)
+  test('B5, B8: a reservation over many subjects takes several steps, and later ones store only the change', async () => {
+    await open({ wordsPerStep: 4 });
+    await importMany(1000);
     await store.close();
     await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
-    await open();
-    await store.commit('t1', 1n, 1n);
-    if (by === 'a replay')
-      await store
-        .close()
-        .then(() => rm(join(folder, 'a'), { recursive: true }))
-        .then(() => open({}, 'backup'));
-    expect(
-      await rows(
-        'SELECT count(*) AS n, count(*) FILTER (id % 8 = 2) AS right FROM audience_members WHERE sent IS NULL',
-      ),
-    ).toEqual([{ n: 2499n, right: 2499n }]);
-    expect(await rows('FROM kept_parts')).toEqual([]);
-  },
-);
-
-test('the entries of two imports are read without those of a large import between them', async () => {
-  await open();
-  await grantMany(1);
-  await importMany(1000);
-  await grantMany(1001);
-  const cells: unknown[] = [];
-  const entries = await store.database.read((sql) => {
-    const noting = async (query: string) => {
-      const found = await sql.rows(query);
-      cells.push(...found.flatMap((row) => Object.values(row)));
-      return found;
-    };
-    return journalWhere({ ...sql, rows: noting }, "kind = 'consents'");
+    await open({ wordsPerStep: 4 });
+    await grantMany(1000);
+    await reserve('t1');
+    expect(await rows("SELECT count(*) AS n FROM journal WHERE kind = 'cohort'")).toEqual([{ n: 8n }]);
+    await revoke('s5');
+    await reserve('t2');
+    await store.consent({ subject: 's5', usage: 'marketing', state: 'granted', time: Date.now() });
+    await reserve('t3');
+    await revoke('s6');
+    await store.refresh('t3');
+    expect(await rows('SELECT count(*) AS n FROM cohort_changes')).toEqual([{ n: 34n }]);
+    for (const at of ['backup', undefined]) {
+      expect(Map.groupBy(await chargesOf(store), String).get('2')).toHaveLength(2);
+      expect(await rows('SELECT sum(reserved)::BIGINT AS sum FROM ledger')).toEqual([{ sum: 2998n }]);
+      const tasksOf = async (subject: string) =>
+        (await readSubjectUses(store, subject)).uses.map(({ task }) => task).toSorted();
+      expect([await tasksOf('s5'), await tasksOf('s6'), await tasksOf('s7')]).toEqual([
+        ['t1', 't3'],
+        ['t1', 't2'],
+        ['t1', 't2', 't3'],
+      ]);
+      if (at) await store.close().then(() => open({}, at));
+    }
   });
-  expect(entries).toHaveLength(2);
-  expect(cells.filter((cell) => typeof cell === 'string').join('').length).toBeLessThan(10_000);
-});
+
+if (LONG_RUN)
+  test.each(['the same process', 'a replay'])(
+    'T1, C4: a large audience is listed in parts by %s, without those erased meanwhile',
+    async (by) => {
+      await open();
+      await importMany(20_000);
+      await grantMany(20_000);
+      const reservation = await reserve('t1');
+      const { snapshot, consent } = commitmentsOf(reservation, await store.snapshot(reservation.snapshot));
+      const bytes = { output: Uint8Array.of(1), evidence: Uint8Array.of(2) };
+      const audience = { bitmap: new Uint8Array(2500).fill(0b10), expiresSeconds: 60 };
+      await store.storeOutput({
+        task: 't1',
+        envelope: 'e',
+        snapshotCommitment: snapshot,
+        consentCommitment: consent,
+        ...bytes,
+        audience,
+      });
+      await store.erase(String((await rows('SELECT subject FROM subjects WHERE id = 16394'))[0]!['subject']));
+      await store.close();
+      await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
+      await open();
+      await store.commit('t1', 1n, 1n);
+      if (by === 'a replay')
+        await store
+          .close()
+          .then(() => rm(join(folder, 'a'), { recursive: true }))
+          .then(() => open({}, 'backup'));
+      expect(
+        await rows(
+          'SELECT count(*) AS n, count(*) FILTER (id % 8 = 2) AS right FROM audience_members WHERE sent IS NULL',
+        ),
+      ).toEqual([{ n: 2499n, right: 2499n }]);
+      expect(await rows('FROM kept_parts')).toEqual([]);
+    },
+  );
+
+if (LONG_RUN)
+  test('the entries of two imports are read without those of a large import between them', async () => {
+    await open();
+    await grantMany(1);
+    await importMany(1000);
+    await grantMany(1001);
+    const cells: unknown[] = [];
+    const entries = await store.database.read((sql) => {
+      const noting = async (query: string) => {
+        const found = await sql.rows(query);
+        cells.push(...found.flatMap((row) => Object.values(row)));
+        return found;
+      };
+      return journalWhere({ ...sql, rows: noting }, "kind = 'consents'");
+    });
+    expect(entries).toHaveLength(2);
+    expect(cells.filter((cell) => typeof cell === 'string').join('').length).toBeLessThan(10_000);
+  });

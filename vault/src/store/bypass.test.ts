@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore } from '../testing/a-store.ts';
 import { duringNextCommit } from '../testing/paused-writer.ts';
 import { firstBrokenSequence } from './journaling/table.ts';
@@ -71,31 +72,33 @@ test.each([
   expect(await names('(FROM own_revocations WHERE usage = $usage)')).toBe(revoking);
 });
 
-test.each([
-  ['before', 'ann bob'],
-  ['after', 'ann bob cem'],
-])("B8: it outlives a kill %s the import's commit", async (when, known) => {
-  await store.close();
-  const child = new URL('../testing/bypass-child.ts', import.meta.url).pathname;
-  const killed = promisify(execFile)(process.execPath, [child, folder, when]);
-  await expect(killed).rejects.toMatchObject({ signal: 'SIGKILL' });
-  await open();
-  expect(await Promise.all([CONSENTING, 'own_revocations', 'accounts'].map(names))).toEqual(['ann', 'bob', known]);
-  expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
-});
-
-test('B8: a store that fails to write it shows nothing until a start has replayed it', async () => {
-  const failing = whilePaused(async () => {
-    await decide('revoked');
-    store.database.write = () => Promise.reject(new Error('the disk is gone'));
+if (LONG_RUN)
+  test.each([
+    ['before', 'ann bob'],
+    ['after', 'ann bob cem'],
+  ])("B8: it outlives a kill %s the import's commit", async (when, known) => {
+    await store.close();
+    const child = new URL('../testing/bypass-child.ts', import.meta.url).pathname;
+    const killed = promisify(execFile)(process.execPath, [child, folder, when]);
+    await expect(killed).rejects.toMatchObject({ signal: 'SIGKILL' });
+    await open();
+    expect(await Promise.all([CONSENTING, 'own_revocations', 'accounts'].map(names))).toEqual(['ann', 'bob', known]);
+    expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
   });
-  await expect(failing).rejects.toMatchObject({ code: 'StoreBroken' });
-  await expect(readSubjectConsents(store, 'bob')).rejects.toMatchObject({ code: 'StoreBroken' });
-  expect(isBroken).toBe(true);
-  await store.close();
-  await open();
-  expect(await names(CONSENTING)).toBe('ann');
-});
+
+if (LONG_RUN)
+  test('B8: a store that fails to write it shows nothing until a start has replayed it', async () => {
+    const failing = whilePaused(async () => {
+      await decide('revoked');
+      store.database.write = () => Promise.reject(new Error('the disk is gone'));
+    });
+    await expect(failing).rejects.toMatchObject({ code: 'StoreBroken' });
+    await expect(readSubjectConsents(store, 'bob')).rejects.toMatchObject({ code: 'StoreBroken' });
+    expect(isBroken).toBe(true);
+    await store.close();
+    await open();
+    expect(await names(CONSENTING)).toBe('ann');
+  });
 
 const lengthenLog = async (): Promise<void> => {
   const { database } = store;
@@ -111,24 +114,26 @@ const duringCheckpoint = async (work: () => Promise<void>): Promise<void> => {
   await done.promise;
 };
 
-test('a long write-ahead log gets its checkpoint in a pause, which a revocation passes', async () => {
-  await duringCheckpoint(() => decide('revoked'));
-  expect(await names(CONSENTING)).toBe('ann');
-  expect(store.database.isCheckpointDue).toBe(false);
-});
-
-test('an import succeeds although a long read puts off its checkpoint', async () => {
-  const asked = { task: 't', submitter: 'x', nonce: 't', domain: DOMAIN, ask: 1n, limit: 9n };
-  await store.reserve({ ...asked, usage: 'marketing' });
-  await store.database.read(async (sql) => {
-    await sql.rows('FROM reservations');
-    await store.release('t');
-    await lengthenLog();
-    await fill(store, [bought('cem')], [granted('cem')]);
-    expect(store.database.isCheckpointDue).toBe(true);
+if (LONG_RUN)
+  test('a long write-ahead log gets its checkpoint in a pause, which a revocation passes', async () => {
+    await duringCheckpoint(() => decide('revoked'));
+    expect(await names(CONSENTING)).toBe('ann');
+    expect(store.database.isCheckpointDue).toBe(false);
   });
-  expect(await names(CONSENTING)).toBe('ann bob cem');
-});
+
+if (LONG_RUN)
+  test('an import succeeds although a long read puts off its checkpoint', async () => {
+    const asked = { task: 't', submitter: 'x', nonce: 't', domain: DOMAIN, ask: 1n, limit: 9n };
+    await store.reserve({ ...asked, usage: 'marketing' });
+    await store.database.read(async (sql) => {
+      await sql.rows('FROM reservations');
+      await store.release('t');
+      await lengthenLog();
+      await fill(store, [bought('cem')], [granted('cem')]);
+      expect(store.database.isCheckpointDue).toBe(true);
+    });
+    expect(await names(CONSENTING)).toBe('ann bob cem');
+  });
 
 test("C4: a newcomer's revocation stays behind their grant, although it reaches a known twin", async () => {
   const states = ['granted', 'revoked'] as const;

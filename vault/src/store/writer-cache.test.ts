@@ -1,5 +1,6 @@
 /** The writer's cache stays small and correct after any number of tasks (B2, B5, N5). */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../testing/a-store.ts';
 import { chargesOf } from '../testing/store-contents.ts';
 import { journalHead } from './journaling/table.ts';
@@ -38,24 +39,29 @@ const tasks = async (from: number, until: number): Promise<void> => {
   }
 };
 
-test('B2, N5: what ended is not kept in mind, and is known all the same, by a Vault started anew too', async () => {
-  await tasks(0, 96);
-  const before = await store.inspectCache((cache) => cache.size);
-  await tasks(96, 320);
-  expect(await store.inspectCache((cache) => cache.size)).toBeLessThanOrEqual(before);
-  for (const _ of ['as it is', 'started anew']) {
-    expect(await store.reserve(ask(3))).toMatchObject({
-      ok: true,
-      reservation: { task: 't3', state: 'committed', used: 3n, ended: true },
-    });
-    expect(await store.reserve({ ...ask(3), task: 'other' })).toEqual({ ok: false, code: 'NonceReused' });
-    expect(new Set(await chargesOf(store))).toEqual(new Set([960n]));
-    expect(await store.reserve({ ...ask(999), limit: 969n })).toEqual({ ok: false, code: 'BudgetExhausted', left: 9n });
+if (LONG_RUN)
+  test('B2, N5: what ended is not kept in mind, and is known all the same, by a Vault started anew too', async () => {
+    await tasks(0, 96);
+    const before = await store.inspectCache((cache) => cache.size);
+    await tasks(96, 320);
     expect(await store.inspectCache((cache) => cache.size)).toBeLessThanOrEqual(before);
-    await store.close();
-    store = await openStore(folder);
-  }
-});
+    for (const _ of ['as it is', 'started anew']) {
+      expect(await store.reserve(ask(3))).toMatchObject({
+        ok: true,
+        reservation: { task: 't3', state: 'committed', used: 3n, ended: true },
+      });
+      expect(await store.reserve({ ...ask(3), task: 'other' })).toEqual({ ok: false, code: 'NonceReused' });
+      expect(new Set(await chargesOf(store))).toEqual(new Set([960n]));
+      expect(await store.reserve({ ...ask(999), limit: 969n })).toEqual({
+        ok: false,
+        code: 'BudgetExhausted',
+        left: 9n,
+      });
+      expect(await store.inspectCache((cache) => cache.size)).toBeLessThanOrEqual(before);
+      await store.close();
+      store = await openStore(folder);
+    }
+  });
 
 test('B5: tidying up between two steps leaves what is in mind as it is', async () => {
   await tasks(0, 16);

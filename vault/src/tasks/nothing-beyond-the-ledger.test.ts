@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fromHex } from '@scs/protocol/core';
 import type { SliceOutput, SnapshotInput } from '@scs/protocol/task';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { noiseCells } from '@scs/protocol/testing/noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
@@ -143,28 +144,29 @@ test('B4: who matches nothing, in a group that nobody is in, pays like everybody
   expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, ASK]);
 });
 
-test.each([
-  ['stores an output that is never released', true],
-  ['fails without a word', false],
-])(
-  'B2, B4: a slice that opened the snapshot and %s costs what it asked, after a restore as well; nothing of it leaves',
-  async (_, computes) => {
-    const uid = await dispatched();
-    const { enclave, input } = await opened(uid);
-    if (!('plan' in input)) throw new Error('stored');
-    const asked = await enclave.compute(uid, input, [2n, 2n, 2n]);
-    world().block({ type: 'task.cancel', uid });
-    world().followUp();
-    if (computes)
-      expect(await storeAndRelease(asked, context)).toMatchObject({ ok: false, refusal: { code: 'TooLate' } });
-    await restoredAfter(() => settle(uid));
-    await settle(uid);
-    expect(masters.submitted.some(({ type }) => type === 'slice.release')).toBe(false);
-    expect(await store.output(uid)).toBeUndefined();
-    expect((await openSlice(uid, enclave.sealKey, context)).ok).toBe(false);
-    expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, ASK]);
-  },
-);
+if (LONG_RUN)
+  test.each([
+    ['stores an output that is never released', true],
+    ['fails without a word', false],
+  ])(
+    'B2, B4: a slice that opened the snapshot and %s costs what it asked, after a restore as well; nothing of it leaves',
+    async (_, computes) => {
+      const uid = await dispatched();
+      const { enclave, input } = await opened(uid);
+      if (!('plan' in input)) throw new Error('stored');
+      const asked = await enclave.compute(uid, input, [2n, 2n, 2n]);
+      world().block({ type: 'task.cancel', uid });
+      world().followUp();
+      if (computes)
+        expect(await storeAndRelease(asked, context)).toMatchObject({ ok: false, refusal: { code: 'TooLate' } });
+      await restoredAfter(() => settle(uid));
+      await settle(uid);
+      expect(masters.submitted.some(({ type }) => type === 'slice.release')).toBe(false);
+      expect(await store.output(uid)).toBeUndefined();
+      expect((await openSlice(uid, enclave.sealKey, context)).ok).toBe(false);
+      expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, ASK]);
+    },
+  );
 
 test('B2: a task that ends before any enclave was certified costs nothing', async () => {
   const uid = await dispatched();
@@ -187,34 +189,38 @@ const restoredAfter = async (meanwhile: () => Promise<unknown>): Promise<void> =
   context = { ...context, store };
 };
 
-test('B8, B6: restored from before the release, the Vault gives the output that left, and no other, and its subjects stay charged', async () => {
-  const uid = await dispatched();
-  let output: SliceOutput | undefined;
-  await restoredAfter(async () => {
-    output = await answered(uid, [2n, 0n, 0n]);
+if (LONG_RUN)
+  test('B8, B6: restored from before the release, the Vault gives the output that left, and no other, and its subjects stay charged', async () => {
+    const uid = await dispatched();
+    let output: SliceOutput | undefined;
+    await restoredAfter(async () => {
+      output = await answered(uid, [2n, 0n, 0n]);
+    });
+    expect((await opened(uid)).input).toEqual(output);
+    expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, ASK]);
+    for (let i = 1; i < TASKS; i++) await answered(await dispatched(), [1n, 0n, 0n]);
+    expect(await lostBy('ann')).toBe(BigInt(TASKS) * ASK);
+    const beyond = await dispatched();
+    expect(await eligible(beyond)).toEqual([]);
+    expect(await lostBy('ann')).toBe(BigInt(TASKS) * ASK);
   });
-  expect((await opened(uid)).input).toEqual(output);
-  expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, ASK]);
-  for (let i = 1; i < TASKS; i++) await answered(await dispatched(), [1n, 0n, 0n]);
-  expect(await lostBy('ann')).toBe(BigInt(TASKS) * ASK);
-  const beyond = await dispatched();
-  expect(await eligible(beyond)).toEqual([]);
-  expect(await lostBy('ann')).toBe(BigInt(TASKS) * ASK);
-});
 
-test('B8, B6: restored while a slice was open, one output leaves at most: what was computed before does not fit any more', async () => {
-  const uid = await dispatched();
-  const before = await opened(uid);
-  if (!('plan' in before.input)) throw new Error('stored');
-  const late = await before.enclave.compute(uid, before.input, [2n, 0n, 0n]);
-  await restoredAfter(() => store.consent({ subject: 'bob', usage: 'marketing', state: 'revoked', time: Date.now() }));
-  const after = await opened(uid);
-  if (!('plan' in after.input)) throw new Error('stored');
-  expect(after.input.noiseSeed).not.toBe(before.input.noiseSeed);
-  expect(await storeAndRelease(late, context)).toMatchObject({ ok: false });
-  expect((await storeAndRelease(await after.enclave.compute(uid, after.input, [1n, 0n, 0n]), context)).ok).toBe(true);
-  expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, 0n]);
-});
+if (LONG_RUN)
+  test('B8, B6: restored while a slice was open, one output leaves at most: what was computed before does not fit any more', async () => {
+    const uid = await dispatched();
+    const before = await opened(uid);
+    if (!('plan' in before.input)) throw new Error('stored');
+    const late = await before.enclave.compute(uid, before.input, [2n, 0n, 0n]);
+    await restoredAfter(() =>
+      store.consent({ subject: 'bob', usage: 'marketing', state: 'revoked', time: Date.now() }),
+    );
+    const after = await opened(uid);
+    if (!('plan' in after.input)) throw new Error('stored');
+    expect(after.input.noiseSeed).not.toBe(before.input.noiseSeed);
+    expect(await storeAndRelease(late, context)).toMatchObject({ ok: false });
+    expect((await storeAndRelease(await after.enclave.compute(uid, after.input, [1n, 0n, 0n]), context)).ok).toBe(true);
+    expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, 0n]);
+  });
 
 test('C4: erased and uploaded again, a subject is charged where they left off, and left out when nothing is left', async () => {
   for (let i = 0; i < 2; i++) await answered(await dispatched(), [1n, 0n, 0n]);

@@ -6,6 +6,7 @@ import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { Command } from '@scs/protocol/log';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
@@ -58,30 +59,31 @@ const journalIn = (command: Command): readonly JournalHead[] => {
 const said = (): readonly JournalHead[] => masters.submitted.flatMap(journalIn);
 const revokes = (subject: string) => store.consent({ subject, usage: 'marketing', state: 'revoked', time: Date.now() });
 
-test('B4, B8: receipts have the same numbers whoever revokes in between, and whoever is imported; no head is said twice', async () => {
-  const between = {
-    nobody: () => Promise.resolve(),
-    'somebody without records': () => revokes('zoe'),
-    'a subject of the task': () => revokes('ann'),
-    'an import of many': () =>
-      fill(
-        store,
-        Array.from({ length: 600 }, (_, i) => bought(`subject ${i}`)),
-        [],
-      ),
-  };
-  const numbers: (readonly bigint[])[] = [];
-  for (const happens of Object.values(between)) {
-    await vaultOf();
-    const uid = await reserved();
-    await happens();
-    await released(uid);
-    await reserved();
-    numbers.push(said().map(({ sequence }) => sequence));
-    expect(new Set(said().map(({ head }) => head)).size).toBe(said().length);
-  }
-  expect(numbers).toEqual(numbers.map(() => numbers[0]));
-});
+if (LONG_RUN)
+  test('B4, B8: receipts have the same numbers whoever revokes in between, and whoever is imported; no head is said twice', async () => {
+    const between = {
+      nobody: () => Promise.resolve(),
+      'somebody without records': () => revokes('zoe'),
+      'a subject of the task': () => revokes('ann'),
+      'an import of many': () =>
+        fill(
+          store,
+          Array.from({ length: 600 }, (_, i) => bought(`subject ${i}`)),
+          [],
+        ),
+    };
+    const numbers: (readonly bigint[])[] = [];
+    for (const happens of Object.values(between)) {
+      await vaultOf();
+      const uid = await reserved();
+      await happens();
+      await released(uid);
+      await reserved();
+      numbers.push(said().map(({ sequence }) => sequence));
+      expect(new Set(said().map(({ head }) => head)).size).toBe(said().length);
+    }
+    expect(numbers).toEqual(numbers.map(() => numbers[0]));
+  });
 
 test('B8: a Vault whose last statement had the sequence of its journal, as earlier versions say it, goes on from there', async () => {
   const { world } = masters;

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
@@ -241,29 +242,31 @@ test('B4: what is left is refused with asked and left in percent, and with what 
   );
 });
 
-test('B4: refusals depend on public state only: the same with no subject, none consenting, or all', async () => {
-  const answersOf = async (subjects: readonly string[], consenting: readonly string[]): Promise<unknown> => {
-    const { folder, remove: removeFolder } = await aFolder();
-    const other = await openStore(folder, { vault: OURS });
-    if (subjects.length > 0) await fill(other, subjects.map(bought), consenting.map(granted));
-    const group = aGroup(other);
-    const following = new TaskFollower({ ...group.context, masters: group.masters, log: silent });
-    const answers: unknown[] = [];
-    for (let i = 0; i < 5; i++) {
-      const uid = group.masters.world.submit(aTask().named(`side-channel-${i}`));
-      if (group.masters.world.task(uid).state === 'resolving') await following.reconcile(group.masters.world.task(uid));
-      const { state, parts, rejection } = group.masters.world.task(uid);
-      const ours = parts.find((p) => p.vault === OURS);
-      answers.push([state, rejection?.code, ours?.state, ours?.refusal]);
-    }
-    await other.close();
-    await removeFolder();
-    return answers;
-  };
-  const nobody = await answersOf([], []);
-  expect(await answersOf(['ann', 'bob'], [])).toEqual(nobody);
-  expect(await answersOf(['ann', 'bob'], ['ann', 'bob'])).toEqual(nobody);
-});
+if (LONG_RUN)
+  test('B4: refusals depend on public state only: the same with no subject, none consenting, or all', async () => {
+    const answersOf = async (subjects: readonly string[], consenting: readonly string[]): Promise<unknown> => {
+      const { folder, remove: removeFolder } = await aFolder();
+      const other = await openStore(folder, { vault: OURS });
+      if (subjects.length > 0) await fill(other, subjects.map(bought), consenting.map(granted));
+      const group = aGroup(other);
+      const following = new TaskFollower({ ...group.context, masters: group.masters, log: silent });
+      const answers: unknown[] = [];
+      for (let i = 0; i < 5; i++) {
+        const uid = group.masters.world.submit(aTask().named(`side-channel-${i}`));
+        if (group.masters.world.task(uid).state === 'resolving')
+          await following.reconcile(group.masters.world.task(uid));
+        const { state, parts, rejection } = group.masters.world.task(uid);
+        const ours = parts.find((p) => p.vault === OURS);
+        answers.push([state, rejection?.code, ours?.state, ours?.refusal]);
+      }
+      await other.close();
+      await removeFolder();
+      return answers;
+    };
+    const nobody = await answersOf([], []);
+    expect(await answersOf(['ann', 'bob'], [])).toEqual(nobody);
+    expect(await answersOf(['ann', 'bob'], ['ann', 'bob'])).toEqual(nobody);
+  });
 
 test('the follower answers what it hears, and ends when told', async () => {
   const stop = new AbortController();

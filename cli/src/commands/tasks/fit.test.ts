@@ -5,6 +5,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import type { PlainFit } from '@scs/client';
 import { FittedModel } from '@scs/client/internal/fit/model-file.ts';
 import { designOf, duration, fitRows, followUp, listed, mortality } from '@scs/client/internal/fit/testing/studies.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { symphony } from '../../testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-fit-test-'));
@@ -64,21 +65,23 @@ describe('on files', { timeout: 60_000 }, () => {
     );
   });
 
-  test('the terminal gets a table, or curves', async () => {
-    expect(await fit('logistic', ...LOGISTIC)).toMatch(
-      /coef +std err +P>\|z\| +95 % +odds ratio +without noise\n[^]*^sex\[M\] /m,
-    );
-    expect(await fit(...SURVIVAL)).toMatch(/^1\.00 ┤[●○][^]*hazard ratio[^]*^Without noise:[^]*df 1, p <0\.001/m);
-  });
+  if (LONG_RUN)
+    test('the terminal gets a table, or curves', async () => {
+      expect(await fit('logistic', ...LOGISTIC)).toMatch(
+        /coef +std err +P>\|z\| +95 % +odds ratio +without noise\n[^]*^sex\[M\] /m,
+      );
+      expect(await fit(...SURVIVAL)).toMatch(/^1\.00 ┤[●○][^]*hazard ratio[^]*^Without noise:[^]*df 1, p <0\.001/m);
+    });
 
   test("a group's name stays text in CSV", async () =>
     expect(await fit(...SURVIVAL, '-o', 'csv')).toMatch(/^group,time,survival,low,high,trusted,[^]*^'=placebo,0,/m));
 
-  test('trees give a model file', async () =>
-    expect(FittedModel.parse(JSON.parse(await fit('trees', ...LOGISTIC, '-o', 'model')))).toMatchObject({
-      terms: [{ column: 'age' }, { column: 'sex', value: 'M' }, { column: 'creatinine' }],
-      trees: expect.objectContaining({ length: 32 }),
-    }));
+  if (LONG_RUN)
+    test('trees give a model file', async () =>
+      expect(FittedModel.parse(JSON.parse(await fit('trees', ...LOGISTIC, '-o', 'model')))).toMatchObject({
+        terms: [{ column: 'age' }, { column: 'sex', value: 'M' }, { column: 'creatinine' }],
+        trees: expect.objectContaining({ length: 32 }),
+      }));
 
   test('--explain foretells the intervals, and says when the people are too few', async () =>
     expect(await fit('logistic', ...LOGISTIC, '--explain', '--budget', '5%')).toMatch(

@@ -7,6 +7,7 @@ import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, afterEach, assert, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Estimate } from '@scs/client';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { productionPolicy } from '@scs/trial';
 import { privacyOf } from '../../genesis/build.ts';
 import { GenesisConfig } from '../../genesis/config.ts';
@@ -56,18 +57,19 @@ test('the policy is that of the example for production', () => {
 });
 
 describe('files', { timeout: 30_000 }, () => {
-  test("the README's trial answers within a tenth of the truth on the default budget", async () => {
-    const readme = readFileSync(join(root, 'README.md'), 'utf8');
-    const [, options = '', sql = ''] = /symphony try ([^"]+)"([^"]+)"/.exec(readme) ?? [];
-    const paths = options.match(/examples\S+/g)?.map((path) => join(root, path)) ?? [];
-    const { out } = await symphony(['try', ...data(...paths), '--runs', '20', '-o', 'csv', sql]);
-    const [head = [], ...all] = out.split('\n').map((line) => line.split(','));
-    // Noise now and then lifts the empty cell of NULL into view.
-    const rows = all.filter(([sex]) => sex !== '');
-    expect(rows).toHaveLength(2);
-    const field = (row: string[], name: string): number => Number(row[head.indexOf(name)]);
-    for (const row of rows) expect(field(row, 'avg_typical_error')).toBeLessThan(field(row, 'avg_truth') / 10);
-  });
+  if (LONG_RUN)
+    test("the README's trial answers within a tenth of the truth on the default budget", async () => {
+      const readme = readFileSync(join(root, 'README.md'), 'utf8');
+      const [, options = '', sql = ''] = /symphony try ([^"]+)"([^"]+)"/.exec(readme) ?? [];
+      const paths = options.match(/examples\S+/g)?.map((path) => join(root, path)) ?? [];
+      const { out } = await symphony(['try', ...data(...paths), '--runs', '20', '-o', 'csv', sql]);
+      const [head = [], ...all] = out.split('\n').map((line) => line.split(','));
+      // Noise now and then lifts the empty cell of NULL into view.
+      const rows = all.filter(([sex]) => sex !== '');
+      expect(rows).toHaveLength(2);
+      const field = (row: string[], name: string): number => Number(row[head.indexOf(name)]);
+      for (const row of rows) expect(field(row, 'avg_typical_error')).toBeLessThan(field(row, 'avg_truth') / 10);
+    });
 
   test('each number has its truth and coverage, and the input stays as it was', async () => {
     const before = readFileSync(north);
@@ -83,14 +85,15 @@ describe('files', { timeout: 30_000 }, () => {
     expect(readFileSync(north)).toEqual(before);
   });
 
-  test('a Parquet file with typed columns has the truth of its CSV', async () => {
-    const parquet = join(folder, 'typed.parquet');
-    const instance = await DuckDBInstance.create();
-    await (await instance.connect()).run(`COPY (FROM '${north}') TO '${parquet}'`);
-    instance.closeSync();
-    const { rows } = await answerOf(...data(parquet), "SELECT count(*), avg(age) FROM typed WHERE sex = 'M'");
-    expect(rows).toMatchObject([{ count: { truth: 250 }, avg: { truth: expect.closeTo(47.6) } }]);
-  });
+  if (LONG_RUN)
+    test('a Parquet file with typed columns has the truth of its CSV', async () => {
+      const parquet = join(folder, 'typed.parquet');
+      const instance = await DuckDBInstance.create();
+      await (await instance.connect()).run(`COPY (FROM '${north}') TO '${parquet}'`);
+      instance.closeSync();
+      const { rows } = await answerOf(...data(parquet), "SELECT count(*), avg(age) FROM typed WHERE sex = 'M'");
+      expect(rows).toMatchObject([{ count: { truth: 250 }, avg: { truth: expect.closeTo(47.6) } }]);
+    });
 
   test('files that the statement names are tables of their own, and join by an identifier', async () => {
     const sql = 'SELECT count(DISTINCT email) FROM north JOIN south USING (email)';
@@ -109,13 +112,14 @@ describe('files', { timeout: 30_000 }, () => {
     expect((await answerOf(...data(join(folder, 'clinic')), sql)).rows).toMatchObject([{ count: { truth: 675 } }]);
   });
 
-  test("the guide's patients are found among the pharmacy's customers", async () => {
-    const samples = ['try/north.csv', 'try/south.csv', 'try/pharmacy/purchase.csv'];
-    const sql = 'SELECT count(DISTINCT email) FROM patient JOIN purchase USING (email)';
-    const paths = samples.map((sample) => join(root, 'examples', sample));
-    const { rows } = await answerOf(...data(...paths), '--identifier', 'email', sql);
-    expect(rows[0]?.['count']?.truth).toBe(2000);
-  });
+  if (LONG_RUN)
+    test("the guide's patients are found among the pharmacy's customers", async () => {
+      const samples = ['try/north.csv', 'try/south.csv', 'try/pharmacy/purchase.csv'];
+      const sql = 'SELECT count(DISTINCT email) FROM patient JOIN purchase USING (email)';
+      const paths = samples.map((sample) => join(root, 'examples', sample));
+      const { rows } = await answerOf(...data(...paths), '--identifier', 'email', sql);
+      expect(rows[0]?.['count']?.truth).toBe(2000);
+    });
 
   test('a lookup is no name for the table of the files', async () => {
     const lookup = `names=${file('names.csv', 'sex,name\nF,women')}`;
@@ -160,27 +164,28 @@ describe('files', { timeout: 30_000 }, () => {
     expect(out).toMatch(/subject +key[^]+protects nothing[^]+truth\n.* 1,000\n/);
   });
 
-  test('the console answers with the truth', async () => {
-    const stop = new AbortController();
-    const link = Promise.withResolvers<string>();
-    const running = symphony(['try', ...data(north), '--console', '--no-open'], {
-      signal: stop.signal,
-      onOut: link.resolve,
+  if (LONG_RUN)
+    test('the console answers with the truth', async () => {
+      const stop = new AbortController();
+      const link = Promise.withResolvers<string>();
+      const running = symphony(['try', ...data(north), '--console', '--no-open'], {
+        signal: stop.signal,
+        onOut: link.resolve,
+      });
+      const { origin, hash } = new URL(await link.promise);
+      const headers = { origin, authorization: `Bearer ${hash.slice('#token='.length)}` };
+      const call = async (name: string, input: object): Promise<unknown> =>
+        (await fetch(`${origin}/api/${name}`, { method: 'POST', headers, body: JSON.stringify(input) })).json();
+      const settings = { namespace: 'trial', usage: 'analytics', budget: '', within: '', quorum: '', fresh: false };
+      const question = { ...settings, sql: 'SELECT count(*) FROM north' };
+      expect(await call('quote', question)).toMatchObject({ value: { estimate: { suppressedBelow: 60 } } });
+      await call('ask', { ...question, id: '1', maxFee: '100' });
+      await expect
+        .poll(() => call('asking', { id: '1' }), { timeout: 20_000 })
+        .toMatchObject({ value: { outcome: { value: { tables: [{ rows: [{ values: [{ truth: 1000 }] }] }] } } } });
+      stop.abort();
+      await running;
     });
-    const { origin, hash } = new URL(await link.promise);
-    const headers = { origin, authorization: `Bearer ${hash.slice('#token='.length)}` };
-    const call = async (name: string, input: object): Promise<unknown> =>
-      (await fetch(`${origin}/api/${name}`, { method: 'POST', headers, body: JSON.stringify(input) })).json();
-    const settings = { namespace: 'trial', usage: 'analytics', budget: '', within: '', quorum: '', fresh: false };
-    const question = { ...settings, sql: 'SELECT count(*) FROM north' };
-    expect(await call('quote', question)).toMatchObject({ value: { estimate: { suppressedBelow: 60 } } });
-    await call('ask', { ...question, id: '1', maxFee: '100' });
-    await expect
-      .poll(() => call('asking', { id: '1' }), { timeout: 20_000 })
-      .toMatchObject({ value: { outcome: { value: { tables: [{ rows: [{ values: [{ truth: 1000 }] }] }] } } } });
-    stop.abort();
-    await running;
-  });
 
   test.each([
     ['no subject', () => data(csv('a.csv', 'sex,age', 99, (i) => ['F', i % 9])), /--subject/],
@@ -209,15 +214,16 @@ describe('files', { timeout: 30_000 }, () => {
     expect(code).toBe(1);
   });
 
-  test('a process that is killed leaves no folder', async () => {
-    const program = `import { privateFolder } from ${JSON.stringify(join(root, 'trial/src/files/private-folder.ts'))};
+  if (LONG_RUN)
+    test('a process that is killed leaves no folder', async () => {
+      const program = `import { privateFolder } from ${JSON.stringify(join(root, 'trial/src/files/private-folder.ts'))};
       console.log(privateFolder().path); setInterval(() => {}, 1000);`;
-    const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
-    const path = String(await once(child.stdout, 'data')).trim();
-    expect(existsSync(path)).toBe(true);
-    child.kill('SIGKILL');
-    await expect.poll(() => existsSync(path), { timeout: 20_000 }).toBe(false);
-  });
+      const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
+      const path = String(await once(child.stdout, 'data')).trim();
+      expect(existsSync(path)).toBe(true);
+      child.kill('SIGKILL');
+      await expect.poll(() => existsSync(path), { timeout: 20_000 }).toBe(false);
+    });
 });
 
 describe('dummy data', { timeout: 30_000 }, () => {

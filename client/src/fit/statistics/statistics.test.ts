@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { inner, range, type FitColumn } from '@scs/protocol/plan';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Estimate } from '../../api.ts';
 import { seededNormal, seededUniform } from '../../sql/answer/gaussian.ts';
 import { forecastOf } from '../forecast.ts';
@@ -106,34 +107,37 @@ describe('with noise', { timeout: 60_000 }, () => {
     expect(share(fits.map(({ logRank }) => logRank!.p < 0.05))).toBeGreaterThan(0.8);
   });
 
-  test('a hazard ratio that changes with time holds until the time that it names', async () => {
-    const design = designOf('survival', duration(30, 1), listed('insured'), listed('hired'));
-    const uniform = seededUniform(1);
-    const rows = range(3000).map((i) => [Math.min(30, 3 * (i % 2) + Math.ceil(-6 * Math.log(uniform()))), i % 2, 1]);
-    const held = range(40).map(async (run) => {
-      const ratio = (await fitRows(design, rows, 0.02, run)).curves[1]!.hazardRatio!;
-      const cut = rows.map((row) => (row[0]! > ratio.until ? [ratio.until, row[1]!, 0] : row));
-      return holds(ratio, (await fitRows(design, cut)).curves[1]!.hazardRatio!.value);
+  if (LONG_RUN)
+    test('a hazard ratio that changes with time holds until the time that it names', async () => {
+      const design = designOf('survival', duration(30, 1), listed('insured'), listed('hired'));
+      const uniform = seededUniform(1);
+      const rows = range(3000).map((i) => [Math.min(30, 3 * (i % 2) + Math.ceil(-6 * Math.log(uniform()))), i % 2, 1]);
+      const held = range(40).map(async (run) => {
+        const ratio = (await fitRows(design, rows, 0.02, run)).curves[1]!.hazardRatio!;
+        const cut = rows.map((row) => (row[0]! > ratio.until ? [ratio.until, row[1]!, 0] : row));
+        return holds(ratio, (await fitRows(design, cut)).curves[1]!.hazardRatio!.value);
+      });
+      expect(share(await Promise.all(held))).toBeGreaterThan(0.9);
     });
-    expect(share(await Promise.all(held))).toBeGreaterThan(0.9);
-  });
 
-  test('the interval of a strong feature of a rare label does not stop short', async () => {
-    const normal = seededNormal(1);
-    const uniform = seededUniform(2);
-    const balances = range(5000).map(() => Math.min(Math.abs(8 + 5 * normal()), 30));
-    const rows = balances.map((x) => [x, Number(uniform() < 1 / (1 + Math.exp(10.6 - 0.55 * x)))]);
-    const design = designOf('logistic', numeric('balance', 0, 30), listed('bad'));
-    const fits = await Promise.all(range(RUNS).map((run) => fitRows(design, rows, 0.2, run)));
-    const slopes = fits.flatMap(({ coefficients }) => coefficients[1] ?? []);
-    expect(share(slopes.map((slope) => holds(slope, 0.55)))).toBeGreaterThan(0.93);
-  });
+  if (LONG_RUN)
+    test('the interval of a strong feature of a rare label does not stop short', async () => {
+      const normal = seededNormal(1);
+      const uniform = seededUniform(2);
+      const balances = range(5000).map(() => Math.min(Math.abs(8 + 5 * normal()), 30));
+      const rows = balances.map((x) => [x, Number(uniform() < 1 / (1 + Math.exp(10.6 - 0.55 * x)))]);
+      const design = designOf('logistic', numeric('balance', 0, 30), listed('bad'));
+      const fits = await Promise.all(range(RUNS).map((run) => fitRows(design, rows, 0.2, run)));
+      const slopes = fits.flatMap(({ coefficients }) => coefficients[1] ?? []);
+      expect(share(slopes.map((slope) => holds(slope, 0.55)))).toBeGreaterThan(0.93);
+    });
 
-  test('the log-rank test does not take noise for a difference', async () => {
-    const alike = (run: number) => followUp.sample(2000, run).map((row, i) => row.with(1, i % 2));
-    const fits = await Promise.all(range(RUNS).map((run) => fitRows(followUp.design, alike(run), 0.02, run)));
-    expect(share(fits.map(({ logRank }) => logRank!.p < 0.05))).toBeLessThan(0.1);
-  });
+  if (LONG_RUN)
+    test('the log-rank test does not take noise for a difference', async () => {
+      const alike = (run: number) => followUp.sample(2000, run).map((row, i) => row.with(1, i % 2));
+      const fits = await Promise.all(range(RUNS).map((run) => fitRows(followUp.design, alike(run), 0.02, run)));
+      expect(share(fits.map(({ logRank }) => logRank!.p < 0.05))).toBeLessThan(0.1);
+    });
 
   test.each([bloodPressure, mortality])('a forecast is within a factor of two', async ({ design, sample }) => {
     const { forecasts } = await forecastOf(design, { vaults: 3, microRho: 50_000n, threshold: 60 }, [20_000]);

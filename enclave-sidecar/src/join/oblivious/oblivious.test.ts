@@ -1,6 +1,7 @@
 /** The joiner's accesses, branches and messages follow from public sizes alone (ADR 0079). */
 import { expect, test } from 'vitest';
 import { formatDay } from '@scs/protocol/sql';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { attributionPlan, BRAND, CAMPAIGNS, membersOf, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
 import { AccessTrace, disassembled } from '../../testing/access-trace.ts';
 import { joinRows, rowsOf, type TestSubject } from '../../testing/join-rows.ts';
@@ -56,14 +57,15 @@ test('J3: the joiner touches the same addresses and takes the same branches on a
   expect((await watched({ ...everybody, count: 1025 })).trace).not.toBe(runs[0]!.trace);
 });
 
-test.each([
-  ['branches on a comparison', 'i64.eqz', 'i64.eqz if (result i32) i32.const 1 else i32.const 0 end'],
-  ['looks a result up', 'i64.eqz', 'i64.eqz i32.load8_u i32.const 1 i32.and'],
-])('the trace finds out a joiner that %s', async (_, instruction, leaky) => {
-  const altered = () =>
-    new AccessTrace((text) => text.replace(instruction, leaky.replaceAll(/ (?=if|i32.load)/g, '\n')));
-  expect((await watched(everybody, altered())).trace).not.toBe((await watched(nobody, altered())).trace);
-});
+if (LONG_RUN)
+  test.each([
+    ['branches on a comparison', 'i64.eqz', 'i64.eqz if (result i32) i32.const 1 else i32.const 0 end'],
+    ['looks a result up', 'i64.eqz', 'i64.eqz i32.load8_u i32.const 1 i32.and'],
+  ])('the trace finds out a joiner that %s', async (_, instruction, leaky) => {
+    const altered = () =>
+      new AccessTrace((text) => text.replace(instruction, leaky.replaceAll(/ (?=if|i32.load)/g, '\n')));
+    expect((await watched(everybody, altered())).trace).not.toBe((await watched(nobody, altered())).trace);
+  });
 
 test('J3: the module has no instruction that the trace would miss', () => {
   const used = disassembled(joinerModule(48))

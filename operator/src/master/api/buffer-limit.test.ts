@@ -17,6 +17,7 @@ import {
   type Authorities,
   type TlsIdentity,
 } from '@scs/proto';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
@@ -115,31 +116,32 @@ const begin = async (
   return call.closed ? closed : undefined;
 };
 
-test.each([
-  ['StoreBlob', 'a message without its last byte'],
-  ['StoreBlob', 'a whole message, and the beginning of another'],
-  ['Sign', 'a message without its last byte'],
-] as const)('%s: of many calls with %s few are held; another peer is served meanwhile', async (method, what) => {
-  const { certificatePem: cert, keyPem: key } = tls[1]!;
-  const flood = [0, 1].map(() =>
-    connect(`https://127.0.0.1:${serving.port}`, { cert, key, rejectUnauthorized: false }),
-  );
-  sessions.push(...flood);
-  const begun = flood.flatMap((session) => Array.from({ length: 12 }, () => begin(session, method, unended[what])));
-  await peer(2).storeBlob('task', method, Uint8Array.of(1));
-  expect(stored).toContain(method);
-  const ends = await Promise.all(begun);
-  expect(ends.filter((code) => code === undefined).length).toBeLessThanOrEqual(4);
-  expect(new Set(ends)).toEqual(new Set([undefined, constants.NGHTTP2_ENHANCE_YOUR_CALM]));
-  for (const session of flood) session.destroy();
-  await expect
-    .poll(() =>
-      peer(1)
-        .storeBlob('task', `${method} again`, new Uint8Array(MIB))
-        .then(() => 'stored'),
-    )
-    .toBe('stored');
-});
+if (LONG_RUN)
+  test.each([
+    ['StoreBlob', 'a message without its last byte'],
+    ['StoreBlob', 'a whole message, and the beginning of another'],
+    ['Sign', 'a message without its last byte'],
+  ] as const)('%s: of many calls with %s few are held; another peer is served meanwhile', async (method, what) => {
+    const { certificatePem: cert, keyPem: key } = tls[1]!;
+    const flood = [0, 1].map(() =>
+      connect(`https://127.0.0.1:${serving.port}`, { cert, key, rejectUnauthorized: false }),
+    );
+    sessions.push(...flood);
+    const begun = flood.flatMap((session) => Array.from({ length: 12 }, () => begin(session, method, unended[what])));
+    await peer(2).storeBlob('task', method, Uint8Array.of(1));
+    expect(stored).toContain(method);
+    const ends = await Promise.all(begun);
+    expect(ends.filter((code) => code === undefined).length).toBeLessThanOrEqual(4);
+    expect(new Set(ends)).toEqual(new Set([undefined, constants.NGHTTP2_ENHANCE_YOUR_CALM]));
+    for (const session of flood) session.destroy();
+    await expect
+      .poll(() =>
+        peer(1)
+          .storeBlob('task', `${method} again`, new Uint8Array(MIB))
+          .then(() => 'stored'),
+      )
+      .toBe('stored');
+  });
 
 test('of one address few connections are open, as each costs memory though nothing is said on it; another address is served', async () => {
   const { certificatePem: cert, keyPem: key } = tls[1]!;
@@ -158,26 +160,27 @@ test('of one address few connections are open, as each costs memory though nothi
   await peer(2).storeBlob('task', 'beside many connections', Uint8Array.of(1));
 });
 
-test('replies that a caller asks for and does not read are bounded likewise', async () => {
-  const { certificatePem: cert, keyPem: key } = tls[1]!;
-  const session = connect(`https://127.0.0.1:${serving.port}`, { cert, key, rejectUnauthorized: false });
-  sessions.push(session);
-  const request = toBinary(GetBlobRequestSchema, create(GetBlobRequestSchema, { task: 'task', name: 'large' }));
-  const calls = await Promise.all(
-    Array.from({ length: 100 }, async () => {
-      const call = session.request(headersOf('FetchBlob'));
-      call.on('error', () => undefined); // The end is checked below.
-      call.end(framed(request));
-      await new Promise((resolve) => call.once('response', resolve).once('close', resolve));
-      return call;
-    }),
-  );
-  const open = (): number => calls.filter((call) => !call.closed).length;
-  await expect.poll(open).toBeLessThanOrEqual(64);
-  expect(open()).toBeGreaterThan(0);
-  session.destroy();
-  await expect.poll(() => peer(1).fetchBlob('task', 'large')).toHaveLength(MIB);
-});
+if (LONG_RUN)
+  test('replies that a caller asks for and does not read are bounded likewise', async () => {
+    const { certificatePem: cert, keyPem: key } = tls[1]!;
+    const session = connect(`https://127.0.0.1:${serving.port}`, { cert, key, rejectUnauthorized: false });
+    sessions.push(session);
+    const request = toBinary(GetBlobRequestSchema, create(GetBlobRequestSchema, { task: 'task', name: 'large' }));
+    const calls = await Promise.all(
+      Array.from({ length: 100 }, async () => {
+        const call = session.request(headersOf('FetchBlob'));
+        call.on('error', () => undefined); // The end is checked below.
+        call.end(framed(request));
+        await new Promise((resolve) => call.once('response', resolve).once('close', resolve));
+        return call;
+      }),
+    );
+    const open = (): number => calls.filter((call) => !call.closed).length;
+    await expect.poll(open).toBeLessThanOrEqual(64);
+    expect(open()).toBeGreaterThan(0);
+    session.destroy();
+    await expect.poll(() => peer(1).fetchBlob('task', 'large')).toHaveLength(MIB);
+  });
 
 test('what is packed is not unpacked: some bytes could become the largest message, a thousand times what was counted', async () => {
   const { certificatePem: cert, keyPem: key } = tls[1]!;

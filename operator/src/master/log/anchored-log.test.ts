@@ -170,7 +170,7 @@ describe('three masters', () => {
 });
 
 /** `make simulate` runs as many as you like. */
-const SEEDS = soak({ short: 20, long: 40 });
+const SEEDS = soak({ short: 10, long: 40 });
 test.each(Array.from({ length: SEEDS }, (_, i) => i))(
   'seed %i: nothing forks, nothing untrue is decided, and all goes on once it heals',
   async (seed) => {

@@ -7,6 +7,7 @@ import type { Usage } from '../../governance/policy.ts';
 import { aCatalogueChange } from '../../testing/catalogue-change.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { masterKey } from '../../testing/keys.ts';
+import { LONG_RUN } from '../../testing/long-run.ts';
 import { anOffer, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
@@ -251,33 +252,35 @@ class Group {
   }
 }
 
-test('B1: whoever joins, leaves, asks and replenishes in whatever order, nobody loses more than the limit', () => {
-  const steps: readonly (readonly [number, Step])[] = [
-    [4, 'join'],
-    [3, 'join, follow few'],
-    [3, 'remove'],
-    [1, 'retreat'],
-    [3, 'ask'],
-    [2, 'ask for little'],
-    [6, 'release'],
-    [1, 'end epoch'],
-    [2, 'replenish'],
-    [1, 'raise'],
-  ];
-  const step = fc.oneof(...steps.map(([weight, name]) => ({ weight, arbitrary: fc.constant(name) })));
-  const seen = new Map<string, number>();
-  fc.assert(
-    fc.property(fc.array(fc.tuple(step, fc.nat(60)), { minLength: 15, maxLength: 50, size: 'max' }), (run) => {
-      const group = new Group();
-      for (const [name, which] of run) {
-        group.take(name, which);
-        expect(group.lost <= LIMIT).toBe(true);
-        if (group.lost === LIMIT) seen.set('lost all', (seen.get('lost all') ?? 0) + 1);
-      }
-      for (const [what, count] of group.seen) seen.set(what, (seen.get(what) ?? 0) + count);
-    }),
-    { numRuns: 25, seed: 20_260_101 },
-  );
-  // The sample is worth something only when it comes to the limit, and when places change hands.
-  for (const what of ['lost all', 'joined', 'came back', 'DomainFull']) expect(seen.get(what) ?? 0).toBeGreaterThan(5);
-});
+if (LONG_RUN)
+  test('B1: whoever joins, leaves, asks and replenishes in whatever order, nobody loses more than the limit', () => {
+    const steps: readonly (readonly [number, Step])[] = [
+      [4, 'join'],
+      [3, 'join, follow few'],
+      [3, 'remove'],
+      [1, 'retreat'],
+      [3, 'ask'],
+      [2, 'ask for little'],
+      [6, 'release'],
+      [1, 'end epoch'],
+      [2, 'replenish'],
+      [1, 'raise'],
+    ];
+    const step = fc.oneof(...steps.map(([weight, name]) => ({ weight, arbitrary: fc.constant(name) })));
+    const seen = new Map<string, number>();
+    fc.assert(
+      fc.property(fc.array(fc.tuple(step, fc.nat(60)), { minLength: 15, maxLength: 50, size: 'max' }), (run) => {
+        const group = new Group();
+        for (const [name, which] of run) {
+          group.take(name, which);
+          expect(group.lost <= LIMIT).toBe(true);
+          if (group.lost === LIMIT) seen.set('lost all', (seen.get('lost all') ?? 0) + 1);
+        }
+        for (const [what, count] of group.seen) seen.set(what, (seen.get(what) ?? 0) + count);
+      }),
+      { numRuns: 25, seed: 20_260_101 },
+    );
+    // The sample is worth something only when it comes to the limit, and when places change hands.
+    for (const what of ['lost all', 'joined', 'came back', 'DomainFull'])
+      expect(seen.get(what) ?? 0).toBeGreaterThan(5);
+  });

@@ -9,6 +9,7 @@ import { mergeTransfers } from '../../economy/settlement.ts';
 import { challenge, replay, replayedCommand, reviewerCommand, slashesOf } from '../../testing/challenges.ts';
 import { computing, offerCompute } from '../../testing/compute.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
+import { LONG_RUN } from '../../testing/long-run.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { aTask } from '../../testing/task.ts';
 import { approveVersion } from '../../testing/version-change.ts';
@@ -130,31 +131,32 @@ describe('H5: a Vault that does not answer a challenge', () => {
   });
 });
 
-test.each([
-  [9, 'ReplayDiffers', 'confirmed_challenge'],
-  [20, 'ReplayDiffers', 'confirmed_challenge'],
-  [20, 'ReviewMissed', 'liveness'],
-] as const)(
-  'H3: behind %i decoys that are answered at the last second, a review ends in %s',
-  (count, finding, offence) => {
-    const world = aWorld();
-    const doubted = verified(world, 'false-result');
-    const decoys = Array.from({ length: count }, (_, i) => verified(world, `decoy-${i}`));
-    for (const uid of decoys) challenge(world, uid, SLICE, 'stranger');
-    const honest = challenge(world, doubted, SLICE);
-    const isLastStep = (uid: string) => runningReview(world.task(uid), ALDER)?.remainingMs === 0;
-    while (world.task(doubted).state === 'challenged') {
-      for (const uid of decoys.filter(isLastStep)) replay(world, uid, ALDER, 'ReplayMatches');
-      if (finding === 'ReplayDiffers' && isLastStep(doubted)) replay(world, doubted, ALDER, finding);
-      world.advance(20_000);
-    }
-    world.settle();
-    expect(verdict(world, honest)).toBe(finding);
-    expect(slashesOf(world)).toMatchObject([{ offender: world.address('alder'), offence }]);
-    // K2: all is decided before the submitter could have emptied its escrow.
-    expect(world.time - world.genesis.time).toBeLessThan(3_600_000);
-  },
-);
+if (LONG_RUN)
+  test.each([
+    [9, 'ReplayDiffers', 'confirmed_challenge'],
+    [20, 'ReplayDiffers', 'confirmed_challenge'],
+    [20, 'ReviewMissed', 'liveness'],
+  ] as const)(
+    'H3: behind %i decoys that are answered at the last second, a review ends in %s',
+    (count, finding, offence) => {
+      const world = aWorld();
+      const doubted = verified(world, 'false-result');
+      const decoys = Array.from({ length: count }, (_, i) => verified(world, `decoy-${i}`));
+      for (const uid of decoys) challenge(world, uid, SLICE, 'stranger');
+      const honest = challenge(world, doubted, SLICE);
+      const isLastStep = (uid: string) => runningReview(world.task(uid), ALDER)?.remainingMs === 0;
+      while (world.task(doubted).state === 'challenged') {
+        for (const uid of decoys.filter(isLastStep)) replay(world, uid, ALDER, 'ReplayMatches');
+        if (finding === 'ReplayDiffers' && isLastStep(doubted)) replay(world, doubted, ALDER, finding);
+        world.advance(20_000);
+      }
+      world.settle();
+      expect(verdict(world, honest)).toBe(finding);
+      expect(slashesOf(world)).toMatchObject([{ offender: world.address('alder'), offence }]);
+      // K2: all is decided before the submitter could have emptied its escrow.
+      expect(world.time - world.genesis.time).toBeLessThan(3_600_000);
+    },
+  );
 
 describe('H5: a standstill of the masters slashes nobody', () => {
   test.each([

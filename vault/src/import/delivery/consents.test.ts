@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import type { z } from 'zod';
 import { ConsentMapping } from '@scs/protocol/resources';
 import { proposeConsents, tryConsents } from '@scs/ingest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { parquetOf } from '../../testing/a-store.ts';
 import { storeForFiles } from '../../testing/files-for-test.ts';
@@ -137,22 +138,23 @@ const given = (more: Partial<z.input<typeof ConsentMapping>> = {}): ConsentMappi
     revokedAt: ['until'],
     ...more,
   });
-test.each([
-  ['ann;maybe;2026-01-05T10:00:00Z;', 'said', 'a state that the mapping lists'],
-  ['ann;yes;;', 'when', 'a time for this grant'],
-  ['ann;no;1970-01-21T12:13:20Z;', 'when or until', 'before February 1970'],
-  ['ann;yes;2026-01-05T10:00:00Z;1970-01-01T00:00:00Z', 'when or until', 'before February 1970'],
-  ['ann;yes;2027-01-05T10:00:00Z;', 'when or until', 'a time between 1970 and now'],
-  ['ann;yes;5.1.2026;', 'when or until', 'give the mapping a timeFormat'],
-  ['ann;yes;2026-01-05 10:00;', 'when or until', 'give the mapping a timeZone'],
-  ['ann;yes;2026-01-05T10:00:00Z;soon', 'when or until', 'give the mapping a timeFormat'],
-  [';no;2026-01-05T10:00:00Z;', 'who', 'a value'],
-])('C4: the row %s is refused by the Vault and by the check', async (row, column, says) => {
-  const lines = ['who;said;when;until', 'bob;;;', row];
-  const expected = expect.stringContaining(says) as unknown;
-  await expect(load(lines, given())).rejects.toThrow(new RegExp(`^column ${column}, row 2: expected .*${says}`));
-  expect((await checked(lines, given())).losses).toMatchObject([{ column, firstRow: '2', expected }]);
-});
+if (LONG_RUN)
+  test.each([
+    ['ann;maybe;2026-01-05T10:00:00Z;', 'said', 'a state that the mapping lists'],
+    ['ann;yes;;', 'when', 'a time for this grant'],
+    ['ann;no;1970-01-21T12:13:20Z;', 'when or until', 'before February 1970'],
+    ['ann;yes;2026-01-05T10:00:00Z;1970-01-01T00:00:00Z', 'when or until', 'before February 1970'],
+    ['ann;yes;2027-01-05T10:00:00Z;', 'when or until', 'a time between 1970 and now'],
+    ['ann;yes;5.1.2026;', 'when or until', 'give the mapping a timeFormat'],
+    ['ann;yes;2026-01-05 10:00;', 'when or until', 'give the mapping a timeZone'],
+    ['ann;yes;2026-01-05T10:00:00Z;soon', 'when or until', 'give the mapping a timeFormat'],
+    [';no;2026-01-05T10:00:00Z;', 'who', 'a value'],
+  ])('C4: the row %s is refused by the Vault and by the check', async (row, column, says) => {
+    const lines = ['who;said;when;until', 'bob;;;', row];
+    const expected = expect.stringContaining(says) as unknown;
+    await expect(load(lines, given())).rejects.toThrow(new RegExp(`^column ${column}, row 2: expected .*${says}`));
+    expect((await checked(lines, given())).losses).toMatchObject([{ column, firstRow: '2', expected }]);
+  });
 
 test('C4: a grant from a time to come is counted, and holds when its row comes again', async () => {
   await forget();
@@ -210,35 +212,36 @@ test.each(['1772000000', '0'])('C4: the time %s under unix-millis is refused', a
   expect((await checked(lines, mapping)).losses).toMatchObject([{ reason: 'OutOfRange' }]);
 });
 
-test("C4: Shopify's export states its own time, and whether no revokes", async () => {
-  await forget();
-  const lines = [
-    'Customer ID;Email;Accepts Email Marketing;Total Spent',
-    '1;ann@example.org;yes;9.50',
-    '2;bob@example.org;no;0.00',
-  ];
-  const { mapping, questions } = proposeConsents(sampleOf(lines));
-  expect(questions.join('\n')).toMatch(/exportedAt[^]*Does no in Accepts Email Marketing revoke/);
-  await expect(load(lines, mapping)).rejects.toThrow(
-    /^column Accepts Email Marketing, row 1: expected a time for this grant.* exportedAt$/,
-  );
-  await expect(load(lines, { ...mapping, exportedAt: '2999-01-01T00:00Z' })).rejects.toMatchObject({
-    code: 'MappingInvalid',
+if (LONG_RUN)
+  test("C4: Shopify's export states its own time, and whether no revokes", async () => {
+    await forget();
+    const lines = [
+      'Customer ID;Email;Accepts Email Marketing;Total Spent',
+      '1;ann@example.org;yes;9.50',
+      '2;bob@example.org;no;0.00',
+    ];
+    const { mapping, questions } = proposeConsents(sampleOf(lines));
+    expect(questions.join('\n')).toMatch(/exportedAt[^]*Does no in Accepts Email Marketing revoke/);
+    await expect(load(lines, mapping)).rejects.toThrow(
+      /^column Accepts Email Marketing, row 1: expected a time for this grant.* exportedAt$/,
+    );
+    await expect(load(lines, { ...mapping, exportedAt: '2999-01-01T00:00Z' })).rejects.toMatchObject({
+      code: 'MappingInvalid',
+    });
+
+    const dated = ConsentMapping.parse({ ...mapping, exportedAt: '2026-03-01T10:00+01:00' });
+    await load(lines, { ...dated, revoked: [], ignored: ['no'] });
+    expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00']);
+    await load(lines, dated);
+    expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00', 'bob marketing no 03-01 09:00']);
+    expect((await checked(lines, dated)).counts.map(({ state }) => state)).toEqual(['granted', 'revoked']);
+
+    // Exports that recur have their day in the name of their folder.
+    const file = { path: await put('d.csv', lines.join('\n')), format: 'csv' } as const;
+    const consents = { ...mapping, time: ['exported'], timeZone: 'UTC' };
+    await deliver(store, { path: 'shop/', consents }, file, quiet, { name: 'shop/exported=2026-04-01/customers.csv' });
+    expect(await decisions()).toEqual(['ann marketing yes 04-01 00:00', 'bob marketing no 04-01 23:59']);
   });
-
-  const dated = ConsentMapping.parse({ ...mapping, exportedAt: '2026-03-01T10:00+01:00' });
-  await load(lines, { ...dated, revoked: [], ignored: ['no'] });
-  expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00']);
-  await load(lines, dated);
-  expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00', 'bob marketing no 03-01 09:00']);
-  expect((await checked(lines, dated)).counts.map(({ state }) => state)).toEqual(['granted', 'revoked']);
-
-  // Exports that recur have their day in the name of their folder.
-  const file = { path: await put('d.csv', lines.join('\n')), format: 'csv' } as const;
-  const consents = { ...mapping, time: ['exported'], timeZone: 'UTC' };
-  await deliver(store, { path: 'shop/', consents }, file, quiet, { name: 'shop/exported=2026-04-01/customers.csv' });
-  expect(await decisions()).toEqual(['ann marketing yes 04-01 00:00', 'bob marketing no 04-01 23:59']);
-});
 
 test('C4: an import counts the revocations that do nothing, and says why', async () => {
   await forget();
@@ -262,13 +265,14 @@ test('C4: an import counts the revocations that do nothing, and says why', async
     ]);
 });
 
-test('a nightly export stores only what is new, and an export without a mapping is pointed to the check', async () => {
-  await forget();
-  const lines = ['who;said;when', 'ann;YES;2026-01-05T10:00:00Z', 'bob;no;'];
-  await expect(load(lines)).rejects.toThrow('import --consents --check proposes a mapping');
-  await load(lines, given());
-  expect(await load([...lines, 'cem;no;'], given(), NOW + 86_400_000)).toMatchObject({ rows: 1n, duplicates: 2n });
-});
+if (LONG_RUN)
+  test('a nightly export stores only what is new, and an export without a mapping is pointed to the check', async () => {
+    await forget();
+    const lines = ['who;said;when', 'ann;YES;2026-01-05T10:00:00Z', 'bob;no;'];
+    await expect(load(lines)).rejects.toThrow('import --consents --check proposes a mapping');
+    await load(lines, given());
+    expect(await load([...lines, 'cem;no;'], given(), NOW + 86_400_000)).toMatchObject({ rows: 1n, duplicates: 2n });
+  });
 
 test.each(['', 'NULL'])('C4: an empty state revokes if the mapping lists "%s" as revoked', async (empty) => {
   await forget();

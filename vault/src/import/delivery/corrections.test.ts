@@ -1,7 +1,7 @@
 /** Deliveries that correct, replace and delete records, and imports that are taken back. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { soak } from '@scs/protocol/testing/long-run.ts';
+import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { parsePeriod } from '@scs/ingest';
 import { keysTable, removedTable } from '../../store/database/schema.ts';
 import { countRows } from '../../store/database/tables.ts';
@@ -168,17 +168,18 @@ test('rows without an order do not decide which of them counts for a key', async
   expect(await held()).toEqual(['ann:tea', 'bob:jam']);
 });
 
-test("a table's first read says that records of another name stay, which may be its own", async () => {
-  const warns = async (source: string, version: string): Promise<boolean> => {
-    const { notes } = await bring('ann tea', {}, { ...from(source, ''), version, whole: true });
-    return notes.some((note) => /^1 records .* under another name/.test(note));
-  };
-  expect([await warns('gold/', '0'), await warns('tills', '1'), await warns('tills', '2')]).toEqual([
-    false,
-    true,
-    false,
-  ]);
-});
+if (LONG_RUN)
+  test("a table's first read says that records of another name stay, which may be its own", async () => {
+    const warns = async (source: string, version: string): Promise<boolean> => {
+      const { notes } = await bring('ann tea', {}, { ...from(source, ''), version, whole: true });
+      return notes.some((note) => /^1 records .* under another name/.test(note));
+    };
+    expect([await warns('gold/', '0'), await warns('tills', '1'), await warns('tills', '2')]).toEqual([
+      false,
+      true,
+      false,
+    ]);
+  });
 
 test.each([
   ['a table', {}, { whole: true }, (kept: number) => sales(0, kept)],
@@ -213,16 +214,17 @@ test("so may a table's new row that repeats a record, but not a row that is read
   expect(notes).toContainEqual(expect.stringContaining('name its deletes in mapping.deleted'));
 });
 
-test('a late row does not replace its whole month, and the parts of one delivery do not replace each other', async () => {
-  await bring('ann tea - 02-01;'.repeat(20), MONTHLY);
-  await expect(bring('bob jam - 02-28; bob jam - 03-01', MONTHLY)).rejects.toMatchObject({ code: 'PeriodShrinks' });
-  await bring('ann tea - 02-01', {}, { replaces: parsePeriod('2026-02-01..2026-02') });
-  const inParts = { replaces: { period: 'day', delivery: 'folder' } } as const;
-  const parts = ['in/1/a', 'in/1/b', 'in/2/a', 'in/2/b'];
-  for (const [i, rows] of ['bob jam', 'cem gin', 'cem gin; dan rum', 'eve ale'].entries())
-    await bring(rows, inParts, from('in', parts[i]!, parts));
-  expect(await held()).toEqual(['ann:tea', 'cem:gin', 'dan:rum', 'eve:ale']);
-});
+if (LONG_RUN)
+  test('a late row does not replace its whole month, and the parts of one delivery do not replace each other', async () => {
+    await bring('ann tea - 02-01;'.repeat(20), MONTHLY);
+    await expect(bring('bob jam - 02-28; bob jam - 03-01', MONTHLY)).rejects.toMatchObject({ code: 'PeriodShrinks' });
+    await bring('ann tea - 02-01', {}, { replaces: parsePeriod('2026-02-01..2026-02') });
+    const inParts = { replaces: { period: 'day', delivery: 'folder' } } as const;
+    const parts = ['in/1/a', 'in/1/b', 'in/2/a', 'in/2/b'];
+    for (const [i, rows] of ['bob jam', 'cem gin', 'cem gin; dan rum', 'eve ale'].entries())
+      await bring(rows, inParts, from('in', parts[i]!, parts));
+    expect(await held()).toEqual(['ann:tea', 'cem:gin', 'dan:rum', 'eve:ale']);
+  });
 
 test.each([
   ['2026', '2026-01-01', '2026-12-31'],
@@ -275,52 +277,56 @@ test.each([
   expect(lines[0]!.startsWith('note: the next read of lake brings all its rows again')).toBe(isTable);
 });
 
-test('the keys of a release still find repeats, and its records are corrected by their period', async () => {
-  await bring('ann tea; ann jam');
-  await store.database.write((sql) =>
-    sql.run(
-      `INSERT INTO ${keysTable(DOMAIN)} (subject, key) SELECT id, ${keyHashSql("unnest(['r1 ', 'r2'])")} FROM subjects WHERE subject = 'ann'`,
-      {
-        domain: DOMAIN,
-        subjectKey: store.keys.subjectKey,
-      },
-    ),
-  );
-  const path = await put('b.csv', 'who,what,receipt,day\nann,tea,r1 ,2026-03-01\nann,tea,r3,2026-03-01\n');
-  const mapping = aMapping({ attributes, ...KEYED });
-  expect(await importRecords(store, DOMAIN, { path, format: 'csv' }, quiet, { mapping })).toMatchObject({
-    rows: 1n,
-    duplicates: 1n,
+if (LONG_RUN)
+  test('the keys of a release still find repeats, and its records are corrected by their period', async () => {
+    await bring('ann tea; ann jam');
+    await store.database.write((sql) =>
+      sql.run(
+        `INSERT INTO ${keysTable(DOMAIN)} (subject, key) SELECT id, ${keyHashSql("unnest(['r1 ', 'r2'])")} FROM subjects WHERE subject = 'ann'`,
+        {
+          domain: DOMAIN,
+          subjectKey: store.keys.subjectKey,
+        },
+      ),
+    );
+    const path = await put('b.csv', 'who,what,receipt,day\nann,tea,r1 ,2026-03-01\nann,tea,r3,2026-03-01\n');
+    const mapping = aMapping({ attributes, ...KEYED });
+    expect(await importRecords(store, DOMAIN, { path, format: 'csv' }, quiet, { mapping })).toMatchObject({
+      rows: 1n,
+      duplicates: 1n,
+    });
+    await expect(bring('ann ale r2', KEYED)).rejects.toThrow('changed: replace');
+    await expect(bring('ann ale r2', REPLACING)).rejects.toThrow('deliver its period anew');
+    await bring('ann tea r1; ann jam r2', { ...KEYED, ...MONTHLY });
+    await bring('ann ale r2', REPLACING);
+    expect(await held()).toEqual(['ann:ale', 'ann:tea']);
   });
-  await expect(bring('ann ale r2', KEYED)).rejects.toThrow('changed: replace');
-  await expect(bring('ann ale r2', REPLACING)).rejects.toThrow('deliver its period anew');
-  await bring('ann tea r1; ann jam r2', { ...KEYED, ...MONTHLY });
-  await bring('ann ale r2', REPLACING);
-  expect(await held()).toEqual(['ann:ale', 'ann:tea']);
-});
 
-test('C4, B8: no correction, no taking back and no restore brings an erased person back', async () => {
-  const vault = await aReceiver();
-  const first = () => vault.load('ann,tea,1;bob,gin,2', REPLACING, from('shop', '1.csv'));
-  const wrong = () => vault.load('ann,jam,1;bob,rum,2', REPLACING, from('shop', '2.csv'));
-  const erased = { unmatched: [{ reason: 'Erased', firstRow: '1' }] };
-  await first();
-  await wrong();
-  await vault.backUp();
-  await vault.store.erase('ann');
-  await undoImport(vault.store, 2n, quiet);
-  for (const what of ['ale', 'gin']) {
-    expect(await wrong()).toMatchObject({ takenBack: true });
-    expect(await vault.held()).toEqual(['bob:gin']);
-    expect(await vault.load(`ann,${what},1`, REPLACING, from('shop', '3.csv'))).toMatchObject(erased);
-    expect(await vault.load(`ann,${what},7`, {}, { ...from('web', 'all'), whole: true })).toMatchObject(erased);
-    expect(
-      await vault.column(`SELECT subject FROM subjects UNION ALL SELECT subject::VARCHAR FROM ${removedTable(DOMAIN)}`),
-    ).toEqual(['bob']);
-    if (what === 'ale') await vault.restore();
-  }
-  await vault.store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
-  await first();
-  await vault.load('ann,gin,1', REPLACING, from('shop', '3.csv'));
-  expect(await vault.held()).toEqual(['ann:gin', 'bob:gin']);
-});
+if (LONG_RUN)
+  test('C4, B8: no correction, no taking back and no restore brings an erased person back', async () => {
+    const vault = await aReceiver();
+    const first = () => vault.load('ann,tea,1;bob,gin,2', REPLACING, from('shop', '1.csv'));
+    const wrong = () => vault.load('ann,jam,1;bob,rum,2', REPLACING, from('shop', '2.csv'));
+    const erased = { unmatched: [{ reason: 'Erased', firstRow: '1' }] };
+    await first();
+    await wrong();
+    await vault.backUp();
+    await vault.store.erase('ann');
+    await undoImport(vault.store, 2n, quiet);
+    for (const what of ['ale', 'gin']) {
+      expect(await wrong()).toMatchObject({ takenBack: true });
+      expect(await vault.held()).toEqual(['bob:gin']);
+      expect(await vault.load(`ann,${what},1`, REPLACING, from('shop', '3.csv'))).toMatchObject(erased);
+      expect(await vault.load(`ann,${what},7`, {}, { ...from('web', 'all'), whole: true })).toMatchObject(erased);
+      expect(
+        await vault.column(
+          `SELECT subject FROM subjects UNION ALL SELECT subject::VARCHAR FROM ${removedTable(DOMAIN)}`,
+        ),
+      ).toEqual(['bob']);
+      if (what === 'ale') await vault.restore();
+    }
+    await vault.store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
+    await first();
+    await vault.load('ann,gin,1', REPLACING, from('shop', '3.csv'));
+    expect(await vault.held()).toEqual(['ann:gin', 'bob:gin']);
+  });

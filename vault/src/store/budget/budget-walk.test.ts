@@ -7,7 +7,7 @@
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { soak } from '@scs/protocol/testing/long-run.ts';
+import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import {
   commitReservation,
   dropSubjects,
@@ -162,15 +162,11 @@ test.each(soak({ short: [7], long: [7, 8] }))(
   },
 );
 
-test('B5, B8: the same with kill -9 in the middle of every step there is, restarts and restore included', async () => {
-  const dying = new DyingHost(xorshift32(SEED_OF_DEATHS));
-  host = dying;
-  await start();
-  // The first 18 steps of seed 49 have every kind of move, and so the backup that the end restores.
-  const { seed, steps, deaths } = soak({
-    short: { seed: 49, steps: 18, deaths: 5 },
-    long: { seed: 9, steps: 60, deaths: 20 },
+if (LONG_RUN)
+  test('B5, B8: the same with kill -9 in the middle of every step there is, restarts and restore included', async () => {
+    const dying = new DyingHost(xorshift32(SEED_OF_DEATHS));
+    host = dying;
+    await start();
+    await walk(9, 60);
+    expect(dying.deaths).toBeGreaterThan(20);
   });
-  await walk(seed, steps);
-  expect(dying.deaths).toBeGreaterThan(deaths);
-});

@@ -1,6 +1,7 @@
 /** C5, B4: quotas of the manifest, by actor and usage, from what is public alone. */
 import { beforeEach, expect, test } from 'vitest';
 import type { Quota } from '@scs/protocol/resources';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { bought, DOMAIN, granted } from '../../testing/a-store.ts';
 import { aFilledStore } from '../../testing/store-for-test.ts';
 import { quotaProblem, quotasFor } from './quotas.ts';
@@ -86,17 +87,18 @@ test('B4: nobody eligible, or everybody: the quota says the same', async () => {
   ]);
 });
 
-test('C5: what is long ago is not kept in mind, and who asks by an older time is answered as before', async () => {
-  const quotas: Quota[] = [{ tasksPerDay: 2 }];
-  expect([await reserve(quotas), await reserve(quotas)]).toEqual(['reserved', 'reserved']);
-  for (let hour = 200; hour < 260; hour++) {
-    expect(await reserve([{ tasksPerDay: 1 }], { submitter: BAKERY, time: hour * HOUR })).toBe(
-      (hour - 200) % 24 === 0 ? 'reserved' : 'QuotaExceeded',
-    );
-    await reserve([], { submitter: `0x${hour}`, time: hour * HOUR });
-    await store.release(`task-${tasks}`);
-  }
-  expect(await reserve(quotas, { time: 101 * HOUR })).toBe('QuotaExceeded');
-  expect(await reserve(quotas, { time: 125 * HOUR })).toBe('reserved');
-  expect(await reserve([{ openTasks: 3 }], { time: 259 * HOUR })).toBe('QuotaExceeded');
-});
+if (LONG_RUN)
+  test('C5: what is long ago is not kept in mind, and who asks by an older time is answered as before', async () => {
+    const quotas: Quota[] = [{ tasksPerDay: 2 }];
+    expect([await reserve(quotas), await reserve(quotas)]).toEqual(['reserved', 'reserved']);
+    for (let hour = 200; hour < 260; hour++) {
+      expect(await reserve([{ tasksPerDay: 1 }], { submitter: BAKERY, time: hour * HOUR })).toBe(
+        (hour - 200) % 24 === 0 ? 'reserved' : 'QuotaExceeded',
+      );
+      await reserve([], { submitter: `0x${hour}`, time: hour * HOUR });
+      await store.release(`task-${tasks}`);
+    }
+    expect(await reserve(quotas, { time: 101 * HOUR })).toBe('QuotaExceeded');
+    expect(await reserve(quotas, { time: 125 * HOUR })).toBe('reserved');
+    expect(await reserve([{ openTasks: 3 }], { time: 259 * HOUR })).toBe('QuotaExceeded');
+  });

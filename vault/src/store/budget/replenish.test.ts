@@ -1,6 +1,7 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore } from '../../testing/a-store.ts';
 import { readSubjectUses } from '../subjects/subject-view.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -66,13 +67,14 @@ test('B5: once for each that the masters certified; older counts and other usage
   expect(await ask('t4')).toMatchObject({ ok: false, left: 40n });
 });
 
-test('B2: once replenished, to hear of it again with each task leaves what the writer has in mind as it is', async () => {
-  await to(1);
-  await ask('t1');
-  const before = await store.inspectCache((cache) => cache);
-  await to(1);
-  expect(await store.inspectCache((cache) => cache)).toBe(before);
-});
+if (LONG_RUN)
+  test('B2: once replenished, to hear of it again with each task leaves what the writer has in mind as it is', async () => {
+    await to(1);
+    await ask('t1');
+    const before = await store.inspectCache((cache) => cache);
+    await to(1);
+    expect(await store.inspectCache((cache) => cache)).toBe(before);
+  });
 
 test('B5, C4: three years after, a task is forgotten once its charge counts no more', async () => {
   const tasks = async () => (await readSubjectUses(store, 'ann')).uses.map(({ task }) => task);
@@ -99,21 +101,22 @@ test('B5, C4: three years after, a task is forgotten once its charge counts no m
   expect(await ask('t3')).toMatchObject({ ok: true });
 });
 
-test('B8: a Vault restored from an old backup has been replenished as often', async () => {
-  await store.close();
-  await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
-  store = await open('a');
-  await ask('t1');
-  await store.commit('t1', 60n, 1n);
-  await to(1);
-  await ask('t2');
-  await store.commit('t2', 30n, 1n);
-  await store.close();
-  store = await open('backup');
-  await to(1);
-  expect(await accounts()).toEqual([
-    [0n, 30n],
-    [0n, 30n],
-  ]);
-  expect(await ask('t3')).toMatchObject({ ok: true });
-});
+if (LONG_RUN)
+  test('B8: a Vault restored from an old backup has been replenished as often', async () => {
+    await store.close();
+    await cp(join(folder, 'a'), join(folder, 'backup'), { recursive: true });
+    store = await open('a');
+    await ask('t1');
+    await store.commit('t1', 60n, 1n);
+    await to(1);
+    await ask('t2');
+    await store.commit('t2', 30n, 1n);
+    await store.close();
+    store = await open('backup');
+    await to(1);
+    expect(await accounts()).toEqual([
+      [0n, 30n],
+      [0n, 30n],
+    ]);
+    expect(await ask('t3')).toMatchObject({ ok: true });
+  });

@@ -5,6 +5,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { importConsents } from '../../import/import.ts';
 import { JournalError, type JournalCopy } from '../../journal/copy.ts';
 import {
@@ -105,22 +106,23 @@ test('B8, C2: with the journal lost, an open reservation stores no output of tho
   expect(await store.storeOutput(output)).toEqual({ ok: false, code: 'ConsentChanged' });
 });
 
-test('B5: after a new key the ledger is the same, and goes on', async () => {
-  store = await openStore(folder);
-  await fill(store, people.map(bought), people.map(granted));
-  await store.reserve(ask);
-  let file = '';
-  await store.rekey('cd'.repeat(32), (taken) => Promise.resolve(void (file = taken)));
-  expect(await charges()).toEqual([10n, 10n]);
-  await store.commit('t1', 9n, 1n);
-  await store.cleanUp();
-  expect(await charges()).toEqual([9n, 9n]);
-  await store.close();
-  store = await openStore(folder, { key: 'cd'.repeat(32), file });
-  expect(await charges()).toEqual([9n, 9n]);
-  expect(await store.reserve({ ...ask, task: 't2', nonce: 't2' })).toMatchObject({ ok: true });
-  expect(await charges()).toEqual([19n, 19n]);
-});
+if (LONG_RUN)
+  test('B5: after a new key the ledger is the same, and goes on', async () => {
+    store = await openStore(folder);
+    await fill(store, people.map(bought), people.map(granted));
+    await store.reserve(ask);
+    let file = '';
+    await store.rekey('cd'.repeat(32), (taken) => Promise.resolve(void (file = taken)));
+    expect(await charges()).toEqual([10n, 10n]);
+    await store.commit('t1', 9n, 1n);
+    await store.cleanUp();
+    expect(await charges()).toEqual([9n, 9n]);
+    await store.close();
+    store = await openStore(folder, { key: 'cd'.repeat(32), file });
+    expect(await charges()).toEqual([9n, 9n]);
+    expect(await store.reserve({ ...ask, task: 't2', nonce: 't2' })).toMatchObject({ ok: true });
+    expect(await charges()).toEqual([19n, 19n]);
+  });
 
 const [first] = CATALOGUE.canonicalAttributes;
 const GROWN = {
@@ -147,46 +149,48 @@ test('S1: a Vault that starts while no master can be asked has the columns that 
   await store.reserve({ ...ask, task: 't2', nonce: 't2' });
   expect((await store.reservation('t2'))!.snapshot).toBe((await store.reservation('t1'))!.snapshot);
 });
-test('S1: nor does a snapshot lack them that was cut in between, where the file has only the columns', async () => {
-  store = await openStore(folder);
-  await store.learn(GROWN);
-  await store.write('forget', (sql) => sql.run("DELETE FROM meta WHERE key = 'catalogue'"));
-  await store.close();
-  store = await openStore(folder);
-  await fill(store, people.map(bought), people.map(granted));
-  const before = await store.reserve(ask);
-  await store.learn(GROWN);
-  const after = await store.reserve({ ...ask, task: 't2', nonce: 't2' });
-  expect(after.ok && after.reservation.snapshot).not.toBe(before.ok && before.reservation.snapshot);
-});
-
-test('B8, C4: a file of consents whose entries reached the copy in part is finished when it comes again', async () => {
-  let cut = false;
-  const { journalCopy } = copiedIn(folder);
-  store = await openStore(folder, {
-    journalCopy: (keys) => {
-      const copy: JournalCopy = journalCopy!(keys);
-      return {
-        head: () => copy.head(),
-        read: (sequence) => copy.read(sequence),
-        append: async (after, entries) => {
-          await copy.append(after, cut ? entries.slice(0, 1) : entries);
-          if (cut) throw new JournalError('JournalUnavailable', 'died here');
-        },
-      };
-    },
+if (LONG_RUN)
+  test('S1: nor does a snapshot lack them that was cut in between, where the file has only the columns', async () => {
+    store = await openStore(folder);
+    await store.learn(GROWN);
+    await store.write('forget', (sql) => sql.run("DELETE FROM meta WHERE key = 'catalogue'"));
+    await store.close();
+    store = await openStore(folder);
+    await fill(store, people.map(bought), people.map(granted));
+    const before = await store.reserve(ask);
+    await store.learn(GROWN);
+    const after = await store.reserve({ ...ask, task: 't2', nonce: 't2' });
+    expect(after.ok && after.reservation.snapshot).not.toBe(before.ok && before.reservation.snapshot);
   });
-  await fill(store, ['s7'].map(bought), ['s7'].map(granted));
-  const select = `SELECT 's' || i AS subject, 'marketing' AS usage, 'revoked' AS state, TIMESTAMPTZ '2025-01-01T00:00:00Z' AS time FROM range(20002) t(i)`;
-  const file = { path: await parquetOf(store, select), format: 'parquet' as const };
-  const again = () => importConsents(store, file, Date.now(), () => undefined);
-  cut = true;
-  await expect(again()).rejects.toThrow('died here');
-  cut = false;
-  await again();
-  expect(await store.database.read((sql) => sql.rows('FROM import_entries ANTI JOIN journal USING (place)'))).toEqual(
-    [],
-  );
-  const rows = await store.database.read((sql) => sql.rows('SELECT id FROM consents WHERE NOT granted'));
-  expect(rows).toHaveLength(20_002);
-});
+
+if (LONG_RUN)
+  test('B8, C4: a file of consents whose entries reached the copy in part is finished when it comes again', async () => {
+    let cut = false;
+    const { journalCopy } = copiedIn(folder);
+    store = await openStore(folder, {
+      journalCopy: (keys) => {
+        const copy: JournalCopy = journalCopy!(keys);
+        return {
+          head: () => copy.head(),
+          read: (sequence) => copy.read(sequence),
+          append: async (after, entries) => {
+            await copy.append(after, cut ? entries.slice(0, 1) : entries);
+            if (cut) throw new JournalError('JournalUnavailable', 'died here');
+          },
+        };
+      },
+    });
+    await fill(store, ['s7'].map(bought), ['s7'].map(granted));
+    const select = `SELECT 's' || i AS subject, 'marketing' AS usage, 'revoked' AS state, TIMESTAMPTZ '2025-01-01T00:00:00Z' AS time FROM range(20002) t(i)`;
+    const file = { path: await parquetOf(store, select), format: 'parquet' as const };
+    const again = () => importConsents(store, file, Date.now(), () => undefined);
+    cut = true;
+    await expect(again()).rejects.toThrow('died here');
+    cut = false;
+    await again();
+    expect(await store.database.read((sql) => sql.rows('FROM import_entries ANTI JOIN journal USING (place)'))).toEqual(
+      [],
+    );
+    const rows = await store.database.read((sql) => sql.rows('SELECT id FROM consents WHERE NOT granted'));
+    expect(rows).toHaveLength(20_002);
+  });

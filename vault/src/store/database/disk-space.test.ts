@@ -5,6 +5,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../../testing/a-store.ts';
 import { isDiskFull, reservedBytesOf } from './disk-space.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -59,34 +60,36 @@ test('B2, C4: with no room, reservations, imports and copies are refused; commit
 });
 
 const may = spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', '-o', 'size=1m', 'none', '/mnt']).status === 0;
-test.skipIf(!may)(
-  'a file system without a byte left: each step fails whole, says why, and all that was told as done is there after',
-  async () => {
-    const child = new URL('../../testing/full-child.ts', import.meta.url).pathname;
-    const script = 'mount -t tmpfs -o size=24m none /mnt && exec "$0" "$1" /mnt';
-    const { stdout } = await promisify(execFile)('unshare', ['-rm', 'sh', '-c', script, process.execPath, child]);
-    const told = JSON.parse(stdout) as {
-      done: string[];
-      after: string[];
-      codes: string[];
-      said: string[];
-      consents: string[];
-      ledger: unknown;
-      records: number[];
-    };
-    expect(told.codes.length).toBeGreaterThan(0);
-    expect(new Set(told.codes)).toEqual(new Set(['StorageFull']));
-    expect(told.after).toEqual(told.done);
-    expect(told.records).toEqual([2, 3]);
-    expect(told.consents).toEqual(told.said);
-    expect(told.ledger).toEqual({ most: String(10 * told.done.length) });
-  },
-  120_000,
-);
+if (LONG_RUN)
+  test.skipIf(!may)(
+    'a file system without a byte left: each step fails whole, says why, and all that was told as done is there after',
+    async () => {
+      const child = new URL('../../testing/full-child.ts', import.meta.url).pathname;
+      const script = 'mount -t tmpfs -o size=24m none /mnt && exec "$0" "$1" /mnt';
+      const { stdout } = await promisify(execFile)('unshare', ['-rm', 'sh', '-c', script, process.execPath, child]);
+      const told = JSON.parse(stdout) as {
+        done: string[];
+        after: string[];
+        codes: string[];
+        said: string[];
+        consents: string[];
+        ledger: unknown;
+        records: number[];
+      };
+      expect(told.codes.length).toBeGreaterThan(0);
+      expect(new Set(told.codes)).toEqual(new Set(['StorageFull']));
+      expect(told.after).toEqual(told.done);
+      expect(told.records).toEqual([2, 3]);
+      expect(told.consents).toEqual(told.said);
+      expect(told.ledger).toEqual({ most: String(10 * told.done.length) });
+    },
+    120_000,
+  );
 
-test.skipIf(!may)('A2: a scratch that is too small for a range makes narrower ranges', async () => {
-  const child = new URL('../../testing/scratch-child.ts', import.meta.url).pathname;
-  const script = 'mount -t tmpfs -o size=1m none /mnt && exec "$0" "$1" /mnt';
-  const { stdout } = await promisify(execFile)('unshare', ['-rm', 'sh', '-c', script, process.execPath, child]);
-  expect(JSON.parse(stdout)).toEqual({ ranges: 2, rows: 50_000 });
-});
+if (LONG_RUN)
+  test.skipIf(!may)('A2: a scratch that is too small for a range makes narrower ranges', async () => {
+    const child = new URL('../../testing/scratch-child.ts', import.meta.url).pathname;
+    const script = 'mount -t tmpfs -o size=1m none /mnt && exec "$0" "$1" /mnt';
+    const { stdout } = await promisify(execFile)('unshare', ['-rm', 'sh', '-c', script, process.execPath, child]);
+    expect(JSON.parse(stdout)).toEqual({ ranges: 2, rows: 50_000 });
+  });

@@ -4,6 +4,7 @@ import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { isWholeFile } from '@scs/protocol/task';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { activate } from '../../activation/activate.ts';
 import type { WebhookBatch } from '../../activation/webhook.ts';
@@ -81,18 +82,19 @@ test('from version 1: keys, ledger, consents, reservations and journal are as th
   await store.close();
 });
 
-test('from version 9: where a record of before came from nobody noted; where one of now does, is', async () => {
-  await writeOld(9);
-  const store = await openStore(folder, { key: KEY });
-  await fill(store, [{ ...bought('ann'), commodity: 'tea' }], []);
-  const [held] = await readSubjectRecords(store, 'ann', 10);
-  expect(held!.records).toMatchObject([
-    { 'purchase.commodity': 'coffee', importedAt: null, attributesFilled: '3/3', daysOld: null },
-    { 'purchase.commodity': 'tea', importedAt: expect.stringMatching(/^20/) as unknown, attributesFilled: '3/3' },
-  ]);
-  expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
-  await store.close();
-});
+if (LONG_RUN)
+  test('from version 9: where a record of before came from nobody noted; where one of now does, is', async () => {
+    await writeOld(9);
+    const store = await openStore(folder, { key: KEY });
+    await fill(store, [{ ...bought('ann'), commodity: 'tea' }], []);
+    const [held] = await readSubjectRecords(store, 'ann', 10);
+    expect(held!.records).toMatchObject([
+      { 'purchase.commodity': 'coffee', importedAt: null, attributesFilled: '3/3', daysOld: null },
+      { 'purchase.commodity': 'tea', importedAt: expect.stringMatching(/^20/) as unknown, attributesFilled: '3/3' },
+    ]);
+    expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
+    await store.close();
+  });
 
 test('B8: a journal that version 1 wrote is replayed, and its copy opens with the key derived then', async () => {
   await writeOld();
@@ -124,45 +126,46 @@ test.each(releases)(
   },
 );
 
-test.each(['ccbd9f1', '13c6d5d'] as const)(
-  'H5, C2: tasks under way in release %s keep their one file until they end',
-  async (release) => {
-    await writeOld(release);
-    const row = /"snapshots" VALUES \(65, .*from_hex\('(\w+)'\), '(\w+)', '(\w+)', (\d+)\)/;
-    const [, key = '', nonce, commitment, bytes] = row.exec(await readFile(fixture(`store-${release}.sql`), 'utf8'))!;
-    const [plain, cipher] = [
-      randomBytes(Number(bytes)),
-      createCipheriv('aes-256-gcm', Buffer.from(key, 'hex'), new Uint8Array(12)),
-    ];
-    await mkdir(join(folder, 'data', 'snapshots'));
-    await writeFile(join(folder, 'data', 'snapshots', '65.sealed'), [
-      cipher.update(plain),
-      cipher.final(),
-      cipher.getAuthTag(),
-    ]);
-    const store = await openStore(folder, { key: KEY });
-    await store.compact();
-    const [released, running] = [(await store.reservation('t1'))!, (await store.refresh('t2'))!];
-    expect([released.snapshot, running.snapshot]).toEqual([65n, 65n]);
-    expect([(await store.eligible(released)).size, (await store.eligible(running)).size]).toEqual([3, 1]);
-    const snapshot = await store.snapshot(65n);
-    expect(snapshot).toMatchObject({ nonce, commitment });
-    expect(isWholeFile(snapshot.ranges)).toBe(true);
-    expect(await plainSegment(store, snapshot.ranges[0]!.segments[0]!)).toEqual(plain);
-    const { consent } = commitmentsOf(running, snapshot);
-    const output = { task: 't2', envelope: 'e2', output: Uint8Array.of(1), evidence: Uint8Array.of(2) };
-    expect(
-      await store.storeOutput({ ...output, snapshotCommitment: commitment!, consentCommitment: consent }),
-    ).toMatchObject({ ok: true });
-    await store.commit('t2', 20n, 5n);
-    await store.reserve(ask('t3', 1n));
-    expect(await snapshotRows(store, (await store.reservation('t3'))!.snapshot)).toHaveLength(2);
-    for (const task of ['t1', 't2']) await store.end(task);
-    await store.cleanUp();
-    expect(await readdir(store.folders.sealed)).not.toContain('65.sealed');
-    await store.close();
-  },
-);
+if (LONG_RUN)
+  test.each(['ccbd9f1', '13c6d5d'] as const)(
+    'H5, C2: tasks under way in release %s keep their one file until they end',
+    async (release) => {
+      await writeOld(release);
+      const row = /"snapshots" VALUES \(65, .*from_hex\('(\w+)'\), '(\w+)', '(\w+)', (\d+)\)/;
+      const [, key = '', nonce, commitment, bytes] = row.exec(await readFile(fixture(`store-${release}.sql`), 'utf8'))!;
+      const [plain, cipher] = [
+        randomBytes(Number(bytes)),
+        createCipheriv('aes-256-gcm', Buffer.from(key, 'hex'), new Uint8Array(12)),
+      ];
+      await mkdir(join(folder, 'data', 'snapshots'));
+      await writeFile(join(folder, 'data', 'snapshots', '65.sealed'), [
+        cipher.update(plain),
+        cipher.final(),
+        cipher.getAuthTag(),
+      ]);
+      const store = await openStore(folder, { key: KEY });
+      await store.compact();
+      const [released, running] = [(await store.reservation('t1'))!, (await store.refresh('t2'))!];
+      expect([released.snapshot, running.snapshot]).toEqual([65n, 65n]);
+      expect([(await store.eligible(released)).size, (await store.eligible(running)).size]).toEqual([3, 1]);
+      const snapshot = await store.snapshot(65n);
+      expect(snapshot).toMatchObject({ nonce, commitment });
+      expect(isWholeFile(snapshot.ranges)).toBe(true);
+      expect(await plainSegment(store, snapshot.ranges[0]!.segments[0]!)).toEqual(plain);
+      const { consent } = commitmentsOf(running, snapshot);
+      const output = { task: 't2', envelope: 'e2', output: Uint8Array.of(1), evidence: Uint8Array.of(2) };
+      expect(
+        await store.storeOutput({ ...output, snapshotCommitment: commitment!, consentCommitment: consent }),
+      ).toMatchObject({ ok: true });
+      await store.commit('t2', 20n, 5n);
+      await store.reserve(ask('t3', 1n));
+      expect(await snapshotRows(store, (await store.reservation('t3'))!.snapshot)).toHaveLength(2);
+      for (const task of ['t1', 't2']) await store.end(task);
+      await store.cleanUp();
+      expect(await readdir(store.folders.sealed)).not.toContain('65.sealed');
+      await store.close();
+    },
+  );
 
 /** Opens the volume or the backup of format 3, by its wrapped key and with its journal's copy. */
 const openFormat3 = async (from: 'volume' | 'backup'): Promise<VaultStore> => {
@@ -237,16 +240,17 @@ const consenting = async (store: VaultStore): Promise<readonly unknown[]> => {
   return rows.map(({ subject }) => subject);
 };
 
-test('B2: a replenishment also returns the budget that version 1 summed up for each subject', async () => {
-  await writeOld();
-  const store = await openStore(folder, { key: KEY });
-  await store.replenish('marketing', 1);
-  const charged = await store.database.read((sql) =>
-    sql.rows('SELECT id, reserved, spent FROM ledger WHERE reserved + spent > 0 ORDER BY id'),
-  );
-  await store.close();
-  expect(charged).toEqual([
-    { id: 1n, reserved: 20n, spent: 0n },
-    { id: 3n, reserved: 20n, spent: 0n },
-  ]);
-});
+if (LONG_RUN)
+  test('B2: a replenishment also returns the budget that version 1 summed up for each subject', async () => {
+    await writeOld();
+    const store = await openStore(folder, { key: KEY });
+    await store.replenish('marketing', 1);
+    const charged = await store.database.read((sql) =>
+      sql.rows('SELECT id, reserved, spent FROM ledger WHERE reserved + spent > 0 ORDER BY id'),
+    );
+    await store.close();
+    expect(charged).toEqual([
+      { id: 1n, reserved: 20n, spent: 0n },
+      { id: 3n, reserved: 20n, spent: 0n },
+    ]);
+  });

@@ -3,6 +3,7 @@ import { appendFile, cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs
 import { join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { S3Bucket } from '@scs/runtime/cloud';
 import { importConsents, importRecords } from '../../import/import.ts';
 import { aFolder, bought, DOMAIN, fill, granted, openStore, parquetOf, PRODUCER } from '../../testing/a-store.ts';
@@ -100,7 +101,7 @@ const live = async (store: VaultStore): Promise<void> => {
   await store.erase('cem');
 };
 
-describe.each(['folder', 'bucket'] as const)('in a %s', (where) => {
+describe.each(soak<('folder' | 'bucket')[]>({ short: ['folder'], long: ['folder', 'bucket'] }))('in a %s', (where) => {
   beforeEach(() => {
     kind = where;
   });
@@ -167,53 +168,55 @@ describe('in a bucket', () => {
   beforeEach(() => {
     kind = 'bucket';
   });
-  test('B8: two that write at once: one entry takes effect, the other Vault is refused or catches up, and both agree', async () => {
-    let store = await start('a');
-    await fill(store, people.map(bought), people.map(granted));
-    await copied(store, 'clone');
-    store = await start('a');
-    const clone = await start('clone');
-    for (let i = 0; i < 5; i++)
-      await Promise.allSettled([store.reserve(ask(`a${i}`, { ask: 1n })), clone.reserve(ask(`c${i}`, { ask: 1n }))]);
-    // A step that does nothing catches up.
-    for (const either of [store, clone]) await either.release('none');
-    const heads = [await store.journal(), await clone.journal(), await copyOf(store.keys).head()];
-    expect(heads[1]).toEqual(heads[0]);
-    expect(heads[2]).toEqual(heads[0]);
-    expect((await store.unfinished()).map(({ task }) => task)).toEqual(
-      (await clone.unfinished()).map(({ task }) => task),
-    );
-  });
+  if (LONG_RUN)
+    test('B8: two that write at once: one entry takes effect, the other Vault is refused or catches up, and both agree', async () => {
+      let store = await start('a');
+      await fill(store, people.map(bought), people.map(granted));
+      await copied(store, 'clone');
+      store = await start('a');
+      const clone = await start('clone');
+      for (let i = 0; i < 5; i++)
+        await Promise.allSettled([store.reserve(ask(`a${i}`, { ask: 1n })), clone.reserve(ask(`c${i}`, { ask: 1n }))]);
+      // A step that does nothing catches up.
+      for (const either of [store, clone]) await either.release('none');
+      const heads = [await store.journal(), await clone.journal(), await copyOf(store.keys).head()];
+      expect(heads[1]).toEqual(heads[0]);
+      expect(heads[2]).toEqual(heads[0]);
+      expect((await store.unfinished()).map(({ task }) => task)).toEqual(
+        (await clone.unfinished()).map(({ task }) => task),
+      );
+    });
 
-  test('B8: an object that is not what was stored is refused; so is a bucket that is away, or emptied', async () => {
-    const store = await start('a');
-    await fill(store, [bought(SUBJECT)], [granted(SUBJECT)]);
-    await store.reserve(ask(TASK));
-    const { keys } = store;
-    await copied(store, 'behind');
-    const bucket = new S3Bucket(
-      { bucket: `journal-${buckets}`, prefix: 'a-vault/', region: REGION, endpoint: moto.endpoint },
-      access,
-    );
-    const names: string[] = [];
-    for await (const { name } of bucket.list('journal/')) names.push(name);
-    const bytes = await bucket.get(names.at(-1)!, 10_000);
-    for (const word of [TASK, SUBJECT, 'marketing']) expect(Buffer.from(bytes).includes(word)).toBe(false);
-    await bucket.put(names.at(-1)!, [bytes.with(100, bytes[100]! ^ 1)]);
-    const read = async (): Promise<void> => {
-      for await (const { sequence } of copyOf(keys).read(0n)) expect(sequence).toBeGreaterThan(0n);
-    };
-    await expect(read()).rejects.toMatchObject({ code: 'JournalDamaged' });
-    await bucket.put(names.at(-1)!, [bytes.subarray(0, -1)]);
-    await expect(copyOf(keys).head()).rejects.toMatchObject({ code: 'JournalDamaged' });
-    for (const name of names) await bucket.remove(name);
-    await expect(start('behind')).rejects.toMatchObject({ code: 'JournalLost' });
-    const gone = new S3Copy(
-      new S3Bucket({ bucket: 'no-such-bucket', prefix: '', region: REGION, endpoint: moto.endpoint }, access),
-      new EntrySeal(keys.journalKey, 'enterprise-a/main'),
-    );
-    await expect(gone.head()).rejects.toMatchObject({ code: 'JournalUnavailable' });
-  });
+  if (LONG_RUN)
+    test('B8: an object that is not what was stored is refused; so is a bucket that is away, or emptied', async () => {
+      const store = await start('a');
+      await fill(store, [bought(SUBJECT)], [granted(SUBJECT)]);
+      await store.reserve(ask(TASK));
+      const { keys } = store;
+      await copied(store, 'behind');
+      const bucket = new S3Bucket(
+        { bucket: `journal-${buckets}`, prefix: 'a-vault/', region: REGION, endpoint: moto.endpoint },
+        access,
+      );
+      const names: string[] = [];
+      for await (const { name } of bucket.list('journal/')) names.push(name);
+      const bytes = await bucket.get(names.at(-1)!, 10_000);
+      for (const word of [TASK, SUBJECT, 'marketing']) expect(Buffer.from(bytes).includes(word)).toBe(false);
+      await bucket.put(names.at(-1)!, [bytes.with(100, bytes[100]! ^ 1)]);
+      const read = async (): Promise<void> => {
+        for await (const { sequence } of copyOf(keys).read(0n)) expect(sequence).toBeGreaterThan(0n);
+      };
+      await expect(read()).rejects.toMatchObject({ code: 'JournalDamaged' });
+      await bucket.put(names.at(-1)!, [bytes.subarray(0, -1)]);
+      await expect(copyOf(keys).head()).rejects.toMatchObject({ code: 'JournalDamaged' });
+      for (const name of names) await bucket.remove(name);
+      await expect(start('behind')).rejects.toMatchObject({ code: 'JournalLost' });
+      const gone = new S3Copy(
+        new S3Bucket({ bucket: 'no-such-bucket', prefix: '', region: REGION, endpoint: moto.endpoint }, access),
+        new EntrySeal(keys.journalKey, 'enterprise-a/main'),
+      );
+      await expect(gone.head()).rejects.toMatchObject({ code: 'JournalUnavailable' });
+    });
 });
 
 test('C2: who came after the backup and has no records back yet has not revoked; who was erased has', async () => {
@@ -232,28 +235,32 @@ test('C2: who came after the backup and has no records back yet has not revoked;
   expect(await restored.refresh('t1')).toMatchObject({ attempt: 3n });
 });
 
-test.each([false, true])('C4: erased and back while a task runs; restored before the erasure: %s', async (isBefore) => {
-  let store = await start('a');
-  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
-  await copied(store, 'backup');
-  store = await start('a');
-  await store.reserve(ask('t1'));
-  const restore = async (): Promise<VaultStore> => {
-    await stop(store);
-    return start('backup');
-  };
-  if (isBefore) store = await restore();
-  await store.erase('ann');
-  await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
-  if (!isBefore) store = await restore();
-  await store.refresh('t1');
-  const charged = await store.database.read((sql) =>
-    sql.rows('SELECT subject FROM reservation_subjects JOIN subjects USING (id)'),
+if (LONG_RUN)
+  test.each([false, true])(
+    'C4: erased and back while a task runs; restored before the erasure: %s',
+    async (isBefore) => {
+      let store = await start('a');
+      await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted));
+      await copied(store, 'backup');
+      store = await start('a');
+      await store.reserve(ask('t1'));
+      const restore = async (): Promise<VaultStore> => {
+        await stop(store);
+        return start('backup');
+      };
+      if (isBefore) store = await restore();
+      await store.erase('ann');
+      await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: Date.now() });
+      if (!isBefore) store = await restore();
+      await store.refresh('t1');
+      const charged = await store.database.read((sql) =>
+        sql.rows('SELECT subject FROM reservation_subjects JOIN subjects USING (id)'),
+      );
+      expect(charged).toEqual([{ subject: 'bob' }]);
+      await store.reserve(ask('t2'));
+      expect(await store.refresh('t2')).toMatchObject({ attempt: 1n });
+    },
   );
-  expect(charged).toEqual([{ subject: 'bob' }]);
-  await store.reserve(ask('t2'));
-  expect(await store.refresh('t2')).toMatchObject({ attempt: 1n });
-});
 
 test('B8: without its copy at hand, a Vault neither opens nor changes anything', async () => {
   let down = false;
@@ -339,79 +346,81 @@ test('B8: the copy is sealed: no subject, task or usage in it; altered, cut or o
   await expect(start('behind')).rejects.toMatchObject({ code: 'JournalLost' });
 });
 
-test('B8: a file of many subjects is many small entries, copied part by part, which a Vault from before it replays', async () => {
-  let store = await start('a');
-  await copied(store, 'backup');
-  store = await start('a');
-  const many = (columns: string): string => `SELECT 'person-' || i AS subject, ${columns} FROM range(90000) t(i)`;
-  const records = `DATE '2017-03-01' AS "purchase.day", 'coffee' AS "purchase.commodity", '25-34' AS "household.age", '${PRODUCER}' AS producer`;
-  const file = async (select: string) => ({ path: await parquetOf(store, select), format: 'parquet' as const });
-  await importRecords(store, DOMAIN, await file(many(records)), () => undefined);
-  const consents = `unnest(['personal', 'marketing', 'analytics', 'training']) AS usage, 'granted' AS state, TIMESTAMPTZ '2024-01-01 00:00:00Z' AS time`;
-  await importConsents(store, await file(many(consents)), Date.now(), () => undefined);
-  const entries = await store.database.read((sql) => journalWhere(sql, 'true'));
-  expect(Math.max(...entries.map(({ entry }) => entry.length))).toBeLessThan(65_536);
-  // A checkpoint holds the writer for as long as it rewrites a table's last rows.
-  const longest = await store.database.read((sql) =>
-    sql.rows(
-      'SELECT (SELECT max(octet_length(entry)) FROM journal) AS row, (SELECT max(length(text)) FROM import_entries) AS piece',
-    ),
-  );
-  expect(longest).toEqual([{ row: 0n, piece: 128n }]);
-  expect((await store.journal()).sequence).toBeGreaterThan(BigInt(MAX_ENTRIES_PER_READ));
-  const counted = (of: VaultStore) =>
-    of.database.read((sql) =>
+if (LONG_RUN)
+  test('B8: a file of many subjects is many small entries, copied part by part, which a Vault from before it replays', async () => {
+    let store = await start('a');
+    await copied(store, 'backup');
+    store = await start('a');
+    const many = (columns: string): string => `SELECT 'person-' || i AS subject, ${columns} FROM range(90000) t(i)`;
+    const records = `DATE '2017-03-01' AS "purchase.day", 'coffee' AS "purchase.commodity", '25-34' AS "household.age", '${PRODUCER}' AS producer`;
+    const file = async (select: string) => ({ path: await parquetOf(store, select), format: 'parquet' as const });
+    await importRecords(store, DOMAIN, await file(many(records)), () => undefined);
+    const consents = `unnest(['personal', 'marketing', 'analytics', 'training']) AS usage, 'granted' AS state, TIMESTAMPTZ '2024-01-01 00:00:00Z' AS time`;
+    await importConsents(store, await file(many(consents)), Date.now(), () => undefined);
+    const entries = await store.database.read((sql) => journalWhere(sql, 'true'));
+    expect(Math.max(...entries.map(({ entry }) => entry.length))).toBeLessThan(65_536);
+    // A checkpoint holds the writer for as long as it rewrites a table's last rows.
+    const longest = await store.database.read((sql) =>
       sql.rows(
-        'SELECT (SELECT count(*) FROM consents) AS consents, (SELECT sum(hash(a.id, a.hash)) FROM accounts a) AS accounts, (SELECT sum(hash(c.id, usage)) FROM consents c) AS said',
+        'SELECT (SELECT max(octet_length(entry)) FROM journal) AS row, (SELECT max(length(text)) FROM import_entries) AS piece',
       ),
     );
-  const before = await counted(store);
-  expect(before).toMatchObject([{ consents: 360_000n }]);
-  await stop(store);
-  expect(await counted(await start('backup'))).toEqual(before);
-});
-
-test('B8: what an import says goes out in pieces, and so does a whole journal when its copy is new; each is bounded', async () => {
-  const appended: number[] = [];
-  let fails = true;
-  const watched = (keys: { readonly journalKey: string }): JournalCopy => {
-    const copy = copyOf(keys);
-    return {
-      head: () => copy.head(),
-      read: (sequence) => copy.read(sequence),
-      append: async (after, entries) => {
-        if (fails && appended.length === 1) throw new JournalError('JournalUnavailable', 'away');
-        await copy.append(after, entries);
-        appended.push(entries.reduce((sum, { entry }) => sum + entry.length, 0));
-      },
-    };
-  };
-  const store = await start('a', { journalCopy: watched });
-  const select = `SELECT 'person-' || i AS subject, DATE '2017-03-01' AS "purchase.day", 'coffee' AS "purchase.commodity",
-    '25-34' AS "household.age", '${PRODUCER}' AS producer FROM range(150000) t(i)`;
-  const file = { path: await parquetOf(store, select), format: 'parquet' as const };
-  // The file is stored, and the journal gets its remaining entries when it comes again.
-  await expect(importRecords(store, DOMAIN, file, () => undefined)).rejects.toMatchObject({
-    code: 'JournalUnavailable',
+    expect(longest).toEqual([{ row: 0n, piece: 128n }]);
+    expect((await store.journal()).sequence).toBeGreaterThan(BigInt(MAX_ENTRIES_PER_READ));
+    const counted = (of: VaultStore) =>
+      of.database.read((sql) =>
+        sql.rows(
+          'SELECT (SELECT count(*) FROM consents) AS consents, (SELECT sum(hash(a.id, a.hash)) FROM accounts a) AS accounts, (SELECT sum(hash(c.id, usage)) FROM consents c) AS said',
+        ),
+      );
+    const before = await counted(store);
+    expect(before).toMatchObject([{ consents: 360_000n }]);
+    await stop(store);
+    expect(await counted(await start('backup'))).toEqual(before);
   });
-  fails = false;
-  expect(await importRecords(store, DOMAIN, file, () => undefined)).toMatchObject({ fresh: false });
-  const accounts = await store.database.read((sql) =>
-    sql.rows('SELECT count(*) AS n, count(DISTINCT hash) AS hashes FROM accounts'),
-  );
-  expect(accounts).toEqual([{ n: 150_000n, hashes: 150_000n }]);
-  const expectPieces = async (of: VaultStore) => {
-    expect(Math.max(...appended)).toBeLessThan(10 * 1024 ** 2);
-    expect(appended.length).toBeGreaterThan(1);
-    expect(await copyOf(of.keys).head()).toEqual(await of.journal());
-  };
-  await expectPieces(store);
-  await stop(store);
-  appended.length = 0;
-  await rm(join(folder, 'copy'), { recursive: true });
-  await mkdir(join(folder, 'copy'));
-  await expectPieces(await start('a', { journalCopy: watched, journalLost: true }));
-});
+
+if (LONG_RUN)
+  test('B8: what an import says goes out in pieces, and so does a whole journal when its copy is new; each is bounded', async () => {
+    const appended: number[] = [];
+    let fails = true;
+    const watched = (keys: { readonly journalKey: string }): JournalCopy => {
+      const copy = copyOf(keys);
+      return {
+        head: () => copy.head(),
+        read: (sequence) => copy.read(sequence),
+        append: async (after, entries) => {
+          if (fails && appended.length === 1) throw new JournalError('JournalUnavailable', 'away');
+          await copy.append(after, entries);
+          appended.push(entries.reduce((sum, { entry }) => sum + entry.length, 0));
+        },
+      };
+    };
+    const store = await start('a', { journalCopy: watched });
+    const select = `SELECT 'person-' || i AS subject, DATE '2017-03-01' AS "purchase.day", 'coffee' AS "purchase.commodity",
+    '25-34' AS "household.age", '${PRODUCER}' AS producer FROM range(150000) t(i)`;
+    const file = { path: await parquetOf(store, select), format: 'parquet' as const };
+    // The file is stored, and the journal gets its remaining entries when it comes again.
+    await expect(importRecords(store, DOMAIN, file, () => undefined)).rejects.toMatchObject({
+      code: 'JournalUnavailable',
+    });
+    fails = false;
+    expect(await importRecords(store, DOMAIN, file, () => undefined)).toMatchObject({ fresh: false });
+    const accounts = await store.database.read((sql) =>
+      sql.rows('SELECT count(*) AS n, count(DISTINCT hash) AS hashes FROM accounts'),
+    );
+    expect(accounts).toEqual([{ n: 150_000n, hashes: 150_000n }]);
+    const expectPieces = async (of: VaultStore) => {
+      expect(Math.max(...appended)).toBeLessThan(10 * 1024 ** 2);
+      expect(appended.length).toBeGreaterThan(1);
+      expect(await copyOf(of.keys).head()).toEqual(await of.journal());
+    };
+    await expectPieces(store);
+    await stop(store);
+    appended.length = 0;
+    await rm(join(folder, 'copy'), { recursive: true });
+    await mkdir(join(folder, 'copy'));
+    await expectPieces(await start('a', { journalCopy: watched, journalLost: true }));
+  });
 
 test("C5: a restored Vault knows of a withdrawn approval, and of a submitter's used share", async () => {
   const asked = { number: 1, submitter: `0x${'b'.repeat(64)}`, time: 0, class: 'query', usage: 'marketing' };

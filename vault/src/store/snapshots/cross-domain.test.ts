@@ -4,6 +4,7 @@
  */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { importRecords } from '../../import/import.ts';
 import {
   aFolder,
@@ -117,18 +118,19 @@ test('S4, A2: what all of a subject’s records say, else nothing; subjects of t
   );
 });
 
-test('A2: shared until the records of either domain change', async () => {
-  await fill(store, [bought('ann')], [granted('ann')]);
-  await accounts([['ann', 'A']]);
-  const first = await reserve('t1');
-  expect((await reserve('t2')).snapshot).toBe(first.snapshot);
-  await store.commit('t1', 0n, 1n);
-  await store.release('t2');
-  await accounts([['ann', 'B']]);
-  const second = await reserve('t3');
-  expect(second.snapshot).not.toBe(first.snapshot);
-  expect(await rowsOf(second.snapshot)).toEqual([['ann', null, 'coffee']]);
-});
+if (LONG_RUN)
+  test('A2: shared until the records of either domain change', async () => {
+    await fill(store, [bought('ann')], [granted('ann')]);
+    await accounts([['ann', 'A']]);
+    const first = await reserve('t1');
+    expect((await reserve('t2')).snapshot).toBe(first.snapshot);
+    await store.commit('t1', 0n, 1n);
+    await store.release('t2');
+    await accounts([['ann', 'B']]);
+    const second = await reserve('t3');
+    expect(second.snapshot).not.toBe(first.snapshot);
+    expect(await rowsOf(second.snapshot)).toEqual([['ann', null, 'coffee']]);
+  });
 
 test('B4: it counts against the odometer of each domain read', async () => {
   await fill(store, [bought('ann')], [granted('ann')]);
@@ -144,39 +146,42 @@ test('B4: it counts against the odometer of each domain read', async () => {
   });
 });
 
-test('C2: the Vault started anew knows what the task reads', async () => {
-  await fill(store, [bought('ann')], [granted('ann')]);
-  await accounts([['ann', 'A']]);
-  await reserve('t1');
-  await store.close();
-  store = await openStore(folder, options(folder));
-  await store.consent({ subject: 'ann', usage: 'marketing', state: 'revoked', time: Date.now() });
-  const refreshed = await store.refresh('t1');
-  expect(refreshed).toMatchObject({ domain: READING, attempt: 2n });
-  expect(await rowsOf(refreshed!.snapshot)).toEqual([['ann', 'A', 'coffee']]);
-  expect((await store.eligible(refreshed!)).size).toBe(0);
-});
+if (LONG_RUN)
+  test('C2: the Vault started anew knows what the task reads', async () => {
+    await fill(store, [bought('ann')], [granted('ann')]);
+    await accounts([['ann', 'A']]);
+    await reserve('t1');
+    await store.close();
+    store = await openStore(folder, options(folder));
+    await store.consent({ subject: 'ann', usage: 'marketing', state: 'revoked', time: Date.now() });
+    const refreshed = await store.refresh('t1');
+    expect(refreshed).toMatchObject({ domain: READING, attempt: 2n });
+    expect(await rowsOf(refreshed!.snapshot)).toEqual([['ann', 'A', 'coffee']]);
+    expect((await store.eligible(refreshed!)).size).toBe(0);
+  });
 
-test('A2: a task after another has ended has a snapshot that is there', async () => {
-  await fill(store, [bought('ann')], [granted('ann')]);
-  await accounts([['ann', 'A']]);
-  await reserve('t1');
-  await store.commit('t1', 10n, 1n);
-  await store.end('t1');
-  expect(await rowsOf((await reserve('t2')).snapshot)).toEqual([['ann', 'A', 'coffee']]);
-});
+if (LONG_RUN)
+  test('A2: a task after another has ended has a snapshot that is there', async () => {
+    await fill(store, [bought('ann')], [granted('ann')]);
+    await accounts([['ann', 'A']]);
+    await reserve('t1');
+    await store.commit('t1', 10n, 1n);
+    await store.end('t1');
+    expect(await rowsOf((await reserve('t2')).snapshot)).toEqual([['ann', 'A', 'coffee']]);
+  });
 
-test('B5: two reservations that charge different people over many steps both end', async () => {
-  await store.close();
-  store = await openStore(folder, { ...options(folder), wordsPerStep: 1 });
-  const names = Array.from({ length: 320 }, (_, i) => `s${i}`);
-  await fill(store, names.map(bought), names.map(granted));
-  await accounts(names.filter((_, i) => i % 2 === 0).map((name) => [name, 'high']));
-  const charged = async (task: string, domain: string, ask: bigint): Promise<number> => {
-    const request = { task, submitter: 'x', nonce: task, domain, usage: 'marketing', ask, limit: 25n } as const;
-    const reserved = await store.reserve(request);
-    return reserved.ok ? (await store.eligible(reserved.reservation)).size : 0;
-  };
-  expect(await charged('elsewhere', OTHER, 20n)).toBe(160);
-  expect(await Promise.all([charged('dear', DOMAIN, 10n), charged('cheap', DOMAIN, 1n)])).toEqual([160, 320]);
-});
+if (LONG_RUN)
+  test('B5: two reservations that charge different people over many steps both end', async () => {
+    await store.close();
+    store = await openStore(folder, { ...options(folder), wordsPerStep: 1 });
+    const names = Array.from({ length: 320 }, (_, i) => `s${i}`);
+    await fill(store, names.map(bought), names.map(granted));
+    await accounts(names.filter((_, i) => i % 2 === 0).map((name) => [name, 'high']));
+    const charged = async (task: string, domain: string, ask: bigint): Promise<number> => {
+      const request = { task, submitter: 'x', nonce: task, domain, usage: 'marketing', ask, limit: 25n } as const;
+      const reserved = await store.reserve(request);
+      return reserved.ok ? (await store.eligible(reserved.reservation)).size : 0;
+    };
+    expect(await charged('elsewhere', OTHER, 20n)).toBe(160);
+    expect(await Promise.all([charged('dear', DOMAIN, 10n), charged('cheap', DOMAIN, 1n)])).toEqual([160, 320]);
+  });

@@ -3,6 +3,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { importRecords } from '../../import/import.ts';
 import {
   aFolder,
@@ -126,20 +127,21 @@ test('A2: a consent changes no segment, and an import adds small ones to the ran
   expect(after).toEqual(expect.arrayContaining(before));
 });
 
-test('A2: however many imports come, a range keeps few segments and rewrites its first one seldom', async () => {
-  await open({ rangeLimits: { rows: 1000, bytes: 2 ** 20 } });
-  await enrol(60);
-  const [large] = await segmentsOf(await reserve());
-  for (let i = 1; i <= 20; i++) {
-    await add([i], 'tea');
-    await store.compact();
-  }
-  const last = await reserve();
-  const segments = await segmentsOf(last);
-  expect(segments[0]).toEqual(large);
-  expect(segments.length).toBeLessThanOrEqual(MAX_SEGMENTS);
-  expect(lines(await snapshotRows(store, last.snapshot))).toEqual(lines(await stored()));
-});
+if (LONG_RUN)
+  test('A2: however many imports come, a range keeps few segments and rewrites its first one seldom', async () => {
+    await open({ rangeLimits: { rows: 1000, bytes: 2 ** 20 } });
+    await enrol(60);
+    const [large] = await segmentsOf(await reserve());
+    for (let i = 1; i <= 20; i++) {
+      await add([i], 'tea');
+      await store.compact();
+    }
+    const last = await reserve();
+    const segments = await segmentsOf(last);
+    expect(segments[0]).toEqual(large);
+    expect(segments.length).toBeLessThanOrEqual(MAX_SEGMENTS);
+    expect(lines(await snapshotRows(store, last.snapshot))).toEqual(lines(await stored()));
+  });
 
 test('A2: wide records make narrower ranges', async () => {
   await open({ rangeLimits: { rows: 10_000, bytes: 20_000 } });
@@ -177,17 +179,18 @@ test('C4: they leave a small Vault at the next compaction', async () => {
   expect((await onVolume()).size).toBe(2);
 });
 
-test('C4: they leave a full volume too, and the segments come back when there is room', async () => {
-  await open();
-  await enrol(20);
-  await store.compact();
-  free = 0;
-  await store.erase('s1');
-  await expect(store.compact()).rejects.toMatchObject({ code: 'StorageFull' });
-  expect((await onVolume()).size).toBe(0);
-  free = 2 ** 40;
-  expect(await snapshotRows(store, (await reserve()).snapshot)).toHaveLength(19);
-});
+if (LONG_RUN)
+  test('C4: they leave a full volume too, and the segments come back when there is room', async () => {
+    await open();
+    await enrol(20);
+    await store.compact();
+    free = 0;
+    await store.erase('s1');
+    await expect(store.compact()).rejects.toMatchObject({ code: 'StorageFull' });
+    expect((await onVolume()).size).toBe(0);
+    free = 2 ** 40;
+    expect(await snapshotRows(store, (await reserve()).snapshot)).toHaveLength(19);
+  });
 
 test.each([
   ['lost', (path: string) => rm(path)],
@@ -240,32 +243,33 @@ const expectedRows = async (readSet: string): Promise<readonly Row[]> => {
   });
 };
 
-test('A2, H5: after any changes a task reads the records of its moment, and keeps them until it ends', async () => {
-  await open();
-  await enrol(PEOPLE);
-  const running: (readonly [Reservation, readonly string[]])[] = [];
-  for (const op of fc.sample(operation, { numRuns: 120, seed: 35 }))
-    if (op.kind === 'add') await add(op.ids, op.value, op.domain);
-    else if (op.kind === 'delete')
-      await store.write('import receipt', (sql) =>
-        deleteRecords(sql, op.domain, `subject IN (${op.ids.join()}) AND ${COLUMN[op.domain]} <> '${op.value}'`),
-      );
-    else if (op.kind === 'erase') {
-      await store.erase(`s${op.person}`);
-      await store.consent({ subject: `s${op.person}`, usage: 'marketing', state: 'granted', time: now });
-    } else if (op.kind === 'ask') {
-      const [reservation, rows] = [await reserve(op.readSet), await expectedRows(op.readSet)];
-      const subjects = [...new Set(rows.map((row) => Number(row['subject'])))].toSorted((a, b) => a - b);
-      expect([...(await store.eligible(reservation)).ids()]).toEqual(subjects);
-      running.push([reservation, lines(rows)]);
-    } else if (op.kind === 'compact') await store.compact();
-    else if (op.kind === 'a day passes') now += 24 * HOUR;
-    else if (op.kind === 'restart') await store.close().then(() => open());
-    else if (running[0]) {
-      const [reservation, rows] = running.shift()!;
-      expect(lines(await snapshotRows(store, reservation.snapshot))).toEqual(rows);
-      await finish(reservation);
-    }
-  expect(running.length).toBeGreaterThan(3);
-  for (const [{ snapshot }, rows] of running) expect(lines(await snapshotRows(store, snapshot))).toEqual(rows);
-});
+if (LONG_RUN)
+  test('A2, H5: after any changes a task reads the records of its moment, and keeps them until it ends', async () => {
+    await open();
+    await enrol(PEOPLE);
+    const running: (readonly [Reservation, readonly string[]])[] = [];
+    for (const op of fc.sample(operation, { numRuns: 120, seed: 35 }))
+      if (op.kind === 'add') await add(op.ids, op.value, op.domain);
+      else if (op.kind === 'delete')
+        await store.write('import receipt', (sql) =>
+          deleteRecords(sql, op.domain, `subject IN (${op.ids.join()}) AND ${COLUMN[op.domain]} <> '${op.value}'`),
+        );
+      else if (op.kind === 'erase') {
+        await store.erase(`s${op.person}`);
+        await store.consent({ subject: `s${op.person}`, usage: 'marketing', state: 'granted', time: now });
+      } else if (op.kind === 'ask') {
+        const [reservation, rows] = [await reserve(op.readSet), await expectedRows(op.readSet)];
+        const subjects = [...new Set(rows.map((row) => Number(row['subject'])))].toSorted((a, b) => a - b);
+        expect([...(await store.eligible(reservation)).ids()]).toEqual(subjects);
+        running.push([reservation, lines(rows)]);
+      } else if (op.kind === 'compact') await store.compact();
+      else if (op.kind === 'a day passes') now += 24 * HOUR;
+      else if (op.kind === 'restart') await store.close().then(() => open());
+      else if (running[0]) {
+        const [reservation, rows] = running.shift()!;
+        expect(lines(await snapshotRows(store, reservation.snapshot))).toEqual(rows);
+        await finish(reservation);
+      }
+    expect(running.length).toBeGreaterThan(3);
+    for (const [{ snapshot }, rows] of running) expect(lines(await snapshotRows(store, snapshot))).toEqual(rows);
+  });

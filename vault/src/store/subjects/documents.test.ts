@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Mapping } from '@scs/protocol/resources';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { makeBackup, restoreBackup } from '../../backup/backup.ts';
 import { FolderBackupStorage } from '../../backup/storage.ts';
 import { importRecords } from '../../import/import.ts';
@@ -130,27 +131,28 @@ test('size, number and room are bounded', async () => {
   expect(await add('bob')).toMatchObject({ ok: true });
 });
 
-test('B8: a backup has them; restored, what was removed or erased since is gone again, and no file without a key stays', async () => {
-  const secret = join(folder, 'key');
-  await writeFile(secret, 'ab'.repeat(32));
-  const keeperOf = (at: string): KeyManager =>
-    new KeyManager(at, { preferred: new SecretSource(secret, VAULT), others: [] });
-  const place = new FolderBackupStorage(join(folder, 'backups'));
-  const kept = await added('ann');
-  const removed = await added('ann', { content: Buffer.from('removed') });
-  await added('bob');
-  await makeBackup(store, keeperOf(join(folder, 'data')), place, Date.UTC(2026, 0, 2));
-  await removeDocument(store, 'ann', removed);
-  await store.erase('bob');
-  await store.close();
+if (LONG_RUN)
+  test('B8: a backup has them; restored, what was removed or erased since is gone again, and no file without a key stays', async () => {
+    const secret = join(folder, 'key');
+    await writeFile(secret, 'ab'.repeat(32));
+    const keeperOf = (at: string): KeyManager =>
+      new KeyManager(at, { preferred: new SecretSource(secret, VAULT), others: [] });
+    const place = new FolderBackupStorage(join(folder, 'backups'));
+    const kept = await added('ann');
+    const removed = await added('ann', { content: Buffer.from('removed') });
+    await added('bob');
+    await makeBackup(store, keeperOf(join(folder, 'data')), place, Date.UTC(2026, 0, 2));
+    await removeDocument(store, 'ann', removed);
+    await store.erase('bob');
+    await store.close();
 
-  const restored = join(folder, 'restored');
-  await mkdir(restored);
-  expect(await restoreBackup({ folder: restored, vault: VAULT }, keeperOf(restored), place, 'latest')).toBe(true);
-  expect(await readdir(join(restored, 'documents'))).toHaveLength(3);
-  const { dataKey, file } = await keeperOf(restored).open();
-  store = await open({ folder: restored, key: dataKey, file });
-  expect(await listDocuments(store, 'ann')).toMatchObject([{ document: kept }]);
-  expect(await contentOf('ann', kept)).toEqual(RECEIPT);
-  expect(await files()).toHaveLength(1);
-});
+    const restored = join(folder, 'restored');
+    await mkdir(restored);
+    expect(await restoreBackup({ folder: restored, vault: VAULT }, keeperOf(restored), place, 'latest')).toBe(true);
+    expect(await readdir(join(restored, 'documents'))).toHaveLength(3);
+    const { dataKey, file } = await keeperOf(restored).open();
+    store = await open({ folder: restored, key: dataKey, file });
+    expect(await listDocuments(store, 'ann')).toMatchObject([{ document: kept }]);
+    expect(await contentOf('ann', kept)).toEqual(RECEIPT);
+    expect(await files()).toHaveLength(1);
+  });

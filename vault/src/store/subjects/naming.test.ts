@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { subjectKinds } from '@scs/protocol/resources';
 import { normalizeSubject } from '@scs/ingest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aReceiver } from '../../testing/a-receiver.ts';
 import { DOMAIN } from '../../testing/a-store.ts';
 import { respell } from './spellings.ts';
@@ -98,75 +99,79 @@ test('C4: without a kind, a revocation in another letter case reaches the subjec
   ]);
 });
 
-test('B5, B8, C4: a Vault that learns its kind keeps subjects and budgets, and so does its restored copy', async () => {
-  const vault = await aReceiver();
-  await vault.load('Pat.Lee@gmail.com,tea,1;Ann@example.org,tea,2;Cem@example.org,tea,3');
-  for (const who of ['Pat.Lee@gmail.com', 'Cem@example.org', 'ann@example.org']) await vault.say(who, 'granted', 2020);
-  await vault.store.reserve(task);
-  await vault.store.commit('t', 60n, 1n);
-  await vault.say('patlee@gmail.com', 'revoked', 2021);
-  await vault.backUp();
-  await vault.store.erase('Cem@example.org');
-  expect(await vault.consenting()).toEqual(['Pat.Lee@gmail.com', 'ann@example.org']);
+if (LONG_RUN)
+  test('B5, B8, C4: a Vault that learns its kind keeps subjects and budgets, and so does its restored copy', async () => {
+    const vault = await aReceiver();
+    await vault.load('Pat.Lee@gmail.com,tea,1;Ann@example.org,tea,2;Cem@example.org,tea,3');
+    for (const who of ['Pat.Lee@gmail.com', 'Cem@example.org', 'ann@example.org'])
+      await vault.say(who, 'granted', 2020);
+    await vault.store.reserve(task);
+    await vault.store.commit('t', 60n, 1n);
+    await vault.say('patlee@gmail.com', 'revoked', 2021);
+    await vault.backUp();
+    await vault.store.erase('Cem@example.org');
+    expect(await vault.consenting()).toEqual(['Pat.Lee@gmail.com', 'ann@example.org']);
 
-  await vault.restart(EMAIL);
-  expect((await vault.say('ann@example.org', 'granted', 2020)).notes).toEqual([]);
-  for (const receipt of [4, 5]) {
-    expect(await vault.consenting()).toEqual(['Ann@example.org', 'ann@example.org']);
-    const { unmatched } = await vault.load(`PATLEE@gmail.com,jam,${receipt};CEM@example.org,jam,${receipt}`, {
-      key: 'receipt',
-    });
-    expect(unmatched).toMatchObject([{ reason: 'Erased', firstRow: '2' }]);
-    expect(await vault.held()).toEqual(['Ann@example.org:tea', 'Pat.Lee@gmail.com:jam', 'Pat.Lee@gmail.com:tea']);
-    await vault.restore(EMAIL);
-  }
-  await vault.store.consent({ subject: 'cem@EXAMPLE.org', usage: 'marketing', state: 'granted', time: 1 });
-  expect(await vault.column('SELECT subject FROM ledger JOIN subjects USING (id) WHERE spent = 60 ORDER BY 1')).toEqual(
-    ['Pat.Lee@gmail.com', 'cem@example.org'],
-  );
-});
-
-test("C4: release 4's misread numbers keep their accounts, and impossible new ones are counted", async () => {
-  const vault = await aReceiver();
-  // Release 4 stored 301234567.0 and 301111111.0 with another zero.
-  await vault.load('+493012345670,tea,1;+493011111110,ale,2');
-  for (const who of ['+493012345670', '+493011111110']) await vault.say(who, 'granted', 2020);
-  await vault.store.database.write((sql) => sql.run("DELETE FROM meta WHERE key = 'subjects/naming'"));
-  await vault.restart({ kind: 'phone', countryCode: 49 });
-
-  await vault.store.consent({ subject: '301111111.0', usage: 'marketing', state: 'revoked', time: 1 });
-  expect(await vault.load('301234567.0,jam,3;+1 555 0132,rum,4;030 22222220,oil,5')).toMatchObject({
-    unmatched: [{ column: 'who', reason: 'TypeInvalid', rows: '1', firstRow: '2' }],
-    notes: expect.arrayContaining([expect.stringContaining("a phone number that can't exist")]) as unknown,
+    await vault.restart(EMAIL);
+    expect((await vault.say('ann@example.org', 'granted', 2020)).notes).toEqual([]);
+    for (const receipt of [4, 5]) {
+      expect(await vault.consenting()).toEqual(['Ann@example.org', 'ann@example.org']);
+      const { unmatched } = await vault.load(`PATLEE@gmail.com,jam,${receipt};CEM@example.org,jam,${receipt}`, {
+        key: 'receipt',
+      });
+      expect(unmatched).toMatchObject([{ reason: 'Erased', firstRow: '2' }]);
+      expect(await vault.held()).toEqual(['Ann@example.org:tea', 'Pat.Lee@gmail.com:jam', 'Pat.Lee@gmail.com:tea']);
+      await vault.restore(EMAIL);
+    }
+    await vault.store.consent({ subject: 'cem@EXAMPLE.org', usage: 'marketing', state: 'granted', time: 1 });
+    expect(
+      await vault.column('SELECT subject FROM ledger JOIN subjects USING (id) WHERE spent = 60 ORDER BY 1'),
+    ).toEqual(['Pat.Lee@gmail.com', 'cem@example.org']);
   });
-  expect(await vault.consenting()).toEqual(['+493012345670']);
-  await vault.say('030 1234567', 'revoked', 2021);
-  expect(await vault.consenting()).toEqual([]);
 
-  // The number with another zero came after the upgrade, and is somebody else's.
-  await vault.load('302222222.0,gin,6');
-  expect(await vault.held()).toEqual([
-    '+493011111110:ale',
-    '+493012345670:jam',
-    '+493012345670:tea',
-    '+493022222220:oil',
-    '+49302222222:gin',
-  ]);
-  await expect(vault.load('+1 555 0132,rum,7')).rejects.toThrow('row 1: expected a possible phone number');
-});
+if (LONG_RUN)
+  test("C4: release 4's misread numbers keep their accounts, and impossible new ones are counted", async () => {
+    const vault = await aReceiver();
+    // Release 4 stored 301234567.0 and 301111111.0 with another zero.
+    await vault.load('+493012345670,tea,1;+493011111110,ale,2');
+    for (const who of ['+493012345670', '+493011111110']) await vault.say(who, 'granted', 2020);
+    await vault.store.database.write((sql) => sql.run("DELETE FROM meta WHERE key = 'subjects/naming'"));
+    await vault.restart({ kind: 'phone', countryCode: 49 });
 
-test('C4: a revocation in the true form reaches a number that release 4 stored as an impossible one', async () => {
-  const vault = await aReceiver();
-  const stored = ['+141555501310', '+141555501320', '+141555501330', '+141555501340'];
-  await vault.load(stored.map((who, i) => `${who},tea,${i}`).join(';'));
-  for (const who of stored) await vault.say(who, 'granted', 2020);
-  await vault.say('+14155550131', 'revoked', 2021);
-  await vault.store.database.write((sql) => sql.run("DELETE FROM meta WHERE key = 'subjects/naming'"));
-  await vault.restart({ kind: 'phone', countryCode: 1 });
+    await vault.store.consent({ subject: '301111111.0', usage: 'marketing', state: 'revoked', time: 1 });
+    expect(await vault.load('301234567.0,jam,3;+1 555 0132,rum,4;030 22222220,oil,5')).toMatchObject({
+      unmatched: [{ column: 'who', reason: 'TypeInvalid', rows: '1', firstRow: '2' }],
+      notes: expect.arrayContaining([expect.stringContaining("a phone number that can't exist")]) as unknown,
+    });
+    expect(await vault.consenting()).toEqual(['+493012345670']);
+    await vault.say('030 1234567', 'revoked', 2021);
+    expect(await vault.consenting()).toEqual([]);
 
-  await vault.say('(415) 555-0132', 'revoked', 2021);
-  await vault.store.consent({ subject: '+14155550133', usage: 'marketing', state: 'revoked', time: 1 });
-  expect(await vault.consenting()).toEqual(['+141555501340']);
-  await vault.load('4155550134.0,jam,5;+141555501340,ale,6');
-  expect(await vault.column('SELECT count(*) FROM subjects')).toEqual([5n]);
-});
+    // The number with another zero came after the upgrade, and is somebody else's.
+    await vault.load('302222222.0,gin,6');
+    expect(await vault.held()).toEqual([
+      '+493011111110:ale',
+      '+493012345670:jam',
+      '+493012345670:tea',
+      '+493022222220:oil',
+      '+49302222222:gin',
+    ]);
+    await expect(vault.load('+1 555 0132,rum,7')).rejects.toThrow('row 1: expected a possible phone number');
+  });
+
+if (LONG_RUN)
+  test('C4: a revocation in the true form reaches a number that release 4 stored as an impossible one', async () => {
+    const vault = await aReceiver();
+    const stored = ['+141555501310', '+141555501320', '+141555501330', '+141555501340'];
+    await vault.load(stored.map((who, i) => `${who},tea,${i}`).join(';'));
+    for (const who of stored) await vault.say(who, 'granted', 2020);
+    await vault.say('+14155550131', 'revoked', 2021);
+    await vault.store.database.write((sql) => sql.run("DELETE FROM meta WHERE key = 'subjects/naming'"));
+    await vault.restart({ kind: 'phone', countryCode: 1 });
+
+    await vault.say('(415) 555-0132', 'revoked', 2021);
+    await vault.store.consent({ subject: '+14155550133', usage: 'marketing', state: 'revoked', time: 1 });
+    expect(await vault.consenting()).toEqual(['+141555501340']);
+    await vault.load('4155550134.0,jam,5;+141555501340,ale,6');
+    expect(await vault.column('SELECT count(*) FROM subjects')).toEqual([5n]);
+  });

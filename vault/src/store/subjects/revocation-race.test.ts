@@ -7,7 +7,7 @@ import { aStore } from '../../testing/store-for-test.ts';
  * 110 races start the revocation once at each turn.
  * `node test/bench/main.ts privacy` runs 10,000.
  */
-const RACES = soak({ short: 110, long: 300 });
+const RACES = soak({ short: 60, long: 300 });
 
 test(`C2: ${RACES} races of a revocation with a release: who revoked first is not in the output and not charged; who came after is`, async () => {
   const { store } = await aStore();

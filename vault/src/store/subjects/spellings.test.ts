@@ -3,6 +3,7 @@
  * (B5, C4).
  */
 import { expect, test } from 'vitest';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { CONSENTING, eraseAccount } from './consents.ts';
 import { subjectHashSql } from './accounts.ts';
 import { useNaming } from './naming.ts';
@@ -39,26 +40,27 @@ const consenting = async (...ids: bigint[]): Promise<number> =>
     )
   ).length;
 
-test.each([
-  ['ann  ', 'ann'],
-  ['Jose\u0301', 'José'],
-  ['="0045"', '0045'],
-])('B5, C4: %j keeps account, revocation and erasure under every spelling', async (former, tidy) => {
-  const id = await storedAs(former);
-  await load(`who,what\n${former},ale\n ${tidy},jam\n`);
-  await load(`who,what\n${tidy},tea\n`);
-  expect(await held()).toEqual(['ale', 'jam', 'tea'].map((what) => `${former}:${what}`));
-  await say(tidy, 'granted', 2020);
-  expect(await consenting(id)).toBe(1);
-  await store.consent({ subject: former, usage: 'marketing', state: 'revoked', time: 1 });
-  expect((await say(tidy, 'granted', 2021)).unmatched).toMatchObject([{ reason: 'RevokedBySubject' }]);
-  expect(await store.erase(tidy)).toBe(true);
-  expect(await held()).toEqual([]);
-  for (const name of [former, tidy])
-    expect((await say(name, 'granted', 2022)).unmatched).toMatchObject([{ reason: 'Erased' }]);
-  await load(`who,what\n${former},gin\n`);
-  expect(await accountOf(tidy)).toBe(id);
-});
+if (LONG_RUN)
+  test.each([
+    ['ann  ', 'ann'],
+    ['Jose\u0301', 'José'],
+    ['="0045"', '0045'],
+  ])('B5, C4: %j keeps account, revocation and erasure under every spelling', async (former, tidy) => {
+    const id = await storedAs(former);
+    await load(`who,what\n${former},ale\n ${tidy},jam\n`);
+    await load(`who,what\n${tidy},tea\n`);
+    expect(await held()).toEqual(['ale', 'jam', 'tea'].map((what) => `${former}:${what}`));
+    await say(tidy, 'granted', 2020);
+    expect(await consenting(id)).toBe(1);
+    await store.consent({ subject: former, usage: 'marketing', state: 'revoked', time: 1 });
+    expect((await say(tidy, 'granted', 2021)).unmatched).toMatchObject([{ reason: 'RevokedBySubject' }]);
+    expect(await store.erase(tidy)).toBe(true);
+    expect(await held()).toEqual([]);
+    for (const name of [former, tidy])
+      expect((await say(name, 'granted', 2022)).unmatched).toMatchObject([{ reason: 'Erased' }]);
+    await load(`who,what\n${former},gin\n`);
+    expect(await accountOf(tidy)).toBe(id);
+  });
 
 test('B5: an account that lost its name before, by erasure or restore, is found by the spelling of that time', async () => {
   const [bob, cem] = [await storedAs('bob '), await storedAs('cem ')];

@@ -9,15 +9,14 @@ import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { soak } from '@scs/protocol/testing/long-run.ts';
 import { compared } from './coverage.ts';
 import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
 import { multiplied, Submitter } from './spending.ts';
 
 /** Each of these people counts so many times. */
 const [PEOPLE, TIMES] = [500, 200];
-/** Each quarter has a budget of its own, and the short run asks the first. */
-const MONTHS = soak({ short: 3, long: 12 });
+/** Each quarter has a budget of its own. */
+const MONTHS = 12;
 const SIZE_BAND = 2;
 const example = readFileSync(new URL('../../examples/production/genesis.yaml', import.meta.url), 'utf8');
 const privacy = privacyOf(GenesisConfig.parse(parse(example)).policy.privacy);
