@@ -23,7 +23,7 @@ const matchingIn = (
   postgres: Postgres,
   today: string | undefined,
 ): { readonly identifier: Identifier; readonly text: string } | undefined => {
-  const signed = signedText(source, postgres, today);
+  const signed = signedText(source, catalogue, postgres, today);
   try {
     const [first] = parseStatements(signed.source.text, postgres);
     const identifier = first && identifierIn(first.select, tablesOf(catalogue));

@@ -178,7 +178,7 @@ const planStatement = (
 export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Postgres, today?: string): Report => {
   const base = { postgres, tables: tablesOf(catalogue) };
   let start = 0;
-  const signed = signedText(given, postgres, today);
+  const signed = signedText(given, catalogue, postgres, today);
   const { source } = signed;
   try {
     const planned = parseStatements(source.text, postgres).map((parsed) => {

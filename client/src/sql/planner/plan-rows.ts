@@ -129,7 +129,7 @@ export const planRows = (
   today?: string,
   { matchedBy, mergesRows = false, rewrite = (select) => select }: RowsOptions = {},
 ): PlannedRows => {
-  const { locate: locateInText, ...signed } = signedText(given, postgres, today);
+  const { locate: locateInText, ...signed } = signedText(given, catalogue, postgres, today);
   const locate: SignedText['locate'] = (refusal, at) =>
     locateInText(matchedBy ? refusalInJoin(refusal, matchedBy) : refusal, at);
   let start = 0;

@@ -129,6 +129,51 @@ test('the signed text has the day of an age and the named columns of a lookup, a
   expect(keysOf(planReport(report.source, catalogue, postgres))).toEqual(keysOf(report));
 });
 
+const onShelves = (from: string, where = 'true'): string =>
+  `SELECT shelf_name, count(*) FROM purchase p ${from} WHERE ${where} GROUP BY 1`;
+const SHELVES = 'JOIN shelves s USING (category)';
+
+test.each([
+  ['* of another table', onShelves(SHELVES, 'EXISTS (SELECT * FROM purchase o WHERE o.subject = p.subject)')],
+  ['* of the lookup in a subquery', onShelves('JOIN (SELECT * FROM shelves) s USING (category)')],
+  ['* of the lookup in WITH', `WITH s AS (SELECT k.* FROM shelves k) ${onShelves('JOIN s USING (category)')}`],
+  [
+    '* of the lookup under EXISTS',
+    'SELECT count(*) FROM purchase p WHERE EXISTS (SELECT * FROM shelves s WHERE s.category = p.category)',
+  ],
+  ['NATURAL JOIN', onShelves('NATURAL JOIN shelves')],
+  ['renamed columns of another table', onShelves(`${SHELVES} JOIN (VALUES ('National')) b (brand) USING (brand)`)],
+  ["another table's column of the same name", onShelves(SHELVES, 'p.spend > 5')],
+])('a column that the statement does not name stays out of the signed text, beside %s', (_, text) => {
+  const lookups = lookupsOfObjects({
+    shelves: [
+      {
+        note: 'secret',
+        category: 'COFFEE',
+        shelf_name: 'hot',
+        count: 'secret',
+        ...(text.includes('spend') && { spend: 'secret' }),
+      },
+    ],
+  });
+  expect(plan(text, lookups).source.text).not.toMatch(/secret|note/);
+});
+
+test.each([
+  onShelves('JOIN (SELECT DISTINCT * FROM shelves) s USING (category)'),
+  onShelves('JOIN (SELECT * FROM shelves UNION SELECT * FROM shelves) s USING (category)'),
+  onShelves('JOIN shelves s (kind) ON kind = p.category'),
+  `WITH s (kind) AS (SELECT * FROM shelves) ${onShelves('JOIN s ON kind = p.category')}`,
+  'SELECT * FROM shelves JOIN (SELECT category, count(*) FROM purchase GROUP BY 1) c USING (category)',
+])('a statement whose meaning needs the unnamed columns of a lookup is refused: %s', (text) => {
+  expect(() => plan(text)).toThrow(/all columns of shelves without naming .*note/);
+});
+
+test('a statement that names no column of a lookup signs none of its values', () => {
+  const { source } = plan('SELECT count(*) / (SELECT count(*) FROM shelves) FROM purchase');
+  expect(source.text).toContain('AS (VALUES (0,0,0,0,0),(0,0,0,0,0),(0,0,0,0,0))');
+});
+
 test("a heading leaves a lookup's rows out", () => {
   const [statement] = plan('SELECT count(shelf_name) FROM purchase JOIN shelves USING (category)').statements;
   expect(headingOf(statement!)).toContain('AS (VALUES ...) SELECT count(shelf_name)');

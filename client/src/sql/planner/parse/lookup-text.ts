@@ -2,28 +2,19 @@
  * Writes the submitter's tables into each statement that names them, as WITH name AS (VALUES ...).
  * That text is planned and signed, so `result` and `verify` need no file (ADR 0111).
  */
-import type { SelectStmt } from 'libpg-query';
-import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { MAX_SQL_TEXT_LENGTH, tablesOf } from '@scs/protocol/sql';
 import type { Postgres } from '../../postgres.ts';
-import { as, findAll, walk } from '../../syntax-tree.ts';
+import { as, findAll } from '../../syntax-tree.ts';
 import { Refusal, type LookupRows, type SqlSource } from '../refusal.ts';
 import { edited, type Edit, type EditedText } from './edits.ts';
+import { columnsToSign } from './lookup-columns.ts';
 import { parseTrees } from './parse.ts';
 import { quoteAlways, quoteLiteral } from '../../names.ts';
 
 const MAX_TEXT_LENGTH = 128;
 
-/** Others can read the signed text, and it has little room. So unnamed columns stay out of it. */
-const columnsUsed = ({ columns }: LookupRows, select: SelectStmt): readonly number[] => {
-  const takesAll = walk(select).some((node) => 'A_Star' in node || 'isNatural' in node || 'colnames' in node);
-  const words = new Set(findAll('String', select).map(({ sval }) => sval));
-  const used = [...columns.keys()].filter((i) => takesAll || words.has(columns[i]!.name));
-  // With no name that fits, the refusal can list them all.
-  return used.length > 0 ? used : [...columns.keys()];
-};
-
-const definitionOf = (name: string, lookup: LookupRows, select: SelectStmt, at: object): string => {
-  const used = columnsUsed(lookup, select);
+const definitionOf = (name: string, lookup: LookupRows, used: readonly number[], at: object): string => {
   const cellText = (cell: string | null, index: number, row: number): string => {
     const { name: column, type } = lookup.columns[index]!;
     if (cell !== null && (cell.length > MAX_TEXT_LENGTH || /\p{Cc}/u.test(cell))) {
@@ -34,6 +25,12 @@ const definitionOf = (name: string, lookup: LookupRows, select: SelectStmt, at: 
     // The first row gives the column its type.
     return type === 'date' && row === 0 ? `${value}::date` : value;
   };
+  // Without a named column only the number of rows counts, and a refusal can list the headings.
+  if (used.length === 0) {
+    const blank = lookup.columns.map(() => '0');
+    const columns = lookup.columns.map((column) => ({ ...column, type: 'number' as const }));
+    return definitionOf(name, { columns, rows: lookup.rows.map(() => blank) }, [...columns.keys()], at);
+  }
   const rows = lookup.rows.map((cells, row) => `(${used.map((i) => cellText(cells[i] ?? null, i, row)).join(',')})`);
   const names = used.map((i) => quoteAlways(lookup.columns[i]!.name));
   return `${quoteAlways(name)}(${names.join(', ')}) AS (VALUES ${rows.join(',')})`;
@@ -43,6 +40,7 @@ const definitionOf = (name: string, lookup: LookupRows, select: SelectStmt, at: 
 export const withLookups = (
   given: string,
   lookups: SqlSource['lookups'],
+  catalogue: Catalogue,
   postgres: Postgres,
 ): EditedText | undefined => {
   if (!lookups?.size) return undefined;
@@ -58,7 +56,13 @@ export const withLookups = (
       if (!range) return [];
       const own = findAll('CommonTableExpr', select).find(({ ctename }) => ctename === name);
       if (own) throw new Refusal('SqlInvalid', `A lookup is named ${name} too. Rename one of them.`, own);
-      const definition = definitionOf(name, lookup, select, range);
+      const elsewhere = (): string[] => [
+        'subject',
+        ...[...tablesOf(catalogue), ...lookups.values()].flatMap((table) =>
+          table === lookup ? [] : table.columns.map((column) => column.name),
+        ),
+      ];
+      const definition = definitionOf(name, lookup, columnsToSign(name, lookup, select, elsewhere, range), range);
       length += definition.length + 'WITH \n'.length;
       if (length <= MAX_SQL_TEXT_LENGTH) return [definition];
       const message = `With the rows of ${name}, the text has ${length} characters, and a Task takes ${MAX_SQL_TEXT_LENGTH}. Keep the rows that you need, shorten their texts, or look up a shorter key, such as left(code, 3).`;

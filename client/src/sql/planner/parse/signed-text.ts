@@ -1,4 +1,5 @@
 /** Completes a text to the one that is signed, and leads refusals back to the text as given. */
+import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Postgres } from '../../postgres.ts';
 import { located, Refusal, type SqlError, type SqlSource } from '../refusal.ts';
 import type { EditedText } from './edits.ts';
@@ -15,7 +16,12 @@ export interface SignedText {
 }
 
 /** Throws SqlError. */
-export const signedText = (given: SqlSource, postgres: Postgres, today: string | undefined): SignedText => {
+export const signedText = (
+  given: SqlSource,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today: string | undefined,
+): SignedText => {
   const steps: EditedText[] = [];
   const text = (): string => (steps.at(-1) ?? given).text;
   const add = (step: EditedText | undefined): void => void (step && steps.push(step));
@@ -28,7 +34,7 @@ export const signedText = (given: SqlSource, postgres: Postgres, today: string |
     add(dated);
     // A lookup keeps only the columns that the text names, and a model may name some.
     add(withScores(text(), given.models, postgres));
-    add(withLookups(text(), given.lookups, postgres));
+    add(withLookups(text(), given.lookups, catalogue, postgres));
     return { source: { name: given.name, text: text() }, today: dated && today, locate };
   } catch (error) {
     throw error instanceof Refusal ? locate(error) : error;
