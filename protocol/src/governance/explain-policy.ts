@@ -3,7 +3,7 @@ import { rhoOfEpsilon } from '../core/amounts.ts';
 import type { Genesis } from './genesis.ts';
 import { usages, type Policy, type Usage } from './policy.ts';
 import { ceilDivide } from '../privacy/interval-arithmetic.ts';
-import { bestGuessPercent } from '../privacy/privacy-loss.ts';
+import { bestFactGuessPercent, bestGuessPercent } from '../privacy/privacy-loss.ts';
 import type { PolicyRecord } from './proposal.ts';
 import { lossUnder, totalMicroRho, yearlyMicroRho } from './yearly-limit.ts';
 
@@ -20,14 +20,29 @@ const span = (ms: number): string => {
   return ms === length ? unit : `${ms / length} ${unit}s`;
 };
 
+const yearlyInOneVault = (policy: Policy): bigint =>
+  ceilDivide(yearlyMicroRho(policy), BigInt(policy.privacy.vaultsPerPerson ?? 1));
+
 /** The worst case, which a partner's join attains. It needs nothing but an address. */
 export const oddsSentence = (policy: Policy): string => {
-  const inOneVault = ceilDivide(yearlyMicroRho(policy), BigInt(policy.privacy.vaultsPerPerson ?? 1));
-  const percent = bestGuessPercent(inOneVault);
+  const percent = bestGuessPercent(yearlyInOneVault(policy));
   const guess = 'Whoever asks can try to guess whether a named person is in one particular Vault.';
   return percent < 100
     ? `${guess} With the answers of one year, they are right in at most ${percent} of 100 cases, where a coin is right in 50.`
     : `${guess} The answers of one year can make that guess all but certain.`;
+};
+
+/** A fact about somebody who is known to be in the data is easier to guess than membership. */
+const factOddsSentence = (policy: Policy): string => {
+  const { vaultsPerPerson = 1 } = policy.privacy;
+  const inOne = bestFactGuessPercent(yearlyInOneVault(policy));
+  const inAll = bestFactGuessPercent(yearlyMicroRho(policy));
+  const guess = 'They can also try to guess a fact about a person whom they know to be there, such as a diagnosis.';
+  if (inOne === 100) return `${guess} The answers of one year can make that guess all but certain.`;
+  const one = `${guess} If one Vault records the fact, they are right in at most ${inOne} of 100 cases.`;
+  if (vaultsPerPerson === 1) return one;
+  const all = inAll < 100 ? `they are right in at most ${inAll}` : 'the guess can be all but certain';
+  return `${one} If ${vaultsPerPerson} Vaults record it, ${all}.`;
 };
 
 const totalSentences = (record: PolicyRecord, now: number): readonly string[] => {
@@ -52,6 +67,7 @@ export const explainLimit = (record: PolicyRecord, now?: number): readonly strin
     'A privacy loss says how much results can tell about one person. It is written as epsilon and delta, and smaller numbers tell less.',
     `In ${year}, all tasks together may cost a person at most ${lossUnder(policy, yearlyMicroRho(policy))}.`,
     oddsSentence(policy),
+    factOddsSentence(policy),
     ...(record.epoch > 0
       ? ['A year in which a vote changed these limits can cost more, because the earlier ones count too.']
       : []),

@@ -6,6 +6,7 @@ export { quantileOfHistogram } from './histogram-quantile.ts';
 export { discreteLaplace, queryScale } from './laplace.ts';
 export { selectBest, selectionSeed, TIE_BITS, tieBreakersOf, type Candidates } from './noised-threshold.ts';
 export {
+  bestFactGuessPercent,
   bestGuessPercent,
   deltaText,
   lossText,

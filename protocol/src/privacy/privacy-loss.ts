@@ -62,6 +62,12 @@ export const lossText = ({ epsilon, delta }: PrivacyLoss): string => `epsilon ${
 export const bestGuessPercent = (microRho: bigint): number =>
   Math.min(100, Math.ceil(50 + Math.sqrt(Number(microRho) / 800)));
 
+/**
+ * The same bound for a fact in a person's records. Changing them is a removal and an addition, which
+ * costs four times the rho (Bun and Steinke 2016, Proposition 1.9).
+ */
+export const bestFactGuessPercent = (microRho: bigint): number => bestGuessPercent(4n * microRho);
+
 /** Says whose loss it is, where `vaults` answer. */
 export const personText = ({ upToVaults }: PrivacyLoss, vaults: number): string => {
   if (upToVaults !== undefined) return `a person in up to ${upToVaults} of the ${vaults} Vaults`;
