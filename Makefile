@@ -1,94 +1,124 @@
-# Symphony Core System. `make help` lists the targets. The machine needs Linux, Node 20 or later with npm, Python 3 with pip, and
-# root for the cluster; everything else is installed where it is missing, and said so.
+# Symphony Core System. `make help` lists the targets. Each one first checks what it needs of the machine, and then
+# installs what else is missing, and says so. This file must work with macOS's make 3.81 and bash 3.2.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # Programs that run from source start in about half the time.
 export NODE_COMPILE_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/symphony-scs/compiled
-# A kubeconfig context, to use that cluster instead of the embedded one: make demo CONTEXT=kind-x
+# The context of a kind cluster, to use it instead of the embedded one: make demo CONTEXT=kind-x
 CONTEXT ?=
 
 .PHONY: help
 help: ## This list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-node_modules: package.json package-lock.json
-	@echo "==> npm packages, into node_modules (about a minute the first time)" >&2
-	@# Not `npm ci`: it wants a lock entry for every platform's binaries, which registries that mirror some platforms don't give.
-	@(while sleep 10; do echo "    ... $$SECONDS s" >&2; done) & trap "kill $$!" EXIT; npm install --no-save --no-audit --no-fund --loglevel=error
-	@touch node_modules
+# Targets share node_modules and the embedded cluster.
+.NOTPARALLEL:
+
+# $(call needs,NEED...) stops unless the machine has these. scripts/host/needs.mjs names them.
+needs = type node >/dev/null 2>&1 || { echo "There is no node on the PATH. Install Node 20.16 or later, with npm." >&2; exit 1; }; \
+	node scripts/host/needs.mjs $(1)
+# $(call prepare,PART,NEED...) then installs npm's packages: all, or those of the demo.
+prepare = $(call needs,$(2)) && node scripts/host/packages.mjs $(1)
+FOR_TESTS = python-3.11 git
+FOR_DEMO = python linux-x64 $(if $(CONTEXT),"context=$(CONTEXT)",root)
+
+.PHONY: node_modules
+node_modules:
+	@$(call prepare,all)
 
 .PHONY: demo tour
-demo: node_modules ## The main job: a report over three Vaults on a real cluster, beside the truth
+demo: ## The main job: a report over three Vaults on a real cluster, beside the truth
+	@$(call prepare,demo,$(FOR_DEMO))
 	@node test/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
-tour: node_modules ## The scenes after the demo: settlement, joins across Vaults, a new member, refusals
+tour: ## The scenes after the demo: settlement, joins across Vaults, a new member, refusals
+	@$(call prepare,all,$(FOR_DEMO))
 	@node test/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
 
 .PHONY: quick
-quick: node_modules ## The checks, and the unit tests nearest to what is not pushed yet (or changed SINCE=commit)
+quick: ## The checks, and the unit tests nearest to what is not pushed yet (or changed SINCE=commit)
+	@$(call prepare,all,$(FOR_TESTS))
 	@SCS_TEST_SINCE="$(SINCE)" node scripts/test.ts quick
 
 .PHONY: test
-test: node_modules ## Everything CI runs: checks, unit, contracts, integration, e2e
+test: ## The checks, and the short tests of every kind that this machine can run
+	@$(call prepare,all,$(FOR_TESTS))
 	@node scripts/test.ts
 
 .PHONY: test-long
-test-long: node_modules ## The same, with soak tests at full length, runbooks and third-party clients
-	@SCS_TEST_LONG=1 node scripts/test.ts
+test-long: ## All tests at full length, or one shard of about 15 minutes: SHARD=3
+	@$(call prepare,all,$(FOR_TESTS))
+	@SCS_TEST_SHARD="$(SHARD)" SCS_TEST_LONG=1 node scripts/test.ts
 
 .PHONY: verify
-verify: node_modules ## The checks alone: format, types, lint, imports, Python, generated files, rule map
+verify: ## The checks alone: format, types, lint, imports, Python, generated files, rule map
+	@$(call prepare,all,$(FOR_TESTS))
 	@node scripts/test.ts checks
 
+FOR_integration = linux-x64
+FOR_e2e = linux-x64 root
 .PHONY: unit contracts integration e2e
-unit contracts integration e2e: node_modules ## One kind of test
+unit contracts integration e2e: ## One kind of test
+	@$(call prepare,all,$(FOR_TESTS) $(FOR_$@))
 	@node scripts/test.ts $@
 
 SEEDS ?= 1000
 START ?= 1
 .PHONY: simulate
-simulate: node_modules ## The masters' log under SEEDS seeds of faults and lies, from START, every state of its model, and the contracts beside theirs
+simulate: ## The masters' log under SEEDS seeds of faults and lies, from START, every state of its model, and the contracts beside theirs
+	@$(call prepare,all,python)
 	@node test/simulation/main.ts --seeds $(SEEDS) --start $(START)
 	@SCS_DIFFERENTIAL_OPERATIONS=100000 vitest run --project contracts contracts/differential.test.ts
 
 .PHONY: bench
-bench: node_modules ## Figures beside their baselines, into docs/reference/benchmarks.md
+bench: ## Figures beside their baselines, into docs/reference/benchmarks.md
+	@$(call prepare,all,python linux-x64)
 	@node test/bench/main.ts
 
 .PHONY: plugin
-plugin: $(wildcard node_modules) ## The kubectl plugin as one file, and the TypeScript library, in cli/build
+plugin: ## The kubectl plugin as one file, and the TypeScript library, in cli/build
+	@$(if $(wildcard node_modules),$(call prepare,demo),$(call needs))
 	@node release/light-build.mjs
 
 DIST ?= dist
 .PHONY: release images release-test
-release: node_modules ## Plugin, wheels, charts, images, bill of materials and provenance, into dist (docs/operate/releases.md)
+release: ## Plugin, wheels, charts, images, bill of materials and provenance, into dist (docs/operate/releases.md)
+	@$(call prepare,all,python-3.11 linux-x64)
 	@node release/main.ts all --out "$(DIST)" $(if $(URL),--url "$(URL)") $(if $(KEY),--key "$(KEY)")
-images: node_modules ## The images alone, or those in IMAGES, into dist/images
+images: ## The images alone, or those in IMAGES, into dist/images
+	@$(call prepare,all,python linux-x64)
 	@node release/main.ts images --out "$(DIST)" $(IMAGES)
-release-test: release ## test-long; then build the last commit twice and compare, install it on two fresh clusters, and upgrade to it
-	@$(MAKE) --no-print-directory test-long
+release-test: ## test-long; then build the last commit twice and compare, install it on two fresh clusters, and upgrade to it
+	@$(call needs,$(FOR_TESTS) linux-x64 root)
+	@$(MAKE) --no-print-directory release test-long
 	@node test/release/main.ts "$(DIST)"
 
 .PHONY: devnet
-devnet: node_modules ## The embedded Aptos-compatible devnet alone, on 127.0.0.1:8080
+devnet: ## The embedded Aptos-compatible devnet alone, on 127.0.0.1:8080
+	@$(call prepare,all)
 	@node contracts/devnet/main.ts --indexer
 
 .PHONY: format
-format: node_modules ## Format the sources, and wrap the manual's long lines
+format: ## Format the sources, and wrap the manual's long lines
+	@$(call prepare,all,python-3.11)
 	@npm run --silent format
 	@npm run --silent python -- --write
 
 .PHONY: generate
-generate: node_modules ## Regenerate protobuf code, CRDs, the page of rules, references, chart docs, vectors
+generate: ## Regenerate protobuf code, CRDs, the page of rules, references, chart docs, vectors
+	@$(call prepare,all)
 	@npm run --silent generate
 
 .PHONY: cluster-up cluster-down
-cluster-up: node_modules ## The embedded cluster alone
+cluster-up: ## The embedded cluster alone
+	@$(call prepare,demo,python linux-x64 root)
 	@node test/cluster/cluster.ts up
-cluster-down: node_modules ## Stop it; it keeps its caches
+cluster-down: ## Stop it; it keeps its caches
+	@$(call prepare,demo)
 	@node test/cluster/cluster.ts down
 
 .PHONY: clean-cluster
-clean-cluster: node_modules ## Remove the cluster and the demo's keys (the tool cache stays: rm -r ~/.cache/symphony-scs)
+clean-cluster: ## Remove the cluster and the demo's keys (the tool cache stays: rm -r ~/.cache/symphony-scs)
+	@$(call prepare,demo)
 	@node test/cluster/cluster.ts down --purge --all
 	@node test/demo/clean.ts

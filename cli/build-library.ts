@@ -1,7 +1,7 @@
 /** Builds the library of client/ as the files of an npm package (docs/guides/library.md). */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import manifest from './package.json' with { type: 'json' };
+import manifest from '../package.json' with { type: 'json' };
 import { bundleModule } from './bundle.ts';
 import { OLDEST_NODE } from './older-node-prelude.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Writes all generated files that are committed: protobuf code, CRDs, the page of rules, the
- * charts' schemas and READMEs, golden vectors and the references. `--check` only lists the outdated
- * files and exits with 1.
+ * Writes all generated files that are committed: copies of the version, protobuf code, CRDs, the
+ * page of rules, the charts' schemas and READMEs, golden vectors and the references. `--check` only
+ * lists the outdated files and exits with 1.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -50,6 +50,7 @@ const protobuf = (): boolean => {
 };
 
 const steps: readonly (readonly [string, () => boolean])[] = [
+  ['the version', script('scripts/version.ts')],
   ['protobuf code', protobuf],
   ['custom resource definitions', script('protocol/scripts/generate-crds.ts')],
   ['the page of rules', script('protocol/scripts/generate-protocol-page.ts')],

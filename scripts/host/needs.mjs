@@ -21,10 +21,10 @@ const node = () => {
   if (!isAtLeast(version, 20, 16)) return `Node is at version ${version}. Install Node 20.16 or later, with npm.`;
 };
 
-const python = (minor) => {
+const python = (minor = 0) => {
   const probe = 'import sys, importlib.util as u; print("%d.%d" % sys.version_info[:2], bool(u.find_spec("pip")))';
   const [version, hasPip] = (outputOf('python3', '-c', probe) || '').split(' ');
-  const remedy = `Install Python 3.${minor} or later with pip, such as Debian's python3-pip or Homebrew's python.`;
+  const remedy = "Install Python 3.11 or later with pip, such as Debian's python3-pip or Homebrew's python.";
   if (!version) return `There is no working python3 on the PATH. ${remedy}`;
   if (!isAtLeast(version, 3, minor)) return `python3 is at version ${version}. ${remedy}`;
   if (hasPip !== 'True') return `python3 has no pip. ${remedy}`;
@@ -66,7 +66,7 @@ const kindCluster = (context) => {
 
 const CHECKS = {
   node,
-  python: () => python(9),
+  python,
   // The Python package and its pinned tools need a newer version than the cluster's installers.
   'python-3.11': () => python(11),
   git,

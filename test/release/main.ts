@@ -41,9 +41,8 @@ const rebuild = async (release: string, folder: string): Promise<void> => {
 };
 
 const fromGit = async (_: string, folder: string): Promise<void> => {
-  await run('npm', ['install', '--global', '--prefix', folder, `git+${pathToFileURL(repository).href}`], {
-    cwd: folder,
-  });
+  const url = `git+${pathToFileURL(repository).href}`;
+  await run('npm', ['install', '--global', '--allow-git=root', '--prefix', folder, url], { cwd: folder });
   assert.ok(
     (await run(join(folder, 'bin/kubectl-symphony'), ['version'], { cwd: folder })).startsWith(
       `kubectl symphony ${version},`,

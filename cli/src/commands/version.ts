@@ -1,6 +1,6 @@
 /** `version` prints the plugin's version. */
 import { NEWEST_PROTOCOL } from '@scs/protocol/version';
-import manifest from '../../package.json' with { type: 'json' };
+import manifest from '../../../package.json' with { type: 'json' };
 import type { CliCommand } from '../shell/command.ts';
 import { formatOf } from '../shell/output-format.ts';
 
