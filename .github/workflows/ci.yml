@@ -1,0 +1,91 @@
+# Every job calls a make target or .ci/run, so a failure can be repeated in any clone.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      # The embedded cluster needs root, and git trusts only its own user's clones.
+      - run: sudo chown -R root .
+      - run: sudo --set-home env "PATH=$PATH" CI=true .ci/run
+
+  platforms:
+    if: github.event_name != 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-15, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.12'
+      - run: make plugin
+      - run: cli/build/kubectl-symphony try --data examples/try/north.csv "SELECT sex, avg(creatinine) FROM patient GROUP BY 1"
+      - run: make quick SINCE=HEAD~1
+
+  shards:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    outputs:
+      numbers: ${{ steps.list.outputs.numbers }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: make node_modules
+      - id: list
+        run: |
+          numbers=$(node_modules/.bin/node scripts/test.ts shards)
+          echo "numbers=$numbers" >> "$GITHUB_OUTPUT"
+
+  test-long:
+    needs: shards
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: ${{ fromJSON(needs.shards.outputs.numbers) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: sudo chown -R root .
+      - run: sudo --set-home env "PATH=$PATH" CI=true make test-long SHARD=${{ matrix.shard }}
