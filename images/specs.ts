@@ -10,13 +10,15 @@ import { pluginWithPackages } from '../release/plugin.ts';
 import { cacheFolder } from '../scripts/host/paths.ts';
 import type { ImageSpec } from './oci/build-image.ts';
 import { duckdbParts, moveParts, readerParts } from './oci/native-parts.ts';
-import { duckdbExtension, extensionNames } from '../vault/scripts/fetch-extensions.ts';
+import { duckdbExtension, extensionNames, type ExtensionName } from '../vault/scripts/fetch-extensions.ts';
 
 /** The source folder of the subjects' page (C4). */
 const RIGHTS_PAGE = 'vault/src/rights/page';
 
+type Maker = (extensions: readonly ExtensionName[]) => Promise<Omit<ImageSpec, 'name'>> | Omit<ImageSpec, 'name'>;
+
 /** The specs by name. They are functions because some files must be fetched or compiled first. */
-const makers: Readonly<Record<string, () => Promise<Omit<ImageSpec, 'name'>> | Omit<ImageSpec, 'name'>>> = {
+const makers: Readonly<Record<string, Maker>> = {
   'scs-master': () => ({ entry: 'operator/src/master/main.ts', folders: ['/var/lib/scs'] }),
   'scs-agent': () => ({ entry: 'operator/src/agent/main.ts' }),
   'scs-enclave-sidecar': () => ({ entry: 'enclave-sidecar/src/main.ts' }),
@@ -29,12 +31,12 @@ const makers: Readonly<Record<string, () => Promise<Omit<ImageSpec, 'name'>> | O
       files: modelFiles.map((name) => ({ path: `/app/models/${name}`, source: join(models, name) })),
     };
   },
-  'scs-vault': async () => ({
+  'scs-vault': async (extensions) => ({
     entry: 'vault/src/main.ts',
     ...duckdbParts,
     files: [
       ...(await Promise.all(
-        extensionNames.map(async (name) => ({
+        extensions.map(async (name) => ({
           path: `/app/${name}.duckdb_extension`,
           source: await duckdbExtension(name),
         })),
@@ -62,11 +64,11 @@ const makers: Readonly<Record<string, () => Promise<Omit<ImageSpec, 'name'>> | O
 };
 
 export const imageNames = Object.keys(makers);
-/** Throws on a name that is not ours. */
-export const imageSpec = async (name: string): Promise<ImageSpec> => {
+/** Throws on a name that is not ours. `extensions` are DuckDB's, for the Vault. */
+export const imageSpec = async (name: string, extensions = extensionNames): Promise<ImageSpec> => {
   const make = makers[name];
   if (!make) throw new Error(`there is no image ${name}; there are ${imageNames.join(', ')}`);
-  return { name, ...(await make()) };
+  return { name, ...(await make(extensions)) };
 };
 /** The images that the charts install. */
 export const chartImageNames = imageNames.filter((name) => name !== 'scs-plugin');

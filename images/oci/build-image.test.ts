@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import { bundleProgram } from './build-image.ts';
+import { bundleProgram, bundleTogether } from './build-image.ts';
 import { librariesIn } from './libraries.ts';
 
 let folder = '';
@@ -36,6 +36,20 @@ test('a bundle runs modules that use require and __dirname, and those that decla
   expect(await bundleProgram({ name: 'probe', entry })).toEqual(bundle);
   const file = programOf('bundle.mjs', bundle.toString('utf8'));
   expect(execFileSync(process.execPath, [file], { encoding: 'utf8' })).toBe('string a/b string /x\n');
+});
+
+test('programs that are bundled together get the bytes that each gets alone', async () => {
+  programOf('shared.ts', 'const name = 1;\nexport const one = () => name;\nexport const two = () => name + 1;');
+  const specs = ['one', 'two'].map((name) => ({
+    name,
+    entry: programOf(
+      `${name}.ts`,
+      `import { ${name} } from './shared.ts';\nconst name = ${name}();\nconsole.log(name);`,
+    ),
+  }));
+  const together = await bundleTogether(specs);
+  expect(together.map(({ program }) => program)).toEqual(await Promise.all(specs.map(bundleProgram)));
+  expect(together[0]!.program).not.toEqual(together[1]!.program);
 });
 
 test('A2: the sidecar is the same bytes each time, as its measurement rests on them', async () => {

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { build as bundle, type Plugin } from 'esbuild';
 import { leanBundle } from '../../cli/lean-bundle.ts';
 import { bundledPackages, legalFiles } from '../components.ts';
@@ -81,17 +81,21 @@ const replacing = (instead: Readonly<Record<string, string>>): Plugin => {
   };
 };
 
+/** A program in one file of JavaScript, and the folders of the packages in it. */
+export type Bundled = { program: Buffer; packages: string[] };
+
 /**
- * A program in one file of JavaScript, and the folders of the packages in it. Throws with the
- * bundler's messages.
+ * Bundles several programs, and parses the files that they share only once. Each gets the bytes
+ * that it would get alone, unless it imports a package that only another one leaves external.
  */
-export const bundleWithPackages = async (spec: ImageSpec): Promise<{ program: Buffer; packages: string[] }> => {
-  const own = await spec.bundle?.();
-  if (own) return { program: Buffer.from(own.code), packages: own.packages };
-  const result = await bundle({
+export const bundleTogether = async (
+  specs: readonly ImageSpec[],
+  { define, instead }: Pick<ImageSpec, 'define' | 'instead'> = {},
+): Promise<Bundled[]> => {
+  const { outputFiles, metafile } = await bundle({
     absWorkingDir: repository,
-    entryPoints: [spec.entry],
-    outfile: 'main.mjs',
+    entryPoints: specs.map(({ entry }, i) => ({ in: entry, out: String(i) })),
+    outdir: '.',
     write: false,
     metafile: true,
     bundle: true,
@@ -101,17 +105,27 @@ export const bundleWithPackages = async (spec: ImageSpec): Promise<{ program: Bu
     legalComments: 'none',
     logLevel: 'silent',
     banner: { js: banner },
-    define: { __filename: 'scsBundleFile', __dirname: 'scsBundleFolder', ...spec.define },
-    plugins: [...(spec.instead ? [replacing(spec.instead)] : []), leanBundle],
-    external: [
+    define: { __filename: 'scsBundleFile', __dirname: 'scsBundleFolder', ...define },
+    plugins: [...(instead ? [replacing(instead)] : []), leanBundle],
+    external: specs.flatMap(({ external = [], packages = [] }) => [
       '*.node',
-      ...(spec.external ?? []),
-      ...(spec.packages ?? []).flatMap((item) => [packageName(item), `${packageName(item)}/*`]),
-    ],
+      ...external,
+      ...packages.flatMap((item) => [packageName(item), `${packageName(item)}/*`]),
+    ]),
   });
-  const [output] = result.outputFiles;
-  if (output === undefined) throw new Error(`nothing came out of bundling ${spec.entry}`);
-  return { program: Buffer.from(output.contents), packages: bundledPackages(result.metafile) };
+  return specs.map(({ entry }, i) => {
+    const name = `${i}.js`;
+    const file = outputFiles.find(({ path }) => basename(path) === name);
+    const output = metafile.outputs[name];
+    if (!file || !output) throw new Error(`nothing came out of bundling ${entry}`);
+    return { program: Buffer.from(file.contents), packages: bundledPackages({ ...metafile, outputs: { output } }) };
+  });
+};
+
+/** Throws with the bundler's messages. */
+export const bundleWithPackages = async (spec: ImageSpec): Promise<Bundled> => {
+  const own = await spec.bundle?.();
+  return own ? { program: Buffer.from(own.code), packages: own.packages } : (await bundleTogether([spec], spec))[0]!;
 };
 
 export const bundleProgram = async (spec: ImageSpec): Promise<Buffer> => (await bundleWithPackages(spec)).program;
@@ -172,9 +186,9 @@ export const nodeLayer = async (architecture: Architecture = 'amd64'): Promise<T
 export const buildImage = async (
   spec: ImageSpec,
   architecture: Architecture = 'amd64',
+  bundling: Promise<Bundled> = bundleWithPackages(spec),
 ): Promise<Image & { packages: readonly string[] }> => {
-  const base = await nodeLayer(architecture);
-  const bundled = await bundleWithPackages(spec);
+  const [base, bundled] = await Promise.all([nodeLayer(architecture).then(storeLayer), bundling]);
   const copied = spec.packages ?? [];
   const packages = [
     ...bundled.packages,
@@ -186,8 +200,8 @@ export const buildImage = async (
     const source = resolve(repository, file.source);
     return { path, mode: statSync(source).mode & 0o111 ? 0o755 : 0o644, file: source };
   });
-  // Libraries have a layer of their own: they seldom change, programs often.
-  const native = [...copied.flatMap(packageEntries), ...extra.filter(isBinary)];
+  // Libraries seldom change, and programs often. Images with the same packages share their layer.
+  const libraries = [copied.flatMap(packageEntries), extra.filter(isBinary)].filter(({ length }) => length > 0);
   const app: TarEntry[] = [
     { path: 'app/main.mjs', mode: 0o644, bytes: bundled.program },
     ...legalFiles('app/', packages).filter(({ path }) => !extra.some((entry) => entry.path === path)),
@@ -199,9 +213,7 @@ export const buildImage = async (
       folder: true,
     })),
   ];
-  const layers = await Promise.all(
-    [base, ...(native.length > 0 ? [native] : []), app].map((entries) => storeLayer(entries)),
-  );
+  const layers = [base, ...(await Promise.all([...libraries, app].map((entries) => storeLayer(entries))))];
   const image = storeImage(
     spec.ref ?? localRef(spec.name),
     {
