@@ -5,7 +5,7 @@
  * seed, some households without, some revoked.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { run } from '../../scripts/host/run.ts';
@@ -111,31 +111,38 @@ const split = async (db: DuckDBConnection, raw: string, to: DemoData): Promise<v
     SELECT household_id, vault, usage, ${drawSql('household_id', 'usage')} AS draw FROM home, usage`);
   await addAddresses(db, raw);
   await writeClub(db, raw, to.club);
+  // Hashing for each row, and sorting rows with their texts, would take most of the time.
+  await db.run(`CREATE TABLE household AS
+    SELECT household_id, 'household-' || household_id AS subject, age, income, household_size, email,
+      '0x' || sha256('symphony-demo-1/producer/' || household_id) AS producer
+    FROM address LEFT JOIN ${file('demographics.parquet')} USING (household_id)`);
+  await db.run(`CREATE TABLE sale AS
+    SELECT household_id, vault, CAST(transaction_timestamp AS DATE) AS day, basket_id, product_id, quantity,
+      CAST(round(sales_value * 100) AS BIGINT) AS cents, coupon_disc > 0 AS has_coupon
+    FROM ${file('transactions.parquet')} JOIN home USING (household_id)
+    ORDER BY vault, household_id, day, basket_id, product_id`);
+  // One thread writes the rows in the same order each time.
+  await db.run('SET threads = 1');
   for (const [i, name] of enterprises.entries()) {
-    await mkdir(join(to.records[name], '..'), { recursive: true });
     await db.run(`COPY (
-      SELECT 'household-' || t.household_id AS subject,
-             '0x' || sha256('symphony-demo-1/producer/' || t.household_id) AS producer,
-             CAST(t.transaction_timestamp AS DATE) AS "purchase.day",
+      SELECT h.subject, h.producer,
+             s.day AS "purchase.day",
              p.product_category AS "purchase.commodity",
-             CAST(round(t.sales_value * 100) AS BIGINT) AS "purchase.cents",
-             CASE WHEN r.household_id IS NOT NULL THEN 'campaign' WHEN t.coupon_disc > 0 THEN 'maker' END AS "purchase.coupon",
-             CAST(t.basket_id AS VARCHAR) AS "purchase.basket",
+             s.cents AS "purchase.cents",
+             CASE WHEN r.household_id IS NOT NULL THEN 'campaign' WHEN s.has_coupon THEN 'maker' END AS "purchase.coupon",
+             CAST(s.basket_id AS VARCHAR) AS "purchase.basket",
              p.department AS "purchase.department",
              p.brand AS "purchase.brand",
-             t.quantity AS "purchase.quantity",
-             d.age AS "household.age",
-             d.income AS "household.income",
-             d.household_size AS "household.size",
-             ${name === 'birch' ? 'upper(a.email)' : 'a.email'} AS "person.email"
-      FROM ${file('transactions.parquet')} t
-      JOIN home h USING (household_id)
-      JOIN address a USING (household_id)
+             s.quantity AS "purchase.quantity",
+             h.age AS "household.age",
+             h.income AS "household.income",
+             h.household_size AS "household.size",
+             ${name === 'birch' ? 'upper(h.email)' : 'h.email'} AS "person.email"
+      FROM sale s
+      JOIN household h USING (household_id)
       LEFT JOIN ${file('products.parquet')} p USING (product_id)
-      LEFT JOIN ${file('demographics.parquet')} d USING (household_id)
-      LEFT JOIN redeemed r ON r.household_id = t.household_id AND r.day = CAST(t.transaction_timestamp AS DATE)
-      WHERE h.vault = ${i}
-      ORDER BY t.household_id, t.transaction_timestamp, t.basket_id, t.product_id
+      LEFT JOIN redeemed r ON r.household_id = s.household_id AND r.day = s.day
+      WHERE s.vault = ${i}
     ) TO '${to.records[name]}' (FORMAT parquet)`);
     await db.run(`COPY (
       SELECT 'household-' || household_id AS subject, usage, 'granted' AS state, TIMESTAMPTZ '${CONSENT_DAY}Z' AS time
