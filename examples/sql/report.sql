@@ -1,5 +1,5 @@
 -- Monthly sales of coffee
-SELECT date_trunc('month', purchase_day) AS month, sum(spend) AS cents FROM retail.purchase
+SELECT date_trunc('month', purchase_day) AS month, sum(spend) AS sales FROM retail.purchase
 WHERE category = 'COFFEE' AND purchase_day BETWEEN '2017-01-01' AND '2017-12-31'
 GROUP BY 1 ORDER BY 1;
 

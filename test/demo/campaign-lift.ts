@@ -81,6 +81,6 @@ export const optionsOf = (name: JoinedQuestion, epsilon: string): readonly strin
   ...[BOUNDS[name] ?? []].flat().flatMap((bound) => ['--bound', bound]),
 ];
 
-/** Returns the answer as text. */
-export const askJoined = (scene: DemoScene, name: JoinedQuestion, epsilon: string): Promise<string> =>
-  asRoastery(scene, 'sql', '-f', JOINED_QUESTIONS[name], ...optionsOf(name, epsilon), '--name', name);
+/** Returns what the plugin printed. */
+export const askJoined = (scene: DemoScene, name: JoinedQuestion, epsilon: string, format = 'text'): Promise<string> =>
+  asRoastery(scene, 'sql', '-f', JOINED_QUESTIONS[name], ...optionsOf(name, epsilon), '--name', name, '-o', format);

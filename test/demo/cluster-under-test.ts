@@ -4,16 +4,16 @@
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { hash } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import { hash, randomUUID } from 'node:crypto';
 import { chartImageNames, imageSpec } from '../../images/specs.ts';
 import { down, ensureKubectl, isRunning, loadImages, up, userKubeconfig } from '../cluster/cluster.ts';
-import { buildImage, bundleProgram, localRef, type Image } from '../../images/oci/build-image.ts';
+import { buildImage, bundleTogether, localRef, type Bundled, type Image } from '../../images/oci/build-image.ts';
 import { writeArchive } from '../cluster/load.ts';
 import { defaultName } from '../../scripts/host/paths.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
-import { groupFolder } from './folders.ts';
+import { MADE_BY_DEMO } from './ownership.ts';
 import type { Images } from './system.ts';
 
 export interface ClusterUnderTest {
@@ -24,7 +24,7 @@ export interface ClusterUnderTest {
 
 /** Starts the embedded cluster. With `fresh`, nothing from an earlier run remains. */
 export const embeddedCluster = async (fresh: boolean, name = defaultName): Promise<ClusterUnderTest> => {
-  if (fresh && isRunning(name)) await step('stopping the cluster of an earlier run', () => down({ name }));
+  if (fresh && isRunning(name)) await step('removing the cluster of an earlier run', () => down({ name }));
   const { kubeconfig } = await up({ name });
   return {
     kubeconfig,
@@ -33,11 +33,14 @@ export const embeddedCluster = async (fresh: boolean, name = defaultName): Promi
   };
 };
 
-/**
- * Uses a context of the user's kubeconfig. Images are loaded into a kind cluster. Any other cluster
- * must have them already.
- */
-export const namedCluster = async (context: string, folder = groupFolder('demo')): Promise<ClusterUnderTest> => {
+const KIND = 'kind-';
+
+/** Uses a kind cluster of the user's kubeconfig, and changes nothing in it yet. */
+export const namedCluster = async (context: string, folder: string): Promise<ClusterUnderTest> => {
+  if (!context.startsWith(KIND))
+    throw new Error(
+      `context ${context} is not kind's: run make release, and install it as docs/operate/install.md says`,
+    );
   const kubectl = await ensureKubectl();
   const kubeconfig = join(folder, 'kubeconfig');
   writeFileSync(
@@ -51,16 +54,12 @@ export const namedCluster = async (context: string, folder = groupFolder('demo')
     kubeconfig,
     userKubeconfig: (user) => certifiedUser(kubectl, kubeconfig, user, folder),
     load: async (images) => {
-      if (!context.startsWith('kind-'))
-        throw new Error(
-          `context ${context} is not kind's: run make release, and install it as docs/operate/install.md says`,
-        );
       const archive = join(mkdtempSync(join(tmpdir(), 'scs-images-')), 'images.tar');
       await writeArchive(images, archive);
-      await run('kind', ['load', 'image-archive', archive, '--name', context.slice('kind-'.length)], {
+      await run('kind', ['load', 'image-archive', archive, '--name', context.slice(KIND.length)], {
         timeoutMs: 600_000,
       });
-      rmSync(archive);
+      rmSync(dirname(archive), { recursive: true });
     },
   };
 };
@@ -84,12 +83,12 @@ const certifiedUser = async (kubectl: string, kubeconfig: string, user: string, 
     '-out',
     at('csr'),
   ]);
-  const name = `scs-demo-${user}`;
-  await run(kubectl, ['delete', 'csr', name, '--ignore-not-found'], { env });
+  // Kubernetes removes an issued request after an hour.
+  const name = `scs-demo-${user}-${randomUUID()}`;
   const request = {
     apiVersion: 'certificates.k8s.io/v1',
     kind: 'CertificateSigningRequest',
-    metadata: { name },
+    metadata: { name, labels: MADE_BY_DEMO },
     spec: {
       signerName: 'kubernetes.io/kube-apiserver-client',
       usages: ['client auth'],
@@ -141,12 +140,23 @@ export const IMAGES: Images = {
   devnet: localRef('scs-devnet'),
 };
 
-/** Builds the charts' images without Docker. No image waits for another's downloads. */
-export const buildImages = (unused: readonly string[] = []): Promise<readonly Image[]> =>
-  Promise.all(
-    chartImageNames.filter((name) => !unused.includes(name)).map(async (name) => buildImage(await imageSpec(name))),
-  );
+const SIDECAR = 'scs-enclave-sidecar';
 
-/** The genesis must allow this measurement (A2). */
-export const sidecarMeasurement = async (): Promise<string> =>
-  hash('sha384', await bundleProgram(await imageSpec('scs-enclave-sidecar')), 'hex');
+export interface BuiltImages {
+  readonly images: readonly Image[];
+  /** The genesis must allow this measurement of the sidecar (A2). */
+  readonly measurement: string;
+}
+
+/**
+ * Builds the charts' images without Docker. The Vault's leaves out 190 MB of DuckDB's extensions,
+ * which only read PostgreSQL, Delta Lake and Iceberg.
+ */
+export const buildImages = async (unused: readonly string[] = []): Promise<BuiltImages> => {
+  const names = chartImageNames.filter((name) => !unused.includes(name));
+  const specs = await Promise.all(names.map((name) => imageSpec(name, ['httpfs'])));
+  const bundling = bundleTogether(specs);
+  const bundleAt = async (index: number): Promise<Bundled> => (await bundling)[index]!;
+  const images = await Promise.all(specs.map((spec, i) => buildImage(spec, 'amd64', bundleAt(i))));
+  return { images, measurement: hash('sha384', (await bundleAt(names.indexOf(SIDECAR))).program, 'hex') };
+};

@@ -2,11 +2,12 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { parse, stringify } from 'yaml';
 import { decodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
-import { symphony } from '../../cli/src/testing/cli.ts';
+import { run } from '../../cli/src/shell/run.ts';
 import { tryRun, type RunResult } from '../../scripts/host/run.ts';
 import { groupFolder, repository } from './folders.ts';
 
@@ -60,6 +61,15 @@ const pinnedNode = (): string => {
   return existsSync(node) ? node : process.execPath;
 };
 
+const pluginIn = (folder: string): string => join(folder, 'bin', 'kubectl-symphony');
+
+export const hasPlugin = ({ folder }: DemoGroup): boolean => existsSync(pluginIn(folder));
+
+/** Builds the plugin that `trySymphony` and shells run. `symphony` needs no build. */
+export const installPlugin = async (name: string): Promise<void> => {
+  linkDuckDb(dirname(await buildPlugin(pluginIn(groupFolder(name)), pinnedNode())));
+};
+
 /**
  * Creates the group in its folder, which `fresh` empties first. `measurement` belongs to the
  * sidecar's image. An existing group whose genesis doesn't allow it is created again.
@@ -71,26 +81,35 @@ export const makeGroup = async (
   files = demoFiles,
 ): Promise<DemoGroup> => {
   const folder = groupFolder(name);
-  const bin = join(folder, 'bin');
-  const launcher = await buildPlugin(join(bin, 'kubectl-symphony'), pinnedNode());
-  linkDuckDb(bin);
   const genesisFile = join(folder, 'genesis.bin');
   if (fresh || !existsSync(genesisFile) || !allows(genesisFile, measurement))
     await make(folder, genesisFile, measurement, files);
-  return groupOf(folder, launcher, genesisFile);
+  return groupOf(folder, genesisFile);
 };
 
 /** Returns the group that `makeGroup` made earlier, if there is one. */
 export const existingGroup = (name: string): DemoGroup | undefined => {
   const folder = groupFolder(name);
   const genesisFile = join(folder, 'genesis.bin');
-  return existsSync(genesisFile) ? groupOf(folder, join(folder, 'bin', 'kubectl-symphony'), genesisFile) : undefined;
+  return existsSync(genesisFile) ? groupOf(folder, genesisFile) : undefined;
 };
 
+/** The runner of the plugin's tests would load all commands first, which takes seconds. */
 const inProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<RunResult> => {
   const set = Object.entries(environment).filter((entry): entry is [string, string] => entry[1] !== undefined);
-  const { code, out, err } = await symphony(args, { environment: Object.fromEntries(set), now: new Date() });
-  return { code, stdout: out && `${out}\n`, stderr: err && `${err}\n` };
+  const printed = { stdout: '', stderr: '' };
+  const now = new Date();
+  const code = await run(args, {
+    out: (line) => void (printed.stdout += `${line}\n`),
+    outBytes: (bytes) => void (printed.stdout += Buffer.from(bytes).toString('latin1')),
+    err: (line) => void (printed.stderr += `${line}\n`),
+    environment: Object.fromEntries(set),
+    now: () => now,
+    signal: new AbortController().signal,
+    input: () => Promise.resolve(''),
+    piped: () => Readable.from([]),
+  });
+  return { code, ...printed };
 };
 const plugin = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<string> => {
   const { code, stdout, stderr } = await inProcess(args, environment);
@@ -98,7 +117,8 @@ const plugin = async (args: readonly string[], environment: NodeJS.ProcessEnv): 
   return stdout;
 };
 
-const groupOf = (folder: string, launcher: string, genesisFile: string): DemoGroup => {
+const groupOf = (folder: string, genesisFile: string): DemoGroup => {
+  const launcher = pluginIn(folder);
   const genesis = decodeGenesisFile(readFileSync(genesisFile));
   const keys = (identity: string) => join(folder, 'keys', identity);
   const withGroup = { ...process.env, SCS_GENESIS: genesisFile };
@@ -113,7 +133,7 @@ const groupOf = (folder: string, launcher: string, genesisFile: string): DemoGro
     symphonyAs: (kubeconfig, ...args) => inProcess([...args, '--kubeconfig', kubeconfig], withGroup),
     trySymphony: (args, environment = {}) => tryRun(launcher, args, { env: { ...withGroup, ...environment } }),
     bin: dirname(launcher),
-    withGenesis: (later) => groupOf(folder, launcher, later),
+    withGenesis: (later) => groupOf(folder, later),
   };
 };
 

@@ -7,6 +7,7 @@ import { API_VERSION, type Task } from '@scs/protocol/resources';
 import type { DemoData } from './data.ts';
 import { dataFolder } from './folders.ts';
 import { demoFiles, type GroupFiles } from './group.ts';
+import { APPLICANTS_BINDING, MADE_BY_DEMO } from './ownership.ts';
 import { followTo, followToEnd, submit, type DemoScene, type TaskManifest } from './scenario.ts';
 import {
   applySecrets,
@@ -89,7 +90,7 @@ const apply = async (scene: JoiningScene): Promise<string> => {
   await scene.kubectl.apply({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRoleBinding',
-    metadata: { name: 'scs-demo-applicants' },
+    metadata: { name: APPLICANTS_BINDING, labels: MADE_BY_DEMO },
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'scs-applicant' },
     subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: NEWCOMER }],
   });

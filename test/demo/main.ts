@@ -1,6 +1,6 @@
 /**
  * `make demo` installs a group and narrates its first answer. With `--tour`, the other scenes
- * follow. `--context NAME` uses an existing cluster.
+ * follow. `--context kind-NAME` uses a cluster of kind.
  */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -9,6 +9,7 @@ import { interrupt, Interrupted } from '../../scripts/host/interrupt.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { stopCommands } from '../../scripts/host/run.ts';
 import { withClub } from './campaign-lift.ts';
+import { hasPlugin, installPlugin } from './group.ts';
 import { withFreePlace } from './joining.ts';
 import { say, title } from './narration.ts';
 import { ownQuestion } from './own-question.ts';
@@ -16,24 +17,38 @@ import { proofSummary } from './proof-summary.ts';
 import { asRoastery, besideTruth, REPORT_BUDGET, REPORT_FILE, REPORT_TASK } from './report.ts';
 import { resumeDemo } from './resume.ts';
 import { demoScript, setUp, type DemoScene } from './scenario.ts';
+import { NAMESPACES, TEE_LABEL } from './system.ts';
 import { TOUR } from './tour.ts';
+import { purchaseView } from './truth.ts';
 
-const GROUP = 'demo';
+/** Each cluster has its own keys, so a demo on one leaves the demo on another usable. */
+const groupOf = (context: string | undefined): string => (context ? `demo-${encodeURIComponent(context)}` : 'demo');
+
+const announceChanges = (context: string): void => {
+  say(`The demo takes any cluster of kind that has no other installation of SCS. In ${context} it will:`);
+  say(`- make the namespaces ${NAMESPACES.join(', ')}, replacing only those of an earlier demo;`);
+  say("- add SCS's resource definitions, cluster roles and admission policies;");
+  say(`- load its images onto every node, and label the nodes ${TEE_LABEL}=true.`);
+  say('All of that stays until you delete the cluster.');
+};
 
 /** The genesis has room for the enterprises that the tour adds. */
-const install = async (context: string | undefined): Promise<DemoScene> =>
-  setUp(GROUP, context, { ...demoScript, files: withClub(await withFreePlace()), unusedImages: ['scs-reader'] });
+const install = async (context: string | undefined): Promise<DemoScene> => {
+  if (context) announceChanges(context);
+  const files = withClub(await withFreePlace());
+  return setUp(groupOf(context), context, { ...demoScript, files, unusedImages: ['scs-reader'], withoutPlugin: true });
+};
 
 const askReport = async (scene: DemoScene): Promise<void> => {
   title(`kubectl symphony sql -f examples/sql/report.sql ${REPORT_BUDGET.join(' ')}: two questions in one Task`);
   say(readFileSync(REPORT_FILE, 'utf8'));
-  const answer = await step('a small Task finds the bounds, and a second one answers', () =>
-    asRoastery(scene, 'sql', '-f', REPORT_FILE, ...REPORT_BUDGET, '--name', REPORT_TASK),
+  const json = await step('a small Task finds the bounds, and a second one answers', () =>
+    asRoastery(scene, 'sql', '-f', REPORT_FILE, ...REPORT_BUDGET, '--name', REPORT_TASK, '-o', 'json'),
   );
-  title('The answer, which only the submitter can open');
-  say(answer);
-  title('Beside the truth: the same SQL on the raw files with the same consents (nobody in the protocol ever sees it)');
-  say(await besideTruth(scene, REPORT_TASK));
+  const text = await besideTruth(scene, json, purchaseView);
+  title('The answer, which only the submitter can open, beside the truth');
+  say('The truth is the same SQL on the raw files, with the same consents. In a real group nobody sees it.\n');
+  say(text);
 };
 
 /** `verify` fails, and the demo with it, if any check does. */
@@ -50,7 +65,8 @@ const announceTour = (context: string | undefined): void => {
 
 const handOver = async (scene: DemoScene, context: string | undefined): Promise<void> => {
   const seconds = Math.round(process.uptime());
-  title(`Done in ${seconds} s. The cluster goes on until \`make clean-cluster\` removes it.`);
+  const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
+  title(`Done in ${seconds} s. The cluster goes on until \`${removal}\` removes it.`);
   say(`To look around as its administrator: kubectl --kubeconfig ${scene.kubeconfig} get scp -A`);
   title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
   say(await ownQuestion(scene, context === undefined));
@@ -58,17 +74,18 @@ const handOver = async (scene: DemoScene, context: string | undefined): Promise<
 
 const main = async (): Promise<void> => {
   const { context, tour } = parseArgs({ options: { context: { type: 'string' }, tour: { type: 'boolean' } } }).values;
-  const resumed = tour ? await resumeDemo(GROUP, context) : undefined;
+  const resumed = tour ? await resumeDemo(groupOf(context), context) : undefined;
   if (tour && !resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
   const scene = resumed ?? (await install(context));
   try {
     if (!resumed) await askReport(scene);
-    if (tour) {
-      for (const { show } of TOUR) await show(scene);
-    } else {
-      await summarizeProof(scene);
-      announceTour(context);
+    if (!tour) await summarizeProof(scene);
+    if (!resumed || !hasPlugin(scene.group)) {
+      say();
+      await step('the plugin kubectl-symphony, for your own questions', () => installPlugin(groupOf(context)));
     }
+    if (tour) for (const { show } of TOUR) await show(scene);
+    else announceTour(context);
     await handOver(scene, context);
   } finally {
     scene.stop();

@@ -1,9 +1,9 @@
 /** The demo's first question: a report in SQL, and its answer beside the truth. */
 import { join } from 'node:path';
-import { tableLines } from '@scs/client/internal/sql/output/text.ts';
+import { answerText, type PrintedAnswer } from './answer-text.ts';
 import { repository } from './folders.ts';
 import type { DemoScene } from './scenario.ts';
-import { compareWithTruth, type ComparedNumber, type SqlAnswer, type TruthTables } from './truth.ts';
+import { compareWithTruth, type SqlAnswer, type TruthTables } from './truth.ts';
 
 export const REPORT_FILE = join(repository, 'examples/sql/report.sql');
 export const REPORT_TASK = 'coffee-report';
@@ -22,30 +22,8 @@ export const sqlAnswersOf = async (scene: DemoScene, task: string): Promise<read
   (JSON.parse(await asRoastery(scene, 'result', `task/${task}`, '-o', 'json')) as { statements: SqlAnswer[] })
     .statements;
 
-const formatted = (number: number | null | undefined): string => number?.toLocaleString('en-US') ?? 'none';
-
-const holds = ({ low, high, truth = 0 }: ComparedNumber): boolean =>
-  (low ?? -Infinity) <= truth && truth <= (high ?? Infinity);
-
-/** Returns one table for each statement of the report, and how many intervals hold the truth. */
-export const besideTruth = async (scene: DemoScene, task: string, from?: TruthTables): Promise<string> => {
-  const answers = await sqlAnswersOf(scene, task);
-  const compared = await compareWithTruth(scene.data, answers, from);
-  const tables = compared.map((numbers, i) => [
-    `-- ${answers[i]!.title}`,
-    ...tableLines([
-      { cells: ['', ...numbers.map(({ cell }) => cell)] },
-      { cells: ['', ...numbers.map(({ column }) => column)] },
-      { cells: ['answer', ...numbers.map(({ value }) => formatted(value))], alignRight: true },
-      {
-        cells: ['95 %', ...numbers.map(({ low, high }) => `${formatted(low)} to ${formatted(high)}`)],
-        alignRight: true,
-      },
-      { cells: ['truth', ...numbers.map(({ truth }) => formatted(truth))], alignRight: true },
-      { cells: ['', ...numbers.map((number) => (holds(number) ? '' : 'missed'))] },
-    ]),
-  ]);
-  const all = compared.flat();
-  const verdict = `${all.filter(holds).length} of ${all.length} intervals hold the truth. In the long run, 95 of 100 should.`;
-  return [...tables.map((lines) => lines.join('\n')), verdict].join('\n\n');
+/** Takes what `sql -o json` printed, and returns it as text with the truth beside each number. */
+export const besideTruth = async (scene: DemoScene, json: string, from: TruthTables): Promise<string> => {
+  const answer = JSON.parse(json) as PrintedAnswer;
+  return answerText(answer, await compareWithTruth(scene.data, answer.statements, from));
 };

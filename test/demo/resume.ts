@@ -6,9 +6,10 @@ import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { embeddedCluster, IMAGES, namedCluster } from './cluster-under-test.ts';
 import { prepareData } from './data.ts';
 import { existingGroup, type DemoGroup } from './group.ts';
+import { assertNamesFree } from './ownership.ts';
 import { REPORT_TASK } from './report.ts';
 import { fundAll, submittersOf, type DemoScene } from './scenario.ts';
-import { CLUB, openSystem, SYSTEM } from './system.ts';
+import { CLUB, NAMESPACES, openSystem, SYSTEM } from './system.ts';
 
 /** Tests install other groups on the same cluster, and a tour's votes can't be cast twice. */
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
@@ -25,8 +26,10 @@ const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> 
 export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScene | undefined> => {
   const group = existingGroup(name);
   if (!group || (!context && !isRunning('default'))) return undefined;
-  const cluster = await (context ? namedCluster(context) : embeddedCluster(false));
-  if (!(await awaitsTour(await kubectlOf(cluster.kubeconfig), group))) return undefined;
+  const cluster = await (context ? namedCluster(context, group.folder) : embeddedCluster(false));
+  const kubectl = await kubectlOf(cluster.kubeconfig);
+  await assertNamesFree(kubectl, NAMESPACES);
+  if (!(await awaitsTour(kubectl, group))) return undefined;
   return step("going on with the demo's group", async () => {
     const system = await openSystem(cluster.kubeconfig, group);
     // The reader's own questions may have emptied the escrow.

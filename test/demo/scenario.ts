@@ -3,30 +3,26 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { loadPostgres } from '@scs/client/postgres';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import type { Task, TaskState, TaskStatus } from '@scs/protocol/resources';
-import { kubectlOf } from '../cluster/kubectl.ts';
+import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
+import { defaultName } from '../../scripts/host/paths.ts';
 import { step } from '../../scripts/host/progress.ts';
-import {
-  buildImages,
-  embeddedCluster,
-  IMAGES,
-  namedCluster,
-  sidecarMeasurement,
-  type ClusterUnderTest,
-} from './cluster-under-test.ts';
+import { buildImages, embeddedCluster, IMAGES, namedCluster, type ClusterUnderTest } from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
-import { repository } from './folders.ts';
-import { demoFiles, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
+import { groupFolder, repository } from './folders.ts';
+import { demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
 import { objectReaderFor } from './object-reader.ts';
+import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
 import {
-  CLUB,
   diagnose,
   installEnterprise,
   installMasters,
   loadRecords,
-  NEWCOMER,
+  NAMESPACES,
   openSystem,
   prepareNamespaces,
   setUpChain,
@@ -53,6 +49,8 @@ export interface SceneScript<Data> {
   readonly enterpriseValues: readonly string[];
   /** Images that no pod of the scene runs. They are neither built nor loaded. */
   readonly unusedImages?: readonly string[];
+  /** Leaves `installPlugin` to the caller, because that build takes long. */
+  readonly withoutPlugin?: boolean;
   /** The embedded cluster's name, if it is not the demo's. */
   readonly clusterName?: string;
   /** Returns the YAML of the Vault and of the objects that it needs to start. */
@@ -80,61 +78,90 @@ export interface DemoScene<Data = DemoData> extends DemoSystem {
 }
 export const ESCROW = '200';
 
-/** Sets everything up until a submitter can submit. */
+/**
+ * Sets everything up until a submitter can submit. It replaces the demo that ran on the cluster
+ * before, and throws before any change if that would remove something else.
+ */
 export const setUp = async <Data>(
   name: string,
   context: string | undefined,
   script: SceneScript<Data>,
 ): Promise<DemoScene<Data>> => {
-  // These steps mostly wait for downloads and program starts, so they run concurrently.
-  const [data, group, cluster] = await Promise.all([
-    step(script.records, script.prepare),
-    step('keys and genesis: masters, enterprises and submitters', async () =>
-      makeGroup(name, await sidecarMeasurement(), true, script.files),
+  const named = context === undefined ? undefined : await namedCluster(context, groupFolder(name));
+  if (named || script.clusterName === undefined) await assertReplaceable(named);
+  // Each step starts as soon as it can, to keep all cores busy.
+  const starting = named ?? embeddedCluster(true, script.clusterName);
+  const building = step('images of the programs, without Docker', () => buildImages(script.unusedImages));
+  const keying = building.then(({ measurement }) =>
+    step('keys and genesis: masters, enterprises and submitters', () =>
+      makeGroup(name, measurement, true, script.files),
     ),
-    clusterWithImages(context, script.unusedImages, script.clusterName),
-  ]);
-  const { kubeconfig } = cluster;
-  const kubectl = await kubectlOf(kubeconfig);
-  await step('namespaces and Secrets', async () => {
-    if (context) await removeSystem(kubectl);
-    await prepareNamespaces(kubectl, group);
-  });
-  await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', () =>
-    installMasters(kubeconfig, group, IMAGES),
   );
-  await step('the devnet starts', () => waitForPod(kubectl, SYSTEM, 'scs-devnet-0'));
-  const system = await openSystem(kubeconfig, group);
-  try {
+  const preparing = step(script.records, script.prepare);
+  const installing = Promise.all([starting, building]).then(async ([cluster, { images }]) => {
     await Promise.all([
-      step('contracts: publish, initialise from the genesis, fill the escrows', () =>
-        setUpChain(system.chainUrl, group).then(() => fundAll(system)),
-      ),
-      step('masters agree, and refuse a forged submitter', () => mastersReady(system)),
-      step('helm install scs-enterprise, and a Vault with records and consents, three times', () =>
-        Promise.all(enterprises.map((enterprise) => openEnterprise(system, script, enterprise, data))),
-      ),
+      step('images into the cluster', () => cluster.load(images)),
+      keying.then((group) => openNamespaces(cluster, group, named !== undefined)),
     ]);
-    await step('Vaults register with the masters', () => vaultsReady(system));
-    return { ...system, cluster, data, images: IMAGES, as: await submittersOf(cluster) };
-  } catch (cause) {
-    process.stderr.write(`${await diagnose(kubeconfig)}\n`);
-    system.stop();
-    throw cause;
-  }
+    return install(cluster, await keying, script, preparing);
+  });
+  const [scene] = await Promise.all([
+    installing,
+    keying,
+    preparing,
+    script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name)),
+  ]);
+  return scene;
 };
 
-const clusterWithImages = async (
-  context: string | undefined,
-  unused?: readonly string[],
-  clusterName?: string,
-): Promise<ClusterUnderTest> => {
-  const [built, cluster] = await Promise.all([
-    step('images of the programs, without Docker', () => buildImages(unused)),
-    context ? namedCluster(context) : embeddedCluster(true, clusterName),
-  ]);
-  await step('images into the cluster', () => cluster.load(built));
-  return cluster;
+const assertReplaceable = async (named: ClusterUnderTest | undefined): Promise<void> => {
+  if (!named && !isRunning(defaultName)) return;
+  const kubectl = await kubectlOf(named?.kubeconfig ?? kubeconfigPath());
+  await (named ? assertNamesFree(kubectl, NAMESPACES) : assertOnlyDemo(kubectl));
+  await assertOnlyDemoVaults(kubectl);
+};
+
+const openNamespaces = ({ kubeconfig }: ClusterUnderTest, group: DemoGroup, isUsed: boolean): Promise<void> =>
+  step('namespaces and Secrets', async () => {
+    const kubectl = await kubectlOf(kubeconfig);
+    if (isUsed) await removeDemo(kubectl, NAMESPACES);
+    await prepareNamespaces(kubectl, group);
+  });
+
+const install = async <Data>(
+  cluster: ClusterUnderTest,
+  group: DemoGroup,
+  script: SceneScript<Data>,
+  data: Promise<Data>,
+): Promise<DemoScene<Data>> => {
+  const { kubeconfig } = cluster;
+  const kubectl = await kubectlOf(kubeconfig);
+  await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', () =>
+    installMasters(kubeconfig, group, IMAGES).finally(() => labelDefinitions(kubectl)),
+  );
+  const opening = waitForPod(kubectl, SYSTEM, 'scs-devnet-0').then(() => openSystem(kubeconfig, group));
+  try {
+    const [system] = await Promise.all([
+      step('contracts: publish, initialise from the genesis, fill the escrows', async () => {
+        const opened = await opening;
+        await setUpChain(opened.chainUrl, group);
+        await fundAll(opened);
+        return opened;
+      }),
+      step('masters agree, and refuse a forged submitter', () => opening.then(mastersReady)),
+      step('helm install scs-enterprise, and a Vault with records and consents, three times', () =>
+        Promise.all(enterprises.map((enterprise) => openEnterprise(kubectl, group, script, enterprise, data))),
+      ),
+      // Its first start takes seconds, and the cores are idle while the pods are being made.
+      loadPostgres(),
+    ]);
+    await step('Vaults register with the masters', () => vaultsReady(system));
+    return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };
+  } catch (cause) {
+    process.stderr.write(`${await diagnose(kubeconfig)}\n`);
+    opening.then(({ stop }) => stop()).catch(() => undefined);
+    throw cause;
+  }
 };
 
 export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScene['as']> => ({
@@ -155,22 +182,16 @@ export const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> =>
 };
 
 const openEnterprise = async <Data>(
-  { kubeconfig, kubectl, group }: DemoSystem,
+  kubectl: Kubectl,
+  group: DemoGroup,
   script: SceneScript<Data>,
   enterprise: Enterprise,
-  data: Data,
+  data: Promise<Data>,
 ): Promise<void> => {
-  await installEnterprise(kubeconfig, group, IMAGES, enterprise, script.enterpriseValues);
+  await installEnterprise(kubectl.kubeconfig, group, IMAGES, enterprise, script.enterpriseValues);
   await kubectl.applyText(script.manifest(group, enterprise));
   await waitForVault(kubectl, enterprise);
-  await script.load(kubectl, enterprise, data);
-};
-
-const removeSystem = async (kubectl: DemoSystem['kubectl']): Promise<void> => {
-  for (const namespace of [SYSTEM, ...enterprises, NEWCOMER, CLUB, ...submitterNamespaces])
-    await kubectl('delete', 'namespace', namespace, '--ignore-not-found', '--timeout=300s');
-  // A cluster that never had the system does not know these kinds.
-  await kubectl.attempt('delete', 'proposals.scp.symphony.foundation,registrations.scp.symphony.foundation', '--all');
+  await script.load(kubectl, enterprise, await data);
 };
 
 export const mastersReady = ({ kubectl }: Pick<DemoSystem, 'kubectl'>): Promise<unknown> =>
@@ -184,10 +205,10 @@ export const mastersReady = ({ kubectl }: Pick<DemoSystem, 'kubectl'>): Promise<
     '--for=condition=Ready',
     '--timeout=300s',
   );
-const vaultsReady = async ({ kubectl }: DemoSystem): Promise<void> => {
-  for (const namespace of enterprises)
-    await kubectl('wait', '-n', namespace, 'vault/shoppers', '--for=condition=Ready', '--timeout=300s');
-};
+const vaultsReady = ({ kubectl }: DemoSystem): Promise<unknown> =>
+  Promise.all(
+    enterprises.map((name) => kubectl('wait', '-n', name, 'vault/shoppers', '--for=condition=Ready', '--timeout=300s')),
+  );
 
 /** Loads a task from examples/, with optional changes. */
 export const example = (file: string, change?: (spec: TaskManifest['spec']) => void): TaskManifest => {

@@ -7,6 +7,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
+import { stringify } from 'yaml';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
@@ -18,6 +19,7 @@ import { DOMAIN, enterprises, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
 import { gasAddresses, identities, type DemoGroup } from './group.ts';
 import { objectReaderFor, watchTasks, type WatchedTasks } from './object-reader.ts';
+import { MADE_BY_DEMO } from './ownership.ts';
 
 export const SYSTEM = 'scs';
 /** The enterprise that joins later. */
@@ -25,6 +27,8 @@ export const NEWCOMER = 'dogwood';
 /** The enterprise that keeps the roastery's members (examples/campaign-lift). */
 export const CLUB = 'club';
 export const submitterNamespaces = identities.submitters;
+/** The namespaces that the demo and its tour make. */
+export const NAMESPACES = [SYSTEM, ...enterprises, NEWCOMER, CLUB, ...submitterNamespaces];
 export const TEE_LABEL = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
 const GAS = 1_000_000_000;
 
@@ -72,28 +76,32 @@ export const until = async <T>(
 export const namespaceObject = (name: string) => ({
   apiVersion: 'v1',
   kind: 'Namespace',
-  metadata: { name, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+  metadata: { name, labels: { ...MADE_BY_DEMO, 'pod-security.kubernetes.io/enforce': 'restricted' } },
 });
+
+const submittersBinding = (namespace: string): object => ({
+  apiVersion: 'rbac.authorization.k8s.io/v1',
+  kind: 'RoleBinding',
+  metadata: { name: 'submitters', namespace },
+  roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'scs-submitter' },
+  subjects: submitterNamespaces.map((name) => ({ kind: 'User', name, apiGroup: 'rbac.authorization.k8s.io' })),
+});
+
+const secretsOf = (group: DemoGroup, identity: string, namespace: string): Promise<string> =>
+  group.symphony('keygen', 'secrets', group.keys(identity), '-n', namespace);
 
 /** Creates the namespaces, submitter permissions and Secrets that the charts expect. */
 export const prepareNamespaces = async (kubectl: Kubectl, group: DemoGroup): Promise<void> => {
-  await kubectl.apply(...[SYSTEM, ...enterprises, ...submitterNamespaces].map(namespaceObject));
-  await kubectl.apply(
-    ...submitterNamespaces.map((name) => ({
-      apiVersion: 'rbac.authorization.k8s.io/v1',
-      kind: 'RoleBinding',
-      metadata: { name: 'submitters', namespace: name },
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'scs-submitter' },
-      subjects: submitterNamespaces.map((user) => ({
-        kind: 'User',
-        name: user,
-        apiGroup: 'rbac.authorization.k8s.io',
-      })),
-    })),
-  );
+  const objects = [
+    ...[SYSTEM, ...enterprises, ...submitterNamespaces].map(namespaceObject),
+    ...submitterNamespaces.map(submittersBinding),
+  ];
+  const secrets = await Promise.all([
+    ...identities.masters.map((i) => secretsOf(group, `master-${i}`, SYSTEM)),
+    ...enterprises.map((name) => secretsOf(group, `agent-${name}`, name)),
+  ]);
   await Promise.all([
-    ...identities.masters.map((i) => applySecrets(kubectl, group, `master-${i}`, SYSTEM)),
-    ...enterprises.map((name) => applySecrets(kubectl, group, `agent-${name}`, name)),
+    kubectl.applyText([...objects.map((object) => stringify(object)), ...secrets].join('\n---\n')),
     kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
   ]);
 };
@@ -104,8 +112,7 @@ export const applySecrets = async (
   identity: string,
   namespace: string,
 ): Promise<void> => {
-  const manifests = await group.symphony('keygen', 'secrets', group.keys(identity), '-n', namespace);
-  await kubectl.applyText(manifests);
+  await kubectl.applyText(await secretsOf(group, identity, namespace));
 };
 
 const helm = async (kubeconfig: string, ...args: readonly string[]): Promise<void> => {

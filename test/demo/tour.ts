@@ -53,6 +53,7 @@ const showCampaign = async (scene: DemoScene): Promise<void> => {
     'The campaigns and purchases are real. Addresses, members, consents and who shops at several retailers are made up.',
   );
   say('The data have no hold-out: "held out" are the members who were not chosen, so the lift includes that choice.');
+  say('The truth beside each answer comes from the pooled rows of those who consent to matching.');
   say(
     await step('the masters approve joins of two domains, and the club opens a Vault with hashed addresses', () =>
       openClub(scene),
@@ -62,10 +63,10 @@ const showCampaign = async (scene: DemoScene): Promise<void> => {
     const options = optionsOf(name, JOINED_EPSILON[name]).map((word) => (word.includes('(') ? `'${word}'` : word));
     title(`kubectl symphony sql -f examples/campaign-lift/${name}.sql ${options.join(' ')}`);
     say(readFileSync(file, 'utf8'));
-    say(await step('four Vaults seal their rows to the joiner', () => askJoined(scene, name, JOINED_EPSILON[name])));
-    say(
-      `\nBeside the truth, on the pooled rows of those who consent to matching:\n${await besideTruth(scene, name, joinedTables)}`,
+    const json = await step('four Vaults seal their rows to the joiner', () =>
+      askJoined(scene, name, JOINED_EPSILON[name], 'json'),
     );
+    say(`\n${await besideTruth(scene, json, joinedTables)}`);
   }
 };
 

@@ -16,7 +16,7 @@ export interface NoisedNumber {
 export interface SqlAnswer {
   readonly title?: string;
   readonly sql: string;
-  readonly columns: readonly { readonly name: string; readonly noised: boolean }[];
+  readonly columns: readonly { readonly name: string; readonly noised: boolean; readonly unit?: string }[];
   readonly rows: readonly Readonly<Record<string, NoisedNumber | string | boolean | null>>[];
   readonly suppressed: readonly unknown[];
 }
@@ -35,9 +35,7 @@ export const consentingSql = (files: readonly string[], usage: string): string =
 /** Builds the SQL that creates the tables which a statement reads. */
 export type TruthTables = (data: DemoData, usage?: string) => string;
 
-export const purchaseTable: TruthTables = ({ raw, consents }, usage = 'analytics') => `
-  CREATE SCHEMA retail;
-  CREATE TABLE retail.purchase AS
+const purchasesSql = ({ raw, consents }: DemoData, usage = 'analytics'): string => `
   SELECT household_id AS subject, transaction_timestamp::DATE AS purchase_day, basket_id AS basket, department,
     product_category AS category, brand::VARCHAR AS brand, quantity, round(sales_value * 100)::BIGINT AS spend,
     CASE WHEN age IS NULL THEN 'unknown' WHEN age = '65+' THEN '65_and_over' ELSE replace(age, '-', '_to_') END AS age_band,
@@ -47,6 +45,12 @@ export const purchaseTable: TruthTables = ({ raw, consents }, usage = 'analytics
   LEFT JOIN '${raw}/products.parquet' USING (product_id)
   LEFT JOIN '${raw}/demographics.parquet' USING (household_id)
   WHERE 'household-' || household_id IN ${consentingSql(Object.values(consents), usage)}`;
+
+export const purchaseTable: TruthTables = (data, usage) =>
+  `CREATE SCHEMA retail; CREATE TABLE retail.purchase AS ${purchasesSql(data, usage)}`;
+/** For a few statements, this is faster than making the table. */
+export const purchaseView: TruthTables = (data, usage) =>
+  `CREATE SCHEMA retail; CREATE VIEW retail.purchase AS ${purchasesSql(data, usage)}`;
 
 /** The pooled rows of the people who have an address and also consent to matching. */
 export const joinedTables: TruthTables = (data, usage = 'analytics') => {
@@ -69,7 +73,7 @@ export const joinedTables: TruthTables = (data, usage = 'analytics') => {
 /** Noise decides which rows pass a final LIMIT or HAVING, so the truth needs all of them. */
 const withAllRows = (sql: string): string => sql.replace(/\s(LIMIT \d+|HAVING [^\n]+ ORDER BY [^\n]+)$/, '');
 
-const cellName = (values: readonly unknown[]): string =>
+export const cellName = (values: readonly unknown[]): string =>
   values.map((value) => String(value).replace(/[ T]00:00:00.*/, '')).join(' / ');
 
 /** Pairs each noised number of each answer with its truth on the tables that `creation` makes. */

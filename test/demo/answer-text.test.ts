@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { answerText, type PrintedAnswer } from './answer-text.ts';
+
+const january = { value: 218_686, low: 176_555, high: 269_874 };
+const february = { value: 150, low: -75, high: 375 };
+const answer: PrintedAnswer = {
+  warnings: ['cedar did not answer.'],
+  statements: [
+    {
+      title: 'Sales',
+      sql: '',
+      columns: [
+        { name: 'month', noised: false },
+        { name: 'sales', noised: true, unit: 'cents' },
+      ],
+      rows: [
+        { month: '2017-01-01', sales: january },
+        { month: '2017-02-01', sales: february },
+        { month: '2017-03-01', sales: null },
+      ],
+      suppressed: [],
+      notes: ['A note.'],
+    },
+  ],
+  tasks: [
+    {
+      name: 'report',
+      purpose: 'answer',
+      vaults: 2,
+      price: '5.5',
+      privacyLoss: { epsilon: '5.11', delta: 1e-6 },
+      provisional: false,
+    },
+  ],
+};
+
+test('an answer is printed once, in dollars, with the truth, its warnings, its notes and its price', () => {
+  const compared = [
+    { ...january, cell: '2017-01-01', column: 'sales', truth: 249_439 },
+    { ...february, cell: '2017-02-01', column: 'sales', truth: 400 },
+  ];
+  expect(answerText(answer, [compared])).toBe(`cedar did not answer.
+
+-- Sales
+month            sales     95 % interval   truth
+2017-01-01      $2,187  $1,765 to $2,699  $2,494
+2017-02-01       $1.50   -$0.80 to $3.80   $4.00  missed
+2017-03-01  suppressed
+- A note.
+
+1 of 2 confidence intervals hold the truth. In the long run, 95 of 100 should.
+The answer cost 5.5 SYM, and at most epsilon 5.11 for a person in all 2 Vaults (task/report).`);
+});

@@ -1,0 +1,70 @@
+/** Prints an answer with the truth beside each number, and cents as dollars. */
+import type { AnsweringTask } from '@scs/client/internal/api.ts';
+import { tableLines, type TextColumn } from '@scs/client/internal/sql/output/text.ts';
+import { figuresOf, formatNumber } from '@scs/client/internal/sql/output/values.ts';
+import { cellName, type ComparedNumber, type SqlAnswer } from './truth.ts';
+
+type Statement = SqlAnswer & { readonly notes: readonly string[] };
+type Task = Pick<AnsweringTask, 'name' | 'purpose' | 'vaults' | 'price' | 'privacyLoss' | 'provisional'>;
+/** The parts of `kubectl symphony sql -o json` that the demo shows. */
+export interface PrintedAnswer {
+  readonly warnings: readonly string[];
+  readonly statements: readonly Statement[];
+  readonly tasks: readonly Task[];
+}
+
+const holds = ({ low, high, truth = 0 }: ComparedNumber): boolean =>
+  (low ?? -Infinity) <= truth && truth <= (high ?? Infinity);
+
+/** Returns the texts of the answer, its interval, the truth, and the mark of a miss. */
+const cellsOf = (number: ComparedNumber, isMoney: boolean): readonly string[] => {
+  const scale = isMoney ? 100 : 1;
+  const { value, low, high, decimals } = figuresOf(String(number.value / scale), {
+    low: (number.low ?? -Infinity) / scale,
+    high: (number.high ?? Infinity) / scale,
+  });
+  const shown = (figure: number | undefined): string => {
+    if (figure === undefined || !Number.isFinite(figure)) return 'none';
+    if (!isMoney) return formatNumber(figure, decimals);
+    return `${figure < 0 ? '-' : ''}$${formatNumber(Math.abs(figure), decimals > 0 ? 2 : 0)}`;
+  };
+  return [
+    shown(value),
+    `${shown(low)} to ${shown(high)}${number.noiseOnly ? ' noise only' : ''}`,
+    shown(number.truth === undefined ? undefined : number.truth / scale),
+    holds(number) ? '' : 'missed',
+  ];
+};
+
+const tableOf = ({ title, columns, rows, notes }: Statement, numbers: readonly ComparedNumber[]): string => {
+  const keys = columns.filter(({ noised }) => !noised);
+  const cells = rows.map((row) => cellName(keys.map(({ name }) => row[name])));
+  const shown = columns.flatMap(({ name, noised, unit }): TextColumn[] => {
+    if (!noised) return [{ cells: [name, ...rows.map((row) => cellName([row[name]]))] }];
+    const texts = cells.map((cell) => {
+      const number = numbers.find((one) => one.cell === cell && one.column === name);
+      return number ? cellsOf(number, unit === 'cents') : ['suppressed'];
+    });
+    return [unit === 'cents' ? name.replace('cents', 'dollars') : name, '95 % interval', 'truth', ''].map(
+      (heading, i) => ({ cells: [heading, ...texts.map((text) => text[i] ?? '')], alignRight: true }),
+    );
+  });
+  return [`-- ${title}`, ...tableLines(shown), ...notes.map((note) => `- ${note}`)].join('\n');
+};
+
+const PURPOSES = { keys: 'Finding the keys', bounds: 'Finding the bounds', answer: 'The answer' } as const;
+
+const costOf = ({ name, purpose, vaults, price, privacyLoss }: Task): string =>
+  `${PURPOSES[purpose]} cost ${price} SYM, and at most epsilon ${privacyLoss?.epsilon} for a person in all ${vaults} Vaults (task/${name}).`;
+
+/** `compared` has the numbers of each statement. */
+export const answerText = (answer: PrintedAnswer, compared: readonly (readonly ComparedNumber[])[]): string => {
+  const all = compared.flat();
+  const summary = [
+    `${all.filter(holds).length} of ${all.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
+    ...answer.tasks.map(costOf),
+    ...(answer.tasks.some(({ provisional }) => provisional) ? ['The answer can still be challenged.'] : []),
+  ];
+  const tables = answer.statements.map((statement, i) => tableOf(statement, compared[i]!));
+  return [...answer.warnings, ...tables, summary.join('\n')].join('\n\n');
+};
