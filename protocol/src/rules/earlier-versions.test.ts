@@ -20,6 +20,8 @@ test.each([
   ['third', 444n, 'e03da35e73105933cefcea48dc64d8dbf8223fc80b28149de119aaf84c631a38'],
   // `fourth-version-log.md` lists its tasks.
   ['fourth', 739n, 'ad2ff499d57c8dc8c997c993ed7ce4f6acb5b6e6cd7774d93daf0d58a2a29ba0'],
+  // `fifth-version-log.md` lists its tasks.
+  ['fifth', 415n, '8a944b2e49cc1a545bd589919d9d22ffbf6d82f495d855cacb242442c337a3a7'],
 ])('X1, X4: what the %s version decided gives the same certified states, byte for byte', (version, count, root) => {
   const text = gunzipSync(readFileSync(join(folder, `${version}-version-log.gz`))).toString('utf8');
   const [first, ...blocks] = text.trimEnd().split('\n');
