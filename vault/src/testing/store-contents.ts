@@ -74,8 +74,12 @@ export const shownBy = async (store: VaultStore): Promise<Record<string, unknown
     };
   const imports = await importReports(store);
   const marks = Object.fromEntries(await marksUnder(store, ''));
-  return JSON.parse(JSON.stringify({ subjects, tasks, imports, marks }, asText)) as Record<string, unknown>;
+  return asJson({ subjects, tasks, imports, marks });
 };
+
+/** Bytes become hex, and large integers and UUIDs become text. */
+export const asJson = (value: object): Record<string, unknown> =>
+  JSON.parse(JSON.stringify(value, asText)) as Record<string, unknown>;
 function asText(this: Record<string, unknown>, key: string, value: unknown): unknown {
   const original = this[key];
   if (original instanceof Uint8Array) return hex(original);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { useChecker, type ListedUse, type UseQuery } from '@scs/protocol/rules';
 import { computing } from '@scs/protocol/testing/compute.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { withPlaces } from '@scs/protocol/testing/many-vaults.ts';
 import { assembled } from '@scs/protocol/testing/modules.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
@@ -17,7 +18,8 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { TaskFollower } from '../tasks/follower.ts';
 import { aGroup, genesisFor, manifestOf, mastersOf, OURS, ROASTERY } from '../testing/a-group.ts';
 import { aFolder, bought, DOMAIN, granted } from '../testing/a-store.ts';
-import { openBackup } from '../testing/format-4.ts';
+import { EMAIL_STORE } from '../testing/format-4.ts';
+import { openBackup } from '../testing/released-stores.ts';
 import { aFilledStore, aStore } from '../testing/store-for-test.ts';
 import { vaultSummary } from './summary.ts';
 import { UseLog } from './use-log.ts';
@@ -179,14 +181,19 @@ test('the follower leaves a trace of what it refuses and of what it reserves', a
   expect(counted.map(({ outcome, count }) => `${count} ${outcome}`)).toEqual(['1 refused', '1 running']);
 });
 
-test("the uses of release 4 appear with their ledger's entries, also if the masters lack them", async () => {
-  const { folder, remove } = await aFolder();
-  onTestFinished(remove);
-  const store = await openBackup(folder);
-  onTestFinished(() => store.close());
-  const charged = await store.database.read((sql) => sql.rows("FROM reservations WHERE state = 'committed'"));
-  const lines = await aLog(store).lines({ outcome: 'unknown', table: DOMAIN });
-  expect(charged).not.toEqual([]);
-  for (const { task, submitter, used } of charged)
-    expect(lines.find(({ uid }) => uid === task)).toMatchObject({ submitter, microRho: String(used), isFinal: false });
-});
+if (LONG_RUN)
+  test("the uses of release 4 appear with their ledger's entries, also if the masters lack them", async () => {
+    const { folder, remove } = await aFolder();
+    onTestFinished(remove);
+    const store = await openBackup(EMAIL_STORE, folder);
+    onTestFinished(() => store.close());
+    const charged = await store.database.read((sql) => sql.rows("FROM reservations WHERE state = 'committed'"));
+    const lines = await aLog(store).lines({ outcome: 'unknown', table: DOMAIN });
+    expect(charged).not.toEqual([]);
+    for (const { task, submitter, used } of charged)
+      expect(lines.find(({ uid }) => uid === task)).toMatchObject({
+        submitter,
+        microRho: String(used),
+        isFinal: false,
+      });
+  });

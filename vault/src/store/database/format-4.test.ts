@@ -9,7 +9,8 @@ import { activate } from '../../activation/activate.ts';
 import type { WebhookBatch } from '../../activation/webhook.ts';
 import { undoImport } from '../../import/delivery/undo.ts';
 import { aFolder, bought, DOMAIN, fill, granted } from '../../testing/a-store.ts';
-import { FORMAT_4, openBackup, openVolume } from '../../testing/format-4.ts';
+import { EMAIL_STORE, FORMAT_4, PHONE_STORE } from '../../testing/format-4.ts';
+import { openBackup, openVolume } from '../../testing/released-stores.ts';
 import { shownBy, snapshotRows } from '../../testing/store-contents.ts';
 import { firstBrokenSequence } from '../journaling/table.ts';
 import { listDocuments, openDocument } from '../subjects/documents.ts';
@@ -62,8 +63,8 @@ const BOB = 'bob@example.net';
 const CEM = 'cem@example.net';
 
 test.each([
-  ['volume', (folder: string) => openVolume('email', folder), 'email/shown.json'],
-  ['backup', openBackup, 'email/shown-restored.json'],
+  ['volume', (folder: string) => openVolume(EMAIL_STORE, folder), 'email/shown.json'],
+  ['backup', (folder: string) => openBackup(EMAIL_STORE, folder), 'email/shown-restored.json'],
 ])('the %s of a Vault of addresses shows all that it showed, and goes on', async (_, open, shown) => {
   const store = await opened(open, shown);
   expect(await recordsOf(store, 'eva@example.net', 'person.phone')).toEqual(
@@ -101,7 +102,7 @@ test('a Vault of phone numbers shows all that it showed, and finds each subject 
     const { consents, history } = subjects['+4407700900123']!;
     Object.assign(subjects['07700 900123']!, { consents, history });
   };
-  const store = await opened((folder) => openVolume('phone', folder), 'phone/shown.json', revoke);
+  const store = await opened((folder) => openVolume(PHONE_STORE, folder), 'phone/shown.json', revoke);
   const goodsOf = (subject: string) => recordsOf(store, subject, 'purchase.commodity');
   expect(await goodsOf('+44 07700 900456')).toEqual(['jam']);
   expect(await goodsOf('07700\u200b900321')).toEqual(['rum']);
