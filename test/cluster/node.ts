@@ -1,5 +1,6 @@
 /** The programs of one node: containerd, the kubelet and kube-proxy. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { tryRun } from '../../scripts/host/run.ts';
 import { until } from './api.ts';
@@ -32,7 +33,10 @@ export const prepareNode = async (node: NodeIdentity, folder: string, pki: strin
   const isUnified = hierarchies[0] === cgroupRoots()[0];
   for (const root of isUnified ? hierarchies.slice(0, 1) : hierarchies)
     mkdirSync(join(root, cgroupOf(folder)), { recursive: true });
-  if (isUnified && cgroupOf(folder) !== '/') delegateControllers(hierarchies[0]!);
+  if (cgroupOf(folder) !== '/') {
+    if (isUnified) delegateControllers(hierarchies[0]!);
+    else weighLikeKubepods(folder);
+  }
   return { node, folder, pki, plugins: pluginFolder(), snapshotter: await snapshotterFor(folder) };
 };
 
@@ -41,6 +45,12 @@ const delegateControllers = (root: string): void => {
   const available = readFileSync(join(root, 'cgroup.controllers'), 'utf8').trim().split(' ');
   for (const controller of ['cpu', 'cpuset', 'memory', 'hugetlb', 'pids'])
     if (available.includes(controller)) writeFileSync(join(root, 'cgroup.subtree_control'), `+${controller}`);
+};
+
+/** With cgroup v1, all of the node's pods together would else get the CPU time of one process. */
+const weighLikeKubepods = (folder: string): void => {
+  const shares = join('/sys/fs/cgroup/cpu', cgroupOf(folder), 'cpu.shares');
+  if (existsSync(shares)) writeFileSync(shares, String(1024 * availableParallelism()));
 };
 
 /** overlayfs where the file system below can carry it, else plain copies. */
