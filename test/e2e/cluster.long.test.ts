@@ -1,15 +1,32 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
 import { until } from '../cluster/api.ts';
-import { type Cluster, down, startProgram, stopProgram, up, userKubeconfig } from '../cluster/cluster.ts';
+import {
+  type Cluster,
+  down,
+  ensureKubectl,
+  kubeconfigPath,
+  startProgram,
+  stopProgram,
+  up,
+  userKubeconfig,
+} from '../cluster/cluster.ts';
+import { dnsAddress } from '../cluster/components.ts';
+import { processOf } from '../cluster/containers.ts';
+import { programStates } from '../cluster/full-cluster.ts';
+import { IN_OWN_NETWORK } from '../cluster/own-network.ts';
+import { runBeside } from '../cluster/sites/namespace.ts';
 import { buildImage, type Image, userId } from '../../images/oci/build-image.ts';
 import { buildNodeImage } from '../cluster/system-images.ts';
 import { type Kubectl, kubectlOf } from '../cluster/kubectl.ts';
 import { importImages } from '../cluster/load.ts';
 import { duckdbParts, moveParts } from '../../images/oci/native-parts.ts';
 import { run } from '../../scripts/host/run.ts';
+import { CLUSTER, SECOND_CLUSTER } from './names.ts';
+import { useOwnCluster } from './own-cluster.ts';
 
 /** Checks on real pods that the embedded cluster provides what our other tests rely on. */
 
@@ -57,13 +74,11 @@ const leavePodInterface = async (): Promise<void> => {
   await run('ip', ['route', 'add', '10.244.1.1', 'dev', 'vethleft']);
 };
 
-beforeAll(async () => {
-  await down();
+useOwnCluster(async () => {
   await leavePodInterface();
-  cluster = await up();
+  cluster = await up({ name: CLUSTER });
   kubectl = await kubectlOf(cluster.kubeconfig);
   await importImages(cluster.folder, [await buildNodeImage()]);
-  await kubectl('delete', 'namespace', namespace, '--ignore-not-found', '--wait');
   await kubectl.apply({
     apiVersion: 'v1',
     kind: 'Namespace',
@@ -73,11 +88,6 @@ beforeAll(async () => {
     timeoutMs: 30_000,
     everyMs: 200,
   });
-});
-
-afterAll(async () => {
-  await kubectl('label', 'node', 'scs-node', `${teeLabel}-`);
-  await kubectl('delete', 'namespace', namespace, '--wait=false');
 });
 
 /** The settings of the Pod Security level `restricted`, plus a read-only root. */
@@ -220,8 +230,8 @@ test('a privileged pod is refused in a restricted namespace', async () => {
 });
 
 test('users are told apart by their certificates', async () => {
-  const alice = await kubectlOf(userKubeconfig('alice', ['submitters']));
-  const mallory = await kubectlOf(userKubeconfig('mallory'));
+  const alice = await kubectlOf(userKubeconfig('alice', ['submitters'], CLUSTER));
+  const mallory = await kubectlOf(userKubeconfig('mallory', [], CLUSTER));
   await kubectl.apply({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'RoleBinding',
@@ -248,8 +258,8 @@ test('pods survive a restart of kubelet and container runtime', async () => {
     }),
   );
   await phase('steady', 'Running');
-  for (const name of ['kubelet', 'containerd']) await stopProgram('default', name);
-  for (const name of ['containerd', 'kubelet']) await startProgram('default', name);
+  for (const name of ['kubelet', 'containerd']) await stopProgram(CLUSTER, name);
+  for (const name of ['containerd', 'kubelet']) await startProgram(CLUSTER, name);
   await kubectl.apply(
     pod('after', { ...restricted, containers: [program('after', "console.log('after')", confined)] }),
   );
@@ -265,4 +275,52 @@ test('pods survive a restart of kubelet and container runtime', async () => {
       'jsonpath={.status.phase} {.status.containerStatuses[0].restartCount}',
     ),
   ).toBe('Running 0');
+});
+
+/** Returns the process of a cluster's DNS pod, which must answer through its Service's address. */
+const workingDns = async (name: string): Promise<number | undefined> => {
+  const kubelet = programStates(name).find((state) => state.program === 'kubelet')!.pid!;
+  const lookUp = `const resolver = new dns.promises.Resolver(); resolver.setServers(['${dnsAddress}']);
+    resolver.resolve4('kubernetes.default.svc.cluster.local').then(([address]) => console.log(address))`;
+  expect(await runBeside(kubelet, process.execPath, '-e', lookUp)).toBe('10.96.0.1\n');
+  const container = await runBeside(
+    kubelet,
+    await ensureKubectl(),
+    `--kubeconfig=${kubeconfigPath(name)}`,
+    'get',
+    'pods',
+    '--namespace=kube-system',
+    '--output=jsonpath={.items[0].status.containerStatuses[0].containerID}',
+  );
+  return processOf(container, name);
+};
+
+// This replaces the file's cluster, so it is the last test.
+test('two clusters start and end beside each other, and neither loses a pod or its network', async ({
+  onTestFinished,
+}) => {
+  onTestFinished(() => down({ name: SECOND_CLUSTER, purge: true }));
+  const first = await workingDns(CLUSTER);
+  expect(first).toBeDefined();
+  const command = [
+    process.execPath,
+    join(import.meta.dirname, '../cluster/cluster.ts'),
+    'up',
+    '--name',
+    SECOND_CLUSTER,
+  ];
+  await run('env', [...IN_OWN_NETWORK, ...command]);
+  const second = await workingDns(SECOND_CLUSTER);
+  expect(second).toBeDefined();
+  expect(await workingDns(CLUSTER)).toBe(first);
+
+  await down({ name: CLUSTER });
+  await up({ name: CLUSTER });
+  expect(await workingDns(SECOND_CLUSTER)).toBe(second);
+
+  // `make clean-cluster` and run.ts also end a cluster from outside of its namespace.
+  const again = await workingDns(CLUSTER);
+  await down({ name: SECOND_CLUSTER, purge: true });
+  expect(existsSync(`/proc/${second}/cwd`)).toBe(false);
+  expect(await workingDns(CLUSTER)).toBe(again);
 });

@@ -5,11 +5,11 @@
  * every task passes `verify` and was paid once, and each master's log replays.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
-import { down } from '../cluster/cluster.ts';
 import type { Image } from '../../images/oci/build-image.ts';
+import { prepareData } from '../demo/data.ts';
 import type { DemoGroup } from '../demo/group.ts';
 import { demoScript, ESCROW, setUp, type DemoScene } from '../demo/scenario.ts';
 import { diagnose, SYSTEM } from '../demo/system.ts';
@@ -19,6 +19,10 @@ import { indexes, MastersUnderTest, REPLAYED, type MasterRow } from './agreement
 import { recover } from './agreement/recover.ts';
 import { handOver, upgradeEnterprises, upgradeMasters } from './agreement/replace-master.ts';
 import { TaskStream } from './agreement/task-stream.ts';
+import { sampleOf } from './installation/sample.ts';
+import { tallyTasks } from './installation/system.ts';
+import { CLUSTER } from './names.ts';
+import { useOwnCluster } from './own-cluster.ts';
 
 const MINUTES = 60_000;
 /** Background tasks, in addition to those that the tests wait for. */
@@ -29,7 +33,7 @@ let masters: MastersUnderTest;
 let stream: TaskStream;
 let upgraded: Image;
 
-beforeAll(async () => {
+const install = async (): Promise<void> => {
   // A replacement takes effect at the end of an epoch, and a task's windows outlast the minute
   // without a chain.
   const genesis = demoScript.files.genesis
@@ -38,7 +42,13 @@ beforeAll(async () => {
     .replace('aggregatorReplace: 60s', 'aggregatorReplace: 280s')
     .replace('maxDelay: 6s', 'maxDelay: 1s');
   const files = { ...demoScript.files, genesis };
-  scene = await setUp('e2e', undefined, { ...demoScript, files });
+  scene = await setUp(CLUSTER, undefined, {
+    ...demoScript,
+    files,
+    clusterName: CLUSTER,
+    prepare: () => prepareData().then(sampleOf),
+    unusedImages: ['scs-reader'],
+  });
   masters = new MastersUnderTest(scene);
   upgraded = await nextImage();
   await scene.cluster.load([upgraded]);
@@ -46,13 +56,13 @@ beforeAll(async () => {
   await symphony('fund', MORE_ESCROW, '--keys', keys('submitter-roastery'), '--chain-url', `${scene.chainUrl}/v1`);
   stream = await TaskStream.start(scene, IN_FLIGHT);
   await stream.answered();
-}, 20 * MINUTES);
-afterAll(async () => {
+};
+useOwnCluster(install, async () => {
   await stream?.stop();
   await masters?.heal();
   scene?.stop();
-  await down({ purge: true });
-}, 5 * MINUTES);
+  if (scene) await tallyTasks(scene);
+});
 
 const asRoastery = (...args: readonly string[]) =>
   scene.group.symphony(

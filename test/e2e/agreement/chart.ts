@@ -1,4 +1,5 @@
 /** The masters' chart, as the scenes upgrade it. */
+import { tally } from '../../../scripts/testing/tally.ts';
 import type { DemoGroup } from '../../demo/group.ts';
 import type { DemoScene } from '../../demo/scenario.ts';
 import { installMasters, until } from '../../demo/system.ts';
@@ -7,8 +8,14 @@ import { installMasters, until } from '../../demo/system.ts';
  * Also reverts changes made outside Helm. The chain's clock is adjustable, so that no test waits
  * for three times the escrow delay.
  */
-export const upgradeChart = ({ kubeconfig, images }: DemoScene, group: DemoGroup, master: string): Promise<void> =>
-  installMasters(kubeconfig, group, { ...images, master }, ['--set', 'devnet.timeTravel=true', '--force-conflicts']);
+export const upgradeChart = ({ kubeconfig, images }: DemoScene, group: DemoGroup, master: string): Promise<void> => {
+  tally('Helm upgrades');
+  return installMasters(kubeconfig, group, { ...images, master }, [
+    '--set',
+    'devnet.timeTravel=true',
+    '--force-conflicts',
+  ]);
+};
 
 /** The port-forward to the chain restarts with the chain's pod. */
 export const untilChainAnswers = async ({ chainUrl }: Pick<DemoScene, 'chainUrl'>): Promise<void> => {

@@ -9,6 +9,7 @@ import { signalContainer } from '../../cluster/containers.ts';
 import { healPods, partitionPods } from '../../cluster/network.ts';
 import type { DemoScene } from '../../demo/scenario.ts';
 import { deletePods, SYSTEM, until, waitForPod } from '../../demo/system.ts';
+import { CLUSTER } from '../names.ts';
 
 export const indexes = [0, 1, 2] as const;
 /** The line that `replay` prints for a log that gives the certified state. */
@@ -87,7 +88,7 @@ export class MastersUnderTest {
     return this.#scene.kubectl('get', 'pod', '-n', SYSTEM, this.podOf(index), '-o', `jsonpath={${path}}`);
   }
   async signal(index: number, signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): Promise<void> {
-    await signalContainer(await this.#field(index, '.status.containerStatuses[0].containerID'), signal);
+    await signalContainer(await this.#field(index, '.status.containerStatuses[0].containerID'), signal, CLUSTER);
   }
   /** Partitions this master from the other two. */
   async cutOff(index: number): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { tally } from '../../../scripts/testing/tally.ts';
 import { publicFile, type DemoGroup } from '../../demo/group.ts';
 import type { DemoScene } from '../../demo/scenario.ts';
 import { enterprises } from '../../demo/data.ts';
@@ -79,5 +80,6 @@ export const upgradeMasters = async (
 };
 /** The end of step 7. */
 export const upgradeEnterprises = async ({ kubeconfig, images }: DemoScene, next: DemoGroup): Promise<void> => {
+  tally('Helm upgrades', enterprises.length);
   for (const enterprise of enterprises) await installEnterprise(kubeconfig, next, images, enterprise);
 };

@@ -41,9 +41,12 @@ export interface CountResult {
 export const TOLERANCE = 5;
 export const AGE_GROUPS = ['under_45', '45_and_over', 'unknown'] as const;
 
-/** `truth` has a count for each cell, in their order. No cell may be suppressed. */
+/**
+ * `truth` has a count for each cell, in their order. No cell may be suppressed. A count whose
+ * interval has no width must be exact.
+ */
 export const expectCounts = ({ cells, halfWidth95 }: CountResult, truth: readonly number[]): void => {
   expect(cells).toHaveLength(truth.length);
   for (const [i, { label, count }] of cells.entries())
-    expect(Math.abs(count! - truth[i]!), `${label}: ${count} for ${truth[i]}`).toBeLessThan(TOLERANCE * halfWidth95);
+    expect(Math.abs(count! - truth[i]!), `${label}: ${count} for ${truth[i]}`).toBeLessThan(TOLERANCE * halfWidth95 || 1);
 };

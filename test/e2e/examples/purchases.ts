@@ -62,6 +62,9 @@ const asks = (question: Question, ...checks: readonly Check[]): Example<DemoData
 });
 const byAge = (truth: readonly Household[]): Household[][] => AGE_GROUPS.map((group) => truth.filter(({ age }) => age === group));
 
+export const trueCountsByAge = async (data: DemoData, question: Question): Promise<number[]> =>
+  byAge(await households(data, question)).map(({ length }) => length);
+
 const count: Check = async ({ result }, truth) => expectCounts(await result(), [truth.length]);
 const countByAge: Check = async ({ result }, truth) => {
   const found = await result();
@@ -102,7 +105,7 @@ const switchedAndStayed: Check = async ({ result }, truth) => {
   }
 };
 
-const coffeeBuyers: Question = { usage: 'marketing', where: `${COFFEE} AND ${LAST_90_DAYS}` };
+export const coffeeBuyers: Question = { usage: 'marketing', where: `${COFFEE} AND ${LAST_90_DAYS}` };
 const hotDrinks = `(${COFFEE} OR ${TEA})`;
 
 export const purchaseExamples: Examples<DemoData> = {

@@ -6,8 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { issue, newAuthority } from '../../cluster/pki/certificates.ts';
 import { userId } from '../../../images/oci/build-image.ts';
 import { buildNodeImage } from '../../cluster/system-images.ts';
-import { loadImages } from '../../cluster/cluster.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
+import type { DemoScene } from '../../demo/scenario.ts';
 
 const NAMESPACE = 'roastery';
 export const authority = newAuthority('e2e-ca');
@@ -67,8 +67,8 @@ export const vaultSecrets = (namespace: string, marksKey: string): readonly obje
   secret('coupons', namespace, { key: activationKey, 'ca.crt': authority.certificate }),
 ];
 
-export const startCoupons = async (kubectl: Kubectl): Promise<void> => {
-  await loadImages([await buildNodeImage()]);
+export const startCoupons = async ({ cluster, kubectl }: DemoScene): Promise<void> => {
+  await cluster.load([await buildNodeImage()]);
   const labels = { app: 'coupons' };
   await kubectl.apply(tlsSecret('coupons-tls', NAMESPACE, `coupons.${NAMESPACE}.svc`), {
     apiVersion: 'v1',

@@ -28,20 +28,22 @@ const draw = (of: string): string => `(('0x' || substr(md5(${of}), 1, 8))::BIGIN
 const DECISIONS = `SELECT subject, usage, named, CASE WHEN named THEN 99 ELSE ${draw("'c/' || subject || '/' || usage")} END AS draw
   FROM people, (SELECT unnest(['personal', 'marketing', 'analytics', 'training']) AS usage)`;
 
-export const makePeople = async (): Promise<People> => {
-  const folder = join(dataFolder(), 'receipts');
+const folder = join(dataFolder(), 'receipts');
+const at = (name: string, what: string): string => join(folder, `${name}-${what}.parquet`);
+const of = <T>(make: (name: Enterprise) => T): Readonly<Record<Enterprise, T>> => ({
+  alder: make('alder'),
+  birch: make('birch'),
+  cedar: make('cedar'),
+});
+/** The files that `writePeople` writes. */
+export const people: People = {
+  records: of((name) => at(name, 'records')),
+  consents: of((name) => at(name, 'consents')),
+  named: of((name) => ({ records: at(name, 'named-records'), consents: at(name, 'named-consents') })),
+};
+
+export const writePeople = async (): Promise<void> => {
   mkdirSync(folder, { recursive: true });
-  const at = (name: string, what: string): string => join(folder, `${name}-${what}.parquet`);
-  const of = <T>(make: (name: Enterprise) => T): Readonly<Record<Enterprise, T>> => ({
-    alder: make('alder'),
-    birch: make('birch'),
-    cedar: make('cedar'),
-  });
-  const data: People = {
-    records: of((name) => at(name, 'records')),
-    consents: of((name) => at(name, 'consents')),
-    named: of((name) => ({ records: at(name, 'named-records'), consents: at(name, 'named-consents') })),
-  };
   await withDuckDb(async (db) => {
     for (const name of enterprises) {
       await db.run(`CREATE OR REPLACE TABLE people AS
@@ -60,8 +62,8 @@ export const makePeople = async (): Promise<People> => {
         SELECT subject, usage, 'granted' AS state, TIMESTAMPTZ '2026-09-01 00:00:00Z' AS time, named FROM (${DECISIONS}) WHERE draw >= 12
         UNION ALL SELECT subject, usage, 'revoked', TIMESTAMPTZ '2026-09-02 00:00:00Z', named FROM (${DECISIONS}) WHERE draw BETWEEN 12 AND 19`);
       for (const [table, all, named] of [
-        ['receipts', data.records[name], data.named[name].records],
-        ['consents', data.consents[name], data.named[name].consents],
+        ['receipts', people.records[name], people.named[name].records],
+        ['consents', people.consents[name], people.named[name].consents],
       ] as const) {
         await db.run(`COPY (SELECT * EXCLUDE (named) FROM ${table} ORDER BY ALL) TO '${all}' (FORMAT parquet)`);
         await db.run(
@@ -70,7 +72,6 @@ export const makePeople = async (): Promise<People> => {
       }
     }
   });
-  return data;
 };
 
 const consenting = (files: readonly string[], usage: string): string =>

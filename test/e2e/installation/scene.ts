@@ -1,6 +1,8 @@
-/** A scene is a few tests that run in their order on the shared installation. */
+/**
+ * A scenario is a few tests that run in their order on their file's installation. It brings about
+ * what it needs and fixes what it breaks. So it also runs alone (`-t`), and after another has failed.
+ */
 import { beforeEach, describe } from 'vitest';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { diagnose } from '../../demo/system.ts';
 import { system } from './system.ts';
 
@@ -16,9 +18,6 @@ export const scene =
       });
       tests();
     });
-
-/** The scene runs only in `make test-long`, because other tests find its faults more cheaply. */
-export const long = (one: Scene): Scene[] => (LONG_RUN ? [one] : []);
 
 /**
  * Runs scenes at the same time, so that they share their waits. They can't use `expect.poll` or

@@ -1,6 +1,6 @@
 /**
- * The group that all scenes share. It is the demo's, with the club, and its Vaults also hold
- * receipts, serve their subjects, activate audiences and run submitters' own programs.
+ * The groups that the scenarios run on. They are the demo's, but their Vaults also hold receipts,
+ * serve their subjects, activate audiences and run submitters' own programs.
  */
 import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -11,44 +11,55 @@ import { Issuer, ISSUER, AUDIENCE } from '@scs/vault/testing/a-rights.ts';
 import { withClub } from '../../demo/campaign-lift.ts';
 import { prepareData, type DemoData, type Enterprise } from '../../demo/data.ts';
 import { dataFolder, repository } from '../../demo/folders.ts';
-import { demoFiles, type DemoGroup } from '../../demo/group.ts';
+import { demoFiles, withEnterprises, type DemoGroup } from '../../demo/group.ts';
 import type { SceneScript } from '../../demo/scenario.ts';
 import { importFile, loadRecords, vaultManifest } from '../../demo/system.ts';
+import { CLUSTER } from '../names.ts';
 import { COUPONS_URL, vaultSecrets } from './coupons.ts';
-import { makePeople, RECEIPTS, type People } from './people.ts';
-
-export interface Records extends DemoData {
-  readonly people: People;
-}
+import { people, RECEIPTS, writePeople } from './people.ts';
+import { sampleOf } from './sample.ts';
 
 /** The recipes get so much budget that an error would stand out from their noise. */
 export const MAX_EPSILON = 8;
+/** At this epsilon, a Vault's noise on a count is other than zero once in 200 million times. */
+export const EXACT_EPSILON = 20;
 /** Each Vault's budget for training covers so many tasks of epsilon 1. */
 export const TRAINING_TASKS = 3;
 /** The key that the Vaults share to detect duplicate receipts. */
 const MARKS_KEY = 'known-to-the-tests-alone';
-const AMPLE_MICRO_RHO = 300_000_000;
 
-/** Only the budget for training can run out, and none comes back by itself. */
-const genesis = (): string => {
+interface Limits {
+  readonly maxEpsilonPerTask: number;
+  /** A person's limit for each usage but training. */
+  readonly microRho: number;
+  readonly trainingMicroRho: number;
+}
+
+/** No budget comes back by itself. */
+const genesis = ({ maxEpsilonPerTask, microRho, trainingMicroRho }: Limits): string => {
   const demo = parse(demoFiles.genesis) as { policy: Record<string, object> };
   const { privacy, windows, settlement } = demo.policy;
   Object.assign(demo.policy, {
     privacy: {
       ...privacy,
-      maxEpsilonPerTask: MAX_EPSILON,
+      maxEpsilonPerTask,
       subjectLimitMicroRho: {
-        personal: AMPLE_MICRO_RHO,
-        marketing: AMPLE_MICRO_RHO,
-        analytics: AMPLE_MICRO_RHO,
-        // Epsilon 1 costs 500,000 micro-rho, and each Vault has a third of the limit.
-        training: TRAINING_TASKS * 500_000 * 3,
+        personal: microRho,
+        marketing: microRho,
+        analytics: microRho,
+        training: trainingMicroRho,
       },
       actorShareBasisPoints: 10_000,
       replenishEpochs: 10_000,
     },
     // No scene waits for one of these windows to pass, but many tasks stand in line at once.
-    windows: { ...windows, answer: '300s', execution: '300s', verification: '300s', aggregatorReplace: '280s' },
+    windows: {
+      ...windows,
+      answer: '300s',
+      execution: '300s',
+      verification: '300s',
+      aggregatorReplace: '280s',
+    },
     settlement: { ...settlement, maxDelay: '2s' },
     // A scene that needs the next epoch has the masters close this one.
     epoch: { length: '2h' },
@@ -84,9 +95,9 @@ const ownSettings: Readonly<Record<Enterprise, object>> = {
   cedar: { quotas: [{ usage: 'personal', openTasks: 0 }] },
 };
 
-const manifest = (group: DemoGroup, enterprise: Enterprise): string => {
+const manifest = (group: DemoGroup, enterprise: Enterprise, readers: readonly Enterprise[]): string => {
   const demo = parse(vaultManifest(group, enterprise)) as { spec: { domains: object[] } };
-  const reads = READERS.some((name) => name === enterprise);
+  const reads = readers.includes(enterprise);
   const receipts = {
     name: RECEIPTS,
     usages: ['personal', 'marketing', 'analytics', 'training'],
@@ -109,15 +120,44 @@ const manifest = (group: DemoGroup, enterprise: Enterprise): string => {
   return objects.map((object) => JSON.stringify(object)).join('\n---\n');
 };
 
-export const script: SceneScript<Records> = {
+/**
+ * Only the budget for training can run out. Epsilon 1 costs 500,000 micro-rho, and each Vault has a
+ * third of the limit.
+ */
+const FULL_LIMITS: Limits = {
+  maxEpsilonPerTask: MAX_EPSILON,
+  microRho: 300_000_000,
+  trainingMicroRho: TRAINING_TASKS * 500_000 * 3,
+};
+/** These pay for sixteen exact answers of each usage. */
+const EXACT_LIMITS: Limits = { maxEpsilonPerTask: EXACT_EPSILON, microRho: 10e9, trainingMicroRho: 10e9 };
+
+/** All of the demo's records, the receipts of 9,000 people, and the club. */
+export const fullScript: SceneScript<DemoData> = {
+  clusterName: CLUSTER,
   records: 'records: The Complete Journey, and made-up receipts of 9,000 people',
-  prepare: async () => ({ ...(await prepareData()), people: await makePeople() }),
-  files: withClub({ genesis: genesis(), catalogue: catalogue() }),
+  prepare: () => writePeople().then(prepareData),
+  files: withClub({ genesis: genesis(FULL_LIMITS), catalogue: catalogue() }),
   enterpriseValues: ['--set', 'subjectRights.enabled=true,slices.warm.most=1'],
-  manifest,
+  manifest: (group, enterprise) => manifest(group, enterprise, READERS),
   load: async (kubectl, enterprise, data) => {
     await loadRecords(kubectl, enterprise, data);
-    await importFile(kubectl, enterprise, data.people.records[enterprise], ['--domain', RECEIPTS]);
-    await importFile(kubectl, enterprise, data.people.consents[enterprise], ['--consents']);
+    await importFile(kubectl, enterprise, people.records[enterprise], ['--domain', RECEIPTS]);
+    await importFile(kubectl, enterprise, people.consents[enterprise], ['--consents']);
   },
+};
+
+/** Few records and few pods: alder alone reads receipts and hosts aggregators. */
+export const smallScript: SceneScript<DemoData> = {
+  ...fullScript,
+  records: 'records: a fifth of the households of The Complete Journey',
+  prepare: () => prepareData().then(sampleOf),
+  files: {
+    genesis: withEnterprises(genesis(EXACT_LIMITS), (all) =>
+      all.map((one) => ({ ...one, contributesCompute: one.namespace === 'alder' })),
+    ),
+    catalogue: fullScript.files.catalogue,
+  },
+  manifest: (group, enterprise) => manifest(group, enterprise, ['alder']),
+  load: loadRecords,
 };

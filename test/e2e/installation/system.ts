@@ -1,12 +1,15 @@
-/** The one installation that all scenes share, and the ways in which they change it. */
+/** The installation that the scenarios of one file share, and the ways in which they change it. */
 import { dirname } from 'node:path';
 import { expect } from 'vitest';
-import { ensureKubectl, down } from '../../cluster/cluster.ts';
-import { enterprises, type Enterprise } from '../../demo/data.ts';
-import { setUp, type DemoScene } from '../../demo/scenario.ts';
+import type { Task } from '@scs/protocol/resources';
+import { tally } from '../../../scripts/testing/tally.ts';
+import { ensureKubectl } from '../../cluster/cluster.ts';
+import { enterprises, type DemoData, type Enterprise } from '../../demo/data.ts';
+import { setUp, type DemoScene, type SceneScript } from '../../demo/scenario.ts';
 import { installEnterprise, type Images } from '../../demo/system.ts';
+import { CLUSTER } from '../names.ts';
+import { useOwnCluster } from '../own-cluster.ts';
 import { startCoupons } from './coupons.ts';
-import { script, type Records } from './script.ts';
 
 /** How long a scene waits for anything, on the slowest machine. */
 export const PATIENCE_MS = 10 * 60_000;
@@ -14,16 +17,31 @@ export const PATIENCE_MS = 10 * 60_000;
 export const MORE_ESCROW = '2000';
 
 /** It is set before the first test of any scene. */
-export let system: DemoScene<Records>;
+export let system: DemoScene;
+let installedValues: readonly string[];
 
-export const install = async (): Promise<void> => {
-  system = await setUp('e2e', undefined, script);
-  await Promise.all([startCoupons(system.kubectl), onChain('submitter-roastery', 'fund', MORE_ESCROW)]);
+/** A training runs no pod itself. Each of its rounds is a Task that does. */
+const ranOnPods = ({ status }: Task): boolean =>
+  !status?.training?.rounds?.length && (status?.history ?? []).some(({ state }) => state === 'dispatched');
+
+export const tallyTasks = async ({ kubectl }: Pick<DemoScene, 'kubectl'>): Promise<void> => {
+  const { items } = JSON.parse(await kubectl('get', 'tasks', '-A', '-o', 'json')) as { items: Task[] };
+  tally('Tasks on pods', items.filter(ranOnPods).length);
 };
-export const takeDown = async (): Promise<void> => {
-  system?.stop();
-  await down({ purge: true });
-};
+
+/** Installs the system before the file's first test, and removes it after the last. */
+export const useSystem = (script: SceneScript<DemoData>): void =>
+  useOwnCluster(
+    async () => {
+      installedValues = script.enterpriseValues;
+      system = await setUp(CLUSTER, undefined, script);
+      await Promise.all([startCoupons(system), onChain('submitter-roastery', 'fund', MORE_ESCROW)]);
+    },
+    async () => {
+      system?.stop();
+      if (system) await tallyTasks(system);
+    },
+  );
 
 /** Runs one of the plugin's commands for money, and returns what it printed. */
 export const onChain = (identity: string, ...args: readonly string[]): Promise<string> =>
@@ -73,7 +91,8 @@ export const configure = async (wanted: Configuration, which: readonly Enterpris
   const upgrade = async (enterprise: Enterprise): Promise<void> => {
     if ((configured.get(enterprise) ?? AS_INSTALLED) === JSON.stringify(wanted)) return;
     configured.set(enterprise, 'unknown');
-    const values = [...script.enterpriseValues, ...(wanted.values ?? [])];
+    const values = [...installedValues, ...(wanted.values ?? [])];
+    tally('Helm upgrades');
     await installEnterprise(kubeconfig, group, { ...images, ...wanted.images }, enterprise, values);
     await kubectl('rollout', 'status', '-n', enterprise, 'deployment/scs-agent', '--timeout=300s');
     configured.set(enterprise, JSON.stringify(wanted));

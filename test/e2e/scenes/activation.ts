@@ -4,7 +4,7 @@ import { enterprises } from '../../demo/data.ts';
 import { example } from '../../demo/scenario.ts';
 import { until } from '../../demo/system.ts';
 import { activatedFor, activationKey, activations } from '../installation/coupons.ts';
-import { NAMED, trueAudience } from '../installation/people.ts';
+import { NAMED, people, trueAudience } from '../installation/people.ts';
 import { scene } from '../installation/scene.ts';
 import { revoke, usesOf } from '../installation/subjects.ts';
 import { inVault, PATIENCE_MS, system } from '../installation/system.ts';
@@ -22,7 +22,7 @@ export const activation = scene('T1: a coupon for recent Luckin customers', () =
   });
 
   test('C2: activated is who consents by then, each once, signed', async () => {
-    const wanted = await trueAudience(system.data.people, 'alder');
+    const wanted = await trueAudience(people, 'alder');
     expect(wanted).toContain(NAMED.alder);
     await revoke('alder', NAMED.alder, 'marketing');
     const activate = () => inVault('alder', 'activate', '--task', uid, '--message', 'A coupon for coffee');

@@ -39,10 +39,8 @@ const openEpoch = async (): Promise<number | undefined> => {
 
 export const budget = scene('B2: a budget ends, and comes back at the end of an epoch', () => {
   test('B4: the dry run counts what is left, before and after', async () => {
-    // The examples of a training and of lookalikes have spent some, unless this scene runs alone.
-    const left = await allowed();
-    expect(left).toBeOneOf([TRAINING_TASKS - 2, TRAINING_TASKS - 1, TRAINING_TASKS]);
-    await Promise.all(Array.from({ length: left }, (_, i) => answered(`train-${i}`, manifest())));
+    expect(await allowed()).toBe(TRAINING_TASKS);
+    await Promise.all(Array.from({ length: TRAINING_TASKS }, (_, i) => answered(`train-${i}`, manifest())));
     await untilAllowed(0);
   });
 

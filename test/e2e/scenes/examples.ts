@@ -1,27 +1,27 @@
 /** Runs the Task manifests of examples/ at once, so that they also queue for pods. */
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import type { TaskState } from '@scs/protocol/resources';
-import type { Enterprise } from '../../demo/data.ts';
+import type { DemoData, Enterprise } from '../../demo/data.ts';
 import { repository } from '../../demo/folders.ts';
-import { followTo } from '../../demo/scenario.ts';
+import { example, followTo, type TaskManifest } from '../../demo/scenario.ts';
 import type { Examples, ExampleRun } from '../examples/example.ts';
 import { purchaseExamples } from '../examples/purchases.ts';
 import { receiptExamples } from '../examples/receipts.ts';
 import { activatedFor } from '../installation/coupons.ts';
+import { exact } from '../installation/exact.ts';
 import { scene } from '../installation/scene.ts';
-import type { Records } from '../installation/script.ts';
 import { asOperator, PATIENCE_MS, system } from '../installation/system.ts';
 
-const all: Examples<Records> = { ...purchaseExamples, ...receiptExamples };
+const all: Examples<DemoData> = { ...purchaseExamples, ...receiptExamples };
 
 const copyOf = (file = ''): string => join(system.group.folder, 'examples', file);
 const nameOf = (file: string): string =>
   (parse(readFileSync(join(repository, 'examples', file), 'utf8')) as { metadata: { name: string } }).metadata.name;
 
-const runOf = (file: string): ExampleRun<Records> => ({
+const runOf = (file: string): ExampleRun<DemoData> => ({
   scene: system,
   folder: dirname(copyOf(file)),
   symphony: async (...args) => {
@@ -58,25 +58,36 @@ const activate = async (uid: string, enterprise: Enterprise): Promise<readonly s
   return (await activatedFor(system.kubectl, uid)).slice(before).toSorted();
 };
 
-export const examples = scene('T1: each example completes, verifies and is near the truth', () => {
-  beforeAll(() => cpSync(join(repository, 'examples'), copyOf(), { recursive: true }));
+/** Declares a test for each of the files. `change` rewrites the copy of its manifest. */
+const testEach = (files: readonly string[], change?: (manifest: TaskManifest) => TaskManifest): void => {
+  beforeAll(() => {
+    cpSync(join(repository, 'examples'), copyOf(), { recursive: true });
+    if (change) for (const file of files) writeFileSync(copyOf(file), stringify(change(example(file))));
+  });
 
   // The examples that wait for another begin first, and submit that one too.
-  const waitingFirst = Object.entries(all).toSorted(([, a], [, b]) => Number(!a.after) - Number(!b.after));
-  for (const [file, { check }] of waitingFirst)
+  for (const file of files.toSorted((a, b) => Number(!all[a]!.after) - Number(!all[b]!.after)))
     test(file, { concurrent: true }, async () => {
       await submitted(file);
       const task = await reach(file, 'completed');
       const run = runOf(file);
       const name = `task/${task.metadata.name}`;
       expect(await run.symphony('verify', name, '--chain-url', `${system.chainUrl}/v1`)).not.toMatch(/FAIL/);
-      await check({
+      await all[file]!.check({
         ...run,
         task,
         result: async <T>() => JSON.parse(await run.symphony('result', name, '-o', 'json')) as T,
         activate: (enterprise) => activate(task.metadata.uid!, enterprise),
       });
     });
+};
+
+export const computeAndTrain = scene('T1: a computation and a training complete, verify and are near the truth', () =>
+  testEach(['propensity/train.yaml', 'compute/own-program.yaml', 'compute/lapsed-regulars.yaml'], exact),
+);
+
+export const examples = scene('T1: each example completes, verifies and is near the truth', () => {
+  testEach(Object.keys(all));
 
   test('the Vault lists the audience of a model', async () => {
     const uid = system.tasks.get('roastery', 'likely-redeemers')?.metadata.uid;

@@ -7,7 +7,6 @@ import { copyFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { usages } from '@scs/protocol/governance';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { PlainFit } from '@scs/client';
 import { enterprises } from '../../demo/data.ts';
 import { decide } from '../../demo/joining.ts';
@@ -44,10 +43,9 @@ export const hospitals = scene('three hospitals', () => {
     await closeVaults('hospital', enterprises);
   });
 
-  if (LONG_RUN)
-    test('a trial answers the report', async () => {
-      expect(await run('try')).toMatch(/^I10 [^]*A group would take 95% of your budget/m);
-    });
+  test('a trial answers the report', async () => {
+    expect(await run('try')).toMatch(/^I10 [^]*A group would take 95% of your budget/m);
+  });
 
   test('G5, C5: the masters vote for the limits and the tables, and each hospital imports its files', async () => {
     expect(blocks).toHaveLength(STEPS.length);

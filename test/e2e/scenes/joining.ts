@@ -2,6 +2,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { asNewcomer, joinByVote, leaveInOrder, releasedBy, type JoiningScene } from '../../demo/joining.ts';
 import { NEWCOMER } from '../../demo/system.ts';
+import { people } from '../installation/people.ts';
 import { scene } from '../installation/scene.ts';
 import { configure, system } from '../installation/system.ts';
 import { coffees } from '../installation/tasks.ts';
@@ -33,5 +34,5 @@ export const joining = scene('joining', () => {
   beforeAll(() => configure({}));
 
   test('N3: a fourth retailer is voted in while a task runs, serves, is paid, and leaves', () =>
-    expectJoiningAndLeaving({ ...system, data: system.data.people }));
+    expectJoiningAndLeaving({ ...system, data: people }));
 });

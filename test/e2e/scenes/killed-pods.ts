@@ -1,6 +1,5 @@
 import { beforeAll, test } from 'vitest';
 import type { TaskState } from '@scs/protocol/resources';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { CLUB, until } from '../../demo/system.ts';
 import { COLD, followTo, mastersReady, slicePods } from '../../demo/scenario.ts';
 import { untilChainAnswers } from '../agreement/chart.ts';
@@ -15,15 +14,13 @@ const KILLS: Readonly<Record<string, Readonly<Record<string, TaskState>>>> = {
     'aggregator in any': 'dispatched',
     'scs-devnet in scs': 'awaiting_settlement',
   },
-  ...(LONG_RUN && {
-    'kill-enterprises': { 'vault-shoppers in birch': 'dispatched', 'scs-agent in cedar': 'dispatched' },
-    'kill-early': {
-      'scs-master-1 in scs': 'accepted',
-      'vault-shoppers in alder': 'resolving',
-    },
-    'kill-late': { 'scs-master-2 in scs': 'awaiting_settlement' },
-    'kill-system': { 'scs-master-0 in scs': 'dispatched', 'scs-devnet in scs': 'dispatched' },
-  }),
+  'kill-enterprises': { 'vault-shoppers in birch': 'dispatched', 'scs-agent in cedar': 'dispatched' },
+  'kill-early': {
+    'scs-master-1 in scs': 'accepted',
+    'vault-shoppers in alder': 'resolving',
+  },
+  'kill-late': { 'scs-master-2 in scs': 'awaiting_settlement' },
+  'kill-system': { 'scs-master-0 in scs': 'dispatched', 'scs-devnet in scs': 'dispatched' },
 };
 
 const podOf = async (what: string, task: string): Promise<{ namespace: string; name: string } | undefined> => {

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
+import { enterprises } from '../../demo/data.ts';
 import { campaign, followToEnd } from '../../demo/scenario.ts';
 import { until } from '../../demo/system.ts';
+import { coffeeBuyers, trueCountsByAge } from '../examples/purchases.ts';
+import { countsOf, exact } from '../installation/exact.ts';
 import { scene } from '../installation/scene.ts';
 import { PATIENCE_MS, system } from '../installation/system.ts';
 import { ask } from '../installation/tasks.ts';
@@ -19,11 +22,15 @@ export const mainJob = scene('one query across three Vaults', () => {
   let done: Task;
 
   test('T2: it goes through every state to completed, settled on chain', async () => {
-    await ask(TASK, campaign());
+    await ask(TASK, exact(campaign()));
     done = await followToEnd(system, TASK, PATIENCE_MS);
     expect(done.status?.message).toBeUndefined();
     expect(done.status?.history?.map(({ state }) => state)).toEqual(FORWARD);
     expect(done.status?.settlement?.transaction).toMatch(/^0x[0-9a-f]{64}$/);
+  });
+
+  test('its counts are those of the files', async () => {
+    expect(await countsOf(TASK)).toEqual(await trueCountsByAge(system.data, coffeeBuyers));
   });
 
   test('kubectl wait, describe and get show it', async () => {
@@ -35,6 +42,15 @@ export const mainJob = scene('one query across three Vaults', () => {
       'a finalized settlement',
       PATIENCE_MS,
       async () => (await kubectl('get', 'settlements')).includes('finalized') || undefined,
+    );
+  });
+
+  test('kubectl get shows the Vaults as ready, and the members', async () => {
+    const vaults = await system.kubectl('get', 'vaults', '-A', '--no-headers');
+    expect(vaults.match(/^\w+(?= +shoppers .*\bReady\b)/gm)).toEqual(enterprises);
+    const actors = await system.kubectl('get', 'actors', '-o', 'jsonpath={.items[*].spec.address}');
+    expect(actors.split(' ')).toEqual(
+      expect.arrayContaining(system.group.genesis.actors.map(({ address }) => address)),
     );
   });
 

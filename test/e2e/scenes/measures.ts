@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { asRoastery } from '../../demo/report.ts';
 import { example } from '../../demo/scenario.ts';
-import { trueSpending } from '../installation/people.ts';
+import { people, trueSpending } from '../installation/people.ts';
 import { scene } from '../installation/scene.ts';
 import { system } from '../installation/system.ts';
 import { answered } from '../installation/tasks.ts';
@@ -30,7 +30,7 @@ export const measures = scene('S8, B7: measures', () => {
         measures: { measure: string; value: string; from?: string; to?: string; below?: string }[];
       }[];
     };
-    const truth = await trueSpending(system.data.people, CLIP);
+    const truth = await trueSpending(people, CLIP);
     expect(result.cells.map(({ label }) => label)).toEqual(truth.map(({ label }) => label));
     // With five half widths, noise fails this in fewer than one of a billion runs. The median lies
     // far from the ends of its grid step.

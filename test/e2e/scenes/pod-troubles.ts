@@ -1,7 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { startProgram, stopProgram } from '../../cluster/cluster.ts';
 import { kubectlOf } from '../../cluster/kubectl.ts';
 import { enterprises } from '../../demo/data.ts';
@@ -10,6 +9,7 @@ import { TEE_LABEL, until } from '../../demo/system.ts';
 import { scene } from '../installation/scene.ts';
 import { configure, PATIENCE_MS, system } from '../installation/system.ts';
 import { ask, sliceSays, small, wholeResultOf } from '../installation/tasks.ts';
+import { CLUSTER } from '../names.ts';
 
 const podsOf = async (task: string): Promise<ObservedPod[]> =>
   (await slicePods(system)).filter(({ name }) => name.startsWith(task));
@@ -48,14 +48,13 @@ export const podTroubles = scene('what goes wrong with pods and nodes is said, a
     await wholeResultOf('no-tee');
   });
 
-  if (LONG_RUN)
-    test('a node goes away and comes back', async () => {
-      await ask('node-away', small());
-      await untilPods('node-away', 1);
-      for (const program of ['kubelet', 'containerd']) await stopProgram('default', program);
-      for (const program of ['containerd', 'kubelet']) await startProgram('default', program);
-      await wholeResultOf('node-away');
-    });
+  test('a node goes away and comes back', async () => {
+    await ask('node-away', small());
+    await untilPods('node-away', 1);
+    for (const program of ['kubelet', 'containerd']) await stopProgram(CLUSTER, program);
+    for (const program of ['containerd', 'kubelet']) await startProgram(CLUSTER, program);
+    await wholeResultOf('node-away');
+  });
 
   // Without a TEE node no enclave spends budget, so the last scene shows that it was not charged.
   test('T4: a deleted task is cancelled, and its slices go', async ({ onTestFinished }) => {

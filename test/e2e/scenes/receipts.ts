@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import { pdfOf, pictureOf } from '@scs/executor/testing/receipt-pictures.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { Receipt, ReceiptList } from '@scs/vault/internal/rights/receipts-api.ts';
+import { tally } from '../../../scripts/testing/tally.ts';
+import { decide } from '../../demo/joining.ts';
 import { example } from '../../demo/scenario.ts';
 import { until } from '../../demo/system.ts';
 import { activatedFor, requestFromCluster } from '../installation/coupons.ts';
@@ -24,8 +26,21 @@ const personAt = async (name: string, subject: string) => {
       ...(body !== undefined && { body: Buffer.from(body).toString('base64'), encoding: 'base64' }),
     });
     expect(status, text).toBe(200);
+    // An upload starts a parse task, which has no Task resource to be counted by.
+    if (method === 'POST') tally('Tasks on pods');
     return JSON.parse(text);
   };
+};
+
+/** Waits until the Vault can read what the person uploads. */
+const uploaderAt = async (name: string, subject: string) => {
+  const { kubectl } = system;
+  const asks = await personAt(name, subject);
+  await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=create', '--timeout=60s');
+  await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=condition=Ready', '--timeout=180s');
+  await until(`the subjects' service of ${name}`, PATIENCE_MS, () => asks('GET', 'receipts').catch(() => undefined));
+  await asks('PUT', 'consents/personal', '{"state":"granted"}');
+  return asks;
 };
 
 const expectReceiptsRead = async (): Promise<void> => {
@@ -40,11 +55,7 @@ const expectReceiptsRead = async (): Promise<void> => {
   ] as const;
 
   const handIn = async (name: string, font: number): Promise<Receipt['reward']> => {
-    const asks = await personAt(name, 'dora');
-    await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=create', '--timeout=60s');
-    await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=condition=Ready', '--timeout=180s');
-    await until(`the subjects' service of ${name}`, PATIENCE_MS, () => asks('GET', 'receipts').catch(() => undefined));
-    await asks('PUT', 'consents/personal', '{"state":"granted"}');
+    const asks = await uploaderAt(name, 'dora');
     const { document, fields } = Receipt.parse(
       await asks('POST', 'receipts?name=coffee.pdf', pdfOf([rows], font).toString()),
     );
@@ -111,4 +122,46 @@ const expectCouponFromPhoto = async (): Promise<void> => {
 export const receipts = scene('receipts', () => {
   test('T1, K4: readers read what people upload, and a receipt scores at each enterprise', () => expectReceiptsRead());
   test('T1: the photo of a Luckin receipt brings its person a coupon', () => expectCouponFromPhoto());
+});
+
+export const oneReceipt = scene('T1, K4: a parse task', () => {
+  let asks: Awaited<ReturnType<typeof uploaderAt>>;
+  const untilReward = (state: Receipt['reward']['state']): Promise<Receipt> =>
+    until(
+      `the receipt to have ${state}`,
+      PATIENCE_MS,
+      async () => {
+        const [receipt] = ReceiptList.parse(await asks('GET', 'receipts')).receipts;
+        return receipt?.reward.state === state ? receipt : undefined;
+      },
+      undefined,
+      2_000,
+    );
+
+  test('the reader reads a photo, and the masters verify its evidence', async () => {
+    const date = new Date().toISOString().slice(0, 10);
+    const photo = await pictureOf(
+      [['Juniper Coffee'], [`${date} 09:12`], ['Americano', '5.00'], ['TOTAL', '5.00']],
+      1,
+      true,
+    );
+    asks = await uploaderAt('alder', 'dora');
+    const { document, fields } = Receipt.parse(await asks('POST', 'receipts?name=photo.jpg', photo));
+    expect([fields.date?.value, fields.total?.value]).toEqual([date, 500]);
+    const items = fields.items.map(({ confidence: _confidence, ...item }) => item);
+    expect(items).toEqual([{ name: 'Americano', quantity: 1, cents: 500 }]);
+    await asks(
+      'PUT',
+      `receipts/${document}`,
+      JSON.stringify({ date, total: 500, items, account: testKey('dora').address }),
+    );
+    expect((await untilReward('scored')).task.height).toBeDefined();
+    for (const pod of ['reader-shoppers-0', 'vault-shoppers-0'])
+      expect(await system.kubectl('logs', '-n', 'alder', pod, '--all-containers')).not.toMatch(/americano|dora/i);
+  });
+
+  test('the end of the epoch fixes its reward', async () => {
+    await decide(system, 'rewards-now', 'The reward need not wait.', '--close-epoch');
+    expect((await untilReward('earned')).reward.amount).toMatch(/^\d+$/);
+  });
 });

@@ -6,7 +6,7 @@ import { system } from '../installation/system.ts';
 
 const SUBJECT = /household-\d|"(ann|bea|cem|(alder|birch|cedar)-\d+)"/;
 
-/** A pod's log goes with the pod, so this runs before pods are killed, and at the end. */
+/** A pod's log goes with the pod, so a file may run this more than once. */
 export const secrecy = scene('secrecy', () => {
   test('no subject is in a log, a status, an event or what the submitter has', async () => {
     const { kubectl } = system;

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { ESCROW, followToEnd } from '../../demo/scenario.ts';
 import { indexes, MastersUnderTest, REPLAYED } from '../agreement/masters.ts';
 import { scene } from '../installation/scene.ts';
@@ -36,8 +35,7 @@ export const settlement = scene('settlement', () => {
     expect(escrow).toBe(formatSym(parseSym(ESCROW) + parseSym(MORE_ESCROW) - paid));
   });
 
-  // Master 1 has lied for a while.
-  for (const master of LONG_RUN ? indexes : [1])
+  for (const master of indexes)
     test(`X1: the log of master ${master} gives the certified state again`, async () => {
       expect(await new MastersUnderTest(system).replayed(master)).toMatch(REPLAYED);
     });

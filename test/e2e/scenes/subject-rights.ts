@@ -4,7 +4,7 @@ import { signed } from '@scs/vault/testing/a-rights.ts';
 import type { Enterprise } from '../../demo/data.ts';
 import { importFile } from '../../demo/system.ts';
 import { requestFromCluster } from '../installation/coupons.ts';
-import { NAMED, RECEIPTS } from '../installation/people.ts';
+import { NAMED, people, RECEIPTS } from '../installation/people.ts';
 import { scene } from '../installation/scene.ts';
 import { issuer } from '../installation/script.ts';
 import { rights, spent, subjectAsks, usesOf, type Uses } from '../installation/subjects.ts';
@@ -54,7 +54,7 @@ export const subjectRights = scene('C4: a subject’s rights, over HTTPS in the 
     expect((await inVault('birch', 'subject', '--subject', NAMED.birch)).stderr).toContain('SubjectUnknown');
     const { metadata } = await answered('after-erasure', coffees('analytics', '0.1'));
 
-    const { records, consents } = system.data.people.named.birch;
+    const { records, consents } = people.named.birch;
     await importFile(system.kubectl, 'birch', records, ['--domain', RECEIPTS]);
     await importFile(system.kubectl, 'birch', consents, ['--consents']);
     const uses = await usesOf('birch', NAMED.birch);

@@ -1,11 +1,11 @@
-/** Every file in examples/ must have a test. This file needs no cluster. */
+/** Every file in examples/ must have a test. */
 import { globSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, test } from 'vitest';
-import { enterprises } from '../../demo/data.ts';
-import { repository } from '../../demo/folders.ts';
-import { purchaseExamples } from './purchases.ts';
-import { receiptExamples } from './receipts.ts';
+import { purchaseExamples } from '../e2e/examples/purchases.ts';
+import { receiptExamples } from '../e2e/examples/receipts.ts';
+import { enterprises } from './data.ts';
+import { repository } from './folders.ts';
 
 const folder = join(repository, 'examples');
 const files = globSync('**', { cwd: folder, withFileTypes: true })
@@ -21,7 +21,10 @@ test('every Task manifest has a truth, against which a scene holds its result', 
 const UNNAMED = ['compute/program.wat', 'notebook/coffee.ipynb', ...enterprises.map((name) => `vaults/${name}.yaml`)];
 
 test('every other file is named by a test', () => {
-  const sources = globSync(['test/**/*.ts', '*/src/**/*.test.ts', 'charts/*.test.ts'], { cwd: repository, exclude: ['**/node_modules'] });
+  const sources = globSync(['test/**/*.ts', '*/src/**/*.test.ts', 'charts/*.test.ts'], {
+    cwd: repository,
+    exclude: ['**/node_modules'],
+  });
   const text = sources.map((source) => readFileSync(join(repository, source), 'utf8')).join('\n');
   expect(files.filter((file) => !isTask(file) && !UNNAMED.includes(file) && !text.includes(`${file}'`))).toEqual([]);
 });
