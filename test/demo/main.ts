@@ -2,94 +2,19 @@
  * `make demo` installs a group and narrates its first answer. With `--tour`, the other scenes
  * follow. `--context kind-NAME` uses a cluster of kind.
  */
-import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import type { ProofCheck } from '@scs/client/tasks';
+import { runtimeFiles } from '../../images/system.ts';
 import { interrupt, Interrupted } from '../../scripts/host/interrupt.ts';
-import { step } from '../../scripts/host/progress.ts';
 import { stopCommands } from '../../scripts/host/run.ts';
-import { withClub } from './campaign-lift.ts';
-import { hasPlugin, installPlugin } from './group.ts';
-import { withFreePlace } from './joining.ts';
-import { say, title } from './narration.ts';
-import { ownQuestion } from './own-question.ts';
-import { proofSummary } from './proof-summary.ts';
-import { asRoastery, besideTruth, REPORT_BUDGET, REPORT_FILE, REPORT_TASK } from './report.ts';
-import { resumeDemo } from './resume.ts';
-import { demoScript, setUp, type DemoScene } from './scenario.ts';
-import { NAMESPACES, TEE_LABEL } from './system.ts';
-import { TOUR } from './tour.ts';
-import { purchaseView } from './truth.ts';
-
-/** Each cluster has its own keys, so a demo on one leaves the demo on another usable. */
-const groupOf = (context: string | undefined): string => (context ? `demo-${encodeURIComponent(context)}` : 'demo');
-
-const announceChanges = (context: string): void => {
-  say(`The demo takes any cluster of kind that has no other installation of SCS. In ${context} it will:`);
-  say(`- make the namespaces ${NAMESPACES.join(', ')}, replacing only those of an earlier demo;`);
-  say("- add SCS's resource definitions, cluster roles and admission policies;");
-  say(`- load its images onto every node, and label the nodes ${TEE_LABEL}=true.`);
-  say('All of that stays until you delete the cluster.');
-};
-
-/** The genesis has room for the enterprises that the tour adds. */
-const install = async (context: string | undefined): Promise<DemoScene> => {
-  if (context) announceChanges(context);
-  const files = withClub(await withFreePlace());
-  return setUp(groupOf(context), context, { ...demoScript, files, unusedImages: ['scs-reader'], withoutPlugin: true });
-};
-
-const askReport = async (scene: DemoScene): Promise<void> => {
-  title(`kubectl symphony sql -f examples/sql/report.sql ${REPORT_BUDGET.join(' ')}: two questions in one Task`);
-  say(readFileSync(REPORT_FILE, 'utf8'));
-  const json = await step('a small Task finds the bounds, and a second one answers', () =>
-    asRoastery(scene, 'sql', '-f', REPORT_FILE, ...REPORT_BUDGET, '--name', REPORT_TASK, '-o', 'json'),
-  );
-  const text = await besideTruth(scene, json, purchaseView);
-  title('The answer, which only the submitter can open, beside the truth');
-  say('The truth is the same SQL on the raw files, with the same consents. In a real group nobody sees it.\n');
-  say(text);
-};
-
-/** `verify` fails, and the demo with it, if any check does. */
-const summarizeProof = async (scene: DemoScene): Promise<void> => {
-  title(`kubectl symphony verify task/${REPORT_TASK}: the proof in short, without waiting for the chain`);
-  const printed = await asRoastery(scene, 'verify', `task/${REPORT_TASK}`, '-o', 'json');
-  say(proofSummary((JSON.parse(printed) as { checks: ProofCheck[] }).checks));
-};
-
-const announceTour = (context: string | undefined): void => {
-  title(`\`make tour${context ? ` CONTEXT=${context}` : ''}\` goes on from here, and shows:`);
-  for (const { about } of TOUR) say(`- ${about}`);
-};
-
-const handOver = async (scene: DemoScene, context: string | undefined): Promise<void> => {
-  const seconds = Math.round(process.uptime());
-  const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
-  title(`Done in ${seconds} s. The cluster goes on until \`${removal}\` removes it.`);
-  say(`To look around as its administrator: kubectl --kubeconfig ${scene.kubeconfig} get scp -A`);
-  title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
-  say(await ownQuestion(scene, context === undefined));
-};
 
 const main = async (): Promise<void> => {
-  const { context, tour } = parseArgs({ options: { context: { type: 'string' }, tour: { type: 'boolean' } } }).values;
-  const resumed = tour ? await resumeDemo(groupOf(context), context) : undefined;
-  if (tour && !resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
-  const scene = resumed ?? (await install(context));
-  try {
-    if (!resumed) await askReport(scene);
-    if (!tour) await summarizeProof(scene);
-    if (!resumed || !hasPlugin(scene.group)) {
-      say();
-      await step('the plugin kubectl-symphony, for your own questions', () => installPlugin(groupOf(context)));
-    }
-    if (tour) for (const { show } of TOUR) await show(scene);
-    else announceTour(context);
-    await handOver(scene, context);
-  } finally {
-    scene.stop();
-  }
+  const { context, tour } = parseArgs({
+    options: { context: { type: 'string' }, tour: { type: 'boolean', default: false } },
+  }).values;
+  // This download runs while the other modules load. The images' build reports its error.
+  runtimeFiles('amd64').catch(() => undefined);
+  const { showDemo } = await import('./show.ts');
+  await showDemo(context, tour);
 };
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)

@@ -107,8 +107,9 @@ export const setUp = async <Data>(
   });
   const [scene] = await Promise.all([
     installing,
-    keying,
     preparing,
+    // The first question needs both, and a core is idle while the images load and Helm installs.
+    keying.then((group) => Promise.all([loadPostgres(), group.symphony('sql', '--help')])),
     script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name)),
   ]);
   return scene;
@@ -152,8 +153,6 @@ const install = async <Data>(
       step('helm install scs-enterprise, and a Vault with records and consents, three times', () =>
         Promise.all(enterprises.map((enterprise) => openEnterprise(kubectl, group, script, enterprise, data))),
       ),
-      // Its first start takes seconds, and the cores are idle while the pods are being made.
-      loadPostgres(),
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
     return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };
