@@ -138,7 +138,7 @@ N9:
     - test/integration/agreement.long.test.ts
     - protocol/src/log/succession.test.ts
     - contracts/scs/tests/recovery_tests.move
-    - test/integration/recover.test.ts
+    - test/integration/recover.long.test.ts
 N10:
   says: >-
     No master holds another master's keys, volume or service account, and masters have no rights in
@@ -173,7 +173,7 @@ T1:
     - protocol/src/rules/resolution/compute.test.ts
     - test/integration/compute-in-vault.test.ts
     - vault/src/receipts/receipts.test.ts
-    - test/integration/reader-slice.test.ts
+    - test/integration/reader-slice.long.test.ts
 T2:
   says: >-
     A task moves forward through `accepted`, `resolving`, `dispatched`, `verifying`,

@@ -1,4 +1,4 @@
-"""test/integration/fits.test.ts runs this against its three Vaults."""
+"""test/integration/fits.long.test.ts runs this against its three Vaults."""
 
 import warnings
 

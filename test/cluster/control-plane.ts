@@ -17,6 +17,7 @@ import {
 import { kubeconfigText } from './pki/kubeconfig.ts';
 import { schedulerConfig, schedulerFlags } from './node-config.ts';
 import { checkedName, controlPlanesFolder } from '../../scripts/host/paths.ts';
+import { tally } from '../../scripts/testing/tally.ts';
 import { ensurePki, type Pki, writeKubeconfig } from './pki/pki.ts';
 import { freePorts } from './ports.ts';
 import { ensureComponents, type Tools } from './tools/tools.ts';
@@ -158,6 +159,7 @@ export const runControlPlane = async (
   layout: ControlPlaneLayout,
   options: RunControlPlane,
 ): Promise<Pki> => {
+  tally('API servers started');
   const { folder } = layout;
   const pki = ensurePki(folder, [...new Set(['127.0.0.1', '10.96.0.1', layout.address])]);
   const server = serverOf(layout);

@@ -2,8 +2,11 @@
  * The port `Chain` over the unmodified Aptos SDK, the real contracts in the real Move VM, and a
  * network that fails.
  */
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request as forward } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import type { Aptos } from '@aptos-labs/ts-sdk';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -35,22 +38,11 @@ import {
 } from '@scs/protocol/economy';
 import { fromHex } from '@scs/protocol/core';
 import { testKey } from '@scs/protocol/testing/keys.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 
 const gasSeed = (n: number): string => String(n).repeat(64);
 const accountOf = (seed: string): Account =>
   Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(fromHex(seed)) });
-
-let devnet: TestDevnet;
-beforeAll(async () => {
-  devnet = await startDevnet();
-  for (const seed of [gasSeed(1), gasSeed(2)])
-    await devnet.aptos.fundAccount({
-      accountAddress: accountOf(seed).accountAddress,
-      amount: 10_000_000_000,
-      options: { waitForIndexer: false },
-    });
-});
-afterAll(() => devnet.stop());
 
 const genesisFor = (accounts: readonly Account[]): ContractGenesis => ({
   digest: contractGenesis,
@@ -63,13 +55,38 @@ const genesisFor = (accounts: readonly Account[]): ContractGenesis => ({
   escrowWindowSeconds: 600n,
 });
 
-/** Contracts at a new address of the shared devnet: as good as a chain of its own. */
-const newContracts = async () => {
-  const { aptos } = devnet;
-  const [publisher, one, two] = await Promise.all([1, 2, 3].map(() => fundedAccount(aptos, 10_000_000_000)));
-  if (publisher === undefined || one === undefined || two === undefined) throw new Error('three accounts');
-  const { contract } = await publishScs({ aptos, publisher, genesis: genesisFor([one, two]) });
-  return { publisher, contract, submitters: [one, two] as const };
+interface Contracts {
+  readonly publisher: Account;
+  readonly contract: string;
+  readonly submitters: readonly [Account, Account];
+}
+const folder = mkdtempSync(join(tmpdir(), 'scs-chain-'));
+let published: Contracts;
+let devnet: TestDevnet;
+beforeAll(async () => {
+  const { aptos, stop } = await startDevnet({ dataDir: join(folder, 'published') });
+  for (const seed of [gasSeed(1), gasSeed(2)])
+    await aptos.fundAccount({
+      accountAddress: accountOf(seed).accountAddress,
+      amount: 10_000_000_000,
+      options: { waitForIndexer: false },
+    });
+  const funded = () => fundedAccount(aptos, 10_000_000_000);
+  const publisher = await funded();
+  const submitters = [await funded(), await funded()] as const;
+  const { contract } = await publishScs({ aptos, publisher, genesis: genesisFor(submitters) });
+  published = { publisher, contract, submitters };
+  await stop();
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** Starts a devnet on a copy of the chain, which is much faster than publishing again. */
+const newContracts = async (): Promise<Contracts> => {
+  const dataDir = mkdtempSync(join(folder, 'copy-'));
+  cpSync(join(folder, 'published'), dataDir, { recursive: true });
+  devnet = await startDevnet({ dataDir });
+  onTestFinished(devnet.stop);
+  return published;
 };
 const chainOf = (contract: string, gas: 1 | 2, url = devnet.url): Chain =>
   aptosChain({
@@ -117,22 +134,25 @@ describeChain('Aptos SDK on the devnet', open);
 describeEconomy('Aptos SDK on the devnet', open);
 
 describe('publishing', () => {
-  test('is idempotent, and refuses another genesis and a foreign address', async () => {
-    const { aptos } = devnet;
-    const { publisher, contract, submitters } = await newContracts();
-    const genesis = genesisFor(submitters);
-    expect(await publishScs({ aptos, publisher, genesis })).toEqual({ contract });
-    await checkContracts(aptos, contract, contractGenesis);
-    const other = { ...genesis, digest: 'ab'.repeat(32) };
-    await expect(publishScs({ aptos, publisher, genesis: other })).rejects.toMatchObject({
-      fault: { code: 'WrongGenesis' },
+  if (LONG_RUN)
+    test('is idempotent, and refuses another genesis and a foreign address', async () => {
+      const { publisher, contract, submitters } = await newContracts();
+      const { aptos } = devnet;
+      const genesis = genesisFor(submitters);
+      expect(await publishScs({ aptos, publisher, genesis })).toEqual({ contract });
+      await checkContracts(aptos, contract, contractGenesis);
+      const other = { ...genesis, digest: 'ab'.repeat(32) };
+      await expect(publishScs({ aptos, publisher, genesis: other })).rejects.toMatchObject({
+        fault: { code: 'WrongGenesis' },
+      });
+      await expect(checkContracts(aptos, `0x${'9'.repeat(64)}`, contractGenesis)).rejects.toBeInstanceOf(
+        ContractsError,
+      );
+      const [supply] = await aptos.view({
+        payload: { function: `${contract as `0x${string}`}::sym::total_supply`, functionArguments: [] },
+      });
+      expect(supply).toBe('2000010000000');
     });
-    await expect(checkContracts(aptos, `0x${'9'.repeat(64)}`, contractGenesis)).rejects.toBeInstanceOf(ContractsError);
-    const [supply] = await aptos.view({
-      payload: { function: `${contract as `0x${string}`}::sym::total_supply`, functionArguments: [] },
-    });
-    expect(supply).toBe('2000010000000');
-  });
 
   test('P3: anyone proves a task of a settled batch on chain', async () => {
     const { contract, submitters } = await newContracts();

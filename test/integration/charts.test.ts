@@ -3,34 +3,26 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject, Pod } from '@scs/operator/internal/kube/objects.ts';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { type Api, until } from '../cluster/api.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { allVerbs, allowed, allowedOf, attemptsOf, serviceAccount } from './charts/access.ts';
 import { theOne, type Rendered } from './charts/helm.ts';
-import {
-  enterprises,
-  type Installed,
-  installCharts,
-  namespace,
-  scp,
-  scsValues,
-  SUBMITTERS,
-} from './charts/installed.ts';
+import { enterprises, namespace, scp, scsValues, SUBMITTERS } from './charts/installed.ts';
 import { podsOf } from './charts/pods.ts';
+import { installed, useCharts } from './charts/rig.ts';
 
 /**
  * Both charts on a real API server: accepted, installed by Helm, bound to least privilege, and
- * removed.
+ * removed. All other tests that need an API server and no masters share it, and keep their order.
  */
-let installed: Installed;
+useCharts();
 let api: Api;
 let rendered: readonly Rendered[];
-beforeAll(async () => {
-  installed = await installCharts('charts');
+beforeAll(() => {
   ({ api, rendered } = installed);
 });
-afterAll(() => installed.stop());
 
 describe('objects', () => {
   test('each is accepted under strict validation, by server-side apply', async () => {
@@ -184,9 +176,12 @@ describe('N10: rights', () => {
   const master = serviceAccount('scs', 'scs-master-1');
   const agent = serviceAccount('alder', 'scs-agent');
 
-  test.each([...enterprises, 'elsewhere', 'kube-system'])('masters reach nothing in namespace %s', async (where) => {
-    expect(await allowedOf(api, master, attemptsOf(allVerbs, everything, [where]))).toEqual([]);
-  });
+  test.each(soak({ short: ['alder'], long: [...enterprises, 'elsewhere', 'kube-system'] }))(
+    'masters reach nothing in namespace %s',
+    async (where) => {
+      expect(await allowedOf(api, master, attemptsOf(allVerbs, everything, [where]))).toEqual([]);
+    },
+  );
 
   test('masters reach what they need in a submitter namespace, and no more', async () => {
     expect(await allowedOf(api, master, attemptsOf(allVerbs, everything, [SUBMITTERS]))).toEqual(
@@ -234,7 +229,7 @@ describe('N10: rights', () => {
     expect(await allowed(api, master, { verb: 'impersonate', resource: 'users' })).toBe(false);
   });
 
-  test.each(['birch', SUBMITTERS, 'scs', 'kube-system', undefined])(
+  test.each(soak({ short: ['birch', 'scs'], long: ['birch', SUBMITTERS, 'scs', 'kube-system', undefined] }))(
     'an agent reaches nothing in namespace %s',
     async (where) => {
       expect(await allowedOf(api, agent, attemptsOf(allVerbs, everything, [where]))).toEqual([]);
@@ -327,27 +322,42 @@ describe('N10: rights', () => {
   });
 });
 
-test('an upgrade goes on with a devnet beside a chain, and names it', async () => {
-  const set = [...scsValues.set, 'chain.url=https://fullnode.example/v1'];
-  const told = await installed.helm.install('scs', 'scs', installed.plane.kubeconfig, { ...scsValues, set });
-  expect(told).toContain(
-    'CHECK YOUR VALUES: devnet.enabled=true stands beside chain.url, and the masters would settle on the devnet.',
-  );
+// A part declares its tests and hooks when it is imported.
+describe.each([
+  ['the CRDs through kubectl', () => import('./crds/kubectl-tests.ts')],
+  ["N5: a submitter's way", () => import('./charts/submitter-tests.ts')],
+  ['N5: admission', () => import('./charts/admission-tests.ts')],
+  ['B4: resolve --budget', () => import('./charts/budget-tests.ts')],
+  ["T7, G7: the CRDs' schemas", () => import('./crds/schema-tests.ts')],
+  ["the operator's client", () => import('./charts/kube-client-tests.ts')],
+  ["a Vault's objects", () => import('./charts/vault-object-tests.ts')],
+])('%s', async (_, declare) => {
+  await declare();
 });
 
-test.each([
-  ['an enterprise whose key may be in the cluster is told how to keep it out', {}, true],
-  ["where the genesis names the agent's key, nothing is said", { agentKey: actorKey('an agent').publicKey }, false],
-])('%s', async (_, named, said) => {
-  const genesis = aGenesis({
-    actors: aGenesis().actors.map((actor) => ({ ...actor, ...(actor.name === 'alder' && named) })),
+if (LONG_RUN)
+  test('an upgrade goes on with a devnet beside a chain, and names it', async () => {
+    const set = [...scsValues.set, 'chain.url=https://fullnode.example/v1'];
+    const told = await installed.helm.install('scs', 'scs', installed.plane.kubeconfig, { ...scsValues, set });
+    expect(told).toContain(
+      'CHECK YOUR VALUES: devnet.enabled=true stands beside chain.url, and the masters would settle on the devnet.',
+    );
   });
-  const told = await installed.helm.install('agent', 'scs-enterprise', installed.plane.kubeconfig, {
-    namespace: 'alder',
-    genesis,
+
+if (LONG_RUN)
+  test.each([
+    ['an enterprise whose key may be in the cluster is told how to keep it out', {}, true],
+    ["where the genesis names the agent's key, nothing is said", { agentKey: actorKey('an agent').publicKey }, false],
+  ])('%s', async (_, named, said) => {
+    const genesis = aGenesis({
+      actors: aGenesis().actors.map((actor) => ({ ...actor, ...(actor.name === 'alder' && named) })),
+    });
+    const told = await installed.helm.install('agent', 'scs-enterprise', installed.plane.kubeconfig, {
+      namespace: 'alder',
+      genesis,
+    });
+    expect(told.includes('DEPRECATED: actor.key in Secret scs-agent-keys')).toBe(said);
   });
-  expect(told.includes('DEPRECATED: actor.key in Secret scs-agent-keys')).toBe(said);
-});
 
 describe('removal', () => {
   test('helm uninstall leaves the definitions with their objects, and nothing else of ours', async () => {
@@ -377,14 +387,18 @@ describe('removal', () => {
     expect(await installed.cluster.get({ kind: scpKind('Vault'), namespace: 'alder', name: 'shoppers' })).toBeDefined();
   });
 
-  test('no finalizer holds anything back: the namespaces go', async () => {
-    expect(await installed.kubectl('delete', 'namespace', SUBMITTERS, 'alder', '--timeout=300s')).toContain('deleted');
-  });
+  if (LONG_RUN)
+    test('no finalizer holds anything back: the namespaces go', async () => {
+      expect(await installed.kubectl('delete', 'namespace', SUBMITTERS, 'alder', '--timeout=300s')).toContain(
+        'deleted',
+      );
+    });
 
-  test('installed again, it takes over the definitions that it left', async () => {
-    await installed.cluster.apply(namespace(SUBMITTERS));
-    expect(await installed.helm.install('scs', 'scs', installed.plane.kubeconfig, scsValues)).toContain(
-      'STATUS: deployed',
-    );
-  });
+  if (LONG_RUN)
+    test('installed again, it takes over the definitions that it left', async () => {
+      await installed.cluster.apply(namespace(SUBMITTERS));
+      expect(await installed.helm.install('scs', 'scs', installed.plane.kubeconfig, scsValues)).toContain(
+        'STATUS: deployed',
+      );
+    });
 });

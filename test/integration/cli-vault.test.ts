@@ -22,10 +22,11 @@ import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { forbidden, notFound, testApiServer } from '@scs/client/testing/api-server.ts';
 import { symphony, type RunOptions } from '../../cli/src/testing/cli.ts';
 import { ensureKubectl } from '../cluster/cluster.ts';
+import { bundleVault } from '../group/vault-program.ts';
 
-const MAIN = join(import.meta.dirname, '../../vault/src/main.ts');
 const cleanup = new AsyncDisposableStack();
 let folder: string;
+let program: string;
 let store: VaultStore;
 const at = (name: string): string => join(folder, name);
 
@@ -36,12 +37,13 @@ const writeKubectl = (link = 'cat', data = at('data')) =>
     `#!/bin/sh
 echo "$@" > '${at('audit')}'
 while [ "$1" != /app/main.mjs ]; do shift; done; shift
-${link} | SCS_DATA='${data}' '${process.execPath}' '${MAIN}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`,
+${link} | NODE_COMPILE_CACHE='${at('compiled')}' SCS_DATA='${data}' '${process.execPath}' '${program}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`,
     { mode: 0o755 },
   );
 
 beforeAll(async () => {
   ({ folder } = cleanup.adopt(await aFolder(), ({ remove }) => remove()));
+  program = await bundleVault(at('pod'));
   store = cleanup.adopt(await openStore(folder), (open) => open.close());
   await fill(store, [bought('ann'), bought('bob')], []);
   const keeper = new KeyManager(at('data'), { preferred: new SecretSource(at('key'), VAULT), others: [] });

@@ -17,6 +17,7 @@ import { ConfigMap, scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { symphony } from '../../cli/src/testing/cli.ts';
 import { FakeEnterprise } from './masters/enterprise.ts';
+import { votingScenario } from './masters/voting.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 
 type TaskObject = KubeObject & Pick<Task, 'spec' | 'status'>;
@@ -70,6 +71,7 @@ describe('one query', () => {
     await untilState('coffee', 'awaiting_settlement');
     const gone = await until('a primary', () => group.holder());
     await group.stopMaster(gone);
+    await group.untilSettled('it is completed', async () => (await read('coffee'))?.status?.state === 'completed');
     const task = await untilState('coffee', 'completed');
     await group.startMaster(gone);
 
@@ -317,3 +319,13 @@ test('T4: deleting the Task cancels it', async () => {
     return err.includes('was deleted before its end, and cost 0 SYM of at most 10.') ? true : undefined;
   });
 });
+
+test('T5: a task that no Vault answers ends at its deadline', async () => {
+  await submit(aTask().named('unheard'));
+  await untilState('unheard', 'resolving');
+  group.advance(group.genesis.policy.windows.answerMs + 1_000);
+  expect((await untilState('unheard', 'timed_out')).status?.fee).toMatchObject({ locked: '0', charged: '0' });
+});
+
+// It advances the clock by an epoch, so it comes last.
+votingScenario(() => group);

@@ -29,6 +29,7 @@ import { genesisFor, OURS } from '@scs/vault/testing/a-group.ts';
 import { SliceEnclave } from '@scs/vault/testing/a-slice.ts';
 import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { access, Moto, REGION } from '@scs/vault/testing/moto.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { asking, written } from '../privacy/questions.ts';
 import { allowing, PodOfProcesses } from '../group/pod-of-processes.ts';
 import { aServingVault, type ServingVault } from '../group/serving-vault.ts';
@@ -162,8 +163,7 @@ const reviewOf = async (uid: string, start: () => Promise<unknown>): Promise<str
   return world.task(uid).reviews![0]!.finding;
 };
 
-test.each([
-  'two cells of three, with a sum and a mean',
+const OTHER_QUESTIONS = [
   "a query's audience",
   'a report',
   "a module's vector",
@@ -171,26 +171,30 @@ test.each([
   'kept features',
   'a vector over kept features',
   'a logistic model',
-])('C2, B6, M1: %s has the same bytes from two pods that subtract as from one on the final list', async (title) => {
-  const uid = await dispatched(written.find((question) => question.title === title)!.task);
-  const offered: OutputToStore[] = [];
-  const third = Promise.withResolvers<void>();
-  vault.beforeOutput = async (given) => {
-    if (offered.push(given) <= 2) return revoke();
-    third.resolve();
-    throw new Error('the Vault does not store it');
-  };
-  await withHelper(uid, 'slice');
-  await unlessFailed(third.promise);
-  await killAll();
-  const last = Promise.withResolvers<OutputToStore>();
-  vault.beforeOutput = async (given) => last.resolve(given);
-  await pod(uid, 'slice');
-  await unlessFailed(vault.released(uid));
-  const { evidence: _, ...direct } = await last.promise;
-  expect({ ...offered[2], evidence: undefined }).toEqual(direct);
-  expect(offered[1]!.output).not.toEqual(direct.output);
-});
+];
+test.each(['two cells of three, with a sum and a mean', ...(LONG_RUN ? OTHER_QUESTIONS : [])])(
+  'C2, B6, M1: %s has the same bytes from two pods that subtract as from one on the final list',
+  async (title) => {
+    const uid = await dispatched(written.find((question) => question.title === title)!.task);
+    const offered: OutputToStore[] = [];
+    const third = Promise.withResolvers<void>();
+    vault.beforeOutput = async (given) => {
+      if (offered.push(given) <= 2) return revoke();
+      third.resolve();
+      throw new Error('the Vault does not store it');
+    };
+    await withHelper(uid, 'slice');
+    await unlessFailed(third.promise);
+    await killAll();
+    const last = Promise.withResolvers<OutputToStore>();
+    vault.beforeOutput = async (given) => last.resolve(given);
+    await pod(uid, 'slice');
+    await unlessFailed(vault.released(uid));
+    const { evidence: _, ...direct } = await last.promise;
+    expect({ ...offered[2], evidence: undefined }).toEqual(direct);
+    expect(offered[1]!.output).not.toEqual(direct.output);
+  },
+);
 
 test('C2, H3: the count lacks exactly those who revoked before it was stored, and a review replays it', async () => {
   const uid = await dispatched();
@@ -243,17 +247,18 @@ test('A2: a helper of another program counts nothing, and one that is not allowe
   expect(other.runs()).toBe(0);
 });
 
-test('M1, A2: as processes, a helper is killed, and its sums stand while its open ranges run again', async () => {
-  const uid = await dispatched();
-  const ranges = (await snapshotOf(uid)).ranges.length;
-  await using lead = new PodOfProcesses(vault, uid, 'slice');
-  await using helper = new PodOfProcesses(vault, uid, 'helper').startExecutor();
-  await helper.says(HANDED_IN);
-  await helper[Symbol.asyncDispose]();
-  await Promise.race([vault.released(uid), lead.startExecutor().failed]);
-  expect(lead.count('work received')).toBeLessThanOrEqual(ranges - helper.count(HANDED_IN));
-  await expectTrueCount(uid);
-});
+if (LONG_RUN)
+  test('M1, A2: as processes, a helper is killed, and its sums stand while its open ranges run again', async () => {
+    const uid = await dispatched();
+    const ranges = (await snapshotOf(uid)).ranges.length;
+    await using lead = new PodOfProcesses(vault, uid, 'slice');
+    await using helper = new PodOfProcesses(vault, uid, 'helper').startExecutor();
+    await helper.says(HANDED_IN);
+    await helper[Symbol.asyncDispose]();
+    await Promise.race([vault.released(uid), lead.startExecutor().failed]);
+    expect(lead.count('work received')).toBeLessThanOrEqual(ranges - helper.count(HANDED_IN));
+    await expectTrueCount(uid);
+  });
 
 test('A2: slices read from the bucket what earlier ones have read, and from the Vault what it has lost', async () => {
   const moto = await Moto.start();

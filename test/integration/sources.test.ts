@@ -2,7 +2,8 @@
  * A Vault's sources against the real thing: PostgreSQL, an object store, and files' own writers.
  */
 import { afterAll, beforeAll, describe, vi } from 'vitest';
-import { databaseScenes } from './sources/databases.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { databaseScenes, hardDatabaseScenarios } from './sources/databases.ts';
 import { fileScenes } from './sources/files.ts';
 import { runningVaultScene } from './sources/running-vault.ts';
 import { startSources, type Sources } from './sources/system.ts';
@@ -22,9 +23,14 @@ describe('files', () => {
 describe('databases', () => {
   databaseScenes(() => system);
 });
+if (LONG_RUN)
+  describe('databases, in hard cases', () => {
+    hardDatabaseScenarios(() => system);
+  });
 describe('tables', () => {
   tableScenes(() => system);
 });
-describe('a running Vault', () => {
-  runningVaultScene(() => system);
-});
+if (LONG_RUN)
+  describe('a running Vault', () => {
+    runningVaultScene(() => system);
+  });

@@ -10,14 +10,16 @@ import { parse } from 'yaml';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { API_VERSION } from '@scs/protocol/resources';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { parseSym } from '@scs/protocol/core';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { runSlice } from '../e2e/challenges/liar-slice.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
-import { forJoins, joinScenes } from './sql/joins.ts';
+import { fitScenario } from './sql/fit.ts';
 import { libraryScenes } from './sql/library.ts';
-import { manyVaultsScenes } from './sql/many-vaults.ts';
-import { pythonScene } from './sql/python.ts';
 import { serveScenes } from './sql/serve-scenes.ts';
-import { weeklyReportScene } from './sql/weekly-report.ts';
 
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
@@ -28,7 +30,9 @@ const json = async (...args: string[]) => JSON.parse(await system.command([...ar
 const taskCount = async (): Promise<number> => (await system.tasks()).length;
 
 beforeAll(async () => {
-  system = await startSystem(ending, forJoins);
+  // No test waits for a window to end, so it is long enough for a challenge on a slow machine.
+  system = await startSystem(ending, { challengeMs: 60_000, slice: runSlice });
+  system.group.chain.deposit(actorKey('roastery').address, parseSym('200'));
   environment = { SCS_GENESIS: system.at('genesis.bin'), SCS_KEYS: system.at('roastery') };
   await until('the Vaults are shown', async () => (await json('describe', 'purchase')).vaults?.length === 3, 60_000);
 });
@@ -100,45 +104,47 @@ test('what would fail is refused before anything is paid', async () => {
   expect(await taskCount()).toBe(before);
 });
 
-test("the manual's manifest is resolved, signed after its bounds are found, applied, and read", async () => {
-  const guide = readFileSync(join(import.meta.dirname, '../../docs/reference/sql.md'), 'utf8');
-  const manifest = /```yaml\n([^]+?)```/.exec(guide)![1]!;
-  const before = await taskCount();
-  expect(await system.command(['resolve', '-f', '-'], manifest)).toContain('a small one finds the bounds');
-  expect(await system.command(['submit', '-f', '-', '--dry-run'], manifest)).toContain('would be submitted');
-  expect(await taskCount()).toBe(before);
-  const signed = parse(await system.command(['sign', '-f', '-', '--find-bounds'], manifest));
-  // The Task that found the bounds took a fifth of the manifest's budget.
-  expect(Number(signed.spec.privacy.epsilon) ** 2 / 2).toBeCloseTo(0.8 * 0.125, 5);
-  await system.group.clusterAs(system.kubeconfig, 'kubectl').apply(signed as KubeObject);
-  const { statements } = await until('it has a result', () => json('result', 'spend-by-age'), 60_000);
-  expectNear(
-    statements[0].rows.find((row: { age_band: string }) => row.age_band === '55_to_64').sum,
-    spendOf(120, 300),
-  );
-  expect(await taskCount()).toBe(before + 2);
-});
+if (LONG_RUN)
+  test("the manual's manifest is resolved, signed after its bounds are found, applied, and read", async () => {
+    const guide = readFileSync(join(import.meta.dirname, '../../docs/reference/sql.md'), 'utf8');
+    const manifest = /```yaml\n([^]+?)```/.exec(guide)![1]!;
+    const before = await taskCount();
+    expect(await system.command(['resolve', '-f', '-'], manifest)).toContain('a small one finds the bounds');
+    expect(await system.command(['submit', '-f', '-', '--dry-run'], manifest)).toContain('would be submitted');
+    expect(await taskCount()).toBe(before);
+    const signed = parse(await system.command(['sign', '-f', '-', '--find-bounds'], manifest));
+    // The Task that found the bounds took a fifth of the manifest's budget.
+    expect(Number(signed.spec.privacy.epsilon) ** 2 / 2).toBeCloseTo(0.8 * 0.125, 5);
+    await system.group.clusterAs(system.kubeconfig, 'kubectl').apply(signed as KubeObject);
+    const { statements } = await until('it has a result', () => json('result', 'spend-by-age'), 60_000);
+    expectNear(
+      statements[0].rows.find((row: { age_band: string }) => row.age_band === '55_to_64').sum,
+      spendOf(120, 300),
+    );
+    expect(await taskCount()).toBe(before + 2);
+  });
 
-test('a challenged slice replays byte for byte', async () => {
-  const spec = {
-    class: 'query',
-    usage: 'marketing',
-    sql: BY_AGE,
-    privacy: { epsilon: '0.2', minimumResultCardinality: 10 },
-    maxFee: '20',
-  };
-  const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'doubted' }, spec });
-  await system.command(['submit', '-f', '-', '--bound', 'cents=20000'], manifest);
-  expect(
-    await system.command(['challenge', 'task/doubted', '--vault', 'alder/shoppers', '--reason', 'It looks wrong.']),
-  ).toMatch(/^not_confirmed .* byte for byte/m);
-});
+if (LONG_RUN)
+  test('a challenged slice replays byte for byte', async () => {
+    const spec = {
+      class: 'query',
+      usage: 'marketing',
+      sql: BY_AGE,
+      privacy: { epsilon: '0.2', minimumResultCardinality: 10 },
+      maxFee: '20',
+    };
+    const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'doubted' }, spec });
+    await system.command(['submit', '-f', '-', '--bound', 'cents=20000'], manifest);
+    expect(
+      await system.command(['challenge', 'task/doubted', '--vault', 'alder/shoppers', '--reason', 'It looks wrong.']),
+    ).toMatch(/^not_confirmed .* byte for byte/m);
+  });
 
 test('verify holds the plans of both kinds of Task against their text', async () => {
   const tasks = (await system.tasks()).map(({ metadata }) => metadata).filter(({ name }) => name.startsWith('sql-'));
   expect(tasks).toHaveLength(2);
   for (const { name } of tasks) {
-    await until('it is settled', async () => (await system.command(['status', name])).includes('completed'), 60_000);
+    await system.settled(name);
     expect(await system.command(['verify', name])).toMatch(/^ok +sql +recomputation/m);
   }
 });
@@ -157,14 +163,27 @@ test("an audience by a model's score is kept, replays byte for byte, and verifie
   expect(
     await system.command(['challenge', 'task/likely', '--vault', 'birch/shoppers', '--reason', 'Too few.']),
   ).toMatch(/^not_confirmed .* byte for byte/m);
-  await until('it is settled', async () => (await system.command(['status', 'likely'])).includes('completed'), 60_000);
+  await system.settled('likely');
   expect(await system.command(['verify', 'likely'])).toMatch(/^ok +sql +recomputation/m);
 });
 
 libraryScenes(() => system);
-weeklyReportScene(() => system);
-serveScenes(() => system);
-manyVaultsScenes(() => system);
-pythonScene(() => system);
-// These add people and a Vault, and leave a joiner that lies, so they come last.
-joinScenes(() => system, ending);
+if (LONG_RUN) serveScenes(() => system);
+fitScenario(() => system);
+
+// Birch loses stake, so this comes last.
+test('H1, T8: a slice that lies by one is found, and the result is invalid', async () => {
+  const plugin = (...args: string[]) => system.command(args);
+  const challenge = (task: string) => plugin('challenge', `task/${task}`, '--reason', 'It looks wrong.');
+  await system.submit('lie-by-birch', aTask().usage('training').epsilon('0.1'));
+  expect(await challenge('lie-by-birch')).toMatch(
+    /opened .*\nreviewing .*\nconfirmed +The replay of birch\/shoppers gives another .*\napproved +Enterprise birch loses 30% of its stake. The bond .*\npenalty_recorded /,
+  );
+  await until('the Task shows it', async () => (await plugin('status', 'task/lie-by-birch')).includes(', invalid'));
+  await expect(plugin('result', 'task/lie-by-birch')).rejects.toThrow('ChallengeConfirmed');
+  // The masters write the Task's status before its proof.
+  await expect
+    .poll(() => plugin('verify', 'task/lie-by-birch').then(() => 'It holds.', String))
+    .toContain('no valid result');
+  await expect(challenge('lie-by-birch')).rejects.toThrow('AlreadyChallenged');
+});

@@ -8,6 +8,7 @@ import { parseAllDocuments } from 'yaml';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
+import { tally } from '../../../scripts/testing/tally.ts';
 import { ensureHelm } from '../../cluster/tools/tools.ts';
 
 export type Chart = 'scs' | 'scs-enterprise';
@@ -73,6 +74,7 @@ export const openHelm = async (): Promise<Helm> => {
   };
   const helm = async (args: readonly string[], more: NodeJS.ProcessEnv = {}): Promise<string> =>
     (await promisify(execFile)(command, [...args], { env: { ...env, ...more }, maxBuffer: 32 * 1024 * 1024 })).stdout;
+  const releases = new Set<string>();
   let files = 0;
   const valuesOf = ({ genesis = aGenesis(), set = ['simulation=true'] }: ChartOptions): string[] => {
     const flags = set.flatMap((value) => ['--set', value]);
@@ -108,13 +110,14 @@ export const openHelm = async (): Promise<Helm> => {
       ),
     lint: (chart, options = {}) =>
       helm(['lint', '--strict', chartFolder(chart), '--kube-version', KUBE_VERSION, ...valuesOf(options)]),
-    install: (release, chart, kubeconfig, options = {}) =>
-      helm(
-        ['upgrade', '--install', release, chartFolder(chart), '-n', options.namespace ?? 'scs', ...valuesOf(options)],
-        {
-          KUBECONFIG: kubeconfig,
-        },
-      ),
+    install: (release, chart, kubeconfig, options = {}) => {
+      const namespace = options.namespace ?? 'scs';
+      const key = [kubeconfig, namespace, release].join();
+      if (releases.has(key)) tally('Helm upgrades');
+      releases.add(key);
+      const args = ['upgrade', '--install', release, chartFolder(chart), '-n', namespace, ...valuesOf(options)];
+      return helm(args, { KUBECONFIG: kubeconfig });
+    },
     installed: async (release, namespace, kubeconfig) =>
       objectsOf(await helm(['get', 'manifest', release, '-n', namespace], { KUBECONFIG: kubeconfig }), namespace),
     uninstall: (release, namespace, kubeconfig) =>

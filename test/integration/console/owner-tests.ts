@@ -3,7 +3,6 @@
  * stands in for `kubectl exec`, and runs the Vault's own program against its admin socket.
  */
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ShownUse } from '@scs/cli/internal/vault/log/shown-use.ts';
@@ -15,12 +14,11 @@ import { socketPath, startAdmin } from '@scs/vault/internal/admin/socket.ts';
 import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
+import { bundleVault } from '../../group/vault-program.ts';
 import { activate } from '../browser/activate.ts';
-import { until } from '../masters/group.ts';
 import { expectText, system, visit } from './rig.ts';
 import { accessibilityViolationsOn } from './screen-checks.ts';
 
-const MAIN = join(import.meta.dirname, '../../../vault/src/main.ts');
 const HOSTILE = String.raw`U&"<img src=x>\001B[2J\202E"`;
 const SHOPPERS = `SELECT age_group, count(DISTINCT subject) AS ${HOSTILE} FROM purchase
   WHERE purchase_day >= '2017-02-06' AND purchase_day < '2017-03-06' GROUP BY 1`;
@@ -37,10 +35,11 @@ const serveAdmin = async (ending: AsyncDisposableStack): Promise<void> => {
   ending.defer(() => admin.close());
   manifest.rules = [{ actor: actorKey('roastery').address, statements: 'approved', budgetPercent: 60 }];
   ending.defer(() => void delete manifest.rules);
+  const program = await bundleVault(system.at('pod'));
   const script = `#!/bin/sh
 while [ "$1" != /app/main.mjs ]; do shift; done; shift
 export NODE_COMPILE_CACHE='${system.at('compiled')}' SCS_DATA='${data}'
-'${process.execPath}' '${MAIN}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`;
+'${process.execPath}' '${program}' "$@" || { echo 'command terminated with exit code 1' >&2; exit 1; }`;
   await writeFile(system.at('kubectl'), script, { mode: 0o755 });
 };
 
@@ -100,11 +99,7 @@ export const ownerTests = (): void => {
   });
 
   test('vault log has all four uses, verified, and prints no control character', async () => {
-    const isSettled = async () =>
-      (await system.tasks()).some(
-        ({ metadata, status }) => metadata.name === 'owner-approved' && status?.state === 'completed',
-      );
-    await until('the task is settled', isSettled, 120_000);
+    await system.settled('owner-approved');
     const { code, out, err } = await vaultLog('--limit', '4', '--submitter', 'roastery', '--verify', '-o', 'json');
     expect([code, err]).toEqual([0, 'Verified: 4. Not final yet: 0.']);
     const uses = JSON.parse(out) as ShownUse[];

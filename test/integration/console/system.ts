@@ -33,7 +33,7 @@ import { serveEnterprise, type ServingOptions, type VaultContext } from '../../g
 /** The simulated chain's clock stands still, so one reading of the escrows must last. */
 const policy = {
   ...aPolicy(),
-  windows: { ...aPolicy().windows, challengeMs: 10_000, clockBoundMs: 500, graceMs: 180_000 },
+  windows: { ...aPolicy().windows, clockBoundMs: 500, graceMs: 180_000 },
   settlement: { maxTasks: 100, maxDelayMs: 1000, maxEscrowAgeMs: 3_000_000 },
 };
 /** As in the demo, the roastery lets the CronJob of examples/ present its Tasks. */
@@ -101,13 +101,20 @@ export interface SystemOptions extends ServingOptions {
   readonly purchases?: string;
   /** A person's limit for the usage training, over all Vaults. */
   readonly trainingMicroRho?: bigint;
+  readonly challengeMs?: number;
   readonly extend?: (demo: Catalogue) => Catalogue;
 }
 
 /** `ending` stops all of it. */
 export const startSystem = async (
   ending: AsyncDisposableStack,
-  { purchases = PURCHASES, extend = (demo) => demo, trainingMicroRho, ...serving }: SystemOptions = {},
+  {
+    purchases = PURCHASES,
+    extend = (demo) => demo,
+    trainingMicroRho,
+    challengeMs = 10_000,
+    ...serving
+  }: SystemOptions = {},
 ) => {
   const { folder, remove } = await aFolder();
   ending.defer(remove);
@@ -119,8 +126,13 @@ export const startSystem = async (
     ...policy.privacy,
     subjectLimitMicroRho: { ...limits, training: trainingMicroRho ?? limits.training },
   };
+  const windows = { ...policy.windows, challengeMs };
   const [group, plugin] = await Promise.all([
-    InProcessGroup.start('console', undefined, undefined, { actors, catalogue, policy: { ...policy, privacy } }),
+    InProcessGroup.start('console', undefined, undefined, {
+      actors,
+      catalogue,
+      policy: { ...policy, privacy, windows },
+    }),
     buildPlugin(at('kubectl-symphony')),
   ]);
   ending.defer(() => group.stop());
@@ -149,7 +161,7 @@ export const startSystem = async (
     const { code, out, err } = await symphony([...args, '-n', 'roastery', '--kubeconfig', kubeconfig], {
       environment,
       input,
-      now: new Date(),
+      now: new Date(group.clock.now()),
     });
     if (code !== 0) throw new Error(err);
     return out;
@@ -161,6 +173,12 @@ export const startSystem = async (
     at,
     kubeconfig,
     command,
+    /** Resolves when the Task shows that it is completed. */
+    settled: (name: string) =>
+      group.untilSettled(`${name} is completed`, async () => {
+        const task = await group.admin.get<TaskObject>({ kind: scpKind('Task'), namespace: 'roastery', name });
+        return task?.status?.state === 'completed';
+      }),
     stopVaults: () => vaults.disposeAsync(),
     tasks: async () => (await group.admin.list<TaskObject>(scpKind('Task'), { namespace: 'roastery' })).items,
     submit: async (name: string, task: TaskBuilder): Promise<void> => {

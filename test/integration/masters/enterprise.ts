@@ -16,7 +16,7 @@ import {
   sliceReadyCommand,
 } from '@scs/protocol/testing/statements.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import type { InProcessGroup } from './group.ts';
+import { until, type InProcessGroup } from './group.ts';
 
 export class FakeEnterprise {
   readonly #name: string;
@@ -43,7 +43,9 @@ export class FakeEnterprise {
   }
 
   async register(): Promise<void> {
-    const decided = await this.#masters.submit(registerCommand(this.#group, anOffer(this.#vault)));
+    const command = registerCommand(this.#group, anOffer(this.#vault));
+    // Masters that have just started may not answer in time on a busy machine.
+    const decided = await until('the masters answer', () => this.#masters.submit(command));
     if (!decided.ok && decided.code !== 'AlreadyDecided') throw new Error(`${decided.code}: ${decided.message}`);
   }
   follow(): void {

@@ -1,6 +1,6 @@
 /**
  * Three masters in this process against a real API server: real gRPC with mutual TLS, a simulated
- * chain, fast windows.
+ * chain, and a clock that a test can advance.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,12 +19,13 @@ import {
   Peers,
   type TlsIdentity,
 } from '@scs/proto';
-import { realClock } from '@scs/runtime';
+import { realClock, type Clock } from '@scs/runtime';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { NEWEST_PROTOCOL, parseSym } from '@scs/protocol/core';
 import { encodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { applySuccession, committeeOf, successionOf, type Succession } from '@scs/protocol/log';
 import { customResourceDefinition, definitions } from '@scs/protocol/resources';
+import { isTerminal } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
 import { certify } from '@scs/proto/testing/parties.ts';
@@ -77,6 +78,9 @@ export class InProcessGroup {
   /** The chain's order of blocks; each master has a node of its own. */
   readonly register: Register;
   readonly nodes: readonly SimulatedNode[];
+  /** The clock of the masters and of the chain's register. It runs by itself, too. */
+  readonly clock: Clock = { ...realClock, now: () => Date.now() + this.#aheadMs };
+  #aheadMs = 0;
   /** Number of each master's durable key. */
   readonly #keys = [0, 1, 2];
   readonly #tls: Map<string, TlsIdentity>;
@@ -94,7 +98,11 @@ export class InProcessGroup {
     this.admin = this.clusterAs(plane.kubeconfig, 'scs-admin');
     const committee = { generation: 0n, keys: genesis.masters.map((m) => m.publicKey) };
     this.chain = simulatedChain({ genesis: this.genesisDigest, committee, startMs: BigInt(genesis.time) });
-    this.register = new Register(this.genesisDigest, () => committeeOf(this.genesis), Date.now);
+    this.register = new Register(
+      this.genesisDigest,
+      () => committeeOf(this.genesis),
+      () => this.clock.now(),
+    );
     this.register.start();
     this.nodes = [0, 1, 2].map(() => new SimulatedNode(this.register, () => realClock.sleep(5)));
     this.chain.deposit(actorKey('roastery').address, parseSym('100'));
@@ -136,6 +144,34 @@ export class InProcessGroup {
     }
   }
 
+  /**
+   * Lets time pass for the masters. A program with the machine's clock signs Tasks that expire
+   * after 15 minutes, so a group that serves one must stay less far ahead.
+   */
+  advance(ms: number): void {
+    this.#aheadMs += ms;
+  }
+  /** Like `until`, but it skips the challenge windows of tasks that wait for nothing else. */
+  untilSettled<T>(what: string, ask: () => Promise<T | undefined> | T | undefined): Promise<T> {
+    return until(what, () => {
+      this.#skipWindows();
+      return ask();
+    });
+  }
+  #skipWindows(): void {
+    const state = this.masters.find((master) => master !== undefined)?.log.state();
+    if (!state) return;
+    const open = [...state.map.keys()]
+      .filter((key) => key.startsWith('task/') && !state.map.isEvicted(key))
+      .map((key) => state.must('task', key.slice('task/'.length)))
+      .filter((task) => !isTerminal(task.state) && task.readyAt === undefined)
+      // A training has no window of its own. It waits for those of its rounds.
+      .filter(({ spec }) => spec.class !== 'train' || spec.round !== undefined);
+    // A jump would take time from a task that still runs.
+    if (open.some((task) => task.state !== 'awaiting_settlement')) return;
+    this.advance(Math.max(0, ...open.map(({ deadline }) => deadline - this.clock.now())));
+  }
+
   clusterAs(kubeconfig: string, fieldManager: string): Cluster {
     const config = new KubeConfig();
     config.loadFromFile(kubeconfig);
@@ -168,7 +204,7 @@ export class InProcessGroup {
       peers: this.#peerPorts.map((port) => `127.0.0.1:${port}`),
       listen: { peers: `127.0.0.1:${this.#peerPorts[index]}`, public: `127.0.0.1:${this.#publicPorts[index]}` },
       instance: `test-${index}-${Date.now()}`,
-      clock: realClock,
+      clock: this.clock,
       logger: process.env['SCS_TEST_LOG'] ? consoleLogger(index) : silent,
       registry: createRegistry(),
       followMs: 1_000,

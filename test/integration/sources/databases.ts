@@ -51,16 +51,18 @@ const expectTypesRead = async (system: () => Sources): Promise<void> => {
   ]);
 };
 
-export const databaseScenes = (system: () => Sources): void => {
-  const read = readerOf(system);
-  beforeEach(async () => {
-    await system().emptyVault();
-    await system().sql(
-      `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid();
+const startAgain = async (system: () => Sources): Promise<void> => {
+  await system().emptyVault();
+  await system().sql(
+    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid();
        DROP TABLE IF EXISTS sales; CREATE TABLE sales (id serial, customer text, product text, changed timestamptz DEFAULT clock_timestamp());
        ${sell('ann', 'tea')} ${sell('bob', 'jam')}`,
-    );
-  });
+  );
+};
+
+export const databaseScenes = (system: () => Sources): void => {
+  const read = readerOf(system);
+  beforeEach(() => startAgain(system));
 
   test('a cursor brings new and changed rows, whatever dates other rows have, and no erased person', async () => {
     const { sql, held, store } = system();
@@ -76,6 +78,11 @@ export const databaseScenes = (system: () => Sources): void => {
   });
 
   test('decimals, booleans and timestamps come by their short names', () => expectTypesRead(system));
+};
+
+export const hardDatabaseScenarios = (system: () => Sources): void => {
+  const read = readerOf(system);
+  beforeEach(() => startAgain(system));
 
   test.each(['changed', 'id'])('a row that commits behind the cursor %s comes, and once', async (cursor) => {
     const { sql, held, postgres } = system();

@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
@@ -17,11 +17,10 @@ import { vaultHealth } from '@scs/operator/internal/agent/vaults/vault-health.ts
 import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, StatefulSet } from '@scs/operator/internal/kube/objects.ts';
-import { bundleProgram } from '../../../images/oci/build-image.ts';
-import { imageSpec } from '../../../images/specs.ts';
 import { run } from '../../../scripts/host/run.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { SEAWEED_KEYS } from '../../cluster/seaweed.ts';
+import { bundleVault } from '../../group/vault-program.ts';
 import { InProcessGroup } from '../masters/group.ts';
 import { PASSWORD, type Sources } from './system.ts';
 
@@ -41,7 +40,6 @@ const writeVolume = async (folder: string, files: Readonly<Record<string, string
 const startVault = async (group: InProcessGroup, pod: string, extensions: string) => {
   const { certificatePem, keyPem } = group.tlsOf('alder');
   await writeVolume(pod, {
-    'main.mjs': await bundleProgram(await imageSpec('scs-vault')),
     'genesis.bin': encodeGenesis(group.genesis),
     'tls.crt': certificatePem,
     'tls.key': keyPem,
@@ -50,7 +48,7 @@ const startVault = async (group: InProcessGroup, pod: string, extensions: string
     'secret-access-key': SEAWEED_KEYS.secretAccessKey,
   });
   await mkdir(join(pod, 'data'));
-  await symlink(join(ROOT, 'node_modules'), join(pod, 'node_modules'));
+  const program = await bundleVault(pod);
   const [listen, health] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const env = {
     SCS_TLS: pod,
@@ -68,12 +66,12 @@ const startVault = async (group: InProcessGroup, pod: string, extensions: string
     SCS_HTTPFS: join(extensions, 'httpfs.duckdb_extension'),
     AWS_EC2_METADATA_DISABLED: 'true',
   };
-  const child = spawn(process.execPath, [join(pod, 'main.mjs')], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, [program], { env, stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => void child.kill('SIGKILL'));
   const [log, ended] = [text(child.stdout), once(child, 'exit')];
   return {
     listen: listen!,
-    command: (...args: string[]) => run(process.execPath, [join(pod, 'main.mjs'), ...args], { env }),
+    command: (...args: string[]) => run(process.execPath, [program, ...args], { env }),
     metrics: async () => (await fetch(`http://${health}/metrics`)).text(),
     stop: async (): Promise<string> => {
       child.kill('SIGTERM');

@@ -241,8 +241,7 @@ export const joinScenes = (systemOf: () => ConsoleSystem, ending: AsyncDisposabl
       );
       expect(doomed).toEqual(new Set());
       await expectTruth('attribution.sql', JSON.parse(await command('result', 'attribution', '-o', 'json')));
-      await ended('attribution', 'completed');
-      await until('it is shown as settled', async () => (await command('status', 'attribution')).includes('completed'));
+      await systemOf().settled('attribution');
       const lines = await command('verify', 'attribution');
       expect(lines).toMatch(/^ok +join +attestation .*attestation alone/m);
       expect(lines).not.toContain('shared-noise');

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect, ScsError, type ConnectOptions, type Estimate } from '@scs/client';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { buildLibrary } from '../../../cli/build-library.ts';
 import { run } from '../../../scripts/host/run.ts';
 import type { ConsoleSystem } from '../console/system.ts';
@@ -17,30 +18,31 @@ const expectAround = ({ value, low, high }: Estimate, truth: number): void => {
 };
 
 export const libraryScenes = (system: () => ConsoleSystem): void => {
-  test("the library's example compiles against the built package, answers, and ends by itself", async () => {
-    const { at, kubeconfig } = system();
-    await buildLibrary(at('project/node_modules/kubectl-symphony'));
-    const guide = readFileSync(join(repository, 'docs/guides/library.md'), 'utf8');
-    writeFileSync(at('project/ask.mts'), /```ts\n([^]+?)```/.exec(guide)![1]!);
-    const env = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
-    const strictly = ['--ignoreConfig', '--noEmit', '--strict', '--module', 'nodenext', 'ask.mts'];
-    await run(process.execPath, [join(repository, 'node_modules/typescript/bin/tsc'), ...strictly], {
-      cwd: at('project'),
+  if (LONG_RUN)
+    test("the library's example compiles against the built package, answers, and ends by itself", async () => {
+      const { at, kubeconfig } = system();
+      await buildLibrary(at('project/node_modules/kubectl-symphony'));
+      const guide = readFileSync(join(repository, 'docs/guides/library.md'), 'utf8');
+      writeFileSync(at('project/ask.mts'), /```ts\n([^]+?)```/.exec(guide)![1]!);
+      const env = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
+      const strictly = ['--ignoreConfig', '--noEmit', '--strict', '--module', 'nodenext', 'ask.mts'];
+      await run(process.execPath, [join(repository, 'node_modules/typescript/bin/tsc'), ...strictly], {
+        cwd: at('project'),
+      });
+      const printed = await run(process.execPath, ['ask.mts'], { cwd: at('project'), env });
+
+      for (const [group, truth] of Object.entries({ under_45: 240, '45_and_over': 360 })) {
+        const [, value, low, high] = new RegExp(`^${group}: (\\d+) \\((\\d+) to (\\d+)\\)$`, 'm').exec(printed) ?? [];
+        expectAround({ value: Number(value), low: Number(low), high: Number(high) }, truth);
+      }
+      expect(printed).toMatch(/^This costs [\d.]+ SYM\.\n[^]+ holds\.\n$/);
+      expect(printed).not.toContain('fails');
+
+      // Node prints the line that threw an uncaught error.
+      writeFileSync(at('project/wrong.mjs'), "import { connect } from 'kubectl-symphony'; await connect({ cop: 1 });");
+      const { stderr } = spawnSync(process.execPath, ['wrong.mjs'], { cwd: at('project'), env, encoding: 'utf8' });
+      expect([stderr.includes('"cop"'), stderr.length < 5000]).toEqual([true, true]);
     });
-    const printed = await run(process.execPath, ['ask.mts'], { cwd: at('project'), env });
-
-    for (const [group, truth] of Object.entries({ under_45: 240, '45_and_over': 360 })) {
-      const [, value, low, high] = new RegExp(`^${group}: (\\d+) \\((\\d+) to (\\d+)\\)$`, 'm').exec(printed) ?? [];
-      expectAround({ value: Number(value), low: Number(low), high: Number(high) }, truth);
-    }
-    expect(printed).toMatch(/^This costs [\d.]+ SYM\.\n[^]+ holds\.\n$/);
-    expect(printed).not.toContain('fails');
-
-    // Node prints the line that threw an uncaught error.
-    writeFileSync(at('project/wrong.mjs'), "import { connect } from 'kubectl-symphony'; await connect({ cop: 1 });");
-    const { stderr } = spawnSync(process.execPath, ['wrong.mjs'], { cwd: at('project'), env, encoding: 'utf8' });
-    expect([stderr.includes('"cop"'), stderr.length < 5000]).toEqual([true, true]);
-  });
 
   test('a client pays once for equal questions, also after an abort, and never above its cap', async () => {
     const { at, kubeconfig, tasks } = system();

@@ -41,7 +41,7 @@ export const lookalikeScenes = (systemOf: () => ConsoleSystem, example: (file: s
     );
     // In each retailer's Vault, 120 young households consent to marketing.
     expect(Math.abs(Number(cells[0].count) - 360)).toBeLessThan(100);
-    await until('it is shown as settled', async () => (await command('status', 'alike')).includes('completed'), 60_000);
+    await systemOf().settled('alike');
     expect(await command('verify', 'alike')).toMatch(/^ok +sql +recomputation/m);
   });
 

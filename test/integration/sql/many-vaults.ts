@@ -28,7 +28,7 @@ export const manyVaultsScenes = (systemOf: () => ConsoleSystem): void => {
   const sql = (text: string, ...more: string[]) =>
     json('sql', text, '--usage', 'training', '--epsilon', '0.2', ...more);
   const verified = async (name: string): Promise<string> => {
-    await until('it is settled', async () => (await json('status', name)).state === 'completed', 120_000);
+    await systemOf().settled(name);
     return command(['verify', name]);
   };
 

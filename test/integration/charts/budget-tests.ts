@@ -4,43 +4,25 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { KubeConfig } from '@kubernetes/client-node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { formatSym } from '@scs/protocol/core';
 import { encodeGenesis } from '@scs/protocol/governance';
-import { customResourceDefinition, definitions } from '@scs/protocol/resources';
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { createCluster } from '@scs/operator/internal/kube/client.ts';
-import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { desiredObject } from '@scs/operator/internal/master/projection/cluster-objects.ts';
-import { symphony } from '../../cli/src/testing/cli.ts';
-import { type ControlPlane, startControlPlane } from '../cluster/control-plane.ts';
-import { kubectlOf } from '../cluster/kubectl.ts';
+import { symphony } from '../../../cli/src/testing/cli.ts';
+import { installed } from './rig.ts';
 
 const genesis = aGenesis();
-const example = resolve(import.meta.dirname, '../../examples/campaign/task.yaml');
+const example = resolve(import.meta.dirname, '../../../examples/campaign/task.yaml');
 let folder: string;
-let controlPlane: ControlPlane;
 const world = World.ready(genesis);
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'scs-budget-'));
   writeFileSync(join(folder, 'genesis.bin'), encodeGenesis(genesis));
-  controlPlane = await startControlPlane({ name: 'budget' });
-  const config = new KubeConfig();
-  config.loadFromFile(controlPlane.kubeconfig);
-  const cluster = createCluster(config, { fieldManager: 'scs-test' });
-  const kubectl = await kubectlOf(controlPlane.kubeconfig);
-  const definition = definitions.find(({ kind }) => kind === 'Domain')!;
-  await cluster.apply(customResourceDefinition(definition) as KubeObject);
-  await kubectl(
-    'wait',
-    '--for=condition=Established',
-    `crd/${definition.plural}.scp.symphony.foundation`,
-    '--timeout=300s',
-  );
+  const { kubectl } = installed;
   world.runTo(world.submit(aTask()), 'verifying');
   world.submit(aTask());
   const { spec, status } = desiredObject(
@@ -64,13 +46,10 @@ beforeAll(async () => {
     JSON.stringify({ status }),
   );
 });
-afterAll(async () => {
-  await controlPlane.stop();
-  rmSync(folder, { recursive: true });
-});
+afterAll(() => rmSync(folder, { recursive: true }));
 
 const budget = (...args: string[]) =>
-  symphony(['resolve', '-f', example, '--budget', '--kubeconfig', controlPlane.kubeconfig, ...args], {
+  symphony(['resolve', '-f', example, '--budget', '--kubeconfig', installed.plane.kubeconfig, ...args], {
     environment: { SCS_GENESIS: join(folder, 'genesis.bin') },
   });
 

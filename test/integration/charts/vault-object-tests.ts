@@ -1,12 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { KubeConfig } from '@kubernetes/client-node';
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import { markVaultsUnknown } from '@scs/operator/internal/agent/vaults/agent-stopped.ts';
 import { readConfig } from '@scs/operator/internal/agent/config.ts';
 import { vaultDataKey } from '@scs/operator/internal/agent/vaults/vault-objects.ts';
 import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
-import { type Cluster, createCluster } from '@scs/operator/internal/kube/client.ts';
+import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { PersistentVolumeClaim, Pod, scpKind, Secret, StatefulSet } from '@scs/operator/internal/kube/kinds.ts';
 import type {
   KubeObject,
@@ -16,39 +13,27 @@ import type {
   StatefulSet as SetObject,
 } from '@scs/operator/internal/kube/objects.ts';
 import { ownerReference } from '@scs/operator/internal/kube/owner.ts';
-import { parse } from 'yaml';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until as untilWithin } from '../cluster/api.ts';
-import { type ControlPlane, startControlPlane } from '../cluster/control-plane.ts';
+import { soak } from '@scs/protocol/testing/long-run.ts';
+import { beforeAll, expect, test } from 'vitest';
+import { until as untilWithin } from '../../cluster/api.ts';
+import { clusterOf } from './installed.ts';
+import { installed } from './rig.ts';
 
 /**
  * Tests the objects that the agent creates for a Vault, with Kubernetes' own garbage collector and
  * StatefulSet controller. No node runs pods, so the test sets their status.
  */
-let controlPlane: ControlPlane;
 let cluster: Cluster;
 const until = <T>(what: string, check: () => Promise<T | undefined>): Promise<T> =>
   untilWithin(what, check, { timeoutMs: 120_000 });
-const namespace = 'alder';
+const namespace = 'cedar';
 const { signal } = new AbortController();
 
 beforeAll(async () => {
-  controlPlane = await startControlPlane({ name: 'vaults', controllerManager: true });
-  const config = new KubeConfig();
-  config.loadFromFile(controlPlane.kubeconfig);
-  cluster = createCluster(config, { fieldManager: 'scs-agent' });
+  cluster = clusterOf(installed.plane.kubeconfig, 'scs-agent');
   await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-  const definition = readFileSync(join(import.meta.dirname, '../../crds/vaults.yaml'), 'utf8');
-  await cluster.apply(parse(definition) as KubeObject);
-  await until('the resource Vault', () =>
-    cluster.list(scpKind('Vault'), { namespace }).then(
-      () => true,
-      () => undefined,
-    ),
-  );
-  await controlPlane.restartControllers();
+  await installed.plane.restartControllers();
 });
-afterAll(() => controlPlane.stop());
 
 const enterprise = `0x${'a'.repeat(64)}`;
 const contextOf = (): VaultContext => ({
@@ -99,7 +84,7 @@ const gone = (name: string) =>
       : true,
   );
 
-test.each(['Foreground', 'Background'] as const)(
+test.each(soak<('Foreground' | 'Background')[]>({ short: ['Background'], long: ['Foreground', 'Background'] }))(
   'a data key outlives its Vault, deleted in the %s, and serves the next one of its name',
   async (propagation) => {
     const name = propagation.toLowerCase();

@@ -42,15 +42,12 @@ const submit = async (name: string): Promise<void> => {
     user.create<TaskObject>({ apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace: 'roastery' }, spec }),
   );
 };
-const untilState = (name: string, state: string, timeoutMs = 120_000): Promise<TaskObject> =>
-  until(
-    `task ${name} is ${state}`,
-    async () => {
-      const task = await group.admin.get<TaskObject>({ kind: scpKind('Task'), namespace: 'roastery', name });
-      return task?.status?.state === state ? task : undefined;
-    },
-    timeoutMs,
-  );
+const taskIn = async (name: string, state: string): Promise<TaskObject | undefined> => {
+  const task = await group.admin.get<TaskObject>({ kind: scpKind('Task'), namespace: 'roastery', name });
+  return task?.status?.state === state ? task : undefined;
+};
+const untilState = (name: string, state: string): Promise<TaskObject> =>
+  until(`task ${name} is ${state}`, () => taskIn(name, state));
 /**
  * Holds a new task in `dispatched` until the fault has struck. A quick one would pass that state
  * before its status shows it.
@@ -68,7 +65,7 @@ const whileDispatched = async (name: string, fault: () => Promise<unknown>): Pro
 };
 const logOf = (index: number): AnchoredLog => group.masters[index]!.log;
 const settled = async (name: string): Promise<void> => {
-  const task = await untilState(name, 'completed');
+  const task = await group.untilSettled(`task ${name} is completed`, () => taskIn(name, 'completed'));
   expect(task.status?.settlement?.transaction).toMatch(/^0x/);
 };
 /** Checks that the result's proof verifies with the genesis alone. */

@@ -11,13 +11,16 @@ import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
-import { symphony, type CliRun } from '../../cli/src/testing/cli.ts';
-import { until } from '../cluster/api.ts';
-import { type Kubectl, kubectlOf } from '../cluster/kubectl.ts';
-import { type Installed, installCharts, scp, scsValues, SUBMITTERS } from './charts/installed.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { symphony, type CliRun } from '../../../cli/src/testing/cli.ts';
+import { until } from '../../cluster/api.ts';
+import { type Kubectl, kubectlOf } from '../../cluster/kubectl.ts';
+import { untilStamped } from '../crds/stamped.ts';
+import { clusterOf, scp, scsValues, SUBMITTERS } from './installed.ts';
+import { genesis, installed } from './rig.ts';
 
 const STAMP = `${scp}/submitted-by`;
-const example = join(import.meta.dirname, '../../examples/campaign/task.yaml');
+const example = join(import.meta.dirname, '../../../examples/campaign/task.yaml');
 /**
  * The example with the submitters' namespace, as docs/operate/install.md says. No master shows
  * Vaults to count.
@@ -25,23 +28,18 @@ const example = join(import.meta.dirname, '../../examples/campaign/task.yaml');
 const manifest = readFileSync(example, 'utf8')
   .replace('quorum: all', 'quorum: 2')
   .replace(/namespace: .*/, `namespace: ${SUBMITTERS}`);
-let installed: Installed;
 let folder: string;
 let kubeconfig: string;
 let kubectl: Kubectl;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'scs-submitter-'));
-  installed = await installCharts('submitter');
   kubeconfig = installed.plane.user('roastery', ['submitters']);
   kubectl = await kubectlOf(kubeconfig);
   const { publicKey, privateKey } = await generateSealKey();
   await submitterFolder(join(folder, 'roastery'), 'roastery', { publicKey, seed: privateKey });
 });
-afterAll(async () => {
-  rmSync(folder, { recursive: true });
-  await installed.stop();
-});
+afterAll(() => rmSync(folder, { recursive: true }));
 
 /** No genesis file at hand: the cluster's is read. */
 const scs = (...args: string[]): Promise<CliRun> =>
@@ -57,17 +55,18 @@ const signed = async (name: string): Promise<string> => (await scs('sign', '-f',
 const annotated = (task: string): string =>
   task.replace('metadata:\n', `metadata:\n  annotations: { ${STAMP}: roastery }\n`);
 
-test.each([
-  [
-    'submitterNamespaces={retail,nowhere}',
-    'submitterNamespaces lists nowhere, which the cluster lacks: kubectl create namespace nowhere',
-  ],
-])('%s is refused before anything is made', async (value, sentence) => {
-  const set = [...scsValues.set, value];
-  await expect(installed.helm.install('scs', 'scs', installed.plane.kubeconfig, { ...scsValues, set })).rejects.toThrow(
-    sentence,
-  );
-});
+if (LONG_RUN)
+  test.each([
+    [
+      'submitterNamespaces={retail,nowhere}',
+      'submitterNamespaces lists nowhere, which the cluster lacks: kubectl create namespace nowhere',
+    ],
+  ])('%s is refused before anything is made', async (value, sentence) => {
+    const set = [...scsValues.set, value];
+    await expect(
+      installed.helm.install('scs', 'scs', installed.plane.kubeconfig, { ...scsValues, set }),
+    ).rejects.toThrow(sentence);
+  });
 
 test('the events of a task, alone and under kubectl describe', async () => {
   expect(await scs('submit', '-f', '-', '--name', 'told')).toMatchObject({ code: 0, err: '' });
@@ -100,12 +99,22 @@ test('the events of a task, alone and under kubectl describe', async () => {
 
 describe.each([
   ['an API server that writes who submits', 'auto'],
-  ['one that does not', 'none'],
+  ...(LONG_RUN ? [['one that does not', 'none'] as const] : []),
 ])('on %s', (_, stamp) => {
   const written = stamp === 'auto';
+  const upgrade = (...more: string[]) =>
+    installed.helm.install('scs', 'scs', installed.plane.kubeconfig, {
+      ...scsValues,
+      genesis,
+      set: [...scsValues.set, ...more],
+    });
+  afterAll(async () => {
+    if (written) return;
+    await upgrade();
+    await untilStamped(clusterOf(kubeconfig), SUBMITTERS);
+  });
   beforeAll(async () => {
-    const set = [...scsValues.set, `admission.stamp=${stamp}`];
-    if (!written) await installed.helm.install('scs', 'scs', installed.plane.kubeconfig, { ...scsValues, set });
+    if (!written) await upgrade(`admission.stamp=${stamp}`);
     const probe = await signed('probe');
     const inForce = async (): Promise<true | undefined> => {
       const { code } = await kubectl.attemptText(probe);

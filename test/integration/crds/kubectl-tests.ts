@@ -4,12 +4,12 @@ import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { setCondition } from '@scs/operator/internal/kube/conditions.ts';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type ControlPlane, startControlPlane } from '../cluster/control-plane.ts';
-import { type Kubectl, kubectlOf } from '../cluster/kubectl.ts';
-import { clusterOf, namespace } from './charts/installed.ts';
-import { installCrds } from './crds/installed.ts';
-import { apiVersion, aSlice, aTask, failureOf } from './crds/objects.ts';
+import { soak } from '@scs/protocol/testing/long-run.ts';
+import { beforeAll, expect, test } from 'vitest';
+import { installed } from '../charts/rig.ts';
+import { type Kubectl, kubectlOf } from '../../cluster/kubectl.ts';
+import { clusterOf } from '../charts/installed.ts';
+import { apiVersion, aSlice, aTask, failureOf } from './objects.ts';
 
 const identity = { apiVersion, kind: 'Task', metadata: { namespace: 'retail', name: 'shown' } };
 const condition = setCondition(
@@ -18,16 +18,12 @@ const condition = setCondition(
   Date.UTC(2030, 0, 1),
 );
 
-let controlPlane: ControlPlane;
 let cluster: Cluster;
 let kubectl: Kubectl;
 
 beforeAll(async () => {
-  controlPlane = await startControlPlane({ name: 'crds-kubectl' });
-  cluster = clusterOf(controlPlane.kubeconfig);
-  kubectl = await kubectlOf(controlPlane.kubeconfig);
-  await cluster.apply(namespace('retail'));
-  await installCrds(cluster);
+  cluster = clusterOf(installed.plane.kubeconfig);
+  kubectl = await kubectlOf(installed.plane.kubeconfig);
   await cluster.create(aTask('shown'));
   const status = {
     state: 'completed',
@@ -40,7 +36,6 @@ beforeAll(async () => {
   await cluster.applyStatus({ ...identity, status } as KubeObject);
   await cluster.create(aSlice('shown-north'));
 });
-afterAll(() => controlPlane.stop());
 
 const columns = async (...args: readonly string[]): Promise<string[][]> =>
   (await kubectl('get', ...args))
@@ -84,7 +79,8 @@ test('wait --for=condition works', async () => {
   );
 });
 
-test.each(definitions.map((d) => [d.kind, d] as const))(
+const explained = soak({ short: definitions.filter(({ kind }) => kind === 'Vault'), long: definitions });
+test.each(explained.map((d) => [d.kind, d] as const))(
   'explain %s has a text for the kind and for its fields',
   async (_, definition) => {
     const text = await kubectl('explain', `${definition.plural}.scp.symphony.foundation`, '--recursive=false');

@@ -19,7 +19,6 @@ import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
-import { runSlice } from '../e2e/challenges/liar-slice.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 import { serveEnterprise } from '../group/enterprise.ts';
 
@@ -85,10 +84,7 @@ beforeAll(async () => {
     const store = await openStore(at(name), { vault: `${name}/shoppers` });
     await fill(store, purchases, consents);
     stores.set(name, store);
-    stops.push(
-      () => store.close(),
-      await serveEnterprise(group, store, FOR_TRAINING, fault.reject, { slice: runSlice }),
-    );
+    stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject));
   }
 });
 afterAll(async () => {
@@ -122,17 +118,6 @@ test('H2: a round replays from the model that it started with', async () => {
   );
 });
 
-test('H1, T8: a slice that lies by one is found, and the result is invalid', async () => {
-  await submit('lie-by-birch');
-  expect(await challenge('lie-by-birch')).toMatch(
-    /opened .*\nreviewing .*\nconfirmed +The replay of birch\/shoppers gives another .*\napproved +Enterprise birch loses 30% of its stake. The bond .*\npenalty_recorded /,
-  );
-  await until('the Task shows it', async () => (await plugin('status', 'task/lie-by-birch')).includes(', invalid'));
-  await expect(plugin('result', 'task/lie-by-birch')).rejects.toThrow('ChallengeConfirmed');
-  await expect(plugin('verify', 'task/lie-by-birch')).rejects.toThrow('no valid result');
-  await expect(challenge('lie-by-birch')).rejects.toThrow('AlreadyChallenged');
-});
-
 test('H5: a Vault whose inputs are gone loses its share, and the result stands with a warning', async () => {
   await submit('lost');
   const manifest = await signed('lost', '--vault', 'cedar/shoppers');
@@ -144,14 +129,14 @@ test('H5: a Vault whose inputs are gone loses its share, and the result stands w
     reason: 'InputsWithheld',
     bondState: 'returned',
   });
-  await until('it has settled', async () => (await plugin('status', 'task/lost')).includes('completed'));
+  await group.untilSettled('it has settled', async () => (await plugin('status', 'task/lost')).includes('completed'));
   for (const command of ['status', 'result', 'verify'])
     expect(await plugin(command, 'task/lost')).toContain('cedar/shoppers did not answer a challenge');
   expect(await plugin('verify', 'task/lost')).toMatch(/^ok +fee [^]*^ok +payout /m);
 });
 
 test('P1: the honest task settles, its proof holds, and its window is closed', async () => {
-  await until('it has settled', async () => (await plugin('status', 'task/honest')).includes('completed'));
+  await group.untilSettled('it has settled', async () => (await plugin('status', 'task/honest')).includes('completed'));
   expect(await plugin('verify', 'task/honest')).toMatch(/^ok +history /m);
   await expect(challenge('honest')).rejects.toThrow('WindowClosed');
 });

@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Actor } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { aTrainTask, aWorldForTraining } from '@scs/protocol/testing/rounds.ts';
@@ -12,16 +11,16 @@ import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { MASTER_MANAGER } from '@scs/operator/internal/master/projection/result-files.ts';
 import { roundObject } from '@scs/operator/internal/master/projection/training.ts';
 import { writeStatus } from '@scs/operator/internal/master/projection/write-object.ts';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../cluster/api.ts';
-import { kubectlOf } from '../cluster/kubectl.ts';
-import { clusterOf, type Installed, installCharts, scp, scsValues, SUBMITTERS } from './charts/installed.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { until } from '../../cluster/api.ts';
+import { kubectlOf } from '../../cluster/kubectl.ts';
+import { clusterOf, scp, scsValues, SUBMITTERS } from './installed.ts';
+import { installed } from './rig.ts';
 
 /** The API server stamps and checks who submits a Task, and nobody else can end it (N5). */
 const STAMP = `${scp}/submitted-by`;
-let installed: Installed;
 let cluster: Cluster;
-afterAll(() => installed.stop());
 
 const roastery = actorKey('roastery').address;
 const specOf = (submitter: string) => ({
@@ -40,20 +39,6 @@ const aTask = (name: string, submitter = actorKey('nobody yet').address, stamp?:
     metadata: { namespace: SUBMITTERS, name, ...(stamp !== undefined && { annotations: { [STAMP]: stamp } }) },
     spec: specOf(submitter),
   }) as KubeObject;
-/** Submitters as the genesis lists them, with their Kubernetes users. */
-const registered = { roastery: ['roastery', 'robot'], mill: ['mill'], bakery: ['bakery'], open: [] as string[] };
-const aSubmitter = ([name, kubernetesUsers]: [string, string[]]): Actor => {
-  const { address, publicKey } = actorKey(name);
-  return { address, publicKey, role: 'submitter', name, state: 'active', kubernetesUsers, allocation: 0n };
-};
-/** So many that the policy lists them in several parts. */
-const others = Array.from({ length: 45 }, (_, i): [string, string[]] => [`other-${i}`, [`user-${i}`]]);
-const genesis = aGenesis({
-  actors: [
-    ...aGenesis().actors.filter(({ role }) => role === 'enterprise'),
-    ...[...others, ...Object.entries(registered)].map(aSubmitter),
-  ],
-});
 const as = (user: string): Cluster => clusterOf(installed.plane.user(user, ['submitters']));
 /**
  * A new policy takes up to a second to act, and a new kind a little longer: masters wait for the
@@ -74,7 +59,6 @@ const inForce = (what: string, probe: () => Promise<unknown>): Promise<unknown> 
   );
 
 beforeAll(async () => {
-  installed = await installCharts('admission', genesis);
   cluster = installed.cluster;
   await inForce('the stamp checked', () => cluster.create(aTask('probe', roastery, 'somebody'), { dryRun: true }));
   await inForce('the presenter checked', () => cluster.create(aTask('probe', roastery), { dryRun: true }));
@@ -112,20 +96,21 @@ test.each([
     });
 });
 
-test.each([
-  ['client-side', []],
-  ['server-side', ['--server-side']],
-])('kubectl apply of the same manifest twice, %s, by another user of the actor too', async (way, flags) => {
-  const manifest = aTask(`twice-${way}`, roastery);
-  for (const user of ['roastery', 'roastery', 'robot']) {
-    const mine = await kubectlOf(installed.plane.user(user, ['submitters']));
-    const file = join(installed.plane.folder, `${way}.json`);
-    writeFileSync(file, JSON.stringify(manifest));
-    await mine('apply', ...flags, '-f', file);
-  }
-  const task = await cluster.get({ kind: scpKind('Task'), namespace: SUBMITTERS, name: `twice-${way}` });
-  expect(task?.metadata.annotations?.[STAMP]).toBe('roastery');
-});
+if (LONG_RUN)
+  test.each([
+    ['client-side', []],
+    ['server-side', ['--server-side']],
+  ])('kubectl apply of the same manifest twice, %s, by another user of the actor too', async (way, flags) => {
+    const manifest = aTask(`twice-${way}`, roastery);
+    for (const user of ['roastery', 'roastery', 'robot']) {
+      const mine = await kubectlOf(installed.plane.user(user, ['submitters']));
+      const file = join(installed.plane.folder, `${way}.json`);
+      writeFileSync(file, JSON.stringify(manifest));
+      await mine('apply', ...flags, '-f', file);
+    }
+    const task = await cluster.get({ kind: scpKind('Task'), namespace: SUBMITTERS, name: `twice-${way}` });
+    expect(task?.metadata.annotations?.[STAMP]).toBe('roastery');
+  });
 
 test("somebody else's actor is refused by the API server, with advice", async () => {
   await expect(as('stranger').create(aTask('stolen', roastery))).rejects.toMatchObject({
@@ -319,17 +304,18 @@ describe('a master', () => {
 });
 
 // It comes last, because it installs another genesis.
-test('N4: with a genesis of masters alone, the policy takes Tasks, and knows the users that the values name', async () => {
-  const upgrade = (...set: string[]) =>
-    installed.helm.install('scs', 'scs', installed.plane.kubeconfig, {
-      ...scsValues,
-      set: [...scsValues.set, ...set],
-      genesis: aGenesis({ actors: [] }),
-    });
-  const presentedBy = (user: string) => as(user).create(aTask('later', roastery), { dryRun: true });
-  await upgrade();
-  await until('the empty list', () => presentedBy('stranger'), { timeoutMs: 120_000 });
-  await upgrade(`admission.presenters[0].address=${roastery}`, 'admission.presenters[0].kubernetesUsers={newcomer}');
-  await inForce('the listed presenter', () => presentedBy('stranger'));
-  expect((await presentedBy('newcomer')).metadata.annotations).toEqual({ [STAMP]: 'newcomer' });
-});
+if (LONG_RUN)
+  test('N4: with a genesis of masters alone, the policy takes Tasks, and knows the users that the values name', async () => {
+    const upgrade = (...set: string[]) =>
+      installed.helm.install('scs', 'scs', installed.plane.kubeconfig, {
+        ...scsValues,
+        set: [...scsValues.set, ...set],
+        genesis: aGenesis({ actors: [] }),
+      });
+    const presentedBy = (user: string) => as(user).create(aTask('later', roastery), { dryRun: true });
+    await upgrade();
+    await until('the empty list', () => presentedBy('stranger'), { timeoutMs: 120_000 });
+    await upgrade(`admission.presenters[0].address=${roastery}`, 'admission.presenters[0].kubernetesUsers={newcomer}');
+    await inForce('the listed presenter', () => presentedBy('stranger'));
+    expect((await presentedBy('newcomer')).metadata.annotations).toEqual({ [STAMP]: 'newcomer' });
+  });

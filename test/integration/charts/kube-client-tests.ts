@@ -1,6 +1,5 @@
-import { KubeConfig } from '@kubernetes/client-node';
 import { type Change, type Informer, startInformer } from '@scs/operator/internal/kube/informer.ts';
-import { type Cluster, createCluster } from '@scs/operator/internal/kube/client.ts';
+import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { ApiError } from '@scs/operator/internal/kube/errors.ts';
 import { setCondition } from '@scs/operator/internal/kube/conditions.ts';
 import { createEventRecorder } from '@scs/operator/internal/kube/events.ts';
@@ -14,30 +13,22 @@ import {
 } from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap as ConfigMapObject, KubeEvent, KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { createWorkQueue } from '@scs/operator/internal/kube/work-queue.ts';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type ControlPlane, startControlPlane } from '../cluster/control-plane.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { clusterOf } from './installed.ts';
+import { installed } from './rig.ts';
 
 /**
  * Tests operator/src/kube against a real etcd and kube-apiserver, to confirm what scripted servers
  * assume.
  */
-let controlPlane: ControlPlane;
 let cluster: Cluster;
 let other: Cluster;
 
-const clusterOf = (kubeconfig: string, fieldManager: string): Cluster => {
-  const config = new KubeConfig();
-  config.loadFromFile(kubeconfig);
-  return createCluster(config, { fieldManager });
-};
-
 beforeAll(async () => {
-  controlPlane = await startControlPlane({ name: 'kube' });
-  cluster = clusterOf(controlPlane.kubeconfig, 'scs-one');
-  other = clusterOf(controlPlane.kubeconfig, 'scs-two');
+  cluster = clusterOf(installed.plane.kubeconfig, 'scs-one');
+  other = clusterOf(installed.plane.kubeconfig, 'scs-two');
   await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'work' } });
 });
-afterAll(() => controlPlane.stop());
 
 const failureOf = (promise: Promise<unknown>): Promise<unknown> =>
   promise.then(
@@ -140,7 +131,7 @@ describe('objects', () => {
   });
 
   test('a user without rights is Forbidden', async () => {
-    const nobody = clusterOf(controlPlane.user('nobody'), 'scs-nobody');
+    const nobody = clusterOf(installed.plane.user('nobody'), 'scs-nobody');
     expect(await failureOf(nobody.list(Secret, { namespace: 'work' }))).toMatchObject({
       code: 'Forbidden',
       status: 403,
@@ -207,7 +198,8 @@ describe('status', () => {
     await told.until((changes) =>
       changes.some(
         (c) =>
-          c.object.status?.conditions?.some((each) => each.type === 'Established' && each.status === 'True') ?? false,
+          c.object.metadata.name === crd.metadata.name &&
+          c.object.status?.conditions?.some((each) => each.type === 'Established' && each.status === 'True'),
       ),
     );
     await crds.stop();

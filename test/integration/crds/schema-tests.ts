@@ -1,19 +1,19 @@
 /**
  * Tests the CRDs' defaults, bounds, CEL rules and immutability on a real API server.
- * crds-kubectl.test.ts covers kubectl's output.
+ * kubectl-tests.ts covers kubectl's output.
  */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { definitions, TaskSpec, VaultSpec, type ActorObject, type Task, type Vault } from '@scs/protocol/resources';
+import { definitions, SUBMITTED_BY, TaskSpec, VaultSpec, type ActorObject, type Task, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { setCondition } from '@scs/operator/internal/kube/conditions.ts';
 import { CustomResourceDefinition, scpKind, type ScpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type ControlPlane, startControlPlane } from '../cluster/control-plane.ts';
-import { type Kubectl, kubectlOf } from '../cluster/kubectl.ts';
-import { clusterOf, namespace } from './charts/installed.ts';
-import { type Crd, installCrds } from './crds/installed.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { installed } from '../charts/rig.ts';
+import { type Kubectl, kubectlOf } from '../../cluster/kubectl.ts';
+import { clusterOf } from '../charts/installed.ts';
+import type { Crd } from './installed.ts';
 import {
   address,
   apiVersion,
@@ -25,22 +25,17 @@ import {
   type Json,
   minimalSpec,
   rights,
-} from './crds/objects.ts';
-import { samples } from './crds/projections.ts';
-import { bounds, rules } from './crds/refusals.ts';
+} from './objects.ts';
+import { samples } from './projections.ts';
+import { bounds, rules } from './refusals.ts';
 
-let controlPlane: ControlPlane;
 let cluster: Cluster;
 let kubectl: Kubectl;
 
 beforeAll(async () => {
-  controlPlane = await startControlPlane({ name: 'crds' });
-  cluster = clusterOf(controlPlane.kubeconfig);
-  kubectl = await kubectlOf(controlPlane.kubeconfig);
-  await cluster.apply(namespace('retail'));
-  await installCrds(cluster);
+  cluster = clusterOf(installed.plane.kubeconfig);
+  kubectl = await kubectlOf(installed.plane.kubeconfig);
 });
-afterAll(() => controlPlane.stop());
 
 test('no CRD has anything to complain about: schemas are structural, names accepted', async () => {
   const { items } = await cluster.list<Crd>(CustomResourceDefinition);
@@ -53,7 +48,7 @@ test('no CRD has anything to complain about: schemas are structural, names accep
 
 test('the example of nightly deliveries is stored with all its fields', async () => {
   const example = parse(
-    readFileSync(new URL('../../examples/deliveries/vault.yaml', import.meta.url), 'utf8'),
+    readFileSync(new URL('../../../examples/deliveries/vault.yaml', import.meta.url), 'utf8'),
   ) as Vault;
   const stored = await cluster.create({ ...example, metadata: { ...example.metadata, namespace: 'retail' } });
   expect(stored.spec).toEqual(VaultSpec.parse(example.spec));
@@ -77,7 +72,9 @@ test('N5: the API server fills in the same defaults as the schema that actors si
 
 describe('refused', () => {
   test.each(bounds)('bounds: %s', async (_, object, path) => {
-    expect(await failureOf(cluster.create(object))).toMatchObject({
+    // The policy that stamps a Task would refuse a value of the wrong type before the schema does.
+    const metadata = { ...object.metadata, annotations: { [SUBMITTED_BY]: await cluster.user() } };
+    expect(await failureOf(cluster.create({ ...object, metadata }))).toMatchObject({
       code: 'Invalid',
       status: 422,
       message: expect.stringContaining(path),
@@ -206,7 +203,7 @@ test('status cannot be set with the object, and its bounds hold', async () => {
 
 test('conditions of several writers live side by side', async () => {
   await cluster.apply(aVault('shared'));
-  const masters = clusterOf(controlPlane.kubeconfig, 'scs-masters');
+  const masters = clusterOf(installed.plane.kubeconfig, 'scs-masters');
   const status = (type: string): KubeObject =>
     ({
       apiVersion,

@@ -51,7 +51,7 @@ const submit = async (name: string): Promise<void> => {
   );
 };
 const settled = (name: string): Promise<TaskObject> =>
-  until(`task ${name} is settled`, async () => {
+  group.untilSettled(`task ${name} is settled`, async () => {
     const task = await group.admin.get<TaskObject>({ kind: scpKind('Task'), namespace: 'roastery', name });
     return task?.status?.state === 'completed' && task.status.settlement?.transaction ? task : undefined;
   });
@@ -82,6 +82,7 @@ test('tasks go on across it, each proven by the masters of its time; the log rep
   expect(decided.ok || decided.code).toBe(true);
   masters.close();
   await submit('across');
+  group.advance(EPOCH_MS);
   await until('the generation is over', () =>
     ['GenerationOver', 'MasterReplaced', 'GenerationOver'].every((code, i) => conditionOf(i) === code)
       ? true

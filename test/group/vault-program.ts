@@ -1,0 +1,16 @@
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { bundleProgram } from '../../images/oci/build-image.ts';
+import { imageSpec } from '../../images/specs.ts';
+
+/**
+ * Writes the Vault's program into `folder` as its image has it, and returns its path. It starts
+ * several times faster than the sources do.
+ */
+export const bundleVault = async (folder: string): Promise<string> => {
+  const program = join(folder, 'main.mjs');
+  await mkdir(folder, { recursive: true });
+  await writeFile(program, await bundleProgram(await imageSpec('scs-vault')));
+  await symlink(join(import.meta.dirname, '../../node_modules'), join(folder, 'node_modules'));
+  return program;
+};
