@@ -49,7 +49,7 @@ export const assertOnlyDemo = async (kubectl: Kubectl): Promise<void> => {
     );
 };
 
-/** A reader may have opened a Vault in one of the demo's namespaces, which a new demo would delete. */
+/** A reader may have opened a Vault in one of the namespaces that a new demo deletes. */
 export const assertOnlyDemoVaults = async (kubectl: Kubectl): Promise<void> => {
   const template = 'jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name}{"\\n"}{end}';
   // A cluster that never had the system does not know this kind.

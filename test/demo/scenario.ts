@@ -137,9 +137,13 @@ const install = async <Data>(
 ): Promise<DemoScene<Data>> => {
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
-  await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', () =>
-    installMasters(kubeconfig, group, IMAGES).finally(() => labelDefinitions(kubectl)),
-  );
+  await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', async () => {
+    try {
+      await installMasters(kubeconfig, group, IMAGES);
+    } finally {
+      await labelDefinitions(kubectl);
+    }
+  });
   const opening = waitForPod(kubectl, SYSTEM, 'scs-devnet-0').then(() => openSystem(kubeconfig, group));
   try {
     const [system] = await Promise.all([
