@@ -2,12 +2,16 @@
 import { asRoastery } from '../../demo/report.ts';
 import type { TaskManifest } from '../../demo/scenario.ts';
 import type { CountResult } from '../examples/example.ts';
-import { EXACT_EPSILON } from './script.ts';
+import { EXACT_EPSILON, FEWEST_PEOPLE } from './script.ts';
 import { system } from './system.ts';
 
 export const exact = (manifest: TaskManifest): TaskManifest => ({
   ...manifest,
-  spec: { ...manifest.spec, privacy: { epsilon: `${EXACT_EPSILON}`, minimumResultCardinality: 10 }, maxFee: '200' },
+  spec: {
+    ...manifest.spec,
+    privacy: { epsilon: `${EXACT_EPSILON}`, minimumResultCardinality: FEWEST_PEOPLE },
+    maxFee: '200',
+  },
 });
 
 export const countsOf = async (task: string): Promise<(number | undefined)[]> => {

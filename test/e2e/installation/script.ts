@@ -23,6 +23,8 @@ import { sampleOf } from './sample.ts';
 export const MAX_EPSILON = 8;
 /** At this epsilon, a Vault's noise on a count is other than zero once in 200 million times. */
 export const EXACT_EPSILON = 20;
+/** A cell is shown from three times as many on, and the sample's smallest has 20 people. */
+export const FEWEST_PEOPLE = 3;
 /** Each Vault's budget for training covers so many tasks of epsilon 1. */
 export const TRAINING_TASKS = 3;
 /** The key that the Vaults share to detect duplicate receipts. */
@@ -30,19 +32,20 @@ const MARKS_KEY = 'known-to-the-tests-alone';
 
 interface Limits {
   readonly maxEpsilonPerTask: number;
+  readonly minimumResultCardinality: number;
   /** A person's limit for each usage but training. */
   readonly microRho: number;
   readonly trainingMicroRho: number;
 }
 
 /** No budget comes back by itself. */
-const genesis = ({ maxEpsilonPerTask, microRho, trainingMicroRho }: Limits): string => {
+const genesis = ({ microRho, trainingMicroRho, ...perTask }: Limits): string => {
   const demo = parse(demoFiles.genesis) as { policy: Record<string, object> };
   const { privacy, windows, settlement } = demo.policy;
   Object.assign(demo.policy, {
     privacy: {
       ...privacy,
-      maxEpsilonPerTask,
+      ...perTask,
       subjectLimitMicroRho: {
         personal: microRho,
         marketing: microRho,
@@ -126,11 +129,17 @@ const manifest = (group: DemoGroup, enterprise: Enterprise, readers: readonly En
  */
 const FULL_LIMITS: Limits = {
   maxEpsilonPerTask: MAX_EPSILON,
+  minimumResultCardinality: 10,
   microRho: 300_000_000,
   trainingMicroRho: TRAINING_TASKS * 500_000 * 3,
 };
 /** These pay for sixteen exact answers of each usage. */
-const EXACT_LIMITS: Limits = { maxEpsilonPerTask: EXACT_EPSILON, microRho: 10e9, trainingMicroRho: 10e9 };
+const EXACT_LIMITS: Limits = {
+  maxEpsilonPerTask: EXACT_EPSILON,
+  minimumResultCardinality: FEWEST_PEOPLE,
+  microRho: 10e9,
+  trainingMicroRho: 10e9,
+};
 
 /** All of the demo's records, the receipts of 9,000 people, and the club. */
 export const fullScript: SceneScript<DemoData> = {

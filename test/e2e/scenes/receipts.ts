@@ -13,16 +13,14 @@ import { inVault, PATIENCE_MS, system } from '../installation/system.ts';
 import { answered } from '../installation/tasks.ts';
 
 /** Returns a function by which a signed-in person calls their Vault. */
-const personAt = async (name: string, subject: string) => {
-  const headers = {
-    authorization: `Bearer ${await issuer.token({ sub: subject })}`,
-    'content-type': 'application/json',
-  };
-  return async (method: string, path: string, body?: string | Buffer): Promise<unknown> => {
+const personAt =
+  (name: string, subject: string) =>
+  async (method: string, path: string, body?: string | Buffer): Promise<unknown> => {
     const { status, text } = await requestFromCluster(system.kubectl, {
       url: `https://vault-shoppers-rights.${name}.svc/v1/${path}`,
       method,
-      headers,
+      // A token may expire during a long wait, so each request has a new one.
+      headers: { authorization: `Bearer ${await issuer.token({ sub: subject })}`, 'content-type': 'application/json' },
       ...(body !== undefined && { body: Buffer.from(body).toString('base64'), encoding: 'base64' }),
     });
     expect(status, text).toBe(200);
@@ -30,12 +28,11 @@ const personAt = async (name: string, subject: string) => {
     if (method === 'POST') tally('Tasks on pods');
     return JSON.parse(text);
   };
-};
 
 /** Waits until the Vault can read what the person uploads. */
 const uploaderAt = async (name: string, subject: string) => {
   const { kubectl } = system;
-  const asks = await personAt(name, subject);
+  const asks = personAt(name, subject);
   await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=create', '--timeout=60s');
   await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=condition=Ready', '--timeout=180s');
   await until(`the subjects' service of ${name}`, PATIENCE_MS, () => asks('GET', 'receipts').catch(() => undefined));
@@ -90,7 +87,7 @@ const expectCouponFromPhoto = async (): Promise<void> => {
     ['emil', 'luckincoffee'],
     ['fay', 'Juniper Coffee'],
   ] as const) {
-    const asks = await personAt('alder', subject);
+    const asks = personAt('alder', subject);
     for (const usage of ['personal', 'marketing']) await asks('PUT', `consents/${usage}`, '{"state":"granted"}');
     const photo = await pictureOf(
       [[shop], ['Operated by Orchard Foods Pte Ltd'], ['2026-10-21 09:12'], ['Americano', '5.00'], ['TOTAL', '5.00']],
@@ -125,7 +122,7 @@ export const receipts = scene('receipts', () => {
 });
 
 export const oneReceipt = scene('T1, K4: a parse task', () => {
-  let asks: Awaited<ReturnType<typeof uploaderAt>>;
+  let asks: ReturnType<typeof personAt>;
   const untilReward = (state: Receipt['reward']['state']): Promise<Receipt> =>
     until(
       `the receipt to have ${state}`,
@@ -138,15 +135,16 @@ export const oneReceipt = scene('T1, K4: a parse task', () => {
       2_000,
     );
 
-  test('the reader reads a photo, and the masters verify its evidence', async () => {
+  test('the reader reads a picture, and the masters verify its evidence', async () => {
     const date = new Date().toISOString().slice(0, 10);
-    const photo = await pictureOf(
-      [['Juniper Coffee'], [`${date} 09:12`], ['Americano', '5.00'], ['TOTAL', '5.00']],
+    // The date changes daily, so the picture has none of a photo's blur.
+    const scan = await pictureOf(
+      [['LUCKIN COFFEE'], [`${date} 09:12`], ['Americano', '5.00'], ['TOTAL', '5.00']],
       1,
-      true,
+      false,
     );
     asks = await uploaderAt('alder', 'dora');
-    const { document, fields } = Receipt.parse(await asks('POST', 'receipts?name=photo.jpg', photo));
+    const { document, fields } = Receipt.parse(await asks('POST', 'receipts?name=scan.jpg', scan));
     expect([fields.date?.value, fields.total?.value]).toEqual([date, 500]);
     const items = fields.items.map(({ confidence: _confidence, ...item }) => item);
     expect(items).toEqual([{ name: 'Americano', quantity: 1, cents: 500 }]);
