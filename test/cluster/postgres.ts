@@ -2,21 +2,39 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync } from 'node:fs';
-import { appendFile, chmod, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { appendFile, chmod, cp, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import pg from 'pg';
 import { until } from './api.ts';
 import { freePorts } from './ports.ts';
-import { ensureSystemPrograms } from './tools/debian.ts';
+import { ensureUnpacked, librariesIn, starts } from './tools/unpack.ts';
 
-const find = (): string | undefined => globSync('/usr/lib/postgresql/*/bin/initdb').toSorted().at(-1);
-const programsFolder = async (): Promise<string> => {
-  if (!find()) await ensureSystemPrograms(['postgresql']);
-  return dirname(find()!);
-};
 /** PostgreSQL does not run as root. */
-const USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
+const USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
+
+interface Programs {
+  readonly bin: string;
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+/** Finds the newest version of one of PostgreSQL's programs in Debian's folders below `root`. */
+export const postgresProgram = (root: string, name: string): string | undefined =>
+  globSync(`usr/lib/postgresql/*/bin/${name}`, { cwd: root })
+    .map((path) => join(root, path))
+    .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+    .at(-1);
+
+/** Takes the machine's server if it starts, and otherwise Debian's from the tool cache. */
+const programsFor = async (folder: string): Promise<Programs> => {
+  const own = postgresProgram('/', 'postgres');
+  if (own !== undefined && (await starts(own))) return { bin: dirname(own), environment: {} };
+  const cached = await ensureUnpacked('postgresql');
+  // No other user can read root's cache, so the server gets a copy.
+  const root = USER ? join(folder, 'programs') : cached;
+  if (USER) await cp(cached, root, { recursive: true, verbatimSymlinks: true });
+  return { bin: dirname(postgresProgram(root, 'postgres')!), environment: { LD_LIBRARY_PATH: librariesIn(root) } };
+};
 
 export interface PostgresServer {
   readonly port: number;
@@ -31,16 +49,15 @@ export interface PostgresServer {
 }
 
 export const startPostgres = async (): Promise<PostgresServer> => {
-  const [programs, [port], folder] = await Promise.all([
-    programsFolder(),
-    freePorts(1),
-    mkdtemp(join(tmpdir(), 'scs-postgres-')),
-  ]);
+  const folder = await mkdtemp(join(tmpdir(), 'scs-postgres-'));
   await chmod(folder, 0o777);
+  const { bin, environment } = await programsFor(folder);
+  const [port] = await freePorts(1);
+  const env = { PATH: process.env['PATH'], ...environment };
   const run = (program: string, args: string): ChildProcess =>
-    spawn(program, args.split(' '), { ...USER, cwd: folder, env: { PATH: process.env['PATH'] }, stdio: 'ignore' });
+    spawn(program, args.split(' '), { ...USER, cwd: folder, env, stdio: 'ignore' });
   for (const [program, args] of [
-    [join(programs, 'initdb'), '-D data -U postgres -E UTF8 --no-sync --auth-local=trust --auth-host=scram-sha-256'],
+    [join(bin, 'initdb'), '-D data -U postgres -E UTF8 --no-sync --auth-local=trust --auth-host=scram-sha-256'],
     [
       'openssl',
       'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 -keyout data/server.key -out data/server.crt',
@@ -59,7 +76,7 @@ export const startPostgres = async (): Promise<PostgresServer> => {
   };
   let server: { readonly child: ChildProcess; readonly ended: Promise<unknown> };
   const start = async (): Promise<void> => {
-    const child = run(join(programs, 'postgres'), '-D data');
+    const child = run(join(bin, 'postgres'), '-D data');
     server = { child, ended: once(child, 'exit') };
     const answers = () => connect().then((client) => client.end().then(() => true));
     await until('PostgreSQL answers', answers, { timeoutMs: 120_000, everyMs: 100 });

@@ -42,12 +42,6 @@ export const missingPackages = (): string[] => [
 ];
 
 /**
- * Runs `work` while no other test uses apt, which fails at once if it finds its own locks taken.
- * `work` must take no other lock, so that callers may hold any.
- */
-export const withApt = <T>(work: () => Promise<T>): Promise<T> => withLock(join(cacheFolder(), 'apt.lock'), work);
-
-/**
  * Installs what is missing with apt-get, after saying what. Throws, naming the packages, where
  * there is no apt-get.
  */
@@ -67,5 +61,6 @@ export const ensureSystemPrograms = async (packages = missingPackages()): Promis
     await run('apt-get', ['update', '--quiet'], apt);
     await run('apt-get', install, apt);
   };
-  await withApt(() => step(`apt-get install ${packages.join(' ')}`, installAll));
+  // apt fails at once if it finds its own locks taken.
+  await withLock(join(cacheFolder(), 'apt.lock'), () => step(`apt-get install ${packages.join(' ')}`, installAll));
 };

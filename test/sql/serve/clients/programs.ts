@@ -1,21 +1,38 @@
-/** Real clients of PostgreSQL. Each is fetched where the machine lacks it. */
+/** Real clients of PostgreSQL. Each is fetched into the tool cache where the machine lacks it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { installPackages } from '../../../../scripts/host/conda.ts';
 import { withLock } from '../../../../scripts/host/lock.ts';
 import { toolsFolder } from '../../../../scripts/host/paths.ts';
-import { findIn, pathFolders } from '../../../../scripts/host/programs.ts';
 import { step } from '../../../../scripts/host/progress.ts';
 import { run, tryRun, type RunResult } from '../../../../scripts/host/run.ts';
 import { installPythonPackages } from '../../../bench/python.ts';
-import { ensureSystemPrograms } from '../../../cluster/tools/debian.ts';
+import { postgresProgram } from '../../../cluster/postgres.ts';
+import { ensureUnpacked, librariesIn, starts } from '../../../cluster/tools/unpack.ts';
 
 const JDBC_VERSION = '42.7.8';
 const COPY_ARTIFACT = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy';
 /** Both of Java's runs are too short for its optimizer to pay off. */
 const QUICK_JAVA = '-XX:TieredStopAtLevel=1';
 
-const ensure = async (program: string, debianPackage: string): Promise<void> => {
-  if (findIn(pathFolders(), program) === undefined) await ensureSystemPrograms([debianPackage]);
+interface Program {
+  readonly path: string;
+  readonly environment?: Readonly<Record<string, string>>;
+}
+
+const findPsql = async (): Promise<Program> => {
+  if (await starts('psql')) return { path: 'psql' };
+  const root = await ensureUnpacked('postgresql-client');
+  return { path: postgresProgram(root, 'psql')!, environment: { LD_LIBRARY_PATH: librariesIn(root) } };
+};
+
+/** Debian's Java works only where it is installed, so this takes conda-forge's. */
+const findJavaProgram = async (name: 'java' | 'mvn'): Promise<Program> => {
+  // Java runs a source file only if it has its compiler.
+  if (await starts(name === 'java' ? 'javac' : name)) return { path: name };
+  const lock = join(import.meta.dirname, 'java.lock');
+  const folder = await withLock(join(toolsFolder(), 'java.lock'), () => installPackages('Java and Maven', lock));
+  return { path: join(folder, 'bin', name), environment: { JAVA_HOME: join(folder, 'lib/jvm') } };
 };
 
 /** The user's PG* variables would steer every client. */
@@ -24,9 +41,9 @@ export const cleanEnvironment = (): NodeJS.ProcessEnv =>
 
 /** Runs the script, and goes on after an error. Errors and notices have their SQLSTATE. */
 export const psql = async (url: string, script: string): Promise<RunResult> => {
-  await ensure('psql', 'postgresql-client');
-  const env = { ...cleanEnvironment(), LC_ALL: 'C.UTF-8' };
-  return tryRun('psql', ['--no-psqlrc', '--no-password', '--set=VERBOSITY=verbose', url], { input: script, env });
+  const { path, environment } = await findPsql();
+  const env = { ...cleanEnvironment(), ...environment, LC_ALL: 'C.UTF-8' };
+  return tryRun(path, ['--no-psqlrc', '--no-password', '--set=VERBOSITY=verbose', url], { input: script, env });
 };
 
 /** Runs a script of this folder with pandas and its drivers. It prints JSON as its last line. */
@@ -41,19 +58,23 @@ export const python = async (url: string, script: string, ...args: readonly stri
 
 export const jdbc = async (url: string): Promise<string> => {
   const jar = join(toolsFolder(), `postgresql-${JDBC_VERSION}.jar`);
-  await ensure('javac', 'default-jdk-headless');
-  if (!existsSync(jar)) await ensure('mvn', 'maven');
   await withLock(`${jar}.lock`, async () => {
     if (existsSync(jar)) return;
     const args = ['--quiet', '--batch-mode', COPY_ARTIFACT, `-Dartifact=org.postgresql:postgresql:${JDBC_VERSION}`];
-    const env = { ...process.env, MAVEN_OPTS: `${process.env['MAVEN_OPTS'] ?? ''} ${QUICK_JAVA}` };
+    const maven = await findJavaProgram('mvn');
+    const env = {
+      ...process.env,
+      ...maven.environment,
+      MAVEN_OPTS: `${process.env['MAVEN_OPTS'] ?? ''} ${QUICK_JAVA}`,
+    };
     await step("PostgreSQL's JDBC driver, from Maven Central into the tool cache", () =>
-      run('mvn', [...args, `-DoutputDirectory=${toolsFolder()}`], { env, cwd: toolsFolder() }),
+      run(maven.path, [...args, `-DoutputDirectory=${toolsFolder()}`], { env, cwd: toolsFolder() }),
     );
   });
   const { host, username, password } = new URL(url);
   const address = `jdbc:postgresql://${host}/scs?user=${username}&password=${password}`;
-  return run('java', [
+  const java = await findJavaProgram('java');
+  return run(java.path, [
     QUICK_JAVA,
     '-Duser.timezone=America/New_York',
     '-cp',
