@@ -5,7 +5,7 @@ import { imageSpec } from '../../images/specs.ts';
 
 /**
  * Writes the Vault's program into `folder` as its image has it, and returns its path. It starts
- * several times faster than the sources do.
+ * in half the time that the sources need.
  */
 export const bundleVault = async (folder: string): Promise<string> => {
   const program = join(folder, 'main.mjs');

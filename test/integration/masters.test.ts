@@ -324,7 +324,10 @@ test('T5: a task that no Vault answers ends at its deadline', async () => {
   await submit(aTask().named('unheard'));
   await untilState('unheard', 'resolving');
   group.advance(group.genesis.policy.windows.answerMs + 1_000);
-  expect((await untilState('unheard', 'timed_out')).status?.fee).toMatchObject({ locked: '0', charged: '0' });
+  expect((await untilState('unheard', 'rejected')).status).toMatchObject({
+    reason: 'QuorumUnreachable',
+    fee: { locked: '0', charged: '0' },
+  });
 });
 
 // It advances the clock by an epoch, so it comes last.
