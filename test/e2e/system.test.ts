@@ -1,9 +1,9 @@
 /**
- * The whole system on a real cluster, with only those behaviours that need a kubelet: a Task of each
+ * The whole system on a real cluster, with only the behaviours that need a kubelet: a Task of each
  * class, SQL, a revocation and a killed master. The installation is small, and nothing upgrades it.
  *
- * Every other scenario is in one of the `*.long.test.ts` files. Each of those has an installation of
- * its own, and should fit into one shard of `make test-long`.
+ * Every other scenario is in one of the `*.long.test.ts` files. Each of those has its own
+ * installation, and should fit into one shard of `make test-long`.
  */
 import { inTurn, together } from './installation/scene.ts';
 import { smallScript } from './installation/script.ts';

@@ -1,6 +1,6 @@
 /**
  * A scenario is a few tests that run in their order on their file's installation. It brings about
- * what it needs and fixes what it breaks. So it also runs alone (`-t`), and after another has failed.
+ * what it needs and fixes what it breaks. So it also runs alone (`-t`), or after another failed.
  */
 import { beforeEach, describe } from 'vitest';
 import { diagnose } from '../../demo/system.ts';

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { ESCROW, followToEnd } from '../../demo/scenario.ts';
 import { indexes, MastersUnderTest, REPLAYED } from '../agreement/masters.ts';
 import { scene } from '../installation/scene.ts';
@@ -35,7 +36,7 @@ export const settlement = scene('settlement', () => {
     expect(escrow).toBe(formatSym(parseSym(ESCROW) + parseSym(MORE_ESCROW) - paid));
   });
 
-  for (const master of indexes)
+  for (const master of soak<readonly number[]>({ short: [1], long: indexes }))
     test(`X1: the log of master ${master} gives the certified state again`, async () => {
       expect(await new MastersUnderTest(system).replayed(master)).toMatch(REPLAYED);
     });
