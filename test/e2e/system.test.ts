@@ -5,7 +5,7 @@
  * Every other scenario is in one of the `*.long.test.ts` files. Each of those has its own
  * installation, and should fit into one shard of `make test-long`.
  */
-import { inTurn, together } from './installation/scene.ts';
+import { together } from './installation/scene.ts';
 import { smallScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
 import { computeAndTrain } from './scenes/examples.ts';
