@@ -19,8 +19,9 @@ let folder: string;
 const at = (name: string): string => join(folder, name);
 
 const plugin = async (...args: string[]): Promise<string> => {
-  const environment = { SCS_GENESIS: at('genesis.bin'), KUBECONFIG: group.plane.kubeconfig };
-  const { code, out, err } = await symphony(args, { environment, now: new Date(group.clock.now()) });
+  const environment = { SCS_GENESIS: at('genesis.bin') };
+  const cluster = args[0] === 'keygen' ? [] : ['--kubeconfig', group.plane.kubeconfig];
+  const { code, out, err } = await symphony([...args, ...cluster], { environment, now: new Date(group.clock.now()) });
   if (code !== 0) throw new Error(`${out}\n${err}`);
   return out;
 };
