@@ -4,11 +4,12 @@ import { join, matchesGlob, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { affectedTests, withinBudget } from './affected.ts';
 import { CHECKS, runChecks, type Check } from './checks.ts';
+import { countByFolder, skipNotices } from './needs.ts';
 import { FILES, LONG_FILES } from './projects.ts';
 import { allFiles, changedFiles, root } from './repository.ts';
 import { isInterrupted, NOTHING, say, sumOf, type Outcome } from './stage.ts';
 import { expectedSeconds, readTimes } from './times.ts';
-import { runVitest } from './vitest.ts';
+import { runTests } from './vitest.ts';
 
 /** Two cores take about 80 seconds for this. */
 const PROCESSOR_SECONDS = 150;
@@ -33,12 +34,6 @@ const checksOf = (code: readonly string[]): readonly Check[] => {
   return [...others, { name: 'lint of the changed files', command }];
 };
 
-/** Gives a text such as `12 in vault, 3 in test/e2e`. */
-const countByFolder = (tests: readonly string[]): string =>
-  [...Map.groupBy(tests, (test) => test.split('/', test.startsWith('test/') ? 2 : 1).join('/'))]
-    .map(([folder, files]) => `${files.length} in ${folder}`)
-    .join(', ');
-
 export const runQuick = async (): Promise<Outcome> => {
   const changed = changedFiles(process.env['SCS_TEST_SINCE'] || undefined);
   const code = allFiles().filter((file) => /\.tsx?$/.test(file));
@@ -49,10 +44,11 @@ export const runQuick = async (): Promise<Outcome> => {
   say(
     `Changed files: ${changed.length}. Test files that they can affect: ${affected.length}. To run: ${chosen.length}.`,
   );
+  for (const notice of skipNotices(chosen)) say(notice);
   if (changed.length === 0) say('To test commits that are pushed already: make quick SINCE=HEAD~3');
 
   const checked = await runChecks(checksOf(changed.filter((file) => sources.has(file))));
-  const tested = chosen.length === 0 || isInterrupted() ? NOTHING : await runVitest(['unit', 'contracts'], chosen);
+  const tested = isInterrupted() ? NOTHING : await runTests(chosen);
 
   const leftOut = affected.filter((test) => !chosen.includes(test));
   if (leftOut.length > 0) say(`Left out, though the changes can affect them: ${countByFolder(leftOut)}.`);

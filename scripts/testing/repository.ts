@@ -16,6 +16,10 @@ export const allFiles = (folder = root): string[] =>
     existsSync(join(folder, file)),
   );
 
+/** Counts the commits up to HEAD. */
+export const commitCount = (): number =>
+  Number(execFileSync('git', ['rev-list', '--count', 'HEAD'], { cwd: root, encoding: 'utf8' }));
+
 /** Finds the last commit that was pushed. Without a remote, that is taken to be HEAD. */
 const lastPushed = (folder: string): string => {
   for (const remote of ['@{upstream}', 'origin/HEAD']) {

@@ -51,8 +51,12 @@ const succeeds = async (child: ChildProcess): Promise<boolean> => {
 };
 
 /** Runs a command on this terminal, and says whether it succeeded. */
-export const runCommand = (command: string, args: readonly string[]): Promise<boolean> =>
-  succeeds(spawn(command, args, { cwd: root, stdio: 'inherit' }));
+export const runCommand = (
+  command: string,
+  args: readonly string[],
+  variables: NodeJS.ProcessEnv = {},
+): Promise<boolean> =>
+  succeeds(spawn(command, args, { cwd: root, stdio: 'inherit', env: { ...process.env, ...variables } }));
 
 /** Keeps the output back, so that commands that run at once don't mix their lines. */
 export const runQuietly = async (

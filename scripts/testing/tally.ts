@@ -3,6 +3,7 @@
  * but these counts don't, so a count over its limit can fail a run.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { NOTHING, type Outcome } from './stage.ts';
 
 /** `scripts/test.ts` names a file here, to which the tests' processes append. */
 export const TALLY_VARIABLE = 'SCS_TEST_TALLY';
@@ -20,17 +21,23 @@ export const tally = (what: Counted, times = 1): void => {
   if (file) appendFileSync(file, `${what}\n`.repeat(times));
 };
 
-export interface Count {
-  readonly what: string;
-  readonly count: number;
-  readonly limit: number;
-}
-
-export const readTally = (file: string): Count[] => {
-  const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
-  return Object.entries(LIMITS).map(([what, limit]) => ({
+/** Holds the counts against their limits. All of them together count as one test. */
+export const checkTally = (file: string): { readonly lines: readonly string[]; readonly outcome: Outcome } => {
+  const entries = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+  const counts = Object.entries(LIMITS).map(([what, limit]) => ({
     what,
-    count: lines.filter((line) => line === what).length,
     limit,
+    count: entries.filter((entry) => entry === what).length,
   }));
+  const failures = counts
+    .filter(({ count, limit }) => count > limit)
+    .map(
+      ({ what, count, limit }) => `✗ ${what}: ${count}, where the limit is ${limit}\nMove a test to make test-long.`,
+    );
+  return {
+    lines: counts.map(
+      ({ what, count, limit }) => `${String(count).padStart(7)} of ${String(limit).padStart(2)}  ${what}`,
+    ),
+    outcome: failures.length === 0 ? { ...NOTHING, passed: 1 } : { ...NOTHING, failed: 1, failures },
+  };
 };

@@ -1,60 +1,57 @@
-/** The stages that Vitest runs. */
+/** Runs test files with Vitest. */
 import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { unmetNeedOf } from './needs.ts';
+import { projectOf } from './projects.ts';
+import { OUTCOME_VARIABLE } from './reporter.ts';
 import { root } from './repository.ts';
-import { NOTHING, runCommand, type Outcome } from './stage.ts';
+import { isInterrupted, NOTHING, runCommand, runQuietly, sumOf, type Outcome } from './stage.ts';
 
-interface VitestReport {
-  readonly numPassedTests: number;
-  readonly numFailedTests: number;
-  readonly numPendingTests: number;
-  readonly numTodoTests: number;
-  readonly numFailedTestSuites: number;
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly status: string;
-    readonly message?: string;
-    readonly assertionResults: readonly {
-      readonly status: string;
-      readonly fullName: string;
-      readonly failureMessages?: readonly string[];
-    }[];
-  }[];
-}
-const shown = (name: string, message: string): string => `✗ ${name}\n${message.split('\n').slice(0, 12).join('\n')}`;
-/** Returns each failed test and the start of its message, for the summary at the end. */
-const failuresOf = ({ testResults }: VitestReport): string[] =>
-  testResults.flatMap(({ name, status, message, assertionResults }) => {
-    const file = relative(root, name);
-    const failed = assertionResults.filter((test) => test.status === 'failed');
-    if (failed.length === 0) return status === 'failed' ? [shown(file, message ?? '')] : [];
-    return failed.map((test) => shown(`${file} > ${test.fullName}`, test.failureMessages?.join('\n') ?? ''));
-  });
+const selecting = (files: readonly string[]): string[] => [
+  ...[...new Set(files.map(projectOf))].map((project) => `--project=${project}`),
+  ...files.map((file) => join(root, file)),
+];
 
-/** Runs the given files of the projects, or all of their files. */
-export const runVitest = async (projects: readonly string[], files: readonly string[] = []): Promise<Outcome> => {
+const run = async (files: readonly string[]): Promise<Outcome> => {
+  const needsCluster = files.some((file) => projectOf(file) === 'integration');
+  // No test's timeout has to cover this download. If it fails, the tests report why.
+  if (needsCluster) await runCommand('node', ['test/cluster/cluster.ts', 'tools']);
+  if (isInterrupted()) return NOTHING;
+
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-test-'));
-  const reportFile = join(folder.path, 'report.json');
-  const ok = await runCommand('vitest', [
-    'run',
-    ...projects.flatMap((name) => ['--project', name]),
-    '--reporter=default',
-    '--reporter=json',
-    `--outputFile.json=${reportFile}`,
-    '--reporter=./scripts/testing/times-reporter.ts',
-    ...files.map((file) => join(root, file)),
-  ]);
-  if (!existsSync(reportFile)) return { ...NOTHING, failed: 1 };
-  const report = JSON.parse(readFileSync(reportFile, 'utf8')) as VitestReport;
-  // A file that could not even be loaded has no tests to fail: it counts as one.
-  const broken = report.testResults.filter((r) => r.status === 'failed' && r.assertionResults.length === 0).length;
-  const failed = report.numFailedTests + broken;
-  return {
-    passed: report.numPassedTests,
-    failed: !ok && failed === 0 ? 1 : failed,
-    skipped: report.numPendingTests + report.numTodoTests,
-    failures: failuresOf(report),
-    files: report.testResults.map(({ name }) => relative(root, name)),
-  };
+  const outcomeFile = join(folder.path, 'outcome.json');
+  const args = ['run', '--reporter=default', '--reporter=./scripts/testing/reporter.ts', ...selecting(files)];
+  const variables = { [OUTCOME_VARIABLE]: outcomeFile };
+  const ok = files.some((file) => projectOf(file) === 'e2e')
+    ? await runCommand('node', ['test/e2e/run.ts', ...args], variables)
+    : await runCommand('vitest', args, variables);
+  const outcome = existsSync(outcomeFile) ? (JSON.parse(readFileSync(outcomeFile, 'utf8')) as Outcome) : NOTHING;
+
+  const lost = isInterrupted() ? [] : files.filter((file) => !outcome.files.includes(file));
+  if (lost.length > 0) {
+    const failures = [`✗ ${lost.length} test files did not run\n${lost.slice(0, 5).join(', ')}`];
+    return sumOf([outcome, { ...NOTHING, failed: await countTests(lost), failures }]);
+  }
+  if (ok || outcome.failed > 0 || isInterrupted()) return outcome;
+  return sumOf([outcome, { ...NOTHING, failed: 1, failures: ['✗ Vitest failed, though no test did'] }]);
+};
+
+/** Loads the files without running their hooks or tests. One that does not load counts as one. */
+const countTests = async (files: readonly string[]): Promise<number> => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-test-'));
+  const listFile = join(folder.path, 'list.json');
+  await runQuietly('vitest', ['list', '--no-staticParse', `--json=${listFile}`, ...selecting(files)]);
+  const tests = existsSync(listFile) ? (JSON.parse(readFileSync(listFile, 'utf8')) as { file: string }[]) : [];
+  const listed = new Set(tests.map(({ file }) => relative(root, file)));
+  return tests.length + files.filter((file) => !listed.has(file)).length;
+};
+
+/** Runs the files that this machine can run, and counts the others' tests as skipped. */
+export const runTests = async (files: readonly string[]): Promise<Outcome> => {
+  const runnable = files.filter((file) => unmetNeedOf(file) === undefined);
+  const others = files.filter((file) => !runnable.includes(file));
+  const ran = runnable.length > 0 ? await run(runnable) : NOTHING;
+  if (others.length === 0 || isInterrupted()) return ran;
+  return sumOf([ran, { ...NOTHING, skipped: await countTests(others) }]);
 };
