@@ -26,17 +26,14 @@ import { readSubjectRecords, readSubjectUses } from '../subjects/subject-view.ts
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT }));
 afterAll(() => void vi.useRealTimers());
 
-const shown = recorded<object>('shown.json');
-const restored = recorded<{ log: Record<string, unknown>[] }>('shown-restored.json');
-// That release fails to verify a refusal that it has replayed from the journal. A fix may differ.
-const log = restored.log.map(({ journalProblem, proof, problem, ...line }) =>
-  journalProblem ? line : { ...line, proof, problem },
-);
+const shown = recorded<{ log: unknown }>('shown.json');
+const restored = recorded<object>('shown-restored.json');
 const verdicts = recorded<{ verdict: string; task: AdmitCommand }[]>('verdicts.json');
 
 describe.each([
   ['volume', openVolume, shown],
-  ['backup', openBackup, { ...shown, ...restored, log }],
+  // That release failed to verify a refusal after a restore, so the volume's log is the true one.
+  ['backup', openBackup, { ...shown, ...restored, log: shown.log }],
 ])('the %s', (_, open, before) => {
   let vault: ReleasedVault;
   beforeAll(async () => {

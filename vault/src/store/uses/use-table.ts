@@ -22,7 +22,7 @@ export const unpackUse = ({ packed }: UseEntry): { readonly line: string; readon
 };
 
 /** The columns before `line` repeat parts of it, for filters and sums. */
-export const useRow = (use: VaultUse, sequence: bigint | null) => ({
+export const useRow = (use: VaultUse, sequence: bigint | null, line = JSON.stringify(use)) => ({
   task: use.uid,
   time: BigInt(use.time),
   submitter: use.submitter,
@@ -34,18 +34,21 @@ export const useRow = (use: VaultUse, sequence: bigint | null) => ({
   earnings: BigInt(use.earnings ?? 0),
   isFinal: use.isFinal,
   sequence,
-  line: JSON.stringify(use),
+  line,
 });
 
-export const putUse = (sql: Sql, use: VaultUse, sequence: bigint | null): Promise<void> =>
+export const putUse = (sql: Sql, use: VaultUse, sequence: bigint | null, line?: string): Promise<void> =>
   sql.run(
     `INSERT OR REPLACE INTO uses VALUES ($task, $time::BIGINT, $submitter, $name, $tables, $columns, $outcome,
        $earnings::BIGINT, $isFinal, $sequence::BIGINT, $line)`,
-    useRow(use, sequence),
+    useRow(use, sequence, line),
   );
 
-export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<void> =>
-  putUse(sql, VaultUse.parse(JSON.parse(unpackUse(entry).line)), sequence);
+/** Keeps the journal's own text, because parsing reorders keys and the check compares bytes. */
+export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<void> => {
+  const { line } = unpackUse(entry);
+  return putUse(sql, VaultUse.parse(JSON.parse(line)), sequence, line);
+};
 
 export const hasUse = async (sql: Sql, task: string): Promise<boolean> =>
   (await sql.rows('SELECT 1 FROM uses WHERE task = $task', { task })).length > 0;
