@@ -17,6 +17,7 @@ import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { makeGroup, type DemoGroup } from '../demo/group.ts';
 import { groupFolder, repository } from '../demo/folders.ts';
+import { assertNoDemo } from '../demo/resume.ts';
 import { demoScript, setUp } from '../demo/scenario.ts';
 import { openSystem } from '../demo/system.ts';
 import { clusterTimeOf, PROGRAMS, type ClusterTime } from './cluster-time.ts';
@@ -40,6 +41,7 @@ interface Stage {
 /** With `attach`, the demo that already runs; else a demo's cluster made anew. */
 export const stageOf = async (attach: boolean): Promise<Stage> => {
   if (!attach) {
+    await assertNoDemo();
     const scene = await setUp('bench', undefined, demoScript);
     return { kubeconfig: scene.kubeconfig, submitter: scene.as.roastery, group: scene.group, stop: scene.stop };
   }

@@ -1,7 +1,7 @@
 /** Finds the system that `make demo` left, so that the tour can go on with it. */
 import { readFileSync } from 'node:fs';
 import { step } from '../../scripts/host/progress.ts';
-import { isRunning } from '../cluster/cluster.ts';
+import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { embeddedCluster, IMAGES, namedCluster } from './cluster-under-test.ts';
 import { prepareData } from './data.ts';
@@ -11,14 +11,34 @@ import { REPORT_TASK } from './report.ts';
 import { fundAll, submittersOf, type DemoScene } from './scenario.ts';
 import { CLUB, NAMESPACES, openSystem, SYSTEM } from './system.ts';
 
-/** Tests install other groups on the same cluster, and a tour's votes can't be cast twice. */
+/** Benchmarks install other groups on the same cluster. */
+const runsGroup = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
+  const genesis = await kubectl.attempt(
+    'get',
+    'configmap',
+    'scs-genesis',
+    '-n',
+    SYSTEM,
+    '-o',
+    'jsonpath={.data.genesis\\.bin}',
+  );
+  return genesis.stdout.trim() === readFileSync(group.genesisFile, 'utf8').trim();
+};
+
+/** For programs that empty the embedded cluster. Throws if the demo runs there. */
+export const assertNoDemo = async (): Promise<void> => {
+  const group = existingGroup('demo');
+  if (group && isRunning('default') && (await runsGroup(await kubectlOf(kubeconfigPath()), group)))
+    throw new Error("This would replace the demo that is running. If you don't need it, run make clean-cluster first.");
+};
+
+/** A tour's votes can't be cast twice. */
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
-  const [genesis, report, club] = await Promise.all([
-    kubectl.attempt('get', 'configmap', 'scs-genesis', '-n', SYSTEM, '-o', 'jsonpath={.data.genesis\\.bin}'),
+  const [isOurGroup, report, club] = await Promise.all([
+    runsGroup(kubectl, group),
     kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery'),
     kubectl.attempt('get', 'namespace', CLUB),
   ]);
-  const isOurGroup = genesis.stdout.trim() === readFileSync(group.genesisFile, 'utf8').trim();
   return isOurGroup && report.code === 0 && club.code !== 0;
 };
 

@@ -17,6 +17,7 @@ import { clusterTimeOf } from '../bench/cluster-time.ts';
 import { seconds, times } from '../bench/figures.ts';
 import { down, ensureHelm, ensureKubectl, loadImages } from '../cluster/cluster.ts';
 import { enterprises, withDuckDb, type DemoData } from '../demo/data.ts';
+import { assertNoDemo } from '../demo/resume.ts';
 import { diagnose, SYSTEM, until } from '../demo/system.ts';
 
 const RELEASE_4 = '7f3db1ca';
@@ -231,6 +232,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
 };
 
 export const tryUpgrade = async (folder: string): Promise<void> => {
+  await assertNoDemo();
   const running = await step('a group of release 4', () => startRelease4(join(folder, 'old')));
   try {
     await upgrade(running, folder);
