@@ -29,7 +29,9 @@ node_modules:
 
 .PHONY: demo tour
 demo: ## The main job: a report over three Vaults on a real cluster, beside the truth
-	@$(call prepare,demo,$(FOR_DEMO))
+	@$(call needs,$(FOR_DEMO))
+	@# npm leaves a core idle, so the cluster's programs are fetched meanwhile.
+	@$(if $(CONTEXT),,node test/demo/prefetch.mjs &) node scripts/host/packages.mjs demo; code=$$?; wait; exit $$code
 	@node test/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
 tour: ## The scenes after the demo: settlement, joins across Vaults, a new member, refusals
 	@$(call prepare,all,$(FOR_DEMO))
