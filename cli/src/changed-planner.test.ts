@@ -1,14 +1,16 @@
 /** Saved results outlive the planner that made them (ADR 0093). */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { ProofCheck } from '@scs/client';
-import { saveResult } from '@scs/client/internal/result/saved-result.ts';
+import { readSavedResult, saveResult } from '@scs/client/internal/result/saved-result.ts';
+import { PRESENTATION_OF_ROWS } from '@scs/client/internal/sql/answer/presentation.ts';
 import { PLANNER_VERSION } from '@scs/client/internal/sql/planner/version.ts';
+import { PRESENTATION, presentationAnnotation } from '@scs/client/internal/sql/presentation-annotation.ts';
 import { settledTask, submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { generateSealKey } from '@scs/proto';
 import { encodeGenesis } from '@scs/protocol/governance';
@@ -20,6 +22,7 @@ import { NOW, symphony, type CliRun } from './testing/cli.ts';
 const folder = mkdtempSync(join(tmpdir(), 'scs-changed-planner-'));
 const at = (name: string): string => join(folder, name);
 const inRelease4 = (name: string): string => join(import.meta.dirname, 'testing/format-4', name);
+const inRelease5 = (name: string): string => join(import.meta.dirname, 'testing/format-5', name);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const ofRelease4 = LONG_RUN
@@ -27,6 +30,11 @@ const ofRelease4 = LONG_RUN
   : ['sql-sums.saved', 'sql-sums-bounds.saved', 'join-overlap-reach.saved'];
 const OWN = ['--genesis', at('genesis.bin'), '--keys', at('keys')];
 const RELEASED = ['--genesis', inRelease4('genesis.bin'), '--keys', inRelease4('keys')];
+const FIFTH = ['--genesis', inRelease5('genesis.bin'), '--keys', inRelease5('keys')];
+const ofRows = ['fit-survival.saved', 'audience.saved'];
+const ofRelease5 = LONG_RUN
+  ? readdirSync(inRelease5('.')).filter((file) => file.endsWith('.saved'))
+  : [...ofRows, 'lookalike.saved'];
 const commands: Record<string, string[]> = {
   sign: ['sign', '-f', at('task.json'), '--bound', 'count(*)=1', ...OWN],
   'result without a genesis': ['result', '-f', at('new.saved'), '--keys', at('keys')],
@@ -36,7 +44,10 @@ for (const command of ['result', 'verify']) {
     commands[`${command} ${file}`] = [command, '-f', at(file), '-o', 'json', ...OWN];
   for (const file of ofRelease4)
     commands[`${command} ${file}`] = [command, '-f', inRelease4(file), '-o', 'json', ...RELEASED];
+  for (const file of ofRelease5)
+    commands[`${command} ${file}`] = [command, '-f', inRelease5(file), '-o', 'json', ...FIFTH];
 }
+for (const file of ofRows) commands[`verify named ${file}`] = ['verify', '-f', at(file), '-o', 'json', ...FIFTH];
 
 /** Signs a Task with today's plugin, settles it, and saves it with and without its annotation. */
 const saveNewResult = async (): Promise<void> => {
@@ -67,11 +78,28 @@ const saveNewResult = async (): Promise<void> => {
   await saveResult(at('stripped.saved'), { task, files });
 };
 
+/** Adds the annotation that today's plugin signs. Of a fit's Tasks, only the parent has it. */
+const saveWithPlannerNamed = async (file: string): Promise<void> => {
+  const seed = readFileSync(inRelease5('keys/actor.key'), 'utf8');
+  const named = (task: Task): Task => {
+    const annotations = { [PRESENTATION]: presentationAnnotation(task.spec, PRESENTATION_OF_ROWS, seed) };
+    return { ...task, metadata: { ...task.metadata, annotations } };
+  };
+  const { task, files, training } = await readSavedResult(inRelease5(file));
+  await saveResult(
+    at(file),
+    training
+      ? { task, files, training: { ...training, parent: named(training.parent) } }
+      : { task: named(task), files },
+  );
+};
+
 const today = new Map<string, CliRun>();
 const later = new Map<string, CliRun>();
 
 beforeAll(async () => {
   await saveNewResult();
+  for (const file of ofRows) await saveWithPlannerNamed(file);
   const main = join(import.meta.dirname, 'testing/changed-planner/main.ts');
   const changed = promisify(execFile)(process.execPath, [main, JSON.stringify(Object.values(commands))], {
     maxBuffer: 64 << 20,
@@ -110,14 +138,28 @@ test('a result of today prints the same, and needs no genesis', () => {
   expect(later.get('result without a genesis')!.out).toMatch(/^ *412 +±/m);
 });
 
-test('verify says that its text is not checked, and checks all else', () => {
-  const before = checksIn(today.get('verify new.saved'));
-  const skipped = `not checked: the Task names planner ${PLANNER_VERSION}, and this release has planner ${PLANNER_VERSION + 1}. Only the submitter's signature ties the SQL text to the plan`;
-  expect(before.find(isSql)).toEqual(SQL_HOLDS);
-  expect(later.get('verify new.saved')!.code).toBe(0);
-  expect(checksIn(later.get('verify new.saved'))).toEqual(
-    before.map((check) => (isSql(check) ? { ...check, skipped } : check)),
+const expectAllButTextChecked = (command: string, reason: string): void => {
+  const skipped = `not checked: ${reason}, and this release has planner ${PLANNER_VERSION + 1}. Only the submitter's signature ties the SQL text to the plan`;
+  expect(later.get(command)!.code).toBe(0);
+  expect(checksIn(later.get(command))).toEqual(
+    checksIn(today.get(command)).map((check) => (isSql(check) ? { ...SQL_HOLDS, skipped } : check)),
   );
+};
+
+test.each(['new.saved', ...ofRows.map((file) => `named ${file}`)])(
+  'verify says that the text of %s is not checked, and checks all else',
+  (file) => {
+    expect(checksIn(today.get(`verify ${file}`)).find(isSql)).toEqual(SQL_HOLDS);
+    expectAllButTextChecked(`verify ${file}`, `the Task names planner ${PLANNER_VERSION}`);
+  },
+);
+
+test.each(ofRelease5)("release 5's %s prints the same, and verify checks all but its text", (file) => {
+  expect(later.get(`result ${file}`)).toEqual({ ...today.get(`result ${file}`), code: 0 });
+  // Only another normal form leaves the text of such a Task unchecked.
+  const namesNone = /^(fit|audience)/.test(file);
+  const reason = namesNone ? 'the Task names no planner, like those of planner 3' : 'the Task names planner 3';
+  expectAllButTextChecked(`verify ${file}`, reason);
 });
 
 test('a Task that has lost its annotation opens and verifies while a planner still gives its plan', () => {

@@ -3,6 +3,8 @@ import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
+import { plannedForApproval } from '@scs/client/internal/permissions/whole-plan.ts';
 import { decodeSavedResult } from '@scs/client/internal/result/proof.ts';
 import { openProof } from '@scs/client/internal/result/open-proof.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
@@ -18,12 +20,20 @@ import { catalogueOf } from '@scs/client/internal/sql/task-answer.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { decodeGenesis } from '@scs/protocol/governance';
+import { partsOf, questionOf } from '@scs/protocol/rules';
+import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { LOOKALIKE } from './joins/shoppers.ts';
 import { recipes } from './recipes.ts';
 
 /** If the test fails, raise PLANNER_VERSION and add a line. Never change a line. */
 const DIGESTS: Readonly<Record<number, string>> = {
   2: '219e743ec4c96f1f',
   3: '2b0b2af9b37e5612',
+};
+
+/** The same for fits, audiences and lookalikes. */
+const MODEL_DIGESTS: Readonly<Record<number, string>> = {
+  3: 'fdcf7da842cf9c2b',
 };
 
 const inRepository = (path: string): string => join(import.meta.dirname, '../..', path);
@@ -59,6 +69,22 @@ test("the plans and presentations of the recipes and of release 4's texts are th
     planned.push(await plannedAs(spec.sql!, catalogue));
   }
   expect(hash('sha256', JSON.stringify(planned)).slice(0, 16)).toBe(DIGESTS[PLANNER_VERSION]);
+});
+
+test("the plans of release 5's fits and audience, and a lookalike's text, are those of the planner's number", async () => {
+  const postgres = await loadPostgres();
+  const inRelease5 = (name: string): string => inRepository(`cli/src/testing/format-5/${name}`);
+  const { catalogue } = decodeGenesis(readFileSync(inRelease5('genesis.bin')));
+  const parts = [];
+  for (const name of ['fit-linear', 'fit-logistic', 'fit-trees', 'fit-survival', 'audience']) {
+    const { spec } = (await readSavedResult(inRelease5(`${name}.saved`))).task;
+    const question = questionOf(spec, '');
+    const planned = plannedForApproval({ text: spec.sql!, name }, question, catalogue, postgres);
+    parts.push(partsOf({ ...question, ...planned, parameters: [] }));
+  }
+  const fit = { kind: 'logistic', label: 'member' } as const;
+  const { text } = planLookalike({ text: LOOKALIKE, name: 'lookalike' }, fit, joinCatalogue(), postgres)!.source;
+  expect(hash('sha256', JSON.stringify([parts, text])).slice(0, 16)).toBe(MODEL_DIGESTS[PLANNER_VERSION]);
 });
 
 // A Task leaves out the statements whose answers are stored.

@@ -46,6 +46,7 @@ export interface SqlManifest {
   /** Whether the manifest says `quorum: all`. */
   readonly asksAll: boolean;
   readonly models?: SqlSource['models'];
+  readonly lookalike?: SqlSource['lookalike'];
 }
 
 export interface PlannedManifest extends CompletedSpec {
@@ -156,7 +157,7 @@ const asJoin = (manifest: SqlManifest, { source }: Report): SqlManifest => {
   const { fit: _, ...spec } = manifest.spec;
   if (spec.usage !== 'training')
     throw new ScsError('ManifestInvalid', `${manifest.file}: a fit across Vaults needs usage: training.`);
-  return { ...manifest, spec: { ...spec, class: 'query', sql: source.text } };
+  return { ...manifest, lookalike: source.lookalike, spec: { ...spec, class: 'query', sql: source.text } };
 };
 
 /** Throws ScsError. */
@@ -194,7 +195,7 @@ export const planManifest = async (
       'ManifestInvalid',
       `${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`,
     );
-  const report = planReport(source, catalogue, postgres, todayOption(given));
+  const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, todayOption(given));
   const chosen = withSignedText(manifest, report);
   if (!report.table)
     throw new ScsError('ManifestInvalid', `spec.sql of ${file} reads no table. See kubectl symphony tables.`);

@@ -12,6 +12,16 @@ export const ModelTerm = z.union([
 ]);
 export type ModelTerm = z.infer<typeof ModelTerm>;
 
+/** The products grow with the square of the terms, and all share one budget. */
+export const MAX_JOINED_TERMS = 16;
+
+/** The label and the terms of a lookalike model. Its Task stores them (ADR 0126). */
+export const LookalikeDesign = z.strictObject({
+  label: z.string(),
+  terms: z.array(ModelTerm).min(1).max(MAX_JOINED_TERMS),
+});
+export type LookalikeDesign = z.infer<typeof LookalikeDesign>;
+
 /** A leaf's score, or a split that goes to `yes` if the term with this index is above a number. */
 export type ModelTree =
   | number

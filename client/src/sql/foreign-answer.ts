@@ -35,13 +35,13 @@ export const uncheckedWarning = async (
   return `Another key signed this Task, and its column names may not say what ran (${problem ?? skipped}). It ran a ${summary}. kubectl symphony status shows the whole plan.`;
 };
 
-/** Puts the warning first, and the plan in the place of each statement's text and title. */
+/** Puts the warning first, and the plan in the place of each statement's text, title and model. */
 export const withPlanForText = (answer: PrintableAnswer, { spec }: SignedTask, warning: string): PrintableAnswer => {
   const { summary, lines } = describePlan(spec.sqlPlan ?? '');
   const sql = [summary, ...lines].map((line) => `-- ${line}`).join('\n');
   return {
     warnings: [warning, ...answer.warnings],
-    tables: answer.tables.map((table) => ({ ...table, title: undefined, sql })),
+    tables: answer.tables.map((table) => ({ ...table, title: undefined, lookalike: undefined, sql })),
     tasks: answer.tasks,
   };
 };

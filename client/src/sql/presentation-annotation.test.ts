@@ -14,7 +14,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { submitterFolder } from '../testing/settled-task.ts';
 import { sqlCheck } from '../verify/sql.ts';
-import { presentationJson, type Presentation } from './answer/presentation.ts';
+import { PRESENTATION_FORMAT, presentationJson, type Presentation } from './answer/presentation.ts';
 import { prepare, requestFor } from './asking/ask.ts';
 import type { ReleasedTask, TaskRequest } from './asking/runner.ts';
 import { uncheckedWarning, withPlanForText } from './foreign-answer.ts';
@@ -141,7 +141,7 @@ test('verify fails a signed presentation that prints something else than the tex
 });
 
 test('a later format asks for an upgrade, and is not checked', async () => {
-  const task = carrying(signedByHand({ format: 2, planner: 99, content: 'unknown' }));
+  const task = carrying(signedByHand({ format: PRESENTATION_FORMAT + 1, planner: 99, content: 'unknown' }));
   await expect(presentationOfTask(task, noCatalogue)).rejects.toThrow('Upgrade to open it.');
   expect((await sqlCheck(task, catalogue)).skipped).toMatch(/^not checked: the Task names planner 99,/);
 });

@@ -12,7 +12,7 @@ import { encodeCanonical, sign, utf8, verifySignature } from '@scs/protocol/core
 import { GROUP, type Task, type TaskSpec } from '@scs/protocol/resources';
 import { termsOf } from '@scs/protocol/task';
 import { ScsError } from '../errors.ts';
-import { Presentation, PRESENTATION_FORMAT, presentationJson } from './answer/presentation.ts';
+import { formatOf, Presentation, PRESENTATION_FORMAT, presentationJson } from './answer/presentation.ts';
 import { PLANNER_VERSION } from './planner/version.ts';
 
 export const PRESENTATION = `${GROUP}/presentation`;
@@ -65,7 +65,7 @@ export const checkPresentation = (presentation: Presentation): void => {
 export const presentationAnnotation = (spec: TaskSpec, presentation: Presentation, seed: string): string => {
   checkPresentation(presentation);
   const signed = {
-    format: PRESENTATION_FORMAT,
+    format: formatOf(presentation),
     planner: PLANNER_VERSION,
     content: contentOf(presentationJson(presentation)),
   };

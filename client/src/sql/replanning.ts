@@ -5,7 +5,7 @@ import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/
 import { decodeReportPlan, encodeSqlPlan, PlanError, tablesOf } from '@scs/protocol/sql';
 import { isCovered, partsOf, questionOf } from '@scs/protocol/rules';
 import { planFit } from '../fit/plan-fit.ts';
-import type { Presentation } from './answer/presentation.ts';
+import { PRESENTATION_OF_ROWS, type Presentation } from './answer/presentation.ts';
 import { presentationOf } from './asking/present.ts';
 import { withKeysOf } from './planner/assemble/key-searches.ts';
 import { planMismatch } from './planner/assemble/plan-mismatch.ts';
@@ -25,14 +25,14 @@ const OTHER_VAULTS = 'the SQL text chooses other Vaults';
 const asksChosen = ({ coordination }: TaskSpec, chosen: VaultChoice | undefined): boolean =>
   !chosen || vaultChoiceText(chosen) === vaultChoiceText(coordination.vaults);
 
-/** Such a Task names no planner, so plans are compared in their normal form. Throws PlanError. */
-const rowsProblem = (spec: TaskSpec, { sqlPlan, vaults }: Pick<PlannedAudience, 'sqlPlan' | 'vaults'>) => {
-  if (!asksChosen(spec, vaults)) return OTHER_VAULTS;
+/** Compares normal forms, which outlast small changes of the planner. Throws PlanError. */
+const replannedRows = (spec: TaskSpec, { sqlPlan, vaults }: Pick<PlannedAudience, 'sqlPlan' | 'vaults'>): Replanned => {
+  if (!asksChosen(spec, vaults)) return { problem: OTHER_VAULTS };
   const signed = questionOf(spec, '');
   const planned = { ...signed, sqlPlan, parameters: [] };
   return isCovered(signed, [{ ...planned, parts: partsOf(planned) }])
-    ? undefined
-    : 'the plan gives other rows than the SQL text';
+    ? { presentation: PRESENTATION_OF_ROWS }
+    : { problem: 'the plan gives other rows than the SQL text' };
 };
 
 export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Replanned> => {
@@ -40,12 +40,12 @@ export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Repl
   try {
     const source = { text: sql, name: 'spec.sql' };
     const postgres = await loadPostgres();
-    if (spec.audience) return { problem: rowsProblem(spec, planAudience(source, spec.audience, catalogue, postgres)) };
+    if (spec.audience) return replannedRows(spec, planAudience(source, spec.audience, catalogue, postgres));
     if (spec.fit) {
       const { columns, plan, vaults } = planFit(source, spec.fit, catalogue, postgres);
       if (!isDeepStrictEqual(columns, spec.fit.columns))
         return { problem: 'the fit has other columns than the SQL text' };
-      return { problem: rowsProblem(spec, { sqlPlan: encodeSqlPlan(plan), vaults }) };
+      return replannedRows(spec, { sqlPlan: encodeSqlPlan(plan), vaults });
     }
     const report = planReport(source, catalogue, postgres);
     const isChosen = report.join

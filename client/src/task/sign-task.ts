@@ -7,13 +7,15 @@ import { API_VERSION, parseVaultChoice, TaskSpec, type Task } from '@scs/protoco
 import { authorizationMessage } from '@scs/protocol/task';
 import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
+import { withDesignOf } from '../fit/joined/moments.ts';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
-import type { Presentation } from '../sql/answer/presentation.ts';
+import { PRESENTATION_OF_ROWS, type Presentation } from '../sql/answer/presentation.ts';
 import {
   annotationBytes,
   MAX_OWN_ANNOTATION_BYTES,
   PRESENTATION,
   presentationAnnotation,
+  unverifiedPresentation,
 } from '../sql/presentation-annotation.ts';
 import { keptHistograms, sealHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
 import { withFiles } from './task-files.ts';
@@ -42,7 +44,7 @@ const Manifest = z.strictObject({
 
 export interface CompletedSpec {
   readonly spec: TaskSpec;
-  /** Present if the spec has SQL. */
+  /** Present if the spec is a report in SQL. */
   readonly presentation?: Presentation | undefined;
   /** They are sealed into the presentation. */
   readonly histograms?: PlanHistograms | undefined;
@@ -120,6 +122,12 @@ const asGiven = ({ metadata, spec }: z.infer<typeof Manifest>, written: TaskSpec
   spec: TaskSpec.safeParse({ ...written, authorization: spec['authorization'] }).data ?? written,
 });
 
+/** `earlier` is the annotation of a manifest that was signed before, or empty. */
+const presentationToSign = ({ spec, presentation }: CompletedSpec, earlier: string): Presentation | undefined => {
+  if (presentation) return withDesignOf(unverifiedPresentation(earlier), presentation);
+  return spec.sql !== undefined && spec.class !== 'query' ? PRESENTATION_OF_ROWS : undefined;
+};
+
 /** Fills in submitter, resultKey and authorization. Throws ScsError if the manifest is invalid. */
 export const signTask = async (input: SigningInput): Promise<Task> => {
   const { genesis, keys, file } = input;
@@ -147,17 +155,15 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
     input.name === undefined ? manifest.metadata.name : parseWithSchema(kubeName, input.name, '--name', CODE);
   const { labels, annotations: given } = manifest.metadata;
   // A manifest that was signed before has annotations that belong to its earlier signature.
-  const { [PRESENTATION]: _outdated, [LAST_APPLIED]: _copy, ...own } = given ?? {};
+  const { [PRESENTATION]: earlier = '', [LAST_APPLIED]: _copy, ...own } = given ?? {};
   if (written.sql !== undefined && annotationBytes(own) > MAX_OWN_ANNOTATION_BYTES)
     throw new ScsError(
       CODE,
       `${file}: the annotations of a Task with SQL may take ${MAX_OWN_ANNOTATION_BYTES / 1024} KiB, because its presentation needs the rest. Shorten them.`,
     );
-  const {
-    spec: whole,
-    presentation,
-    histograms,
-  } = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
+  const completed: CompletedSpec = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
+  const { spec: whole, histograms } = completed;
+  const presentation = presentationToSign(completed, earlier);
   const spec = asksAllVaults(manifest.spec)
     ? withQuorum(whole, whole.join?.vaults.length ?? (await countVaults(whole)))
     : whole;

@@ -68,7 +68,9 @@ const withSqlCheck = async (
   if (task.spec.sql === undefined || failedChecks(checks).some(({ name }) => name === 'manifest')) return checks;
   const catalogue = catalogueOf(bundle, genesis);
   const place = training ? checks.length : checks.findIndex(({ name }) => name === 'plan') + 1;
-  return checks.toSpliced(place, 0, await sqlCheck(task, catalogue));
+  // Only a fit's parent has the presentation, and only a round's spec is certified.
+  const { metadata } = training?.parent ?? task;
+  return checks.toSpliced(place, 0, await sqlCheck({ metadata, spec: task.spec }, catalogue));
 };
 
 const checksOf = async (

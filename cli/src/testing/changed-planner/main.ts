@@ -5,12 +5,15 @@
 import { registerHooks } from 'node:module';
 import type { CliRun } from '../cli.ts';
 
-const CHANGED = new URL('changed.ts', import.meta.url).href;
+const REPLACED = [
+  { files: /\/planner\/(version|assemble\/assemble)\.ts$/, by: new URL('changed.ts', import.meta.url).href },
+  { files: /\/planner\/plan-rows\.ts$/, by: new URL('changed-rows.ts', import.meta.url).href },
+];
 registerHooks({
   resolve: (specifier, context, nextResolve) => {
     const resolved = nextResolve(specifier, context);
-    const isReplaced = /\/planner\/(version|assemble\/assemble)\.ts$/.test(resolved.url);
-    return isReplaced && context.parentURL !== CHANGED ? nextResolve(CHANGED, context) : resolved;
+    const by = REPLACED.find(({ files }) => files.test(resolved.url))?.by;
+    return by && context.parentURL !== by ? nextResolve(by, context) : resolved;
   },
 });
 

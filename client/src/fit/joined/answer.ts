@@ -1,14 +1,15 @@
 /** Turns the answer of a lookalike's join into the fit that is printed, with its model file. */
 import { inner } from '@scs/protocol/plan';
 import type { Estimate } from '../../api.ts';
+import { designInComment } from '../../sql/legacy/release-5.ts';
 import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
 import type { FitAnswer } from '../answer.ts';
-import type { ModelTerm } from '../model-file.ts';
+import type { LookalikeDesign, ModelTerm } from '../model-file.ts';
 import { around, mapped, noisedCount } from '../statistics/estimates.ts';
 import type { ModelStatistics } from '../statistics/statistics.ts';
 import { extentOf, termName } from '../terms.ts';
 import { discriminantOf, meansOf, type Discriminant, type Moments, type Noised } from './discriminant.ts';
-import { asAnswered, designIn, momentsIn, withoutNoise, type Design } from './moments.ts';
+import { asAnswered, momentsIn, withoutNoise } from './moments.ts';
 
 const NOTES = [
   'The model ranks people. Its coefficients have no intervals, and its score is only roughly a probability.',
@@ -21,14 +22,14 @@ const meanIn = (term: ModelTerm, { value, deviation }: Noised): Estimate => {
   return mapped(around(value, deviation), (share) => low + width * Math.min(1, Math.max(0, share)));
 };
 
-const problemsOf = ({ label, terms }: Design, { isClear, hiddenTerms }: Discriminant): string[] => {
+const problemsOf = ({ label, terms }: LookalikeDesign, { isClear, hiddenTerms }: Discriminant): string[] => {
   const hidden = hiddenTerms.map((i) => termName(terms[i]!)).join(', ');
   const unclear = `Noise and chance may explain how the people with ${label} differ. Select other features, or raise the budget.`;
   const collinear = `Noise hides the spread of ${hidden}. Leave out what nearly repeats a feature or the label, narrow the ranges, or raise the budget.`;
   return [...(isClear ? [] : [unclear]), ...(hidden ? [collinear] : [])];
 };
 
-const statisticsOf = (design: Design, moments: Moments | undefined): ModelStatistics => {
+const statisticsOf = (design: LookalikeDesign, moments: Moments | undefined): ModelStatistics => {
   const { label, terms } = design;
   if (!moments) {
     const problem = `Too few people have ${label}, or too few lack it. Ask for the overlap with --usage training, to see how many match and consent.`;
@@ -62,7 +63,7 @@ const statisticsOf = (design: Design, moments: Moments | undefined): ModelStatis
 
 /** Undefined unless the answer is to the statement that `planLookalike` writes. */
 export const lookalikeOf = ({ tables: [table], warnings, tasks, trial }: PrintableAnswer): FitAnswer | undefined => {
-  const design = table && designIn(table.sql);
+  const design = table && (table.lookalike ?? designInComment(table.sql));
   if (!design) return undefined;
   const { sql, result, notes } = table;
   return {

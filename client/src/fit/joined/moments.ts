@@ -1,24 +1,15 @@
-/**
- * Writes the join that adds up a lookalike model's moments, and reads its answer. The statement's
- * first line names the label and the terms, so the signed text is all that a later reader needs.
- */
-import * as z from 'zod';
+/** Writes the join that adds up a lookalike model's moments, and reads its answer. */
 import { MAX_SUMS } from '@scs/protocol/sql';
 import { Z95 } from '../../sql/answer/gaussian.ts';
+import type { PresentedStatement } from '../../sql/answer/presentation.ts';
 import type { ResultValue, StatementResult } from '../../sql/answer/result.ts';
 import { quoteLiteral, quoteAlways } from '../../sql/names.ts';
-import { ModelTerm } from '../model-file.ts';
+import type { LookalikeDesign, ModelTerm } from '../model-file.ts';
 import { extentOf } from '../terms.ts';
 import type { GroupMoments, Moments, Noised } from './discriminant.ts';
 
-/** The products grow with the square of the terms, and all share one budget. */
-export const MAX_JOINED_TERMS = 16;
 /** Each aggregate also counts its people. */
 const PRODUCTS_EACH = MAX_SUMS - 1;
-const HEADER = '-- lookalike ';
-
-const Design = z.strictObject({ label: z.string(), terms: z.array(ModelTerm).min(1).max(MAX_JOINED_TERMS) });
-export type Design = z.infer<typeof Design>;
 
 /** An indicator is its own square, and two of one column are never both 1. */
 const isKnownProduct = (a: ModelTerm, b: ModelTerm): boolean => a.column === b.column && extentOf(a).width === 1;
@@ -29,8 +20,7 @@ const termSql = (term: ModelTerm): string =>
     ? `${quoteAlways(term.column)} - ${term.range[0]}`
     : `CASE WHEN ${quoteAlways(term.column)} = ${quoteLiteral(term.value)} THEN 1 ELSE 0 END`;
 
-/** `rows` is a SELECT with one row for each person. */
-export const momentsSql = (rows: string, { label, terms }: Design): string => {
+const textAroundRows = ({ label, terms }: LookalikeDesign): { readonly before: string; readonly after: string } => {
   const columns = new Set([label, ...terms.map(({ column }) => column)]);
   const products = terms.flatMap((a, i) =>
     terms.flatMap((b, j) => (j < i || isKnownProduct(a, b) ? [] : `sum(x${i} * x${j}) AS x${i}_x${j}`)),
@@ -41,27 +31,45 @@ export const momentsSql = (rows: string, { label, terms }: Design): string => {
     `(SELECT label, count(*) AS people, ${terms.map((_, i) => `sum(x${i}) AS x${i}`).join(', ')} FROM term GROUP BY 1) sums`,
     ...parts.map((sums, part) => `(SELECT ${sums.join(', ')} FROM term) products${part}`),
   ];
-  return `${HEADER}${JSON.stringify({ label, terms })}
--- The sums for a lookalike model
+  const before = `-- The sums for a lookalike model
 WITH term AS (
   SELECT CASE WHEN ${quoteAlways(label)}::int = 1 THEN 1 ELSE 0 END AS label,
     ${terms.map((term, i) => `${termSql(term)} AS x${i}`).join(',\n    ')}
   FROM (
-${rows}
+`;
+  const after = `
   ) person
   WHERE ${[...columns].map((name) => `${quoteAlways(name)} IS NOT NULL`).join(' AND ')}
 )
 SELECT * FROM ${sources.join(',\n  ')}`;
+  return { before, after };
 };
 
-/** Undefined unless the statement begins as `momentsSql` writes it. */
-export const designIn = (sql: string): Design | undefined => {
-  if (!sql.startsWith(HEADER)) return undefined;
-  try {
-    return Design.parse(JSON.parse(sql.slice(HEADER.length, sql.indexOf('\n'))));
-  } catch {
-    return undefined;
-  }
+/** `rows` is a SELECT with one row for each person. */
+export const momentsSql = (rows: string, design: LookalikeDesign): string => {
+  const { before, after } = textAroundRows(design);
+  return before + rows + after;
+};
+
+interface Statements {
+  readonly statements: readonly Pick<PresentedStatement, 'text' | 'lookalike'>[];
+}
+
+/**
+ * Planning a lookalike's text again does not give its design. So this takes the design of an
+ * earlier report or presentation, for each statement whose text adds up that design's moments.
+ */
+export const withDesignOf = <Planned extends Statements>(
+  earlier: Statements | undefined,
+  planned: Planned,
+): Planned => {
+  const lookalike = earlier?.statements[0]?.lookalike;
+  if (!lookalike) return planned;
+  const { before, after } = textAroundRows(lookalike);
+  const statements = planned.statements.map((statement) =>
+    statement.text.startsWith(before) && statement.text.endsWith(after) ? { lookalike, ...statement } : statement,
+  );
+  return { ...planned, statements };
 };
 
 export type Reading = (value: ResultValue) => Noised;
@@ -75,7 +83,7 @@ export const withoutNoise: Reading = ({ trial }) => ({ value: trial?.truth ?? Nu
 /** Scales each term to lie between 0 and 1. Undefined if one of the sums is suppressed. */
 export const momentsIn = (
   { columns, rows }: StatementResult,
-  { terms }: Design,
+  { terms }: LookalikeDesign,
   read: Reading,
 ): Moments | undefined => {
   const widths = terms.map((term) => extentOf(term).width);

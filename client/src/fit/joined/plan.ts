@@ -10,9 +10,10 @@ import { planReport } from '../../sql/planner/plan-report.ts';
 import { planRows, type RowColumn } from '../../sql/planner/plan-rows.ts';
 import { Refusal, SqlError, type SqlSource } from '../../sql/planner/refusal.ts';
 import type { Postgres } from '../../sql/postgres.ts';
+import { MAX_JOINED_TERMS } from '../model-file.ts';
 import { checkDistinct, fitSpecOf, modelColumns } from '../plan-fit.ts';
 import { featureTerms } from '../terms.ts';
-import { MAX_JOINED_TERMS, momentsSql } from './moments.ts';
+import { momentsSql } from './moments.ts';
 
 /** The product of two wider numbers could saturate in the joiner. */
 const WIDEST = 1e7;
@@ -80,9 +81,10 @@ export const planLookalike = (
   checkDistinct(rows.columns);
   const columns = modelColumns(rows, fit, MAX_JOINED_TERMS).map(({ description }) => description);
   for (const column of rows.columns) checkWhole(column);
-  const text = momentsSql(matching.text, { label: columns.at(-1)!.name, terms: featureTerms(columns) });
+  const lookalike = { label: columns.at(-1)!.name, terms: featureTerms(columns) };
+  const text = momentsSql(matching.text, lookalike);
   try {
-    return { ...planReport({ name: source.name, text }, catalogue, postgres), today: rows.today };
+    return { ...planReport({ name: source.name, text, lookalike }, catalogue, postgres), today: rows.today };
   } catch (error) {
     // Its place would lie in a text that the user has not seen.
     throw error instanceof SqlError ? rows.refusal('SqlUnsupported', error.reason) : error;

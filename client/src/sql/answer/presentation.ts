@@ -11,8 +11,10 @@
  *   postProcessing  SELECT key0 AS brand, value0 AS avg FROM json_to_recordset($1) ...
  */
 import * as z from 'zod';
+import { LookalikeDesign } from '../../fit/model-file.ts';
 
-export const PRESENTATION_FORMAT = 1;
+/** The newest format. Format 2 adds a statement's `lookalike`. */
+export const PRESENTATION_FORMAT = 2;
 export const MAX_SEALED_LENGTH = 64 * 1024;
 
 const index = z.int().min(0);
@@ -120,11 +122,13 @@ export const PresentedStatement = z.strictObject({
   aggregatesChosenRows: z.boolean(),
   /** Whether faint cells are hidden, and totals add up (ADR 0098). Release 4 did neither. */
   refinesCells: z.boolean().optional(),
+  /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
+  lookalike: LookalikeDesign.optional(),
 });
 export type PresentedStatement = z.infer<typeof PresentedStatement>;
 
 export const Presentation = z.strictObject({
-  /** Empty if the Task only finds bounds. */
+  /** Empty if the Task only finds bounds or keys, and for a fit or an audience. */
   statements: list(
     PresentedStatement.extend({
       /** For each aggregate, the index of the plan's statement that feeds it. */
@@ -140,6 +144,12 @@ export const Presentation = z.strictObject({
   sealedHistograms: z.base64().max(MAX_SEALED_LENGTH).optional(),
 });
 export type Presentation = z.infer<typeof Presentation>;
+
+/** A fit or an audience is printed from its spec, so its presentation only names the planner. */
+export const PRESENTATION_OF_ROWS: Presentation = { statements: [], histogramLabels: [] };
+
+/** The oldest format that holds it, so that as many releases as possible can open the result. */
+export const formatOf = ({ statements }: Presentation): number => (statements.some((one) => one.lookalike) ? 2 : 1);
 
 /** The stored form of a presentation, or of one of its statements. */
 export const presentationJson = (presented: Presentation | PresentedStatement): string =>

@@ -63,6 +63,7 @@ export const presentedStatement = (
     unlimitedPostProcessing,
     aggregatesChosenRows,
     refinesCells: true,
+    ...(statement.lookalike && { lookalike: statement.lookalike }),
   };
 };
 

@@ -43,6 +43,7 @@ const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask
   return {
     title: statement.title,
     sql: statement.text,
+    lookalike: statement.lookalike,
     result,
     groupBy: groupByOf(answered),
     bounds: statement.aggregates.flatMap(({ sums }, i) =>

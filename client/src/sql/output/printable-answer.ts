@@ -5,6 +5,7 @@
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
 import type { Statement } from '../../api.ts';
+import type { LookalikeDesign } from '../../fit/model-file.ts';
 import type { TaskFacts } from '../../result/facts.ts';
 import type { StatementResult } from '../answer/result.ts';
 
@@ -28,6 +29,8 @@ export interface PrintableTable {
   readonly title: string | undefined;
   /** Empty if the Task did not ask in SQL. */
   readonly sql: string;
+  /** Set if the result holds the moments of a lookalike model. */
+  readonly lookalike?: LookalikeDesign | undefined;
   readonly result: StatementResult;
   /** Undefined unless all cells come from one grouping. */
   readonly groupBy: readonly GroupKey[] | undefined;

@@ -2,6 +2,7 @@
 import type { Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
+import type { LookalikeDesign } from '../../fit/model-file.ts';
 import type { ValueRange } from '../centring.ts';
 import type { SqlSource } from './refusal.ts';
 import type { RelationTree } from './algebra/relation.ts';
@@ -149,6 +150,8 @@ export interface PlannedStatement {
   readonly aggregatesChosenRows: boolean;
   /** For example that some codes of a list match nothing. */
   readonly warnings: readonly string[];
+  /** It comes with the source, because the text does not say all of it. */
+  readonly lookalike?: LookalikeDesign | undefined;
 }
 
 export interface ReportJoin {

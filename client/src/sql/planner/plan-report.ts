@@ -179,12 +179,14 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
   const base = { postgres, tables: tablesOf(catalogue) };
   let start = 0;
   const signed = signedText(given, catalogue, postgres, today);
-  const { source } = signed;
+  const design = given.lookalike && { lookalike: given.lookalike };
+  const source = { ...signed.source, ...design };
   try {
     const planned = parseStatements(source.text, postgres).map((parsed) => {
       start = parsed.tokens[0]!.start;
       const { statement, reads = [], matching } = planStatement(parsed, base);
-      return { statement, blocks: statement.blocks, reads, matching, choices: parsed.choices, start };
+      const { choices } = parsed;
+      return { statement: { ...statement, ...design }, blocks: statement.blocks, reads, matching, choices, start };
     });
     const asking = planned.filter(({ statement }) => statement.blocks.length > 0);
     const join = reportJoin(asking, catalogue);

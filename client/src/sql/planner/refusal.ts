@@ -1,6 +1,6 @@
 /** Why a statement can't be asked, and where in the text the cause lies. */
 import { ScsError } from '../../errors.ts';
-import type { FittedModel } from '../../fit/model-file.ts';
+import type { FittedModel, LookalikeDesign } from '../../fit/model-file.ts';
 import { locationOf } from '../syntax-tree.ts';
 
 export type RefusalCode =
@@ -42,6 +42,8 @@ export interface SqlSource {
   readonly lookups?: ReadonlyMap<string, LookupRows> | undefined;
   /** The models that score(name) stands for, which are written into the text too. */
   readonly models?: ReadonlyMap<string, FittedModel> | undefined;
+  /** Set if the text was written for a lookalike model. Its presentation then holds this. */
+  readonly lookalike?: LookalikeDesign | undefined;
 }
 
 export class SqlError extends ScsError {

@@ -1,0 +1,13 @@
+/** Replaces the planner of fits and audiences. Adding 0 to each integer changes the normal form. */
+import { integer } from '@scs/client/internal/sql/planner/algebra/value.ts';
+import { planRows as planRowsAsToday, type PlannedRows } from '@scs/client/internal/sql/planner/plan-rows.ts';
+import type { Expression } from '@scs/protocol/sql';
+
+export * from '@scs/client/internal/sql/planner/plan-rows.ts';
+
+const plusZero = (value: Expression): Expression => ({ op: 'add', args: [value, integer(0)] });
+
+export const planRows = (...args: Parameters<typeof planRowsAsToday>): PlannedRows => {
+  const rows = planRowsAsToday(...args);
+  return { ...rows, plan: (integers, where) => rows.plan(integers.map(plusZero), where) };
+};

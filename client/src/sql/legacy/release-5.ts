@@ -1,0 +1,17 @@
+/** Reads what the Tasks of release 5 keep outside of a presentation (ADR 0093). */
+import { LookalikeDesign } from '../../fit/model-file.ts';
+
+/** Release 5 signed fits and audiences without a presentation, and this was its planner. */
+export const PLANNER_OF_RELEASE_5 = 3;
+
+const HEADER = '-- lookalike ';
+
+/** Release 5 wrote a lookalike's design as JSON into the first line of its statement. */
+export const designInComment = (sql: string): LookalikeDesign | undefined => {
+  if (!sql.startsWith(HEADER)) return undefined;
+  try {
+    return LookalikeDesign.parse(JSON.parse(sql.slice(HEADER.length, sql.indexOf('\n'))));
+  } catch {
+    return undefined;
+  }
+};
