@@ -57,7 +57,7 @@ export const lookalikeScenes = (systemOf: () => ConsoleSystem, example: (file: s
     const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'written' }, spec });
     expect(parse(await systemOf().command(['sign', '-f', '-'], manifest)).spec).toMatchObject({
       class: 'query',
-      sql: expect.stringMatching(/^-- lookalike \{"label":"chosen"/),
+      sql: expect.stringMatching(/^-- The sums for a lookalike model/),
       join: { vaults: expect.objectContaining({ length: 4 }) },
     });
   });
