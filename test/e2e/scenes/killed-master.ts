@@ -1,6 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { asRoastery } from '../../demo/report.ts';
 import { campaign, followTo, followToEnd } from '../../demo/scenario.ts';
+import { SYSTEM } from '../../demo/system.ts';
 import { indexes, MastersUnderTest } from '../agreement/masters.ts';
 import { coffeeBuyers, trueCountsByAge } from '../examples/purchases.ts';
 import { countsOf, exact } from '../installation/exact.ts';
@@ -20,8 +21,14 @@ export const killedMaster = scene('N1: the primary is killed in the middle of a 
     const primary = await masters.primary();
     await ask(TASK, exact(campaign()));
     await followTo(system, TASK, 'accepted', PATIENCE_MS);
-    await masters.signal(primary, 'SIGKILL');
+    // The kubelet restarts a killed container unless its pod is being deleted. So the master is
+    // frozen until then.
+    await masters.signal(primary, 'SIGSTOP');
     await masters.scale(primary, 0);
+    const isEnding = '--for=jsonpath={.metadata.deletionTimestamp}';
+    await system.kubectl('wait', '-n', SYSTEM, `pod/${masters.podOf(primary)}`, isEnding, '--timeout=300s');
+    await masters.signal(primary, 'SIGKILL');
+    await masters.gone(primary);
 
     await wholeResultOf(TASK);
     expect((await followToEnd(system, TASK, PATIENCE_MS)).status?.state).toBe('completed');
