@@ -1,6 +1,6 @@
 /**
- * Counts the expensive things that `make test` does, and limits them. Seconds depend on the machine,
- * but these counts don't, so a count over its limit can fail a run.
+ * Counts the expensive things that `make test` does, and limits them. Seconds depend on the
+ * machine, but these counts don't, so a count over its limit can fail a run.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { NOTHING, type Outcome } from './stage.ts';

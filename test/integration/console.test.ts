@@ -84,7 +84,7 @@ test('K1, B4, S2: price, noise and budget follow the form, and the manifest is o
   expect(await button('Submit').count()).toBe(0);
 });
 
-test.each([
+test.each<readonly [string, string]>([
   ...(LONG_RUN ? [['Propensity model', 'model-coffee'] as const] : []),
   ['Eligibility', 'eligibility-coffee'],
 ])('the template %s is submitted by keyboard', async (template, name) => {

@@ -168,8 +168,8 @@ if (LONG_RUN)
       group.world.task(group.uid).parts.some((part) => part.vault === alder && part.state === 'released');
     await Promise.race([group.until(released), slice.exit, counting.exit]);
     expect(released(), slice.output() + counting.output()).toBe(true);
-    // Three rows each, of 1500 cents below 45 and of 300 from there on: bins of 0, 1000, 2500, 5000,
-    // 10000.
+    // Three rows each, of 1500 cents below 45 and of 300 from there on: bins of 0, 1000, 2500,
+    // 5000, 10000.
     const exact = [
       90n,
       70n,
@@ -224,7 +224,8 @@ const computed = async (asked: Computing): Promise<TestGroup> => {
 
 if (LONG_RUN)
   test("T1, B7, X3: a submitter's module comes by its digest; what it returns is clipped, noised, added up and sealed", async () => {
-    // Far beyond the bound, at the place of the subject's age group; it traps where that is unknown.
+    // Far beyond the bound, at the place of the subject's age group; it traps where that is
+    // unknown.
     const code = aModule(`(if (i32.eq (i32.load (i32.const 4096)) (i32.const 2)) (then unreachable))
     (i32.store (i32.shl (i32.load (i32.const 4096)) (i32.const 2)) (i32.load (i32.const 1024)))`);
     const group = await computed({

@@ -86,7 +86,8 @@ const programs = titled("a module's audience", 'kept features', 'a vector of fea
 const revoking = programs.slice(0, 2).map((one): AuditQuestion => ({ ...one, event: 'revokes meanwhile' }));
 if (LONG_RUN)
   test.each<[Neighbours['kind'], readonly AuditQuestion[]]>([
-    // A slice that runs while Ann revokes runs again if she is in it: docs/concepts/threat-model.md.
+    // A slice that runs while Ann revokes runs again if she is in it:
+    // docs/concepts/threat-model.md.
     ['no records', asked('revokes before', 'nothing', 'nothing', 'nothing')],
     [
       'other values',

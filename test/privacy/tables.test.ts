@@ -71,7 +71,8 @@ if (LONG_RUN)
       const { sqlPlan } = planAudience({ text, name: 'statement' }, { best }, aCatalogueWithRefunds(), postgres);
       return { title: text, task: aTask().audience(decodeSignedPlan(sqlPlan), best), event: 'nothing' };
     });
-    // Among a few people the threshold nearly always selects all, and sampling would measure nothing.
+    // Among a few people the threshold nearly always selects all, and sampling would measure
+    // nothing.
     const many = Array.from({ length: 120 }, (_, i) => ({ ...crowd[0]!, subject: `buyer ${i}`, cents: 100 * i }));
     const rivals = [...others, ...many, ...refunds(many)];
     const { leak, losses } = await audit(

@@ -148,8 +148,8 @@ if (LONG_RUN)
         );
       };
     const neighbours = [people, people.slice(0, -1)] as const;
-    // The share is 1, so rho is 1/2 and each bin's variance 2 / (2 rho) = 2; of two bins the sum has
-    // 4, and a subject moves it by 2.
+    // The share is 1, so rho is 1/2 and each bin's variance 2 / (2 rho) = 2; of two bins the sum
+    // has 4, and a subject moves it by 2.
     const owed = epsilonOfShift(2, 4, 0.1);
     expect(owed).toBeLessThanOrEqual(Number(epsilonOfRho(500_000n, { numerator: 1n, denominator: 10n })) / 1e6);
     const found = epsilonAtLeast(upperBins(2), neighbours, 0.1);

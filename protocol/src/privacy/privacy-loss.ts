@@ -63,8 +63,8 @@ export const bestGuessPercent = (microRho: bigint): number =>
   Math.min(100, Math.ceil(50 + Math.sqrt(Number(microRho) / 800)));
 
 /**
- * The same bound for a fact in a person's records. Changing them is a removal and an addition, which
- * costs four times the rho (Bun and Steinke 2016, Proposition 1.9).
+ * The same bound for a fact in a person's records. Changing them is a removal and an addition,
+ * which costs four times the rho (Bun and Steinke 2016, Proposition 1.9).
  */
 export const bestFactGuessPercent = (microRho: bigint): number => bestGuessPercent(4n * microRho);
 

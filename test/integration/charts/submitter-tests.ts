@@ -97,7 +97,7 @@ test('the events of a task, alone and under kubectl describe', async () => {
     expect(await kubectl(...shown, '-n', SUBMITTERS)).toContain('The masters took it.');
 });
 
-describe.each([
+describe.each<readonly [string, string]>([
   ['an API server that writes who submits', 'auto'],
   ...(LONG_RUN ? [['one that does not', 'none'] as const] : []),
 ])('on %s', (_, stamp) => {

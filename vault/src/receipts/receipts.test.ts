@@ -346,7 +346,8 @@ if (LONG_RUN)
         await store.consent({ subject, usage: 'personal', state: 'granted', time: 2 });
       expect(await pass()).toMatch(/6 files, 3 of them read before[^]*done: 3 of 3.*1 kept as documents/);
       expect(await recordsOf('ann')).toEqual([]);
-      // A restored Vault has the journal, and not the list of files that were read since its backup.
+      // A restored Vault has the journal, and not the list of files that were read since its
+      // backup.
       await scene.receipts.remove('ben', (await scene.add('ben', blurred)).document);
       await store.database.write((sql) => sql.run('DELETE FROM receipt_files'));
       expect(await pass()).toMatch(/done: 6 of 6.*2 kept as documents/);

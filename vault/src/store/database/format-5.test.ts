@@ -32,7 +32,7 @@ const verdicts = recorded<{ verdict: string; task: AdmitCommand }[]>('verdicts.j
 
 describe.each([
   ['volume', openVolume, shown],
-  // That release failed to verify a refusal after a restore, so the volume's log is the true one.
+  // Release 5 failed to verify a refusal after a restore, so the volume's log is the true one.
   ['backup', openBackup, { ...shown, ...restored, log: shown.log }],
 ])('the %s', (_, open, before) => {
   let vault: ReleasedVault;

@@ -9,7 +9,9 @@ import { Refusal, type LookupRows } from '../refusal.ts';
 const aliasesIn = (select: SelectStmt): string[] =>
   walk(select).flatMap((node) => ('aliasname' in node ? [String(node.aliasname)] : []));
 
-/** The names that mean a table of the Vaults wherever they qualify a column, as `v` in `v.amount`. */
+/**
+ * The names that mean a table of the Vaults wherever they qualify a column, as `v` in `v.amount`.
+ */
 const tableQualifiers = (lookup: string, select: SelectStmt): ReadonlySet<string> => {
   const derived = [lookup, ...findAll('CommonTableExpr', select).map(({ ctename }) => ctename)];
   const tables = findAll('RangeVar', select).filter(
