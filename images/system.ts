@@ -40,12 +40,16 @@ const PLATFORMS = {
 const lockOf = (architecture: Architecture): string => join(import.meta.dirname, PLATFORMS[architecture].lock);
 const GLIBC = ['libc.so.6', 'libdl.so.2', 'libm.so.6', 'libpthread.so.0', 'libresolv.so.2', 'librt.so.1'];
 
+/** Returns the folder with the C libraries, and downloads them once. It needs no npm package. */
+export const fetchLibraries = (architecture: Architecture): Promise<string> =>
+  withLock(join(cacheFolder(), 'system.lock'), () =>
+    installPackages("the images' C libraries (50 MB, once)", lockOf(architecture)),
+  );
+
 const gather = async (architecture: Architecture): Promise<readonly TarEntry[]> => {
   const { sysroot, loader } = PLATFORMS[architecture];
   const node = PLATFORMS[architecture].node();
-  const prefix = await withLock(join(cacheFolder(), 'system.lock'), () =>
-    installPackages("the images' C libraries (50 MB, once)", lockOf(architecture)),
-  );
+  const prefix = await fetchLibraries(architecture);
   const taken = (from: string, to: string, mode: number, names: readonly string[]): TarEntry[] =>
     names.map((name) => ({ path: `${to}/${name}`, mode, file: join(prefix, from, name) }));
   const certificates = await run(join(OUR_NODE, 'bin/node'), ['--print', "tls.rootCertificates.join('\\n')"], {

@@ -154,3 +154,5 @@ const split = async (db: DuckDBConnection, raw: string, to: DemoData): Promise<v
     ) TO '${to.consents[name]}' (FORMAT parquet)`);
   }
 };
+
+if (import.meta.main) await prepareData();

@@ -2,19 +2,20 @@
  * `make demo` installs a group and narrates its first answer. With `--tour`, the other scenes
  * follow. `--context kind-NAME` uses a cluster of kind.
  */
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { runtimeFiles } from '../../images/system.ts';
 import { interrupt, Interrupted } from '../../scripts/host/interrupt.ts';
-import { stopCommands } from '../../scripts/host/run.ts';
+import { stopCommands, tryRun } from '../../scripts/host/run.ts';
 
 const main = async (): Promise<void> => {
   const { context, tour } = parseArgs({
     options: { context: { type: 'string' }, tour: { type: 'boolean', default: false } },
   }).values;
-  // This download runs while the other modules load. The images' build reports its error.
-  runtimeFiles('amd64').catch(() => undefined);
+  // Loading the modules occupies this process for seconds, so another prepares the records. If it
+  // fails, the demo tries again and reports why.
+  const records = tryRun(process.execPath, [join(import.meta.dirname, 'data.ts')]);
   const { showDemo } = await import('./show.ts');
-  await showDemo(context, tour);
+  await showDemo(context, tour, records);
 };
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)

@@ -15,7 +15,8 @@ const clone = join(import.meta.dirname, '../..');
 const fetchPrograms = async () => {
   const { components, ensureComponents } = await import('../cluster/tools/tools.ts');
   const { ensureSystemPrograms } = await import('../cluster/tools/debian.ts');
-  await Promise.allSettled([ensureComponents(components), ensureSystemPrograms()]);
+  const { fetchLibraries } = await import('../../images/system.ts');
+  await Promise.allSettled([ensureComponents(components), ensureSystemPrograms().then(() => fetchLibraries('amd64'))]);
 };
 
 const rerunOnPinnedNode = () => {

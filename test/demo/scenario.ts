@@ -10,6 +10,7 @@ import type { Task, TaskState, TaskStatus } from '@scs/protocol/resources';
 import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { defaultName } from '../../scripts/host/paths.ts';
+import type { Image } from '../../images/oci/build-image.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { buildImages, embeddedCluster, IMAGES, namedCluster, type ClusterUnderTest } from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
@@ -99,11 +100,19 @@ export const setUp = async <Data>(
   );
   const preparing = step(script.records, script.prepare);
   const installing = Promise.all([starting, building]).then(async ([cluster, { images }]) => {
+    const isForMasters = ({ ref }: Image): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
     await Promise.all([
-      step('images into the cluster', () => cluster.load(images)),
+      step("the masters' images into the cluster", () => cluster.load(images.filter(isForMasters))),
       keying.then((group) => openNamespaces(cluster, group, named !== undefined)),
     ]);
-    return install(cluster, await keying, script, preparing);
+    const loading = step('the other images into the cluster', () =>
+      cluster.load(images.filter((image) => !isForMasters(image))),
+    );
+    const [scene] = await Promise.all([
+      keying.then((group) => install(cluster, group, script, preparing, loading)),
+      loading,
+    ]);
+    return scene;
   });
   const [scene] = await Promise.all([
     installing,
@@ -134,6 +143,7 @@ const install = async <Data>(
   group: DemoGroup,
   script: SceneScript<Data>,
   data: Promise<Data>,
+  loading: Promise<void>,
 ): Promise<DemoScene<Data>> => {
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
@@ -154,9 +164,10 @@ const install = async <Data>(
         return opened;
       }),
       step('masters agree, and refuse a forged submitter', () => opening.then(mastersReady)),
-      step('helm install scs-enterprise, and a Vault with records and consents, three times', () =>
-        Promise.all(enterprises.map((enterprise) => openEnterprise(kubectl, group, script, enterprise, data))),
-      ),
+      step('helm install scs-enterprise, and a Vault with records and consents, three times', async () => {
+        await loading;
+        await Promise.all(enterprises.map((enterprise) => openEnterprise(kubectl, group, script, enterprise, data)));
+      }),
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
     return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { ProofCheck } from '@scs/client/tasks';
 import { step } from '../../scripts/host/progress.ts';
 import { withClub } from './campaign-lift.ts';
+import type { DemoData } from './data.ts';
 import { hasPlugin, installPlugin } from './group.ts';
 import { withFreePlace } from './joining.ts';
 import { say, title } from './narration.ts';
@@ -27,10 +28,17 @@ const announceChanges = (context: string): void => {
 };
 
 /** The genesis has room for the enterprises that the tour adds. */
-const install = async (context: string | undefined): Promise<DemoScene> => {
+const install = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScene> => {
   if (context) announceChanges(context);
   const files = withClub(await withFreePlace());
-  return setUp(groupOf(context), context, { ...demoScript, files, unusedImages: ['scs-reader'], withoutPlugin: true });
+  const prepare = (): Promise<DemoData> => records.then(demoScript.prepare);
+  return setUp(groupOf(context), context, {
+    ...demoScript,
+    prepare,
+    files,
+    unusedImages: ['scs-reader'],
+    withoutPlugin: true,
+  });
 };
 
 const askReport = async (scene: DemoScene): Promise<void> => {
@@ -58,18 +66,23 @@ const announceTour = (context: string | undefined): void => {
 };
 
 const handOver = async (scene: DemoScene, context: string | undefined): Promise<void> => {
-  const seconds = Math.round(process.uptime());
   const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
-  title(`Done in ${seconds} s. The cluster goes on until \`${removal}\` removes it.`);
+  title(`Done. The cluster goes on until \`${removal}\` removes it.`);
   say(`To look around as its administrator: kubectl --kubeconfig ${scene.kubeconfig} get scp -A`);
   title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
   say(await ownQuestion(scene, context === undefined));
 };
 
-export const showDemo = async (context: string | undefined, tour: boolean): Promise<void> => {
+/** `records` ends when another process has prepared the records, or has failed to. */
+export const showDemo = async (
+  context: string | undefined,
+  tour: boolean,
+  records: Promise<unknown>,
+): Promise<void> => {
+  if (tour) await records;
   const resumed = tour ? await resumeDemo(groupOf(context), context) : undefined;
   if (tour && !resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
-  const scene = resumed ?? (await install(context));
+  const scene = resumed ?? (await install(context, records));
   try {
     if (!resumed) await askReport(scene);
     if (!tour) await summarizeProof(scene);
