@@ -160,19 +160,19 @@ describe('Tasks and budget', () => {
   });
 });
 
-describe('intervals hold the truth in at least 94 of 100 runs', () => {
-  const CELLS = 'category IS NOT NULL AND department IS NOT NULL GROUP BY category, department, age_band';
-  // Bounds by hand, which nobody reaches.
-  const BOUNDS = {
-    'sum(spend)': 9000,
-    'count(*)': 8,
-    'count(spend)': 8,
-    'sum(spend^2)': 4e7,
-    'histogram(spend)': 6,
-    'sum(quantity)': 25,
-  };
+if (LONG_RUN)
+  describe('intervals hold the truth in at least 94 of 100 runs', () => {
+    const CELLS = 'category IS NOT NULL AND department IS NOT NULL GROUP BY category, department, age_band';
+    // Bounds by hand, which nobody reaches.
+    const BOUNDS = {
+      'sum(spend)': 9000,
+      'count(*)': 8,
+      'count(spend)': 8,
+      'sum(spend^2)': 4e7,
+      'histogram(spend)': 6,
+      'sum(quantity)': 25,
+    };
 
-  if (LONG_RUN)
     test.each([
       ['a count', 'count(*)', 12],
       ['a sum', 'sum(spend)', 12],
@@ -200,8 +200,7 @@ describe('intervals hold the truth in at least 94 of 100 runs', () => {
       );
     });
 
-  // The cells of a group are nearly equal, which is the hardest case for these.
-  if (LONG_RUN)
+    // The cells of a group are nearly equal, which is the hardest case for these.
     test('the total, the largest, the smallest and a count of cells', async () => {
       const text = `SELECT department, age_band, sum(n), max(n), min(n), count(*) FILTER (WHERE n > 105)
       FROM (SELECT department, age_band, count(DISTINCT subject) AS n FROM purchase WHERE ${CELLS}) cells
@@ -219,7 +218,7 @@ describe('intervals hold the truth in at least 94 of 100 runs', () => {
         expect(held.length / rows.length, `column ${column}`).toBeGreaterThanOrEqual(0.94);
       }
     });
-});
+  });
 
 describe('computed numbers', () => {
   const firstRow = async (text: string) =>

@@ -47,11 +47,11 @@ const certify = (group: TestGroup, record: TaskRecord): void => {
   group.masters.changed();
 };
 
-describe.each([
-  { says: 'the digest of the rows that it sends', claimed: fewerRows!, refuses: 'slice' },
-  { says: 'the digest of its first rows', claimed: allRows!, refuses: 'joiner' },
-])('a broken slice leaves one person out, and names $says', ({ claimed, refuses }) => {
-  if (LONG_RUN)
+if (LONG_RUN)
+  describe.each([
+    { says: 'the digest of the rows that it sends', claimed: fewerRows!, refuses: 'slice' },
+    { says: 'the digest of its first rows', claimed: allRows!, refuses: 'joiner' },
+  ])('a broken slice leaves one person out, and names $says', ({ claimed, refuses }) => {
     test('after a restart, no second result comes about', async () => {
       await using group = await startJoin(plan);
       certify(group, await answered(group));
@@ -62,7 +62,6 @@ describe.each([
       expect(results(group)).toHaveLength(1);
     });
 
-  if (LONG_RUN)
     test('a challenge has no finding on the joiner, and costs nobody stake', async () => {
       await using group = await startJoin(plan);
       await answered(group);
@@ -81,7 +80,7 @@ describe.each([
       ]);
       expect(slashesOf(group.world)).toEqual([]);
     });
-});
+  });
 
 test("two lying masters certify a partner's second release, and no second result comes about", async () => {
   await using group = await startJoin(plan);

@@ -147,31 +147,33 @@ describe('one connection holds up no other', () => {
   });
 });
 
-describe('fuzzing', () => {
-  const numRuns = Number(process.env['SCS_TEST_FUZZ_RUNS'] ?? 100);
-  const name = fc.constantFrom('', '', 'a');
-  const statements = `|SELECT 1|SELECT $1::int|SELECT 1/0|VALUES (1), (2)|SELECT * FROM purchase LIMIT $1|SELECT 1; SELECT 2|
+if (LONG_RUN)
+  describe('fuzzing', () => {
+    const numRuns = Number(process.env['SCS_TEST_FUZZ_RUNS'] ?? 100);
+    const name = fc.constantFrom('', '', 'a');
+    const statements = `|SELECT 1|SELECT $1::int|SELECT 1/0|VALUES (1), (2)|SELECT * FROM purchase LIMIT $1|SELECT 1; SELECT 2|
     BEGIN|COMMIT|ROLLBACK|SAVEPOINT s|ROLLBACK TO s|DECLARE a CURSOR WITH HOLD FOR SELECT 1|FETCH a|CLOSE ALL|
     DISCARD ALL|SET TIME ZONE 3|COPY (SELECT 1) TO STDOUT|SHOW nothing`;
-  const sql = fc.constantFrom(...statements.split('|'));
-  const valid = fc.oneof(
-    sql.map(query),
-    fc.tuple(sql, name).map(([text, as]) => parse(text, as)),
-    fc.tuple(fc.array(fc.constantFrom('1', 'x'), { maxLength: 1 }), name, name).map((args) => bind(...args)),
-    fc.tuple(fc.integer({ min: -1, max: 2 }), name).map((args) => execute(...args)),
-    fc
-      .tuple(fc.constantFrom('D', 'C'), fc.constantFrom('S', 'P'), name)
-      .map(([type, kind, as]) => frame(type, string(kind + as))),
-    fc.constantFrom(SYNC, frame('H'), frame('F'), frame('d')),
-  );
-  const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.constantFrom(0, 1, 127, 255), fc.nat(255))), { maxLength: 2 });
-  const damaged = (bytes: Buffer, changes: readonly (readonly [number, number])[], from: number): Buffer => {
-    const copy = Buffer.from(bytes);
-    for (const [at, byte] of copy.length > from ? changes : []) copy[from + (at % (copy.length - from))] = byte;
-    return copy;
-  };
+    const sql = fc.constantFrom(...statements.split('|'));
+    const valid = fc.oneof(
+      sql.map(query),
+      fc.tuple(sql, name).map(([text, as]) => parse(text, as)),
+      fc.tuple(fc.array(fc.constantFrom('1', 'x'), { maxLength: 1 }), name, name).map((args) => bind(...args)),
+      fc.tuple(fc.integer({ min: -1, max: 2 }), name).map((args) => execute(...args)),
+      fc
+        .tuple(fc.constantFrom('D', 'C'), fc.constantFrom('S', 'P'), name)
+        .map(([type, kind, as]) => frame(type, string(kind + as))),
+      fc.constantFrom(SYNC, frame('H'), frame('F'), frame('d')),
+    );
+    const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.constantFrom(0, 1, 127, 255), fc.nat(255))), {
+      maxLength: 2,
+    });
+    const damaged = (bytes: Buffer, changes: readonly (readonly [number, number])[], from: number): Buffer => {
+      const copy = Buffer.from(bytes);
+      for (const [at, byte] of copy.length > from ? changes : []) copy[from + (at % (copy.length - from))] = byte;
+      return copy;
+    };
 
-  if (LONG_RUN)
     test('messages in any order, with damaged bodies, get whole answers and leave the connection usable', () =>
       fc.assert(
         fc.asyncProperty(
@@ -189,7 +191,6 @@ describe('fuzzing', () => {
         { numRuns },
       ));
 
-  if (LONG_RUN)
     test('damaged frames and sign-ins end one connection, and nobody gets in', () => {
       const first = frame('p', string('SCRAM-SHA-256'), value(Buffer.from('n,,n=,r=nonce')));
       const signIn = Buffer.concat([
@@ -209,4 +210,4 @@ describe('fuzzing', () => {
         { numRuns },
       );
     });
-});
+  });

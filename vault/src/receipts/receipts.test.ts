@@ -245,21 +245,21 @@ describe('as a task', () => {
     });
 });
 
-describe('an epoch in which a Vault has scores and no paid task', () => {
-  const aClosedEpoch = async (surplus: bigint) => {
-    const scene = await aScene();
-    const { keep, receipts, world, genesis } = scene;
-    await keep('ann', aReceipt(), ANN.address);
-    await receipts.sendDueBatches();
-    const { epoch } = world.state.must('meta');
-    world.leaveOver(surplus);
-    world.mint(1n);
-    world.observe();
-    world.advance(genesis.policy.epoch.lengthMs);
-    return { ...scene, dividends: new Dividends(scene), pot: () => world.state.must('pot', `${epoch}/${OURS}`) };
-  };
+if (LONG_RUN)
+  describe('an epoch in which a Vault has scores and no paid task', () => {
+    const aClosedEpoch = async (surplus: bigint) => {
+      const scene = await aScene();
+      const { keep, receipts, world, genesis } = scene;
+      await keep('ann', aReceipt(), ANN.address);
+      await receipts.sendDueBatches();
+      const { epoch } = world.state.must('meta');
+      world.leaveOver(surplus);
+      world.mint(1n);
+      world.observe();
+      world.advance(genesis.policy.epoch.lengthMs);
+      return { ...scene, dividends: new Dividends(scene), pot: () => world.state.must('pot', `${epoch}/${OURS}`) };
+    };
 
-  if (LONG_RUN)
     test.each([0n, 10_000n])(
       'K4: is settled with a surplus of %s, though its only producer is erased',
       async (surplus) => {
@@ -272,7 +272,6 @@ describe('an epoch in which a Vault has scores and no paid task', () => {
       },
     );
 
-  if (LONG_RUN)
     test('B8: can be claimed from a Vault that has only what the journal tells', async () => {
       const { store, dividends } = await aClosedEpoch(10_000n);
       await dividends.runOnce();
@@ -285,7 +284,7 @@ describe('an epoch in which a Vault has scores and no paid task', () => {
       await dividends.runOnce();
       expect((await dividends.earnedBy(ANN.address)).claims).toMatchObject([{ amount: 5_000n }]);
     });
-});
+  });
 
 if (LONG_RUN)
   test.each(['volume', 'bucket'])(

@@ -164,11 +164,11 @@ describe.each(soak<('folder' | 'bucket')[]>({ short: ['folder'], long: ['folder'
   });
 });
 
-describe('in a bucket', () => {
-  beforeEach(() => {
-    kind = 'bucket';
-  });
-  if (LONG_RUN)
+if (LONG_RUN)
+  describe('in a bucket', () => {
+    beforeEach(() => {
+      kind = 'bucket';
+    });
     test('B8: two that write at once: one entry takes effect, the other Vault is refused or catches up, and both agree', async () => {
       let store = await start('a');
       await fill(store, people.map(bought), people.map(granted));
@@ -187,7 +187,6 @@ describe('in a bucket', () => {
       );
     });
 
-  if (LONG_RUN)
     test('B8: an object that is not what was stored is refused; so is a bucket that is away, or emptied', async () => {
       const store = await start('a');
       await fill(store, [bought(SUBJECT)], [granted(SUBJECT)]);
@@ -217,7 +216,7 @@ describe('in a bucket', () => {
       );
       await expect(gone.head()).rejects.toMatchObject({ code: 'JournalUnavailable' });
     });
-});
+  });
 
 test('C2: who came after the backup and has no records back yet has not revoked; who was erased has', async () => {
   let store = await start('a');
