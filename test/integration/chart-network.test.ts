@@ -222,6 +222,22 @@ test("J3: joiners reach other enterprises' buckets where the values say so, and 
   expect(configOf(ofAlder).joinBuckets).toBe('https://a.example,http://b.example:9000');
 });
 
+test("slices reach the registry and the segments' buckets where the values say so", async () => {
+  const ports = { registry: 5000, segments: 9000 };
+  const { policies: opened } = await policiesOf(
+    { set: ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={retail}'] },
+    [
+      'simulation=true',
+      ...Object.entries(ports).flatMap(([name, port]) => [
+        `networkPolicy.${name}[0].ports[0].port=${port}`,
+        `networkPolicy.${name}[0].ports[0].protocol=TCP`,
+      ]),
+    ],
+  );
+  for (const port of Object.values(ports))
+    expect([opened, policies].map((all) => mayConnect(all, parties.slice, outside, port))).toEqual([true, false]);
+});
+
 test("OpenShift's DNS, a proxy and the control plane follow the values, for Vaults too", async () => {
   const set = ['simulation=true', 'openshift=true', 'proxy.url=http://proxy.example:3128'];
   const from =

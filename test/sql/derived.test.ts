@@ -5,7 +5,6 @@ import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { LocalGroup, LocalRunner } from '@scs/trial';
 import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
 
@@ -61,24 +60,23 @@ test('each cell is made of the stored cells that it covers', async () => {
   ]);
 });
 
-if (LONG_RUN)
-  test('a roll-up or a filter of a stored table is free, and its intervals hold the truth', async () => {
-    const held: boolean[] = [];
-    for (const text of DERIVED) {
-      const [truth] = await group.truth(plan(text), postgres);
-      const { paid, tables } = await asked(text, ANY_ACCURACY);
-      const { result, notes } = tables[0]!;
-      expect([text, paid, result.rows.length]).toEqual([text, [], truth!.rows.length]);
-      expect(notes.at(-1)).toContain('follow from a finer table');
-      for (const [row, values] of result.rows.entries())
-        for (const [column, { text: shown, interval }] of values.entries()) {
-          const exact = truth!.rows[row]![column]!.text;
-          if (interval) held.push(interval.low <= Number(exact) && Number(exact) <= interval.high);
-          else expect(shown).toBe(exact);
-        }
-    }
-    expect(held.filter(Boolean).length / held.length).toBeGreaterThan(0.9);
-  });
+test('a roll-up or a filter of a stored table is free, and its intervals hold the truth', async () => {
+  const held: boolean[] = [];
+  for (const text of DERIVED) {
+    const [truth] = await group.truth(plan(text), postgres);
+    const { paid, tables } = await asked(text, ANY_ACCURACY);
+    const { result, notes } = tables[0]!;
+    expect([text, paid, result.rows.length]).toEqual([text, [], truth!.rows.length]);
+    expect(notes.at(-1)).toContain('follow from a finer table');
+    for (const [row, values] of result.rows.entries())
+      for (const [column, { text: shown, interval }] of values.entries()) {
+        const exact = truth!.rows[row]![column]!.text;
+        if (interval) held.push(interval.low <= Number(exact) && Number(exact) <= interval.high);
+        else expect(shown).toBe(exact);
+      }
+  }
+  expect(held.filter(Boolean).length / held.length).toBeGreaterThan(0.9);
+});
 
 test('a small part of a stored table says the same about heavy people as all of it', async () => {
   const own = group.runner({ seed: 2 });

@@ -382,6 +382,14 @@ describe('sessions', () => {
     expect([(await client.query('COMMIT')).command, await show('application_name')]).toEqual(['ROLLBACK', '']);
   });
 
+  test('a failed transaction goes on after a rollback to a savepoint', async () => {
+    await client.query('BEGIN; SAVEPOINT s');
+    await client.refusal('SELECT 1 / 0');
+    await client.query('ROLLBACK TO s');
+    expect(await client.rows(`SELECT 'on'`)).toEqual([['on']]);
+    expect((await client.query('COMMIT')).command).toBe('COMMIT');
+  });
+
   test("a cursor hands out a question's rows in pieces", async () => {
     const rows = await client.rows(`${BY_BRAND} ORDER BY 1`);
     await client.query(`BEGIN; DECLARE "SQL_CUR1" CURSOR WITH HOLD FOR ${BY_BRAND} ORDER BY 1; COMMIT`);

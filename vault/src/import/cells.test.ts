@@ -134,7 +134,11 @@ test.each<[How, string, Record<string, string>]>([
       ),
     ),
   ],
-  [time('%m/%d/%Y %I:%M %p'), TEXT, { '3/1/2024 9:30 PM': at('21:30') }],
+  [
+    time('%m/%d/%Y %I:%M %p'),
+    TEXT,
+    { '3/1/2024 9:30 PM': at('21:30'), '3/1/2024 12:30 PM': at('12:30'), '3/1/2024 12:30 AM': at('00:30') },
+  ],
   [time('%d.%m.%Y %H:%M:%S.%f %z', BERLIN), TEXT, { '1.3.2024 15:30:05.25 -0500': at('21:30:05.25') }],
   [time('excel'), TEXT, { '45352.8958333333': at('21:30') }],
   [time('unix-seconds', BERLIN), 'BIGINT', { 1709325000: at('21:30'), 1709325000000: RANGE }],

@@ -210,6 +210,14 @@ test('a folder is read with its subfolders, each content once; one without data 
   await expect(loadFolders(['delta/'])).rejects.toThrow('a Delta table');
 });
 
+test('a file that is overwritten under its name is read again', async () => {
+  await put('in/today.csv', FILE);
+  await loadFolders(['in/']);
+  await put('in/today.csv', 'who,what\nbob,jam\n');
+  await loadFolders(['in/']);
+  expect(await held()).toEqual(['ann:tea', 'bob:jam', 'zoë:café']);
+});
+
 if (LONG_RUN)
   test('partitions are columns, and a file that came in without them does not come again', async () => {
     await load(FILE);

@@ -471,3 +471,13 @@ describe('G7: cluster-scoped objects', () => {
     expect(desiredObject(sources, 'Settlement', 'settlement-1')).toBeUndefined();
   });
 });
+
+test('M4: after a failover, the status names the aggregator that took over', () => {
+  const [, record] = stages().find(([reached]) => reached === 'dispatched')!;
+  const [first, second] = record.aggregators!;
+  expect(first).not.toBe(second);
+  expect([0, 1].map((aggregator) => taskStatus({ ...record, aggregator }, undefined).aggregator)).toEqual([
+    first,
+    second,
+  ]);
+});

@@ -216,6 +216,16 @@ describe('the way of a leaf', () => {
     expect((await chain.observe([])).nextBatch).toBe(2n);
   });
 
+  test('a master that was stuck is so no longer once its work has landed', async () => {
+    const { world, chain } = await busyWorld();
+    const { effects, turns } = processOn(world, chain);
+    chain.fail(Array.from({ length: 5 }, (): ChainFault => ({ code: 'GasInsufficient', account: '0x1' })));
+    await turns(0);
+    expect(effects.stuck()).toBe('GasInsufficient');
+    await turns(6);
+    expect(effects.stuck()).toBeUndefined();
+  });
+
   test.each([
     ['PotInsufficient', { code: 'ContractRefused', reason: 'PotInsufficient', detail: '' }, undefined],
     ['a chain that is away', { code: 'ChainUnavailable', detail: '' }, undefined],
