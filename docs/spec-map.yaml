@@ -532,7 +532,7 @@ B1:
     - protocol/src/rules/members/remove-vault.ts#removeVault
     - operator/src/agent/vaults/deleted-vaults.ts#deregisterDeletedVaults
   test:
-    - test/privacy/budget.test.ts
+    - test/privacy/budget.long.test.ts
     - protocol/src/rules/budget/vault-share.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
     - protocol/src/rules/budget/odometer.test.ts
@@ -550,7 +550,7 @@ B2:
     - vault/src/store/task-steps.ts#reserveTask
     - vault/src/store/budget/replenish.ts#replenish
   test:
-    - test/privacy/budget.test.ts
+    - test/privacy/budget.long.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
     - protocol/src/testing/ledger.test.ts
     - protocol/src/rules/budget/replenishment.test.ts
@@ -915,8 +915,8 @@ J5:
     - vault/src/store/attempts.ts#eligibleFor
   test:
     - protocol/src/sql/join/circuit.test.ts
-    - test/privacy/joins.test.ts
-    - test/privacy/join-probe.test.ts
+    - test/privacy/joins.long.test.ts
+    - test/privacy/join-probe.long.test.ts
     - protocol/src/rules/joins/joins.test.ts
     - vault/src/store/subjects/matching.test.ts
 J6:
@@ -1015,7 +1015,7 @@ H5:
   test:
     - protocol/src/rules/challenges/challenge-money.test.ts
     - protocol/src/rules/challenges/nothing-stuck.long.test.ts
-    - contracts/decided-batches.test.ts
+    - contracts/decided-batches.long.test.ts
     - protocol/src/rules/challenges/challenges.test.ts
     - test/integration/challenges.long.test.ts
 
@@ -1033,7 +1033,7 @@ P1:
     - protocol/src/rules/settlement/settle.test.ts
     - protocol/src/rules/properties.test.ts
     - operator/src/master/projection/projection.test.ts
-    - contracts/decided-batches.test.ts
+    - contracts/decided-batches.long.test.ts
 P2:
   says: >-
     A task completes when its settlement is final on the chain. A final settlement cannot be undone,

@@ -9,7 +9,6 @@ import fc from 'fast-check';
 import sharp from 'sharp';
 import { expect, onTestFinished, test } from 'vitest';
 import { READING_LIMITS, ReceiptReading } from '@scs/protocol/task';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { readerModels } from '../../scripts/fetch-models.ts';
 import { aMadeUpReceipt, type Truth } from '../testing/made-up-receipts.ts';
 import { pdfOf, pictureOf, rawPdf } from '../testing/receipt-pictures.ts';
@@ -36,31 +35,28 @@ const tiffOf = (pages: number) =>
     .tiff()
     .toBuffer();
 
-if (LONG_RUN)
-  test.each<[string, string, () => Buffer | Promise<Buffer>]>([
-    ['jpeg', 'photographed', () => pictureOf(rows, 0, true)],
-    ['png', 'upside down', () => sharp(jpeg).rotate(180).png().toBuffer()],
-    ['webp', 'on its side', () => sharp(jpeg).rotate(90).webp().toBuffer()],
-    ['tiff', 'askew', () => sharp(jpeg).rotate(235).tiff().toBuffer()],
-    ['heic', 'upright', () => heic],
-    ['pdf', 'on two pages', () => pdfOf([rows.slice(0, 5), rows.slice(5)])],
-  ])('a receipt as %s, %s', async (format, _, make) =>
-    expect(await read(await make())).toMatchObject({ format, ...fieldsOf(truth) }),
-  );
+test.each<[string, string, () => Buffer | Promise<Buffer>]>([
+  ['jpeg', 'photographed', () => pictureOf(rows, 0, true)],
+  ['png', 'upside down', () => sharp(jpeg).rotate(180).png().toBuffer()],
+  ['webp', 'on its side', () => sharp(jpeg).rotate(90).webp().toBuffer()],
+  ['tiff', 'askew', () => sharp(jpeg).rotate(235).tiff().toBuffer()],
+  ['heic', 'upright', () => heic],
+  ['pdf', 'on two pages', () => pdfOf([rows.slice(0, 5), rows.slice(5)])],
+])('a receipt as %s, %s', async (format, _, make) =>
+  expect(await read(await make())).toMatchObject({ format, ...fieldsOf(truth) }),
+);
 
-if (LONG_RUN)
-  test('a long receipt loses no item where tiles meet', async () => {
-    const long = aMadeUpReceipt(30, 60);
-    expect(await read(await pictureOf(long.rows))).toMatchObject(fieldsOf(long.truth));
-  });
+test('a long receipt loses no item where tiles meet', async () => {
+  const long = aMadeUpReceipt(30, 60);
+  expect(await read(await pictureOf(long.rows))).toMatchObject(fieldsOf(long.truth));
+});
 
-if (LONG_RUN)
-  test('a reading is the same after other files, and what has no text is no receipt', async () => {
-    const first = await read(jpeg);
-    expect(await read(await tiffOf(2))).toMatchObject({ kind: 'no_receipt', pages: 2, text: '' });
-    expect(await read(await blank(1, 1).png().toBuffer())).toMatchObject({ kind: 'no_receipt' });
-    expect(await read(jpeg)).toEqual(first);
-  });
+test('a reading is the same after other files, and what has no text is no receipt', async () => {
+  const first = await read(jpeg);
+  expect(await read(await tiffOf(2))).toMatchObject({ kind: 'no_receipt', pages: 2, text: '' });
+  expect(await read(await blank(1, 1).png().toBuffer())).toMatchObject({ kind: 'no_receipt' });
+  expect(await read(jpeg)).toEqual(first);
+});
 
 const hugePng = async (): Promise<Buffer> => {
   const png = await blank(8, 8).png().toBuffer();
@@ -95,28 +91,27 @@ test.each<[string, string, () => Buffer | Promise<Buffer>]>([
   expect(await read(await make())).toEqual({ kind: 'unreadable', cause, message: expect.stringContaining(words) }),
 );
 
-if (LONG_RUN)
-  test('a file with changed bytes gives whole pages or is refused', async () => {
-    const files = [
-      heic,
-      pdfOf([rows]),
-      ...(await Promise.all(
-        (['jpeg', 'png', 'webp', 'tiff'] as const).map((format) => blank(9, 9).toFormat(format).toBuffer()),
-      )),
-    ];
-    for (const file of files)
-      for (const [at, byte] of fc.sample(fc.tuple(fc.nat(Math.min(600, file.length - 1)), fc.nat(255)), {
-        seed: 1,
-        numRuns: 8,
-        unbiased: true,
-      }))
-        try {
-          for await (const { width, height, grey } of pagesOf(Buffer.from(file.with(at, byte))))
-            expect(grey.length).toBe(width * height);
-        } catch (error) {
-          if (!(error instanceof Unreadable)) throw error;
-        }
-  });
+test('a file with changed bytes gives whole pages or is refused', async () => {
+  const files = [
+    heic,
+    pdfOf([rows]),
+    ...(await Promise.all(
+      (['jpeg', 'png', 'webp', 'tiff'] as const).map((format) => blank(9, 9).toFormat(format).toBuffer()),
+    )),
+  ];
+  for (const file of files)
+    for (const [at, byte] of fc.sample(fc.tuple(fc.nat(Math.min(600, file.length - 1)), fc.nat(255)), {
+      seed: 1,
+      numRuns: 8,
+      unbiased: true,
+    }))
+      try {
+        for await (const { width, height, grey } of pagesOf(Buffer.from(file.with(at, byte))))
+          expect(grey.length).toBe(width * height);
+      } catch (error) {
+        if (!(error instanceof Unreadable)) throw error;
+      }
+});
 
 test('other weights than the pinned ones are refused', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'models-'));

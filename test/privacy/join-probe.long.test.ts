@@ -5,7 +5,6 @@
  */
 import { expect, test } from 'vitest';
 import { unitsOf, type JoinPlan } from '@scs/protocol/sql';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { BRAND, EMAIL, sideOf } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql.ts';
 import { addNumbers } from '@scs/enclave-sidecar/internal/aggregator/combine.ts';
@@ -92,18 +91,17 @@ test('J5, S5: among cells of the same size, the noised count alone decides which
   );
 });
 
-if (LONG_RUN)
-  test('J5, B7: over twenty joins, the noise that a probe is left with gives the same loss', async () => {
-    const [addresses, noise] = [80, [] as number[]];
-    let chargedRho = 0;
-    for (const seed of upTo(20)) {
-      const { plan, numbers, truth, noises } = await probed(addresses, upTo(addresses / 2), { invented: 120, seed });
-      const known = addNumbers([truth, ...noises.toSpliced(RETAILER, 1)]);
-      const left = differenceOf(shown(numbers), known).slice(addresses, 2 * addresses);
-      noise.push(...left.map((one) => Number(one) / Number(PERSON)));
-      chargedRho = rhoOf(plan.microRho);
-    }
-    // A customer and a stranger are 2 apart.
-    const rho = 2 ** 2 / ((2 * noise.reduce((total, one) => total + one ** 2, 0)) / noise.length);
-    expect(Math.abs(rho / chargedRho - SHARE)).toBeLessThan(3.5 * Math.sqrt(2 / noise.length));
-  });
+test('J5, B7: over twenty joins, the noise that a probe is left with gives the same loss', async () => {
+  const [addresses, noise] = [80, [] as number[]];
+  let chargedRho = 0;
+  for (const seed of upTo(20)) {
+    const { plan, numbers, truth, noises } = await probed(addresses, upTo(addresses / 2), { invented: 120, seed });
+    const known = addNumbers([truth, ...noises.toSpliced(RETAILER, 1)]);
+    const left = differenceOf(shown(numbers), known).slice(addresses, 2 * addresses);
+    noise.push(...left.map((one) => Number(one) / Number(PERSON)));
+    chargedRho = rhoOf(plan.microRho);
+  }
+  // A customer and a stranger are 2 apart.
+  const rho = 2 ** 2 / ((2 * noise.reduce((total, one) => total + one ** 2, 0)) / noise.length);
+  expect(Math.abs(rho / chargedRho - SHARE)).toBeLessThan(3.5 * Math.sqrt(2 / noise.length));
+});

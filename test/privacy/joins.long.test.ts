@@ -4,7 +4,6 @@ import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
 import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { JoinPlan, type JoinerRelation, type NormsStatement, type SumsStatement } from '@scs/protocol/sql';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, joinCatalogue, sideOf } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql.ts';
 import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
@@ -101,19 +100,18 @@ const findingBounds = ofAnybody({
 });
 const QUESTIONS = [moving, counting, averaging, findingBounds, certifiedPlan(attributionPlan(2))];
 
-if (LONG_RUN)
-  test.each(Object.keys(PEOPLE))(
-    'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',
-    async (title) => {
-      const observations: Observation[] = [];
-      for (const plan of QUESTIONS) observations.push(...(await audit.observe(plan, PEOPLE[title]!, REMOVALS)));
-      const losses = observations.map(exactLoss);
-      expect(leaksIn(losses)).toEqual([]);
-      // Questions in which Ann stays far below the bounds would hide missing clipping.
-      expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.8);
-      if (LONG_RUN) expect(observations.flatMap((seen) => sampledLeak(seen) ?? [])).toEqual([]);
-    },
-  );
+test.each(Object.keys(PEOPLE))(
+  'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',
+  async (title) => {
+    const observations: Observation[] = [];
+    for (const plan of QUESTIONS) observations.push(...(await audit.observe(plan, PEOPLE[title]!, REMOVALS)));
+    const losses = observations.map(exactLoss);
+    expect(leaksIn(losses)).toEqual([]);
+    // Questions in which Ann stays far below the bounds would hide missing clipping.
+    expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.8);
+    expect(observations.flatMap((seen) => sampledLeak(seen) ?? [])).toEqual([]);
+  },
+);
 
 /** Ann has the greatest value of each feature, so she adds a whole bound to each sum. */
 const LOOKALIKE = `SELECT email, email IN (SELECT email FROM contact) AS member,
@@ -146,5 +144,5 @@ test.each([
 ])('a join that %s is found out', async (_, plan, records, left, broken, told) => {
   const seen = broken((await audit.observe(plan, records, [left]))[0]!);
   expect(exactLoss(seen)).toContain(told);
-  if (LONG_RUN) expect(sampledLeak(seen)).toContain('rho is');
+  expect(sampledLeak(seen)).toContain('rho is');
 });

@@ -16,7 +16,6 @@ import { generateSealKey } from '@scs/proto';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { NOW, symphony, type CliRun } from './testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-changed-planner-'));
@@ -25,16 +24,12 @@ const inRelease4 = (name: string): string => join(import.meta.dirname, 'testing/
 const inRelease5 = (name: string): string => join(import.meta.dirname, 'testing/format-5', name);
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const ofRelease4 = LONG_RUN
-  ? readdirSync(inRelease4('.')).filter((file) => /^(sql|join)-.*\.saved$/.test(file))
-  : ['sql-sums.saved', 'sql-sums-bounds.saved', 'join-overlap-reach.saved'];
+const ofRelease4 = readdirSync(inRelease4('.')).filter((file) => /^(sql|join)-.*\.saved$/.test(file));
 const OWN = ['--genesis', at('genesis.bin'), '--keys', at('keys')];
 const RELEASED = ['--genesis', inRelease4('genesis.bin'), '--keys', inRelease4('keys')];
 const FIFTH = ['--genesis', inRelease5('genesis.bin'), '--keys', inRelease5('keys')];
 const ofRows = ['fit-survival.saved', 'audience.saved'];
-const ofRelease5 = LONG_RUN
-  ? readdirSync(inRelease5('.')).filter((file) => file.endsWith('.saved'))
-  : [...ofRows, 'lookalike.saved'];
+const ofRelease5 = readdirSync(inRelease5('.')).filter((file) => file.endsWith('.saved'));
 const commands: Record<string, string[]> = {
   sign: ['sign', '-f', at('task.json'), '--bound', 'count(*)=1', ...OWN],
   'result without a genesis': ['result', '-f', at('new.saved'), '--keys', at('keys')],

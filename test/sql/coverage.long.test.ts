@@ -10,7 +10,6 @@ import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
 import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { LocalGroup, LocalRunner } from '@scs/trial';
 import { aClinicCatalogue, compared, coverageOf } from './coverage.ts';
 import { groupOf } from './purchases.ts';
@@ -60,28 +59,27 @@ const asked = async (text: string, runner: LocalRunner, more: Partial<BudgetRequ
 
 const BY_WARD = 'SELECT ward, sum(cost) AS cost FROM patient GROUP BY 1';
 
-if (LONG_RUN)
-  test.each([
-    ['a sum with a long tail', BY_WARD, 0.5],
-    ['a mean with a long tail', 'SELECT avg(cost) FROM patient', 0.4],
-    ['a sum with both signs', 'SELECT sum(margin) FROM patient', 4],
-    ['a deviation with outliers', 'SELECT stddev(marker - 10) FROM patient', 6],
-    ['a slope', 'SELECT regr_slope(cost, age - 60) FROM patient', Infinity],
-  ])(
-    'the interval of %s holds the truth',
-    async (_, text, widest) => {
-      const [truth] = await group.truth(plan(text), postgres);
-      const numbers = [];
-      for (let seed = 1; seed <= 400; seed++)
-        numbers.push(...compared((await asked(text, group.runner({ seed }))).statements[0]!.result, truth!));
-      expect(coverageOf(numbers.filter(({ noiseOnly }) => !noiseOnly))).toBeGreaterThanOrEqual(0.88);
-      const widths = numbers
-        .map(({ low, high, truth: exact }) => (high - low) / Math.abs(exact))
-        .toSorted((a, b) => a - b);
-      expect(widths[widths.length >> 1]).toBeLessThanOrEqual(widest);
-    },
-    120_000,
-  );
+test.each([
+  ['a sum with a long tail', BY_WARD, 0.5],
+  ['a mean with a long tail', 'SELECT avg(cost) FROM patient', 0.4],
+  ['a sum with both signs', 'SELECT sum(margin) FROM patient', 4],
+  ['a deviation with outliers', 'SELECT stddev(marker - 10) FROM patient', 6],
+  ['a slope', 'SELECT regr_slope(cost, age - 60) FROM patient', Infinity],
+])(
+  'the interval of %s holds the truth',
+  async (_, text, widest) => {
+    const [truth] = await group.truth(plan(text), postgres);
+    const numbers = [];
+    for (let seed = 1; seed <= 400; seed++)
+      numbers.push(...compared((await asked(text, group.runner({ seed }))).statements[0]!.result, truth!));
+    expect(coverageOf(numbers.filter(({ noiseOnly }) => !noiseOnly))).toBeGreaterThanOrEqual(0.88);
+    const widths = numbers
+      .map(({ low, high, truth: exact }) => (high - low) / Math.abs(exact))
+      .toSorted((a, b) => a - b);
+    expect(widths[widths.length >> 1]).toBeLessThanOrEqual(widest);
+  },
+  120_000,
+);
 
 test('a note says how much was added back, and the Task alone prints the same numbers', async () => {
   const runner = group.runner({ seed: 1 });

@@ -7,7 +7,6 @@ import { batchKey, decodeBatch, encodeSettlementLeaf, stakeRoles } from '@scs/pr
 import { challenge, replay, slashesOf } from '@scs/protocol/testing/challenges.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aWorldOfEnterprises, releaseAll } from '@scs/protocol/testing/many-vaults.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -80,40 +79,39 @@ test('H5: a Vault that withholds its inputs is not paid, all others are, and nob
   expect(rewardOf('roastery')).toBe(parseSym('0.2'));
 });
 
-if (LONG_RUN)
-  test('P1, X4: a task of version 3 that pays 254 enterprises settles under version 4, and so does the task behind it', () => {
-    const world = aWorldOfEnterprises(254, { protocolVersion: 3 });
-    const few = ['shop-0000/shoppers', 'shop-0001/shoppers'];
-    world.block(
-      ...few.map((vault) => registerCommand(world, anOffer(vault, { actors: accounts.slice(0, 2), revision: 1 }))),
-    );
-    world.fund('stranger', '100');
-    const wide = world.submit(aTask().epsilon('0.02').maxFee('1000'));
-    releaseAll(world, wide);
-    world.time = world.task(wide).finalDeadline;
-    world.observe();
-    world.block({ type: 'tick' });
-    const small = world.runTo(world.submit(aTask().by('stranger').epsilon('0.02')), 'awaiting_settlement').uid;
-    world.time += 60_000;
-    expect(() => world.try({ type: 'settlement.batch', number: 1n })).toThrow('TooMany');
+test('P1, X4: a task of version 3 that pays 254 enterprises settles under version 4, and so does the task behind it', () => {
+  const world = aWorldOfEnterprises(254, { protocolVersion: 3 });
+  const few = ['shop-0000/shoppers', 'shop-0001/shoppers'];
+  world.block(
+    ...few.map((vault) => registerCommand(world, anOffer(vault, { actors: accounts.slice(0, 2), revision: 1 }))),
+  );
+  world.fund('stranger', '100');
+  const wide = world.submit(aTask().epsilon('0.02').maxFee('1000'));
+  releaseAll(world, wide);
+  world.time = world.task(wide).finalDeadline;
+  world.observe();
+  world.block({ type: 'tick' });
+  const small = world.runTo(world.submit(aTask().by('stranger').epsilon('0.02')), 'awaiting_settlement').uid;
+  world.time += 60_000;
+  expect(() => world.try({ type: 'settlement.batch', number: 1n })).toThrow('TooMany');
 
-    approveVersion(world, 4);
-    world.time += aPolicy().epoch.lengthMs;
-    world.block({ type: 'tick' });
-    world.settle();
-    expect([wide, small].map((uid) => world.task(uid))).toMatchObject([
-      { state: 'timed_out', batch: 2n, locked: 0n },
-      { state: 'completed', batch: 3n, locked: 0n },
-    ]);
-    const { vm, escrowOf, rewardOf } = settledOnChain(world);
-    expect(['roastery', 'stranger'].map(escrowOf)).toEqual(
-      [wide, small].map((uid) => ({ paid: world.task(uid).charge, debt: 0n })),
-    );
-    const share = (world.task(wide).charge! * 65n) / 100n / 254n;
-    const others = world
-      .task(wide)
-      .parts.filter(({ vault }) => !few.includes(vault) && !vault.startsWith(world.aggregator(small).name));
-    for (const { vault } of others) expect(rewardOf(vault.split('/')[0]!) - share).toBeOneOf([-1n, 0n, 1n, 2n]);
-    const leaf = bcsBytes(encodeSettlementLeaf(settlementLeafOf(world.task(wide))));
-    expect(vm.view('settlement', 'proves_task', u64Bytes(2n), u64Bytes(0n), leaf, bcsVector([]))).toEqual([1n]);
-  });
+  approveVersion(world, 4);
+  world.time += aPolicy().epoch.lengthMs;
+  world.block({ type: 'tick' });
+  world.settle();
+  expect([wide, small].map((uid) => world.task(uid))).toMatchObject([
+    { state: 'timed_out', batch: 2n, locked: 0n },
+    { state: 'completed', batch: 3n, locked: 0n },
+  ]);
+  const { vm, escrowOf, rewardOf } = settledOnChain(world);
+  expect(['roastery', 'stranger'].map(escrowOf)).toEqual(
+    [wide, small].map((uid) => ({ paid: world.task(uid).charge, debt: 0n })),
+  );
+  const share = (world.task(wide).charge! * 65n) / 100n / 254n;
+  const others = world
+    .task(wide)
+    .parts.filter(({ vault }) => !few.includes(vault) && !vault.startsWith(world.aggregator(small).name));
+  for (const { vault } of others) expect(rewardOf(vault.split('/')[0]!) - share).toBeOneOf([-1n, 0n, 1n, 2n]);
+  const leaf = bcsBytes(encodeSettlementLeaf(settlementLeafOf(world.task(wide))));
+  expect(vm.view('settlement', 'proves_task', u64Bytes(2n), u64Bytes(0n), leaf, bcsVector([]))).toEqual([1n]);
+});

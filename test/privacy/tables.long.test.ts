@@ -4,7 +4,6 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { resolveTerms } from '@scs/protocol/rules';
 import { decodeSignedPlan, type SqlPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
 import { assemble, overOf, planAudience, planReport, sumsStatement } from '@scs/client/planner';
@@ -52,67 +51,63 @@ const refunds = (records: readonly Purchase[]): Purchase[] => records.map((recor
 const hers = ANNS['many expensive records in every cell'];
 const others = [...crowd.slice(6), ...refunds(crowd.slice(0, 20))];
 
-if (LONG_RUN)
-  test('B4, B7: a whole task over two tables costs Ann no more than the ledger takes from her', async () => {
-    const questions = [PAIRS, APART, ORDERED].map((text) => asking(text));
-    const { leak, losses } = await audit(
-      { kind: 'no records', sides: [[...hers, ...refunds(hers), ...others], others] },
-      questions,
-    );
-    expect(leak).toBeUndefined();
-    expect(Math.min(...losses.values())).toBeGreaterThan(0.5);
-  });
+test('B4, B7: a whole task over two tables costs Ann no more than the ledger takes from her', async () => {
+  const questions = [PAIRS, APART, ORDERED].map((text) => asking(text));
+  const { leak, losses } = await audit(
+    { kind: 'no records', sides: [[...hers, ...refunds(hers), ...others], others] },
+    questions,
+  );
+  expect(leak).toBeUndefined();
+  expect(Math.min(...losses.values())).toBeGreaterThan(0.5);
+});
 
-if (LONG_RUN)
-  test('B7, T1: an audience in SQL costs Ann no more than the ledger takes, and selects no other by her', async () => {
-    const buyers = 'SELECT subject FROM retail.purchase WHERE subject IN (SELECT subject FROM retail.refund)';
-    const audiences = [{ text: buyers }, { text: `${buyers} GROUP BY subject ORDER BY sum(spend) DESC`, best: '0.5' }];
-    const questions = audiences.map(({ text, best }): AuditQuestion => {
-      const { sqlPlan } = planAudience({ text, name: 'statement' }, { best }, aCatalogueWithRefunds(), postgres);
-      return { title: text, task: aTask().audience(decodeSignedPlan(sqlPlan), best), event: 'nothing' };
-    });
-    // Among a few people the threshold nearly always selects all, and sampling would measure
-    // nothing.
-    const many = Array.from({ length: 120 }, (_, i) => ({ ...crowd[0]!, subject: `buyer ${i}`, cents: 100 * i }));
-    const rivals = [...others, ...many, ...refunds(many)];
-    const { leak, losses } = await audit(
-      { kind: 'no records', sides: [[...hers, ...refunds(hers), ...rivals], rivals] },
-      questions,
-    );
-    expect(leak).toBeUndefined();
-    expect(losses.size).toBe(2);
-    expect(losses.get(buyers)).toBeGreaterThan(0.8);
+test('B7, T1: an audience in SQL costs Ann no more than the ledger takes, and selects no other by her', async () => {
+  const buyers = 'SELECT subject FROM retail.purchase WHERE subject IN (SELECT subject FROM retail.refund)';
+  const audiences = [{ text: buyers }, { text: `${buyers} GROUP BY subject ORDER BY sum(spend) DESC`, best: '0.5' }];
+  const questions = audiences.map(({ text, best }): AuditQuestion => {
+    const { sqlPlan } = planAudience({ text, name: 'statement' }, { best }, aCatalogueWithRefunds(), postgres);
+    return { title: text, task: aTask().audience(decodeSignedPlan(sqlPlan), best), event: 'nothing' };
   });
+  // Among a few people the threshold nearly always selects all, and sampling would measure
+  // nothing.
+  const many = Array.from({ length: 120 }, (_, i) => ({ ...crowd[0]!, subject: `buyer ${i}`, cents: 100 * i }));
+  const rivals = [...others, ...many, ...refunds(many)];
+  const { leak, losses } = await audit(
+    { kind: 'no records', sides: [[...hers, ...refunds(hers), ...rivals], rivals] },
+    questions,
+  );
+  expect(leak).toBeUndefined();
+  expect(losses.size).toBe(2);
+  expect(losses.get(buyers)).toBeGreaterThan(0.8);
+});
 
-if (LONG_RUN) {
-  test.each([
-    [undefined, 2],
-    ['has never consented', 0],
-    ['has budget for one task', 1],
-  ] as const)('C1, B4: with records in the second table alone, Ann (%s) is in %i tasks', async (standing, tasks) => {
-    const sides = [[...refunds(hers), ...others], others] as const;
-    const questions = ['first', 'second'].map((title) => ({ ...asking(APART), title }));
-    const { leak, losses } = await audit({ kind: 'no records', sides, standing }, questions);
-    expect(leak).toBeUndefined();
-    expect([...losses.values()].filter((loss) => loss > 0)).toHaveLength(tasks);
-  });
+test.each([
+  [undefined, 2],
+  ['has never consented', 0],
+  ['has budget for one task', 1],
+] as const)('C1, B4: with records in the second table alone, Ann (%s) is in %i tasks', async (standing, tasks) => {
+  const sides = [[...refunds(hers), ...others], others] as const;
+  const questions = ['first', 'second'].map((title) => ({ ...asking(APART), title }));
+  const { leak, losses } = await audit({ kind: 'no records', sides, standing }, questions);
+  expect(leak).toBeUndefined();
+  expect([...losses.values()].filter((loss) => loss > 0)).toHaveLength(tasks);
+});
 
-  test('B4, C2: the work is the same whether or not her records pair, also when she leaves', async () => {
-    const few = hers.slice(0, 4);
-    const renamed = few.map((record) => ({ ...record, commodity: `NO ${record.commodity}` }));
-    const { leak } = await audit(
-      {
-        kind: 'other values',
-        sides: [
-          [...few, ...refunds(few), ...others],
-          [...few, ...refunds(renamed), ...others],
-        ],
-      },
-      [asking(PAIRS), asking(ORDERED, 'revokes meanwhile'), asking(PAIRS, 'is erased meanwhile, after a restore')],
-    );
-    expect(leak).toBeUndefined();
-  });
-}
+test('B4, C2: the work is the same whether or not her records pair, also when she leaves', async () => {
+  const few = hers.slice(0, 4);
+  const renamed = few.map((record) => ({ ...record, commodity: `NO ${record.commodity}` }));
+  const { leak } = await audit(
+    {
+      kind: 'other values',
+      sides: [
+        [...few, ...refunds(few), ...others],
+        [...few, ...refunds(renamed), ...others],
+      ],
+    },
+    [asking(PAIRS), asking(ORDERED, 'revokes meanwhile'), asking(PAIRS, 'is erased meanwhile, after a restore')],
+  );
+  expect(leak).toBeUndefined();
+});
 
 /** Ann has the rows of the whole table three times, which is more than a product pairs. */
 const rowsOfAnn = ({ rows, isOnePerSubject }: GeneratedTable): GeneratedTable['rows'] =>
@@ -121,7 +116,7 @@ const rowsOfAnn = ({ rows, isOnePerSubject }: GeneratedTable): GeneratedTable['r
 /** With 256 MiB, the executor refuses one of these products for its worst case (ADR 0110). */
 const MEMORY_BYTES = 2 ** 30;
 
-test.for(soak({ short: [1], long: [1, 2, 3, 4, 5, 6] }))(
+test.for([1, 2, 3, 4, 5, 6])(
   'B7, C2: in generated statements over the tables of seed %i, Ann adds just her own bounded numbers',
   { timeout: 120_000 },
   async (first) => {
@@ -132,7 +127,7 @@ test.for(soak({ short: [1], long: [1, 2, 3, 4, 5, 6] }))(
     using all = await snapshotOfTables(
       tables.map((table) => ({ ...table, rows: [...rowsOfAnn(table), ...table.rows] })),
     );
-    const count = soak({ short: 6, long: 20 });
+    const count = 20;
     let reached = 0;
     for (let seed = 100 * first; seed < 100 * first + count; seed++) {
       const text = statementOver(tables, seed);

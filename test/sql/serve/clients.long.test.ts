@@ -1,6 +1,5 @@
 /** psql, psycopg, SQLAlchemy, pandas and JDBC, each as its users run it. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Purchase } from '../purchases.ts';
 import { jdbc, psql, python } from './clients/programs.ts';
 import { serveSimulated, type Served } from './served.ts';
@@ -71,31 +70,30 @@ test('psycopg, SQLAlchemy and pandas', { timeout: INSTALL_MS }, async () => {
 });
 
 // It fetches a JDK, Maven and the driver.
-if (LONG_RUN)
-  test('JDBC', { timeout: INSTALL_MS }, async () => {
-    const before = served.requests.length;
-    const lines = (await jdbc(served.url)).trim().split('\n');
-    expect(lines.filter((line) => !line.startsWith('row|'))).toEqual([
-      'session|true|scs|retail',
-      'catalog|scs',
-      'table|campaign|Campaigns sent to households.',
-      'table|purchase|Purchases of households.',
-      'column|spend|int8|The spend. Unit: cents.',
-      expect.stringMatching(/^warning\|Asking 3 Vaults/),
-      'refusal|42501',
-    ]);
-    const rows = lines.filter((line) => line.startsWith('row|'));
-    const distinct = [...new Set(rows)].map((line) => line.split('|'));
-    expect([rows.length, distinct.map(([, start]) => start)]).toEqual([
-      14,
-      ['2016-01-01 00:00:00.0', '2017-01-01 00:00:00.0'],
-    ]);
-    for (const [, start, people, items] of distinct) {
-      expectNear(
-        people,
-        peopleWho((one) => isIn(one, start!.slice(0, 4)) && one['brand'] === 'Private' && one['quantity']),
-      );
-      expectNear(items, 3);
-    }
-    expect(answersSince(before)).toBe(1);
-  });
+test('JDBC', { timeout: INSTALL_MS }, async () => {
+  const before = served.requests.length;
+  const lines = (await jdbc(served.url)).trim().split('\n');
+  expect(lines.filter((line) => !line.startsWith('row|'))).toEqual([
+    'session|true|scs|retail',
+    'catalog|scs',
+    'table|campaign|Campaigns sent to households.',
+    'table|purchase|Purchases of households.',
+    'column|spend|int8|The spend. Unit: cents.',
+    expect.stringMatching(/^warning\|Asking 3 Vaults/),
+    'refusal|42501',
+  ]);
+  const rows = lines.filter((line) => line.startsWith('row|'));
+  const distinct = [...new Set(rows)].map((line) => line.split('|'));
+  expect([rows.length, distinct.map(([, start]) => start)]).toEqual([
+    14,
+    ['2016-01-01 00:00:00.0', '2017-01-01 00:00:00.0'],
+  ]);
+  for (const [, start, people, items] of distinct) {
+    expectNear(
+      people,
+      peopleWho((one) => isIn(one, start!.slice(0, 4)) && one['brand'] === 'Private' && one['quantity']),
+    );
+    expectNear(items, 3);
+  }
+  expect(answersSince(before)).toBe(1);
+});
