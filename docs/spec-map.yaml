@@ -171,7 +171,7 @@ T1:
     - enclave-sidecar/src/enclave.test.ts
     - vault/src/activation/activate.test.ts
     - protocol/src/rules/resolution/compute.test.ts
-    - test/integration/compute-in-vault.test.ts
+    - test/integration/compute-in-vault.long.test.ts
     - vault/src/receipts/receipts.test.ts
     - test/integration/reader-slice.long.test.ts
 T2:
@@ -490,7 +490,7 @@ C4:
     - vault/src/store/snapshots/snapshots.test.ts
     - vault/src/store/subjects/documents.test.ts
     - vault/src/rights/server.test.ts
-    - test/integration/rights-page.test.ts
+    - test/integration/rights-page.long.test.ts
 C5:
   says: >-
     The enterprise has the last word over its data. Its Vault refuses a task that the masters have

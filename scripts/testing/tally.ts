@@ -10,7 +10,7 @@ export const TALLY_VARIABLE = 'SCS_TEST_TALLY';
 
 /** A test that would exceed one of these belongs in `make test-long`. */
 export const LIMITS = {
-  'API servers started': 6,
+  'API servers started': 5,
   'Tasks on pods': 16,
   'Helm upgrades': 0,
 } as const;

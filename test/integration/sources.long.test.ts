@@ -1,8 +1,12 @@
-/** A Vault's records beside their source: generated histories of tables, and comparisons. */
-import { afterAll, beforeAll, beforeEach, describe, vi } from 'vitest';
-import { comparisonScenes } from './sources/comparisons.ts';
-import { historyScenes } from './sources/histories.ts';
+/**
+ * A Vault's sources against the real thing: PostgreSQL, an object store, and files' own writers.
+ */
+import { afterAll, beforeAll, describe, vi } from 'vitest';
+import { databaseScenes, hardDatabaseScenarios } from './sources/databases.ts';
+import { fileScenes } from './sources/files.ts';
+import { runningVaultScene } from './sources/running-vault.ts';
 import { startSources, type Sources } from './sources/system.ts';
+import { tableScenes } from './sources/tables.ts';
 
 const cleanup = new AsyncDisposableStack();
 let system: Sources;
@@ -11,11 +15,19 @@ beforeAll(async () => {
   system = await startSources(cleanup);
 });
 afterAll(() => cleanup.disposeAsync());
-beforeEach(() => system.emptyVault());
 
+describe('files', () => {
+  fileScenes(() => system);
+});
 describe('databases', () => {
-  comparisonScenes(() => system);
+  databaseScenes(() => system);
+});
+describe('databases, in hard cases', () => {
+  hardDatabaseScenarios(() => system);
 });
 describe('tables', () => {
-  historyScenes(() => system);
+  tableScenes(() => system);
+});
+describe('a running Vault', () => {
+  runningVaultScene(() => system);
 });

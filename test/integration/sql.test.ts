@@ -181,9 +181,9 @@ test('H1, T8: a slice that lies by one is found, and the result is invalid', asy
   );
   await until('the Task shows it', async () => (await plugin('status', 'task/lie-by-birch')).includes(', invalid'));
   await expect(plugin('result', 'task/lie-by-birch')).rejects.toThrow('ChallengeConfirmed');
-  // The masters write the Task's status before its proof.
-  await expect
-    .poll(() => plugin('verify', 'task/lie-by-birch').then(() => 'It holds.', String))
-    .toContain('no valid result');
+  expect(await scs(['verify', 'task/lie-by-birch'])).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('no valid result'),
+  });
   await expect(challenge('lie-by-birch')).rejects.toThrow('AlreadyChallenged');
 });

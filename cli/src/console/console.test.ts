@@ -1,4 +1,4 @@
-/** The console's server, by HTTP alone. test/integration/console.test.ts has the page. */
+/** The console's server, by HTTP alone. test/integration/console.long.test.ts has the page. */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request, type IncomingMessage } from 'node:http';

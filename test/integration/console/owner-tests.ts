@@ -116,14 +116,6 @@ export const ownerTests = (): void => {
     expect(printed).toContain(String.raw`\u{1b}[2J\u{202e}`);
   });
 
-  test('--since and --until of vault log both include their day', async () => {
-    const newest = async (...args: string[]) =>
-      JSON.parse((await vaultLog('--limit', '1', '-o', 'json', ...args)).out) as ShownUse[];
-    const [use] = await newest();
-    const day = use!.time!.slice(0, 10);
-    expect(await newest('--since', day, '--until', day)).toMatchObject([{ task: use!.task }]);
-  });
-
   test('the log is filtered, verified and downloaded, and the overview adds it up', async () => {
     await using page = await open('Log', 'Answered');
     await activate(page.locator('summary').first());

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const SIZES = { phone: { width: 375, height: 700 }, desk: { width: 1280, height: 800 } };
@@ -13,17 +12,14 @@ const FIND = `axe.run({ resultTypes: ['violations'], preload: false }).then(({ v
   ...(document.documentElement.scrollWidth > innerWidth ? ['the page is wider than the screen'] : []),
 ])`;
 
-/**
- * Returns the accessibility violations on a phone in dark mode. The long run adds those on a
- * desktop in light mode.
- */
+/** Returns the accessibility violations on a phone in dark mode and a desktop in light mode. */
 export const accessibilityViolationsOn = async (page: Page, name: string): Promise<string[]> => {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe);
   const found: string[] = [];
   for (const device of ['phone', 'desk'] as const) {
     await page.setViewportSize(SIZES[device]);
     await page.emulateMedia({ colorScheme: device === 'phone' ? 'dark' : 'light' });
-    if (LONG_RUN || device === 'phone') found.push(...(await page.evaluate<string[]>(FIND)));
+    found.push(...(await page.evaluate<string[]>(FIND)));
     if (!pictures) continue;
     await page.evaluate('scrollTo(0, 0)');
     for (const colorScheme of ['dark', 'light'] as const) {

@@ -2,7 +2,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { activate } from '../browser/activate.ts';
 import {
   button,
@@ -74,57 +73,55 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     await expectText(page, /^Questions\s+1 (of \d+ )?question.*Buyers · Sales/s);
   });
 
-  if (LONG_RUN)
-    test('saved questions are asked as one report for a period, take budget, and are saved as one file', async () => {
-      const save = (name: string, sql: string) => writeFile(system.at(`questions/${name}.sql`), sql);
-      await save('At a glance', 'SELECT count(DISTINCT subject) AS households, sum(spend) AS cents FROM purchase');
-      await save(MARKUP, 'SELECT brand, count(DISTINCT subject) AS households FROM purchase GROUP BY 1');
-      await save('Misspelt', 'SELECT sum(spnd) FROM purchase');
-      const percentLeft = async () => Number.parseInt(await page.locator('.own-budget summary').innerText());
-      await expectText(page.locator('.own-budget'), /^\d+ % of the budget left for analytics\s+Back when two masters/);
-      const before = await percentLeft();
-      const earlier = await namesLike('sql-');
-      await go('dashboard');
-      await activate(button('Last quarter'));
-      await expectText(card('Filters'), /Misspelt is left out.*Did you mean spend/s);
-      expect(await page.getByLabel('To', { exact: true }).inputValue()).toBe('2017-03-31');
-      await activate(button('Ask for at most'));
-      await card('Buyers').locator('svg').waitFor();
-      await expectText(page, /Dashboard, 2017-01-01 to 2017-03-31.*At a glance\s.*Households.*Dollars/s);
-      await expectUsable('dashboard');
-      const [name = '', ...others] = (await namesLike('sql-')).filter((one) => !earlier.includes(one)).toSorted();
-      expect(others.filter((other) => other !== `${name}-bounds`)).toEqual([]);
-      await expect.poll(percentLeft).toBeLessThan(before);
+  test('saved questions are asked as one report for a period, take budget, and are saved as one file', async () => {
+    const save = (name: string, sql: string) => writeFile(system.at(`questions/${name}.sql`), sql);
+    await save('At a glance', 'SELECT count(DISTINCT subject) AS households, sum(spend) AS cents FROM purchase');
+    await save(MARKUP, 'SELECT brand, count(DISTINCT subject) AS households FROM purchase GROUP BY 1');
+    await save('Misspelt', 'SELECT sum(spnd) FROM purchase');
+    const percentLeft = async () => Number.parseInt(await page.locator('.own-budget summary').innerText());
+    await expectText(page.locator('.own-budget'), /^\d+ % of the budget left for analytics\s+Back when two masters/);
+    const before = await percentLeft();
+    const earlier = await namesLike('sql-');
+    await go('dashboard');
+    await activate(button('Last quarter'));
+    await expectText(card('Filters'), /Misspelt is left out.*Did you mean spend/s);
+    expect(await page.getByLabel('To', { exact: true }).inputValue()).toBe('2017-03-31');
+    await activate(button('Ask for at most'));
+    await card('Buyers').locator('svg').waitFor();
+    await expectText(page, /Dashboard, 2017-01-01 to 2017-03-31.*At a glance\s.*Households.*Dollars/s);
+    await expectUsable('dashboard');
+    const [name = '', ...others] = (await namesLike('sql-')).filter((one) => !earlier.includes(one)).toSorted();
+    expect(others.filter((other) => other !== `${name}-bounds`)).toEqual([]);
+    await expect.poll(percentLeft).toBeLessThan(before);
 
-      await writeFile(system.at('saved.html'), await downloaded(button('Save as HTML')));
-      await using file = await visit(pathToFileURL(system.at('saved.html')).href);
-      await expectText(file, /^Dashboard, 2017-01-01 to 2017-03-31.*<img src=x>.*suppressed.*checks hold/s);
-      expect([
-        await file.locator('script, img, link').count(),
-        await card('Buyers', file).locator('svg').count(),
-      ]).toEqual([0, 1]);
-      await expectUsable('saved', file);
-      const sealed = await file.locator('a[download]').getAttribute('href');
-      await writeFile(system.at('sealed.json'), await (await fetch(sealed!)).text());
-      expect(await system.command(['result', '-f', system.at('sealed.json')])).toContain('At a glance');
+    await writeFile(system.at('saved.html'), await downloaded(button('Save as HTML')));
+    await using file = await visit(pathToFileURL(system.at('saved.html')).href);
+    await expectText(file, /^Dashboard, 2017-01-01 to 2017-03-31.*<img src=x>.*suppressed.*checks hold/s);
+    expect([
+      await file.locator('script, img, link').count(),
+      await card('Buyers', file).locator('svg').count(),
+    ]).toEqual([0, 1]);
+    await expectUsable('saved', file);
+    const sealed = await file.locator('a[download]').getAttribute('href');
+    await writeFile(system.at('sealed.json'), await (await fetch(sealed!)).text());
+    expect(await system.command(['result', '-f', system.at('sealed.json')])).toContain('At a glance');
 
-      // A new tab finds the answer stored, and shows it unasked.
-      await using again = await visit(link);
-      await go('dashboard', again);
-      await activate(button('Last quarter', again));
-      await expectText(again, new RegExp(`Stored result of task/${name}`));
-    });
+    // A new tab finds the answer stored, and shows it unasked.
+    await using again = await visit(link);
+    await go('dashboard', again);
+    await activate(button('Last quarter', again));
+    await expectText(again, new RegExp(`Stored result of task/${name}`));
+  });
 
-  if (LONG_RUN)
-    test.each([
-      ['Count', 'People by age group: coffee'],
-      ['Average', 'Average spend of a person by age group: coffee'],
-    ])('the template %s is asked in SQL', async (template, title) => {
-      await go('ask');
-      await activate(button(new RegExp(`^${template}`)));
-      await expectText(card('In SQL'), title);
-      await activate(button(/^Ask for at most|^Show the stored/));
-      await card(title).locator('svg').waitFor();
-      await expectUsable(`form-${template}`);
-    });
+  test.each([
+    ['Count', 'People by age group: coffee'],
+    ['Average', 'Average spend of a person by age group: coffee'],
+  ])('the template %s is asked in SQL', async (template, title) => {
+    await go('ask');
+    await activate(button(new RegExp(`^${template}`)));
+    await expectText(card('In SQL'), title);
+    await activate(button(/^Ask for at most|^Show the stored/));
+    await card(title).locator('svg').waitFor();
+    await expectUsable(`form-${template}`);
+  });
 };

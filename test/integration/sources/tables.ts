@@ -2,50 +2,47 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Sources } from './system.ts';
 
 export const tableScenes = (system: () => Sources): void => {
   beforeEach(() => system().emptyVault());
 
-  if (LONG_RUN)
-    test.each(['delta', 'iceberg'])('%s: appends cost their own rows, and deletes arrive', async (format) => {
-      const { s3, bucket, write, read, held } = system();
-      const change = (...how: readonly unknown[]) => write(format, `s3://${s3.bucket}/${format}/sales`, ...how);
-      const source = { format, s3, path: `${format}/sales` };
-      expect(await read(source)).toMatch(/^FileMissing: .* there is no \w+ table/);
-      await change('append', ['ann:tea', 'bob:jam & 100% ale', 'cem:tea']);
-      expect(await read(source)).toContain('done: 3 rows');
-      expect(await read(source)).toContain('was read before');
+  test.each(['delta', 'iceberg'])('%s: appends cost their own rows, and deletes arrive', async (format) => {
+    const { s3, bucket, write, read, held } = system();
+    const change = (...how: readonly unknown[]) => write(format, `s3://${s3.bucket}/${format}/sales`, ...how);
+    const source = { format, s3, path: `${format}/sales` };
+    expect(await read(source)).toMatch(/^FileMissing: .* there is no \w+ table/);
+    await change('append', ['ann:tea', 'bob:jam & 100% ale', 'cem:tea']);
+    expect(await read(source)).toContain('done: 3 rows');
+    expect(await read(source)).toContain('was read before');
 
-      await change('append', ['ann:tea', 'dan:jam & 100% ale']);
-      // A writer that has not committed has left a file.
-      await bucket.put(`${format}/sales/data/unfinished.parquet`, [Buffer.from('PAR1')]);
-      expect(await read(source)).toContain('storing 2 rows');
-      await change('delete', "customer = 'ann'");
-      if (format === 'delta') await change('checkpoint');
-      expect(await read(source)).toContain('replaced: 2 records');
-      expect(await held()).toEqual(['bob:jam & 100% ale', 'cem:tea', 'dan:jam & 100% ale']);
+    await change('append', ['ann:tea', 'dan:jam & 100% ale']);
+    // A writer that has not committed has left a file.
+    await bucket.put(`${format}/sales/data/unfinished.parquet`, [Buffer.from('PAR1')]);
+    expect(await read(source)).toContain('storing 2 rows');
+    await change('delete', "customer = 'ann'");
+    if (format === 'delta') await change('checkpoint');
+    expect(await read(source)).toContain('replaced: 2 records');
+    expect(await held()).toEqual(['bob:jam & 100% ale', 'cem:tea', 'dan:jam & 100% ale']);
 
-      const attributes = [{ attribute: 'purchase.commodity', column: 'item' }];
-      expect(await read({ ...source, mapping: { attributes } })).toContain(
-        'column item is missing; the file has customer',
-      );
-      await change('delete', "customer != ''");
-      await read(source);
-      expect(await held()).toEqual([]);
-    });
+    const attributes = [{ attribute: 'purchase.commodity', column: 'item' }];
+    expect(await read({ ...source, mapping: { attributes } })).toContain(
+      'column item is missing; the file has customer',
+    );
+    await change('delete', "customer != ''");
+    await read(source);
+    expect(await held()).toEqual([]);
+  });
 
-  if (LONG_RUN)
-    test('mapped partition columns keep their values, and a commit that restates a file adds no row', async () => {
-      const { volume, write, read, held } = system();
-      const layout = { mapping: 'name', partitions: ['product', 'day'] };
-      await write('delta_step', join(volume, 'mapped'), layout, 'append', ['ann:tea:2026-03-02', 'bob:jam:']);
-      await read({ format: 'delta', path: 'mapped/' });
-      await write('restate', join(volume, 'mapped'), false);
-      expect(await read({ format: 'delta', path: 'mapped/' })).toContain('done: 0 rows');
-      expect(await held()).toEqual(['ann:tea', 'bob:jam']);
-    });
+  test('mapped partition columns keep their values, and a commit that restates a file adds no row', async () => {
+    const { volume, write, read, held } = system();
+    const layout = { mapping: 'name', partitions: ['product', 'day'] };
+    await write('delta_step', join(volume, 'mapped'), layout, 'append', ['ann:tea:2026-03-02', 'bob:jam:']);
+    await read({ format: 'delta', path: 'mapped/' });
+    await write('restate', join(volume, 'mapped'), false);
+    expect(await read({ format: 'delta', path: 'mapped/' })).toContain('done: 0 rows');
+    expect(await held()).toEqual(['ann:tea', 'bob:jam']);
+  });
 
   test('a deletion vector hides its row', async () => {
     const { volume, write, read, held } = system();
@@ -56,20 +53,19 @@ export const tableScenes = (system: () => Sources): void => {
     expect(await held()).toEqual(['ann:tea', 'cem:tea']);
   });
 
-  if (LONG_RUN)
-    test("Iceberg's delete files hide their rows, and appends go on after them", async () => {
-      const { volume, write, read, held } = system();
-      const [url, source] = [join(volume, 'merged'), { format: 'iceberg', path: 'merged/' }];
-      await write('iceberg', url, 'append', ['ann:tea', 'bob:tea', 'cem:tea']);
-      await read(source);
-      await write('delete_file', url, 1);
-      expect(await read(source)).toContain('replaced: 1 records');
-      await write('delete_file', url, { customer: ['ann'], address: ['not to be read'] });
-      expect(await read(source)).toContain('replaced: 1 records');
-      await write('iceberg', url, 'append', ['ann:jam']);
-      expect(await read(source)).toContain('done: 1 rows');
-      expect(await held()).toEqual(['ann:jam', 'cem:tea']);
-    });
+  test("Iceberg's delete files hide their rows, and appends go on after them", async () => {
+    const { volume, write, read, held } = system();
+    const [url, source] = [join(volume, 'merged'), { format: 'iceberg', path: 'merged/' }];
+    await write('iceberg', url, 'append', ['ann:tea', 'bob:tea', 'cem:tea']);
+    await read(source);
+    await write('delete_file', url, 1);
+    expect(await read(source)).toContain('replaced: 1 records');
+    await write('delete_file', url, { customer: ['ann'], address: ['not to be read'] });
+    expect(await read(source)).toContain('replaced: 1 records');
+    await write('iceberg', url, 'append', ['ann:jam']);
+    expect(await read(source)).toContain('done: 1 rows');
+    expect(await held()).toEqual(['ann:jam', 'cem:tea']);
+  });
 
   test('an Iceberg table may be a copy, but not have two current versions', async () => {
     const { volume, folder, write, read, held } = system();

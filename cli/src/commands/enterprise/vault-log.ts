@@ -1,45 +1,21 @@
 /** `vault log` lists the uses of a Vault (ADR 0120). */
-import { useOutcomes, type UseFilter } from '@scs/protocol/rules';
+import { useOutcomes } from '@scs/protocol/rules';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { Member } from '../../governance/members.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { filterOf } from '../../vault/log/log-filter.ts';
 import { CSV_HEADER, useCsv, useLines } from '../../vault/log/log-formats.ts';
 import { ownersView, readLog } from '../../vault/log/read-log.ts';
 import type { ShownUse } from '../../vault/log/shown-use.ts';
 import { vaultName } from '../../vault/verb.ts';
 
-const DAY_MS = 86_400_000;
 const TEXT_LIMIT = 20;
-
-/** Returns the start of the day, in UTC. */
-const dayOption = (invocation: Invocation, name: string): number | undefined => {
-  const text = invocation.text(name);
-  if (text === undefined) return undefined;
-  const time = Date.parse(text);
-  if (!Number.isNaN(time) && new Date(time).toISOString().slice(0, 10) === text) return time;
-  throw new UsageError(`--${name} takes a day, such as 2026-03-31.`);
-};
 
 const limitOption = (invocation: Invocation): number | undefined => {
   const text = invocation.text('limit');
   if (text !== undefined && !/^[1-9]\d{0,8}$/.test(text)) throw new UsageError('--limit takes a number from 1 on.');
   return text === undefined ? undefined : Number(text);
-};
-
-const filterOf = (invocation: Invocation): UseFilter => {
-  const given = invocation.text('outcome');
-  const outcome = useOutcomes.find((name) => name === given);
-  if (given !== undefined && !outcome) throw new UsageError(`--outcome takes ${useOutcomes.join(', ')}.`);
-  const until = dayOption(invocation, 'until');
-  return {
-    since: dayOption(invocation, 'since'),
-    until: until === undefined ? undefined : until + DAY_MS,
-    table: invocation.text('table'),
-    column: invocation.text('column'),
-    task: invocation.text('task'),
-    outcome,
-  };
 };
 
 const addressOf = (given: string | undefined, members: readonly Member[]): string | undefined => {

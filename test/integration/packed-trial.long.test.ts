@@ -4,7 +4,6 @@ import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bundlePlugin, linkDuckDb } from '../../cli/build.ts';
 import { NODE_20 } from '../../cli/src/testing/node-20.ts';
@@ -50,8 +49,7 @@ test('the file alone says how to get DuckDB', async () => {
   );
 });
 
-if (LONG_RUN)
-  test('an executable needs no other file', async () => {
-    writeFileSync(at('alone/executable'), await buildExecutable(code, 'linux-amd64'), { mode: 0o755 });
-    await expectAnswer(at('alone/executable'));
-  });
+test('an executable needs no other file', async () => {
+  writeFileSync(at('alone/executable'), await buildExecutable(code, 'linux-amd64'), { mode: 0o755 });
+  await expectAnswer(at('alone/executable'));
+});

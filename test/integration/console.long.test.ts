@@ -13,7 +13,6 @@ import type { TaskChanges } from '@scs/cli/internal/console/api.ts';
 import { formatSym, fromHex, parseSym } from '@scs/protocol/core';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';
 import { activate } from './browser/activate.ts';
@@ -84,8 +83,8 @@ test('K1, B4, S2: price, noise and budget follow the form, and the manifest is o
   expect(await button('Submit').count()).toBe(0);
 });
 
-test.each<readonly [string, string]>([
-  ...(LONG_RUN ? [['Propensity model', 'model-coffee'] as const] : []),
+test.each([
+  ['Propensity model', 'model-coffee'],
   ['Eligibility', 'eligibility-coffee'],
 ])('the template %s is submitted by keyboard', async (template, name) => {
   const tabTo = async (text: string): Promise<void> => {
@@ -107,27 +106,26 @@ test.each<readonly [string, string]>([
   await expect.poll(() => page.url()).toContain(name);
 });
 
-if (LONG_RUN)
-  test('two consoles, a lost reply and a double click make one task', async () => {
-    await using other = await anotherConsole('-n', 'roastery');
-    const both = [page, other.tab];
-    for (const tab of both) {
-      await tab.route('**/api/tasks', (route) => route.abort());
-      await go('ask', tab);
-      await activate(button(/^Audience/, tab));
-      await expectManifest('audience-coffee', tab);
-    }
-    await page.route('**/api/submit', (route) => route.fetch().then(() => route.abort()), { times: 1 });
-    await Promise.all([activate(button('Submit')), submitTwice(other.tab)]);
-    await expectText(page, 'Submitting it again is safe');
-    await activate(button('Submit'));
-    for (const tab of both) await expectText(tab.locator('h1'), 'Audience for coffee by age group');
-    expect(await namesLike('audience-')).toHaveLength(1);
-    await page.unrouteAll();
-    await go('ask');
-    await activate(button('Ask anew'));
-    await expectManifest(`${(await namesLike('audience-'))[0]}-2`);
-  });
+test('two consoles, a lost reply and a double click make one task', async () => {
+  await using other = await anotherConsole('-n', 'roastery');
+  const both = [page, other.tab];
+  for (const tab of both) {
+    await tab.route('**/api/tasks', (route) => route.abort());
+    await go('ask', tab);
+    await activate(button(/^Audience/, tab));
+    await expectManifest('audience-coffee', tab);
+  }
+  await page.route('**/api/submit', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await Promise.all([activate(button('Submit')), submitTwice(other.tab)]);
+  await expectText(page, 'Submitting it again is safe');
+  await activate(button('Submit'));
+  for (const tab of both) await expectText(tab.locator('h1'), 'Audience for coffee by age group');
+  expect(await namesLike('audience-')).toHaveLength(1);
+  await page.unrouteAll();
+  await go('ask');
+  await activate(button('Ask anew'));
+  await expectManifest(`${(await namesLike('audience-'))[0]}-2`);
+});
 
 describe('SQL', () => {
   sqlTests();
@@ -162,72 +160,69 @@ test('a result is a chart, a table, a CSV and a PNG, with the numbers of the com
   expect((await downloaded(button('CSV').first())).toString()).toBe(`${csv}\n`);
 });
 
-if (LONG_RUN)
-  test('M4, B7: a result without a Vault says so first everywhere, and its median has an interval that holds the truth', async () => {
-    const where = [{ attribute: 'product_group', in: ['coffee'] }];
-    const measures = [{ kind: 'quantile' as const, attribute: 'spend', rank: '0.5' }];
-    await system.submit('partial', aTask().usage('personal').asking({ where, measures, groupBy: undefined }));
-    const warning = 'Incomplete: 2 of 3 Vaults answered. Missing: cedar/shoppers (does not offer this kind of task).';
-    await openTask('partial');
-    await expectText(card(/^Count, p50/), '95 %');
-    await expectText(page, warning);
-    await expectUsable('incomplete');
-    for (const command of ['result', 'status'])
-      expect((await system.command([command, 'partial'])).split('\n')[0]).toContain(warning);
-    expect(await kubectl('get', 'task', 'partial', '-n', 'roastery')).toMatch(/VAULTS.* 2\/3 /s);
-    // Household h spends 4 (600 + 4 h) cents on coffee, so the median is about 4,800.
-    const csv = await system.command(['result', 'partial', '-o', 'csv']);
-    const [, low, below] = /^all,quantile[^,]*,cents,\d+,(\d+),(\d+),false,2,3,cedar\/shoppers,$/m.exec(csv)!;
-    expect([Number(low) <= 4800, 4800 < Number(below)]).toEqual([true, true]);
-    await go('tasks');
-    await expectText(page, 'Incomplete: 2 of 3 Vaults answered, without cedar/shoppers.');
-  });
+test('M4, B7: a result without a Vault says so first everywhere, and its median has an interval that holds the truth', async () => {
+  const where = [{ attribute: 'product_group', in: ['coffee'] }];
+  const measures = [{ kind: 'quantile' as const, attribute: 'spend', rank: '0.5' }];
+  await system.submit('partial', aTask().usage('personal').asking({ where, measures, groupBy: undefined }));
+  const warning = 'Incomplete: 2 of 3 Vaults answered. Missing: cedar/shoppers (does not offer this kind of task).';
+  await openTask('partial');
+  await expectText(card(/^Count, p50/), '95 %');
+  await expectText(page, warning);
+  await expectUsable('incomplete');
+  for (const command of ['result', 'status'])
+    expect((await system.command([command, 'partial'])).split('\n')[0]).toContain(warning);
+  expect(await kubectl('get', 'task', 'partial', '-n', 'roastery')).toMatch(/VAULTS.* 2\/3 /s);
+  // Household h spends 4 (600 + 4 h) cents on coffee, so the median is about 4,800.
+  const csv = await system.command(['result', 'partial', '-o', 'csv']);
+  const [, low, below] = /^all,quantile[^,]*,cents,\d+,(\d+),(\d+),false,2,3,cedar\/shoppers,$/m.exec(csv)!;
+  expect([Number(low) <= 4800, 4800 < Number(below)]).toEqual([true, true]);
+  await go('tasks');
+  await expectText(page, 'Incomplete: 2 of 3 Vaults answered, without cedar/shoppers.');
+});
 
-if (LONG_RUN)
-  test('of a result of 4,096 numbers, the only one that is shown is drawn, and so are thousands', async () => {
-    await openTask('wide');
-    await card('Sums').locator('svg').waitFor();
-    expect(await card('Sums').locator('circle').count()).toBe(1);
-    await expectText(card('Sums'), 'Suppressed');
-    await expectUsable('wide');
+test('of a result of 4,096 numbers, the only one that is shown is drawn, and so are thousands', async () => {
+  await openTask('wide');
+  await card('Sums').locator('svg').waitFor();
+  expect(await card('Sums').locator('circle').count()).toBe(1);
+  await expectText(card('Sums'), 'Suppressed');
+  await expectUsable('wide');
 
-    const values = Array.from({ length: 4096 }, (_, i) => (i === 1000 ? null : BigInt(i % 97)));
-    const vector = { kind: 'vector' as const, length: values.length, bound: 1, microRho: 31_250n, values };
-    const answer = answerTo(aResult([{ label: 'all', count: 900n }], { vector }));
-    const value = { warnings: [], answer: answerView(answer, aCatalogue(), new Date()) };
-    await page.route('**/api/result', (route) => route.fulfill({ json: { value } }));
-    await page.reload();
-    await card('Sums').locator('svg').waitFor();
-    const corners = async (mark: string) =>
-      Promise.all(
-        (await card('Sums').locator(`[aria-label=${mark}] path`).all()).map(
-          async (path) => (await path.getAttribute('d'))!.split('L').length,
-        ),
-      );
-    expect([await corners('line'), await corners('area')]).toEqual([
-      [1000, 3095],
-      [2000, 6190],
-    ]);
-  });
+  const values = Array.from({ length: 4096 }, (_, i) => (i === 1000 ? null : BigInt(i % 97)));
+  const vector = { kind: 'vector' as const, length: values.length, bound: 1, microRho: 31_250n, values };
+  const answer = answerTo(aResult([{ label: 'all', count: 900n }], { vector }));
+  const value = { warnings: [], answer: answerView(answer, aCatalogue(), new Date()) };
+  await page.route('**/api/result', (route) => route.fulfill({ json: { value } }));
+  await page.reload();
+  await card('Sums').locator('svg').waitFor();
+  const corners = async (mark: string) =>
+    Promise.all(
+      (await card('Sums').locator(`[aria-label=${mark}] path`).all()).map(
+        async (path) => (await path.getAttribute('d'))!.split('L').length,
+      ),
+    );
+  expect([await corners('line'), await corners('area')]).toEqual([
+    [1000, 3095],
+    [2000, 6190],
+  ]);
+});
 
-if (LONG_RUN)
-  test('I1: a training has its card and its files, fills the form again, and is listed once', async () => {
-    const name = await openTask('model-');
-    await expectText(card('Model card'), /logistic regression.*about \d+/s);
-    await unfold('Proof');
-    await expectText(card('Proof'), /checks hold.*enclaves are simulated.*Round 1/s);
-    await unfold('Timeline');
-    await expectText(page.getByRole('list', { name: 'Rounds' }), `${name}-round-01`);
-    await expectUsable('model');
-    expect((await downloaded(button('JSON'))).toString()).toBe(await system.command(['result', name, '-o', 'json']));
-    expect((await downloaded(button('ONNX'))).toString('latin1')).toContain('Sigmoid');
-    await activate(button('Edit and ask again'));
-    await expectText(card('What to expect'), `This was submitted already, as ${name}`);
-    await go('tasks');
-    await expectText(page, 'Model for coffee');
-    expect(await page.locator(`a[href*="${name}"]`).count()).toBe(1);
-    await expectUsable('tasks');
-  });
+test('I1: a training has its card and its files, fills the form again, and is listed once', async () => {
+  const name = await openTask('model-');
+  await expectText(card('Model card'), /logistic regression.*about \d+/s);
+  await unfold('Proof');
+  await expectText(card('Proof'), /checks hold.*enclaves are simulated.*Round 1/s);
+  await unfold('Timeline');
+  await expectText(page.getByRole('list', { name: 'Rounds' }), `${name}-round-01`);
+  await expectUsable('model');
+  expect((await downloaded(button('JSON'))).toString()).toBe(await system.command(['result', name, '-o', 'json']));
+  expect((await downloaded(button('ONNX'))).toString('latin1')).toContain('Sigmoid');
+  await activate(button('Edit and ask again'));
+  await expectText(card('What to expect'), `This was submitted already, as ${name}`);
+  await go('tasks');
+  await expectText(page, 'Model for coffee');
+  expect(await page.locator(`a[href*="${name}"]`).count()).toBe(1);
+  await expectUsable('tasks');
+});
 
 test('10,000 tasks are filtered, and only the first are in the document', async () => {
   const row = {
@@ -248,18 +243,17 @@ test('10,000 tasks are filtered, and only the first are in the document', async 
   expect(await page.locator('.task').count()).toBe(50);
 });
 
-if (LONG_RUN)
-  test('without the result key and without a chain, the page says so and checks the rest of the proof', async () => {
-    await untilAllIsSettled();
-    using line = await cuttableProxyTo(system.group.plane.server);
-    line.cut();
-    await using other = await anotherConsole('--keys', system.at('alder'), '--chain-url', `${line.server}/v1`);
-    await openTask('mean-', other.tab);
-    await expectText(other.tab, 'The key to this result is elsewhere');
-    await unfold('Proof', other.tab);
-    await expectText(card('Proof', other.tab), /checks hold; \d could not be made.*The chain does not answer/s);
-    await expectUsable('proof', other.tab);
-  });
+test('without the result key and without a chain, the page says so and checks the rest of the proof', async () => {
+  await untilAllIsSettled();
+  using line = await cuttableProxyTo(system.group.plane.server);
+  line.cut();
+  await using other = await anotherConsole('--keys', system.at('alder'), '--chain-url', `${line.server}/v1`);
+  await openTask('mean-', other.tab);
+  await expectText(other.tab, 'The key to this result is elsewhere');
+  await unfold('Proof', other.tab);
+  await expectText(card('Proof', other.tab), /checks hold; \d could not be made.*The chain does not answer/s);
+  await expectUsable('proof', other.tab);
+});
 
 test('K2, K3: money adds up, and an enterprise without rights to Tasks learns the same from the masters', async () => {
   const { genesis, genesisDigest: digest, plane } = system.group;
@@ -313,35 +307,33 @@ test('K2, K3: money adds up, and an enterprise without rights to Tasks learns th
   await expectUsable('run', narrow.tab);
 });
 
-if (LONG_RUN)
-  test('H1: a result is challenged from its page, and the page follows the review', async () => {
-    // A slow machine can miss the window. The button then stays, and another task is tried.
-    await page.route('**/api/task', async (route) => {
-      const body = await (await route.fetch()).text();
-      await route.fulfill({ body: body.replace('"provisional":false', '"provisional":true') });
-    });
-    const ended = /Closed without a penalty|No bond was taken|Refused/;
-    for (let attempt = 1; ; attempt++) {
-      await system.submit(`doubted-${attempt}`, aTask().epsilon('0.1'));
-      await openTask(`doubted-${attempt}`);
-      await activate(button('Challenge this result'));
-      await page.getByLabel('Why do you doubt it?').fill(MARKUP);
-      await activate(button('Bond at most'));
-      await expectText(card('Challenge'), ended);
-      if (attempt === 5 || (await card('Challenge').innerText()).includes('Opened')) break;
-    }
-    await expectText(
-      card('Challenge'),
-      /<img src=x>.*A bond of [\d.]+ SYM is locked.*Not confirmed.*goes to the treasury/s,
-    );
-    await page.unrouteAll({ behavior: 'ignoreErrors' });
-    await expectUsable('challenge');
+test('H1: a result is challenged from its page, and the page follows the review', async () => {
+  // A slow machine can miss the window. The button then stays, and another task is tried.
+  await page.route('**/api/task', async (route) => {
+    const body = await (await route.fetch()).text();
+    await route.fulfill({ body: body.replace('"provisional":false', '"provisional":true') });
   });
+  const ended = /Closed without a penalty|No bond was taken|Refused/;
+  for (let attempt = 1; ; attempt++) {
+    await system.submit(`doubted-${attempt}`, aTask().epsilon('0.1'));
+    await openTask(`doubted-${attempt}`);
+    await activate(button('Challenge this result'));
+    await page.getByLabel('Why do you doubt it?').fill(MARKUP);
+    await activate(button('Bond at most'));
+    await expectText(card('Challenge'), ended);
+    if (attempt === 5 || (await card('Challenge').innerText()).includes('Opened')) break;
+  }
+  await expectText(
+    card('Challenge'),
+    /<img src=x>.*A bond of [\d.]+ SYM is locked.*Not confirmed.*goes to the treasury/s,
+  );
+  await page.unrouteAll({ behavior: 'ignoreErrors' });
+  await expectUsable('challenge');
+});
 
-if (LONG_RUN)
-  describe('fits', () => {
-    fitTests();
-  });
+describe('fits', () => {
+  fitTests();
+});
 
 describe("the owners' console", () => {
   ownerTests();
@@ -355,36 +347,35 @@ test('a task that waits says for what, and until when', async () => {
   await expectUsable('waits');
 });
 
-if (LONG_RUN)
-  test('the page names an expired certificate, a cluster that is away and a plugin that has ended, and it catches up', async () => {
-    const { plane } = system.group;
-    const file = system.at('changing.kubeconfig');
-    vi.setSystemTime('2020-01-01');
-    const expired = plane.user('late', ['system:masters']);
-    vi.useRealTimers();
-    await copyFile(expired, file);
-    await using other = await anotherConsole('--kubeconfig', file);
-    await expectText(other.tab, /A certificate has expired.*31 Dec 2020/s);
-    using line = await cuttableProxyTo(plane.server);
-    await writeFile(
-      file,
-      (await readFile(plane.user('late', ['system:masters']), 'utf8')).replace(plane.server, line.server),
-    );
-    await expectText(other.tab, 'refused');
+test('the page names an expired certificate, a cluster that is away and a plugin that has ended, and it catches up', async () => {
+  const { plane } = system.group;
+  const file = system.at('changing.kubeconfig');
+  vi.setSystemTime('2020-01-01');
+  const expired = plane.user('late', ['system:masters']);
+  vi.useRealTimers();
+  await copyFile(expired, file);
+  await using other = await anotherConsole('--kubeconfig', file);
+  await expectText(other.tab, /A certificate has expired.*31 Dec 2020/s);
+  using line = await cuttableProxyTo(plane.server);
+  await writeFile(
+    file,
+    (await readFile(plane.user('late', ['system:masters']), 'utf8')).replace(plane.server, line.server),
+  );
+  await expectText(other.tab, 'refused');
 
-    line.cut();
-    await expectText(other.tab, /The cluster does not answer.*refused/s);
-    await go('ask', other.tab);
-    await activate(button(/^Audience/, other.tab));
-    await expectText(card('What to expect', other.tab), /SYM.*The cluster does not answer/s);
-    await expectUsable('away', other.tab);
-    await kubectl('delete', 'task', 'refused', '-n', 'roastery');
-    line.mend();
-    await go('tasks', other.tab);
-    await expectText(other.tab, /^Questions(?!.*(refused|does not answer))/s);
-    await other.stop();
-    await expectText(other.tab, /The plugin does not answer.*wide/s);
-  });
+  line.cut();
+  await expectText(other.tab, /The cluster does not answer.*refused/s);
+  await go('ask', other.tab);
+  await activate(button(/^Audience/, other.tab));
+  await expectText(card('What to expect', other.tab), /SYM.*The cluster does not answer/s);
+  await expectUsable('away', other.tab);
+  await kubectl('delete', 'task', 'refused', '-n', 'roastery');
+  line.mend();
+  await go('tasks', other.tab);
+  await expectText(other.tab, /^Questions(?!.*(refused|does not answer))/s);
+  await other.stop();
+  await expectText(other.tab, /The plugin does not answer.*wide/s);
+});
 
 test('N6: a status that somebody changed fails the proof', async () => {
   await Promise.all([0, 1, 2].map((i) => system.group.stopMaster(i)));
