@@ -31,3 +31,14 @@ test('a negative count of the people who were scaled down keeps the width of its
   const result = await countResult({ sums: [PEOPLE, PEOPLE], scaledDown: { values: [-250], deviation: 100 } });
   expect(result.scaledDown).toEqual({ value: 0, interval: { low: 0, high: 196 } });
 });
+
+test('a count that adds up four stored cells has twice the noise of one', async () => {
+  const cells = (value: number, deviation: number) => ({ values: [value, value, value, value], deviation });
+  const result = await countResult({
+    sums: [cells(100, 5), cells(1000, 100)],
+    scaledDown: undefined,
+    bounds: [1, 10],
+    rollUp: { members: [[0, 1, 2, 3]], maxNorms: [1, 10], hiddenPeople: 0 },
+  });
+  expect(result.rows[0]![0]).toEqual({ text: '4000', interval: { low: 3608, high: 4392 } });
+});

@@ -8,6 +8,7 @@ const plan: Plan = {
   usage: 'marketing',
   count: 'subjects',
   where: [],
+  group: { column: 'household.age', cells: [{ label: 'young', values: ['19-24'] }] },
   cellsPerSubject: 1,
   epsilon: 500_000n,
   microRho: 125_000n,
