@@ -1,6 +1,7 @@
 /**
  * Upgrades a running group of release 4 as docs/operate/upgrading.md says: one command for each
- * chart, and one vote. A submitter asks all the while, and every answer must be near the truth.
+ * chart, and a vote for each version. A submitter asks all the while, and every answer must be
+ * near the truth.
  */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
@@ -219,12 +220,22 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     await submitter.another();
     await Promise.race([allRun('scs-slice'), submitter.asking]);
   });
-  await step('a question in SQL, under version 5', async () => {
+  const askInSql = async (): Promise<void> => {
     const sql = 'SELECT age_group, count(DISTINCT subject) FROM retail.purchase GROUP BY 1';
     const keys = ['--keys', join(running.group, 'keys/submitter-roastery'), '-n', 'roastery'];
     const asked = ['sql', sql, '--usage=marketing', '--epsilon=0.1', '--kubeconfig', running.submitter, ...keys];
     assert.match(await call(plugin, ...asked), /under_45 +\d/);
+  };
+  await step('a question in SQL, under version 5', askInSql);
+  await step('the vote for version 6', async () => {
+    await asMaster(0, 'propose', 'sixth', '--reason=The next version', '--protocol=6');
+    await asMaster(1, 'vote', 'sixth', 'yes');
+    await asMaster(0, 'propose', 'again', '--reason=No need to wait', '--close-epoch');
+    await asMaster(1, 'vote', 'again', 'yes');
+    await kubectl('wait', 'proposal/sixth', '--for=jsonpath={.status.state}=enacted', '--timeout=10m');
+    await submitter.another();
   });
+  await step('a question in SQL, under version 6', askInSql);
   await submitter[Symbol.asyncDispose]();
   say(`${submitter.answered} questions were answered meanwhile, and none failed.`);
   const ms = await step('the cost of a Task in this release', timed(plugin));

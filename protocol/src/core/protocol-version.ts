@@ -116,6 +116,10 @@ export const INTRODUCED_IN = {
   offeredFields: 5,
   /** An audience or a model can take its people from SQL, one row for each (ADR 0124). */
   sqlRows: 5,
+
+  // Version 6
+  /** A person has a public cap on records in each table. */
+  recordCap: 6,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 
@@ -123,7 +127,7 @@ export const FIRST_PROTOCOL = 1;
 /**
  * A bundler's `define` raises this number for a build under test, which then has the newest rules.
  */
-export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 5;
+export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 6;
 
 /** For code that holds a version, such as an envelope's. The rules ask `has(state, feature)`. */
 export const versionHas = (version: number | bigint, feature: ProtocolFeature): boolean =>
