@@ -144,6 +144,22 @@ test.each([
   ['NATURAL JOIN', onShelves('NATURAL JOIN shelves')],
   ['renamed columns of another table', onShelves(`${SHELVES} JOIN (VALUES ('National')) b (brand) USING (brand)`)],
   ["another table's column of the same name", onShelves(SHELVES, 'p.spend > 5')],
+  [
+    "a subquery's column of the same name",
+    `SELECT count(*) FROM (SELECT subject, category, spend FROM purchase) p ${SHELVES} WHERE p.spend > 5`,
+  ],
+  [
+    'the same name outside of the subquery that reads the lookup',
+    'SELECT count(*) FROM purchase WHERE spend > 5 AND category IN (SELECT category FROM shelves)',
+  ],
+  [
+    'the same name in a WITH query that does not read the lookup',
+    `WITH p AS (SELECT subject, category FROM purchase WHERE spend > 5) SELECT count(*) FROM p ${SHELVES}`,
+  ],
+  [
+    'NATURAL JOIN with a subquery that lacks the column',
+    'SELECT count(*) FROM (SELECT subject, category FROM purchase WHERE spend > 5) p NATURAL JOIN shelves',
+  ],
 ])('a column that the statement does not name stays out of the signed text, beside %s', (_, text) => {
   const lookups = lookupsOfObjects({
     shelves: [
@@ -167,6 +183,18 @@ test.each([
   'SELECT * FROM shelves JOIN (SELECT category, count(*) FROM purchase GROUP BY 1) c USING (category)',
 ])('a statement whose meaning needs the unnamed columns of a lookup is refused: %s', (text) => {
   expect(() => plan(text)).toThrow(/all columns of shelves without naming .*note/);
+});
+
+test.each([
+  onShelves(SHELVES, "EXISTS (SELECT 1 FROM purchase o WHERE o.subject = p.subject AND shelf_name = 'hot')"),
+  onShelves('NATURAL JOIN (SELECT * FROM shelves) s'),
+  "SELECT count(shelf_name) FROM purchase(vaults => 'region=north') NATURAL JOIN shelves",
+  `WITH RECURSIVE r (shelf_name) AS (SELECT 'TEAS' UNION SELECT category FROM r NATURAL JOIN shelves)
+    SELECT count(*) FROM purchase WHERE category IN (SELECT * FROM r)`,
+  'WITH p AS (SELECT * FROM purchase) SELECT count(shelf_name) FROM p NATURAL JOIN shelves',
+  'WITH p (subject, category) AS (SELECT subject, category AS c FROM purchase) SELECT count(shelf_name) FROM shelves NATURAL JOIN p',
+])('a column is signed wherever the statement can read it: %s', (text) => {
+  expect(plan(text).source.text).toContain('"shelves"("category", "shelf_name")');
 });
 
 test('a statement that names no column of a lookup signs none of its values', () => {

@@ -3,119 +3,139 @@
  * so a column leaves the submitter's machine only if the statement names it.
  */
 import type { Node, SelectStmt } from 'libpg-query';
-import { as, findAll, namesOf, outputName, targetsOf, walk } from '../../syntax-tree.ts';
+import { as, findAll, findOwn, namesOf, outputName, tableName, targetsOf } from '../../syntax-tree.ts';
 import { Refusal, type LookupRows } from '../refusal.ts';
 
-const aliasesIn = (select: SelectStmt): string[] =>
-  walk(select).flatMap((node) => ('aliasname' in node ? [String(node.aliasname)] : []));
+/** Gives the columns of a table of the Vaults, or of another lookup. */
+export type ColumnsOf = (table: string) => readonly string[];
+
+/** A table or subquery, as the query that reads it sees it. */
+interface Source {
+  readonly name?: string | undefined;
+  /** Whether it has all columns of the lookup, as `SELECT * FROM kinds` does. */
+  readonly hasLookup: boolean;
+  readonly otherColumns: readonly string[];
+}
+
+interface Scope {
+  /** The FROM items of a query, then those of each query around it. */
+  readonly levels: readonly (readonly Source[])[];
+  /** The lookup and the queries of WITH. */
+  readonly tables: ReadonlyMap<string | undefined, Source>;
+}
+
+const merged = (sources: readonly Source[]): Source => ({
+  hasLookup: sources.some(({ hasLookup }) => hasLookup),
+  otherColumns: sources.flatMap(({ otherColumns }) => otherColumns),
+});
+
+/** As in PostgreSQL, the innermost query that has the name decides. */
+const mayMeanLookup = ({ levels }: Scope, column: string, qualifier: string | undefined): boolean => {
+  const fits = ({ name, hasLookup, otherColumns }: Source): boolean =>
+    qualifier === undefined ? hasLookup || otherColumns.includes(column) : name === qualifier;
+  const innermost = levels.find((sources) => sources.some(fits)) ?? [];
+  return merged(innermost.filter(fits)).hasLookup;
+};
+
+/** DISTINCT compares whole rows, and `GROUP BY 2` counts the columns. */
+const readsWholeRows = ({ distinctClause = [], groupClause, sortClause }: SelectStmt): boolean =>
+  distinctClause.some((node) => Object.keys(node).length === 0) ||
+  findAll('A_Const', [groupClause, sortClause, distinctClause]).length > 0;
 
 /**
- * The names that mean a table of the Vaults wherever they qualify a column, as `v` in `v.amount`.
- */
-const tableQualifiers = (lookup: string, select: SelectStmt): ReadonlySet<string> => {
-  const derived = [lookup, ...findAll('CommonTableExpr', select).map(({ ctename }) => ctename)];
-  const tables = findAll('RangeVar', select).filter(
-    ({ schemaname, relname }) => schemaname || !derived.includes(relname),
-  );
-  const others = [...aliasesIn(select), ...derived];
-  for (const { alias } of tables) if (alias) others.splice(others.indexOf(alias.aliasname), 1);
-  return new Set(
-    tables.map(({ alias, relname }) => alias?.aliasname ?? relname!).filter((name) => !others.includes(name)),
-  );
-};
-
-const namedColumns = (lookup: string, select: SelectStmt, elsewhere: () => readonly string[]): ReadonlySet<string> => {
-  const qualifiers = tableQualifiers(lookup, select);
-  const references = findAll('ColumnRef', select)
-    .map(({ fields }) => namesOf(fields))
-    .filter((names) => !qualifiers.has(names.at(-2) ?? ''));
-  const joins = findAll('JoinExpr', select);
-  // NATURAL JOIN names the columns that its other side has.
-  const shared = joins.some(({ isNatural }) => isNatural)
-    ? [
-        ...elsewhere(),
-        ...findAll('ResTarget', { ...select, targetList: [] }).map(outputName),
-        ...walk(select).flatMap((node) => namesOf(renamed(node))),
-      ]
-    : [];
-  return new Set([
-    ...references.map((names) => names.at(-1)!),
-    ...joins.flatMap(({ usingClause }) => namesOf(usingClause)),
-    ...shared,
-  ]);
-};
-
-/** The list of `AS k (a, b)` or `WITH k (a, b)`, which renames columns by their position. */
-const renamed = (node: object | undefined): Node[] | undefined => {
-  const { colnames, aliascolnames } = (node ?? {}) as { colnames?: Node[]; aliascolnames?: Node[] };
-  return colnames ?? aliascolnames;
-};
-
-/**
- * Says whether the statement would mean something else without the columns that it does not name.
- * `JOIN (SELECT * FROM kinds) k` and `EXISTS (SELECT * FROM kinds ...)` would not, but
+ * Finds the names that may mean a column of the lookup. `needsAll` says whether the statement would
+ * mean something else without the other columns. `EXISTS (SELECT * FROM kinds ...)` would not, but
  * `SELECT DISTINCT * FROM kinds` would.
  */
-const dependsOnAll = (lookup: string, root: SelectStmt): boolean => {
-  let depends = false;
-  const tables = new Set<string | undefined>([lookup]);
+const usesOf = (lookup: string, root: SelectStmt, columnsOf: ColumnsOf) => {
+  const named: string[] = [];
+  let needsAll = false;
 
-  /** Gives the names under which an item of FROM has the lookup's columns, or none. */
-  const namesIn = (item: Node): (string | undefined)[] => {
-    const { larg, rarg, alias: ofJoin, isNatural } = as('JoinExpr', item) ?? {};
-    const { relname, schemaname, alias: ofTable } = as('RangeVar', item) ?? {};
-    const { subquery, alias: ofSubquery } = as('RangeSubselect', item) ?? {};
-    const alias = ofJoin ?? ofTable ?? ofSubquery;
-    const sides = larg && rarg ? [namesIn(larg), namesIn(rarg)] : [];
-    const hasColumns = subquery ? passesAllOn(as('SelectStmt', subquery)!) : !schemaname && tables.has(relname);
-    const names = hasColumns ? [relname] : sides.flat();
-    if (names.length === 0) return [];
-    if (renamed(alias)) depends = true;
-    if (isNatural && sides.every(({ length }) => length > 0)) depends = true;
-    return [...names, alias?.aliasname];
+  /** `AS k (a, b)` and `WITH k (a, b)` rename columns by their position. */
+  const renamed = ({ hasLookup, otherColumns }: Source, name: string | undefined, list: Node[] = []): Source => {
+    if (hasLookup && list.length > 0) needsAll = true;
+    return { name, hasLookup, otherColumns: [...namesOf(list), ...otherColumns] };
   };
 
-  /** Says whether the select list has a `*` over the lookup. */
-  const passesAllOn = (select: SelectStmt): boolean => {
-    for (const table of findAll('CommonTableExpr', select.withClause))
-      if (passesAllOn(as('SelectStmt', table.ctequery) ?? {})) {
-        tables.add(table.ctename);
-        if (renamed(table)) depends = true;
-      }
-    for (const arm of [select.larg, select.rarg]) if (arm && passesAllOn(arm)) depends = true;
-    const names = (select.fromClause ?? []).flatMap(namesIn);
-    const passes = targetsOf(select).some(({ val }) => {
-      const [last, qualifier] = namesOf(as('ColumnRef', val)?.fields).toReversed();
-      return last === '*' && names.some((name) => qualifier === undefined || name === qualifier);
-    });
-    const isPlainDistinct = select.distinctClause?.some((node) => Object.keys(node).length === 0);
-    const countsPlaces = [select.groupClause, select.sortClause, select.distinctClause].some(
-      (clause) => findAll('A_Const', clause).length > 0,
+  /** `before` has the items to its left, which a LATERAL subquery sees. */
+  const visitItem = (item: Node, before: readonly Source[], scope: Scope): Source[] => {
+    if ('RangeVar' in item) {
+      const { schemaname, relname, alias } = item.RangeVar;
+      const derived = schemaname ? undefined : scope.tables.get(relname);
+      const table = derived ?? { hasLookup: false, otherColumns: columnsOf(tableName(item.RangeVar)) };
+      return [renamed(table, alias?.aliasname ?? relname, alias?.colnames)];
+    }
+    if ('RangeSubselect' in item) {
+      const { subquery, lateral, alias } = item.RangeSubselect;
+      const levels = lateral ? [before, ...scope.levels] : scope.levels;
+      return [renamed(visit(as('SelectStmt', subquery), { ...scope, levels }), alias?.aliasname, alias?.colnames)];
+    }
+    if (!('JoinExpr' in item)) {
+      const { alias, functions } = as('RangeFunction', item) ?? {};
+      const called = namesOf(findOwn('FuncCall', functions)[0]?.funcname);
+      const name = alias?.aliasname ?? called.at(-1) ?? '';
+      // A table with a choice of Vaults is written as a call.
+      return [
+        renamed({ hasLookup: false, otherColumns: [name, ...columnsOf(called.join('.'))] }, name, alias?.colnames),
+      ];
+    }
+    const { larg, rarg, alias, isNatural, usingClause } = item.JoinExpr;
+    const left = visitItem(larg!, before, scope);
+    const right = visitItem(rarg!, [...before, ...left], scope);
+    const both = merged([...left, ...right]);
+    if (both.hasLookup) named.push(...(isNatural ? both.otherColumns : namesOf(usingClause)));
+    if (isNatural && merged(left).hasLookup && merged(right).hasLookup) needsAll = true;
+    return [...left, ...right, ...(alias ? [renamed(both, alias.aliasname, alias.colnames)] : [])];
+  };
+
+  const visit = (select: SelectStmt | undefined, outer: Scope): Source => {
+    const { withClause, larg, rarg, ...clauses } = select ?? {};
+    const tables = new Map(outer.tables);
+    const around = { ...outer, tables };
+    for (const { ctename, ctequery, aliascolnames } of findOwn('CommonTableExpr', withClause)) {
+      const query = as('SelectStmt', ctequery);
+      // A recursive query reads itself, with the columns of its first arm.
+      for (const part of withClause?.recursive ? [query?.larg, query] : [query])
+        tables.set(ctename, renamed(visit(part, around), ctename, aliascolnames));
+    }
+    const arms = larg ? [visit(larg, around), visit(rarg, around)] : [];
+    const sources: Source[] = [];
+    for (const item of clauses.fromClause ?? []) sources.push(...visitItem(item, sources, around));
+
+    const scope = { tables, levels: [sources, ...outer.levels] };
+    for (const { fields } of findOwn('ColumnRef', clauses)) {
+      const [column, qualifier] = namesOf(fields).toReversed();
+      if (mayMeanLookup(scope, column!, qualifier)) named.push(column!);
+    }
+    for (const { subLinkType, subselect } of findOwn('SubLink', clauses))
+      if (visit(as('SelectStmt', subselect), scope).hasLookup && subLinkType !== 'EXISTS_SUBLINK') needsAll = true;
+
+    const output = merged(
+      targetsOf(clauses).flatMap((target) => {
+        const [column, qualifier] = namesOf(as('ColumnRef', target.val)?.fields).toReversed();
+        if (column !== '*') return { hasLookup: false, otherColumns: [outputName(target)] };
+        return qualifier === undefined ? sources : (scope.levels.flat().find(({ name }) => name === qualifier) ?? []);
+      }),
     );
-    if (passes && (isPlainDistinct || countsPlaces)) depends = true;
-    return passes;
+    if (merged(arms).hasLookup || (output.hasLookup && readsWholeRows(clauses))) needsAll = true;
+    return arms[0] ?? output;
   };
 
-  if (passesAllOn(root)) return true;
-  for (const { subLinkType, subselect } of findAll('SubLink', root))
-    if (passesAllOn(as('SelectStmt', subselect)!) && subLinkType !== 'EXISTS_SUBLINK') return true;
-  return depends;
+  const result = visit(root, { levels: [], tables: new Map([[lookup, { hasLookup: true, otherColumns: [] }]]) });
+  return { named: new Set(named), needsAll: result.hasLookup || needsAll };
 };
 
-/**
- * Returns the places of the columns that the statement names. `elsewhere` gives the columns of all
- * other tables. Throws Refusal.
- */
+/** Returns the places of the columns that the statement names. Throws Refusal. */
 export const columnsToSign = (
   name: string,
   { columns }: LookupRows,
   select: SelectStmt,
-  elsewhere: () => readonly string[],
+  columnsOf: ColumnsOf,
   at: object,
 ): readonly number[] => {
-  const named = namedColumns(name, select, elsewhere);
+  const { named, needsAll } = usesOf(name, select, columnsOf);
   const unnamed = columns.map((column) => column.name).filter((column) => !named.has(column));
-  if (unnamed.length > 0 && dependsOnAll(name, select)) {
+  if (unnamed.length > 0 && needsAll) {
     const message = `This statement takes all columns of ${name} without naming ${unnamed.join(', ')}, and the whole group could read them. Select the columns that you need by their names.`;
     throw new Refusal('SqlUnsupported', message, at);
   }

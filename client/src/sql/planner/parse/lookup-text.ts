@@ -4,11 +4,12 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { MAX_SQL_TEXT_LENGTH, tablesOf } from '@scs/protocol/sql';
+import { findTable } from '../../find-table.ts';
 import type { Postgres } from '../../postgres.ts';
 import { as, findAll } from '../../syntax-tree.ts';
 import { Refusal, type LookupRows, type SqlSource } from '../refusal.ts';
 import { edited, type Edit, type EditedText } from './edits.ts';
-import { columnsToSign } from './lookup-columns.ts';
+import { columnsToSign, type ColumnsOf } from './lookup-columns.ts';
 import { parseTrees } from './parse.ts';
 import { quoteAlways, quoteLiteral } from '../../names.ts';
 
@@ -46,6 +47,12 @@ export const withLookups = (
   if (!lookups?.size) return undefined;
   const { trees, tokens: allTokens } = parseTrees(given, postgres);
   const tokens = allTokens.filter(({ tokenName }) => !tokenName.endsWith('_COMMENT'));
+  const columnsOf: ColumnsOf = (written) => {
+    const lookup = lookups.get(written);
+    if (lookup) return lookup.columns.map(({ name }) => name);
+    const table = findTable(written, tablesOf(catalogue));
+    return typeof table === 'string' ? [] : ['subject', ...table.columns.map(({ name }) => name)];
+  };
   let length = given.length;
   const edits = trees.flatMap(({ stmt, stmt_location: start = 0 }): Edit[] => {
     const select = as('SelectStmt', stmt);
@@ -56,13 +63,7 @@ export const withLookups = (
       if (!range) return [];
       const own = findAll('CommonTableExpr', select).find(({ ctename }) => ctename === name);
       if (own) throw new Refusal('SqlInvalid', `A lookup is named ${name} too. Rename one of them.`, own);
-      const elsewhere = (): string[] => [
-        'subject',
-        ...[...tablesOf(catalogue), ...lookups.values()].flatMap((table) =>
-          table === lookup ? [] : table.columns.map((column) => column.name),
-        ),
-      ];
-      const definition = definitionOf(name, lookup, columnsToSign(name, lookup, select, elsewhere, range), range);
+      const definition = definitionOf(name, lookup, columnsToSign(name, lookup, select, columnsOf, range), range);
       length += definition.length + 'WITH \n'.length;
       if (length <= MAX_SQL_TEXT_LENGTH) return [definition];
       const message = `With the rows of ${name}, the text has ${length} characters, and a Task takes ${MAX_SQL_TEXT_LENGTH}. Keep the rows that you need, shorten their texts, or look up a shorter key, such as left(code, 3).`;
