@@ -128,7 +128,9 @@ const install = async (wanted) => {
   // This part brings Node 24. On an older Node, npm silently leaves out the linters' programs.
   if (!fs.existsSync(modules))
     await step('demo', "Node 24 and the programs' npm packages", () => installPart(DEMO_WORKSPACES));
-  if (!has('all') && !has(wanted)) await step('all', 'the other npm packages', () => npmInstall(clone));
+  // With NODE_ENV=production, npm would leave out every tool.
+  if (!has('all') && !has(wanted))
+    await step('all', 'the other npm packages', () => npmInstall(clone, '--include=dev'));
 };
 
 if (process.argv[1] === import.meta.filename)
