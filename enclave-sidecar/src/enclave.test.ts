@@ -24,18 +24,7 @@ import { column, planOf, scan, sum as sumOf } from '@scs/protocol/testing/sql.ts
 import { open, packSealed, seal, unpackSealed } from '@scs/proto';
 import { simulatedTee } from './attestation/tee.ts';
 import { TestGroup } from './testing/group.ts';
-
-const [alder, birch, cedar] = vaultNames as [string, string, string];
-const cellsOf: Readonly<Record<string, readonly bigint[]>> = {
-  [alder]: [400n, 100n, 1n],
-  [birch]: [200n, 30n, 0n],
-  [cedar]: [300n, 20n, 2n],
-};
-const startSlices = (group: TestGroup, vaults: readonly string[] = vaultNames) =>
-  Promise.all(vaults.map((vault) => group.slice(vault, { cells: () => cellsOf[vault]! })));
-
-/** Dispatches a task under version 2. `masked-sum.test.ts` covers the faults of version 3. */
-const withoutMasks = () => TestGroup.start(undefined, (genesis) => ({ ...genesis, protocolVersion: 2 }));
+import { alder, birch, cedar, cellsOf, released, startSlices, withoutMasks } from './testing/three-slices.ts';
 
 const resultOf = async (group: TestGroup): Promise<TaskResult> => {
   const { sealedResult, envelope } = group.world.task(group.uid);
@@ -52,9 +41,6 @@ const expectedSums = (group: TestGroup, vaults: readonly string[] = vaultNames):
   );
   return [0, 1, 2].map((i) => outputs.reduce((sum, cells) => sum + cells[i]!, 0n));
 };
-/** Waits until the masters have decided the slice's release. */
-const released = (group: TestGroup, vault: string) =>
-  group.until(() => group.world.task(group.uid).parts.some((p) => p.vault === vault && p.state === 'released'));
 
 describe('a query, enclave by enclave', () => {
   test('M1, M5, S5, B7: three slices, one aggregator, one sealed result that the rules accept', async () => {

@@ -20,7 +20,7 @@ import { aGroup, OTHERS, OURS } from './testing/a-group.ts';
 import { SliceEnclave } from './testing/a-slice.ts';
 import { aFolder, bought, fill, granted, openStore } from './testing/a-store.ts';
 import { Died, VaultProcess } from './testing/crash-parent.ts';
-import type { Ask } from './testing/crash-child.ts';
+import type { Ask } from './testing/children/crash-child.ts';
 
 const ASK = 125_000n;
 /** Each kill costs two starts of a Vault, so `make test` kills at every eighth step only. */

@@ -21,7 +21,7 @@ const aVault = async () => {
   return {
     data,
     start: async (dieAt = '') => {
-      const child = fork(new URL('../testing/import-child.ts', import.meta.url), [folder, dieAt]);
+      const child = fork(new URL('../testing/children/import-child.ts', import.meta.url), [folder, dieAt]);
       const ended = once(child, 'exit');
       onTestFinished(async () => void (child.kill('SIGKILL') && (await ended)));
       await once(child, 'message');

@@ -78,7 +78,7 @@ if (LONG_RUN)
     ['after', 'ann bob cem'],
   ])("B8: it outlives a kill %s the import's commit", async (when, known) => {
     await store.close();
-    const child = new URL('../testing/bypass-child.ts', import.meta.url).pathname;
+    const child = new URL('../testing/children/bypass-child.ts', import.meta.url).pathname;
     const killed = promisify(execFile)(process.execPath, [child, folder, when]);
     await expect(killed).rejects.toMatchObject({ signal: 'SIGKILL' });
     await open();

@@ -6,7 +6,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { manifestOf, OURS } from './a-group.ts';
-import type { Ask, Reply, Start, Told } from './crash-child.ts';
+import type { Ask, Reply, Start, Told } from './children/crash-child.ts';
 
 type Done = Extract<Told, { kind: 'done' }>;
 /** The process died during a call. */
@@ -32,7 +32,7 @@ export class VaultProcess {
   }
   /** Throws Died when the step comes before it is ready. */
   static async start(folder: string, dieAt: number, masters: WorldMasters): Promise<VaultProcess> {
-    const child = fork(new URL('./crash-child.ts', import.meta.url), [folder, String(dieAt)], {
+    const child = fork(new URL('./children/crash-child.ts', import.meta.url), [folder, String(dieAt)], {
       serialization: 'advanced',
     });
     const process = new VaultProcess(child, masters);

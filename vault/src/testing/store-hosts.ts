@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { VaultStore } from '../store/vault-store.ts';
 import { copiedIn, openStore } from './a-store.ts';
 import { carryOut, type Asked, type Call, type Given, type Got } from './store-calls.ts';
-import type { Answer, Message } from './store-child.ts';
+import type { Answer, Message } from './children/store-child.ts';
 
 export interface StoreHost {
   /** Opens what is in the folder; its journal's copy is in the other one. */
@@ -49,7 +49,7 @@ export class DyingHost implements StoreHost {
   }
   /** False when it died before it was open. */
   async #fork(dieAt: number): Promise<boolean> {
-    this.#child = fork(new URL('./store-child.ts', import.meta.url), [...this.#places, String(dieAt)], {
+    this.#child = fork(new URL('./children/store-child.ts', import.meta.url), [...this.#places, String(dieAt)], {
       serialization: 'advanced',
     });
     return (await this.#answer()) !== undefined;

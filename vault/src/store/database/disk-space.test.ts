@@ -64,7 +64,7 @@ if (LONG_RUN)
   test.skipIf(!may)(
     'a file system without a byte left: each step fails whole, says why, and all that was told as done is there after',
     async () => {
-      const child = new URL('../../testing/full-child.ts', import.meta.url).pathname;
+      const child = new URL('../../testing/children/full-child.ts', import.meta.url).pathname;
       const script = 'mount -t tmpfs -o size=24m none /mnt && exec "$0" "$1" /mnt';
       const { stdout } = await promisify(execFile)('unshare', ['-rm', 'sh', '-c', script, process.execPath, child]);
       const told = JSON.parse(stdout) as {
@@ -88,7 +88,7 @@ if (LONG_RUN)
 
 if (LONG_RUN)
   test.skipIf(!may)('A2: a scratch that is too small for a range makes narrower ranges', async () => {
-    const child = new URL('../../testing/scratch-child.ts', import.meta.url).pathname;
+    const child = new URL('../../testing/children/scratch-child.ts', import.meta.url).pathname;
     const script = 'mount -t tmpfs -o size=1m none /mnt && exec "$0" "$1" /mnt';
     const { stdout } = await promisify(execFile)('unshare', ['-rm', 'sh', '-c', script, process.execPath, child]);
     expect(JSON.parse(stdout)).toEqual({ ranges: 2, rows: 50_000 });

@@ -9,7 +9,7 @@ import { snapshotRows } from '../../testing/store-contents.ts';
 import { allSegments } from './segment-rows.ts';
 
 const rangeLimits = { rows: 8, bytes: 2 ** 20 };
-const child = new URL('../../testing/compaction-child.ts', import.meta.url).pathname;
+const child = new URL('../../testing/children/compaction-child.ts', import.meta.url).pathname;
 const ask = (task: string) => ({
   task,
   submitter: 'x',

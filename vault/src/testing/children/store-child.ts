@@ -2,9 +2,9 @@
  * A store in a process of its own, for walks with kill -9. Arguments: the Vault's folder, the
  * journal copy's, and the step to die at (0: none).
  */
-import type { Asked } from './store-calls.ts';
-import { carryOut } from './store-calls.ts';
-import { copiedIn, openStore } from './a-store.ts';
+import type { Asked } from '../store-calls.ts';
+import { carryOut } from '../store-calls.ts';
+import { copiedIn, openStore } from '../a-store.ts';
 
 export type Answer = { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
 export interface Message {

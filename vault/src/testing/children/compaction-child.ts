@@ -2,7 +2,7 @@
  * For tests: compacts the store in a folder, a day late, and kills itself with SIGKILL at the given
  * step (0 for never). It prints the names of the steps.
  */
-import { openStore } from './a-store.ts';
+import { openStore } from '../a-store.ts';
 
 const [folder, at] = process.argv.slice(2);
 const steps: string[] = [];

@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { socketPath, startAdmin, type AdminServices } from '../admin/socket.ts';
-import { copiedIn, openStore } from './a-store.ts';
+import { socketPath, startAdmin, type AdminServices } from '../../admin/socket.ts';
+import { copiedIn, openStore } from '../a-store.ts';
 
 const [folder = '', dieAt] = process.argv.slice(2);
 const onStep = (step: string): void => {

@@ -7,12 +7,12 @@ import type { Genesis } from '@scs/protocol/governance';
 import type { Command } from '@scs/protocol/log';
 import { VaultSpec } from '@scs/protocol/resources';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { TaskFollower } from '../tasks/follower.ts';
-import { openSlice, type SealedPart } from '../tasks/open-slice.ts';
-import { storeAndRelease, type SliceReleaseRequest, type ReleaseContext } from '../tasks/release.ts';
-import type { Refusal } from '../tasks/refusal.ts';
-import { certifiedTask } from '../tasks/certified.ts';
-import { openStore } from './a-store.ts';
+import { TaskFollower } from '../../tasks/follower.ts';
+import { openSlice, type SealedPart } from '../../tasks/open-slice.ts';
+import { storeAndRelease, type SliceReleaseRequest, type ReleaseContext } from '../../tasks/release.ts';
+import type { Refusal } from '../../tasks/refusal.ts';
+import { certifiedTask } from '../../tasks/certified.ts';
+import { openStore } from '../a-store.ts';
 
 export type Ask =
   | { readonly what: 'settle'; readonly task: string }

@@ -4,8 +4,8 @@
  */
 import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bought, DOMAIN, fill, granted, openStore } from './a-store.ts';
-import { snapshotRows } from './store-contents.ts';
+import { bought, DOMAIN, fill, granted, openStore } from '../a-store.ts';
+import { snapshotRows } from '../store-contents.ts';
 
 const folder = process.argv[2]!;
 /** Disables the free-space check, so that the file system itself rejects writes. */

@@ -2,8 +2,8 @@
  * For tests: a Vault whose scratch, a file system of its own, is too small for its records. Prints
  * how many ranges and records its snapshot has.
  */
-import { importConsents, importRecords } from '../import/import.ts';
-import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from './a-store.ts';
+import { importConsents, importRecords } from '../../import/import.ts';
+import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '../a-store.ts';
 
 const { folder, remove } = await aFolder();
 const store = await openStore(folder, { scratch: process.argv[2]! });
