@@ -1,19 +1,15 @@
 /** The notes that only a trial adds to an answer. */
 import { isMarked, type StatementResult } from '@scs/client/sql';
-import type { PlannedStatement } from '@scs/client/planner';
 
 const ALL_SUPPRESSED =
   'Too few people are in each cell. Ask for coarser cells, loosen the conditions, or give files with more people.';
 const MORE_BUDGET =
   'Noise hides some of these numbers, or makes them NULL. A trial spends nothing, so try --budget 50%, which has less than half the noise.';
-const BINNED_TRUTH =
-  "A percentile's truth is read from the same histogram, without noise. Plain SQL can differ by the width of a bin.";
 
 const isDrowned = ({ columns, rows }: StatementResult): boolean =>
   rows.some((row) => row.some((value, i) => isMarked(value) || (value.text === null && columns[i]?.noised)));
 
-export const adviceOn = ({ blocks }: PlannedStatement, result: StatementResult, isDefaultBudget: boolean): string[] => {
+export const adviceOn = (result: StatementResult, isDefaultBudget: boolean): string[] => {
   if (result.cells > 0 && result.suppressed.length === result.cells) return [ALL_SUPPRESSED];
-  const hasPercentile = blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'quantile'));
-  return [...(isDefaultBudget && isDrowned(result) ? [MORE_BUDGET] : []), ...(hasPercentile ? [BINNED_TRUTH] : [])];
+  return isDefaultBudget && isDrowned(result) ? [MORE_BUDGET] : [];
 };

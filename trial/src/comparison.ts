@@ -1,18 +1,28 @@
 /** Puts the truth beside each noised number, and how far other draws of the noise are from it. */
 import { OTHER_KEY } from '@scs/client/planner';
-import { figuresOf, type ResultValue, type StatementResult } from '@scs/client/sql';
+import { figuresOf, isNumberColumn, type ResultValue, type StatementResult } from '@scs/client/sql';
 
-type Row = StatementResult['rows'][number];
+export type Row = StatementResult['rows'][number];
+
+const BOOLEAN_OID = 16;
+
+/** Engines spell one value differently: 1.50 and 1.5, t and true, a day with and without its midnight. */
+const spelled = (text: string, column: StatementResult['columns'][number]): string => {
+  if (isNumberColumn(column)) return Number(text).toFixed(8);
+  return column.type === BOOLEAN_OID ? text.charAt(0) : text.replace(/(?<=^\d{4}-.+)( 00:00:00)?(\+00)?$/, '');
+};
 
 /** A row is told by its values that have no noise. */
-const byKey = ({ columns, rows }: StatementResult): Map<string, Row[]> =>
-  Map.groupBy(rows, (row) => JSON.stringify(row.map(({ text }, i) => (columns[i]?.noised ? 0 : text))));
+export const byKey = ({ columns, rows }: StatementResult): Map<string, Row[]> =>
+  Map.groupBy(rows, (row) =>
+    JSON.stringify(row.map(({ text }, i) => (columns[i]?.noised ? 0 : text && spelled(text, columns[i]!)))),
+  );
 
 /**
  * Finds each row of `result` in the first of `others` that has as many rows with its key. Rows with
  * equal keys go by their order, which holds only if none of them is missing.
  */
-const counterparts = (result: StatementResult, ...others: readonly StatementResult[]): Map<Row, Row> => {
+export const counterparts = (result: StatementResult, ...others: readonly StatementResult[]): Map<Row, Row> => {
   const groups = others.map(byKey);
   return new Map(
     [...byKey(result)].flatMap(([key, rows]) => {

@@ -14,6 +14,12 @@ export interface TrialVault {
 /** The snapshot of each Vault, by its name. */
 export type Snapshots = ReadonlyMap<string, LocalSnapshot>;
 
+/** A Vault's rows of one table, in a Parquet file with `subject` and the canonical attributes. */
+export interface StoredTable extends Pick<TrialVault, 'vault' | 'labels'> {
+  readonly table: string;
+  readonly path: string;
+}
+
 export interface TrialRecords extends Disposable {
   readonly catalogue: Catalogue;
   readonly isDummy: boolean;
@@ -21,5 +27,8 @@ export interface TrialRecords extends Disposable {
   readonly unnamed: readonly string[];
   /** Dummy data has Vaults only for a report. */
   vaults(report?: Report): readonly TrialVault[];
-  withSnapshots<T>(report: Report, use: (snapshots: Snapshots) => Promise<T>): Promise<T>;
+  withSnapshots<T>(
+    report: Report,
+    use: (snapshots: Snapshots, stored: readonly StoredTable[]) => Promise<T>,
+  ): Promise<T>;
 }

@@ -11,7 +11,7 @@ import type { Policy } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import { planReport, todayOf, type Report, type SqlSource } from '@scs/client/planner';
-import { loadPostgres, type Postgres } from '@scs/client/postgres';
+import { loadPostgres } from '@scs/client/postgres';
 import {
   ask,
   costOf,
@@ -29,10 +29,12 @@ import {
 } from '@scs/client/sql';
 import { adviceOn } from './advice.ts';
 import { Comparison } from './comparison.ts';
+import { Scratch } from './files/scratch.ts';
 import { LocalGroup, type RunnerOptions } from './local-group.ts';
 import { offersOf } from './offers.ts';
+import { plainTruth, type Truth } from './plain/index.ts';
 import { productionPolicy } from './policy.ts';
-import type { Snapshots, TrialRecords, TrialVault } from './records.ts';
+import type { Snapshots, StoredTable, TrialRecords, TrialVault } from './records.ts';
 import { renamedBy, renamedCatalogue, renamingFor } from './table-names.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
@@ -47,6 +49,14 @@ interface Planned {
   readonly report: Report;
   readonly catalogue: Catalogue;
   readonly vaults: readonly TrialVault[];
+  readonly renamed: (table: string) => string;
+}
+
+/** The Vaults that a question asks, and their rows. */
+interface Asked {
+  readonly group: LocalGroup;
+  readonly catalogue: Catalogue;
+  readonly stored: readonly StoredTable[];
 }
 
 const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): ScsError | undefined => {
@@ -70,15 +80,31 @@ const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapsho
     return { vault, domain, tables, snapshot: snapshots.get(vault) };
   });
 
-/** Compares each statement with its true result, and with that result without its LIMIT. */
-const comparisonsOf = async (answer: ReportAnswer, report: Report, group: LocalGroup, postgres: Postgres) => {
+/** Each statement's truth, with notes on where SCS differs from it even without noise. */
+const truthsOf = async (
+  answer: ReportAnswer,
+  report: Report,
+  { group, catalogue, stored }: Asked,
+  signal?: AbortSignal,
+) => {
+  const postgres = await loadPostgres();
   const { statements } = report;
   const unlimited = statements.map((one) => ({ ...one, postProcessing: one.unlimitedPostProcessing }));
-  const truths = await group.truth({ ...report, statements: [...statements, ...unlimited] }, postgres, {
+  const own = await group.truth({ ...report, statements: [...statements, ...unlimited] }, postgres, {
     ...answer,
     statements: [...answer.statements, ...answer.statements],
   });
-  return answer.tables.map(({ result }, i) => new Comparison(result, [truths[i]!, truths[statements.length + i]!]));
+  using scratch = await Scratch.open(signal);
+  const sources = {
+    scratch,
+    postgres,
+    stored,
+    tables: tablesOf(catalogue).filter(({ name }) => stored.some(({ table }) => table === name)),
+  };
+  const truths: Truth[] = [];
+  for (const [i, statement] of statements.entries())
+    truths.push(await plainTruth(statement, [own[i]!, own[statements.length + i]!], sources));
+  return truths;
 };
 
 /** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
@@ -151,7 +177,7 @@ export class Trial {
       throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
     }
     const vaults = this.#records.vaults(report).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
-    return { report, catalogue, vaults };
+    return { report, catalogue, vaults, renamed };
   }
 
   async #quoted({ report, catalogue, vaults }: Planned, options: QuoteOptions): Promise<Quote> {
@@ -172,24 +198,30 @@ export class Trial {
     const quote = await this.#quoted(planned, options);
     if (quote.obstacle) throw quote.obstacle;
     options.onQuote?.(quote);
-    return this.#records.withSnapshots(planned.report, async (snapshots) => {
+    return this.#records.withSnapshots(planned.report, async (snapshots, all) => {
       const { usage, minimum } = quote.quoteContext.terms;
       const vaults = membersOf(planned, quote, snapshots);
       const group = new LocalGroup({ catalogue: planned.catalogue, policy: this.#policy, vaults, usage, minimum });
-      return this.#compared(group, quote, options);
+      const stored = all
+        .map((one) => ({ ...one, table: planned.renamed(one.table) }))
+        .filter(({ vault, table }) =>
+          vaults.some((one) => one.vault === vault && [one.domain, ...one.tables].includes(table)),
+        );
+      return this.#compared({ group, catalogue: planned.catalogue, stored }, quote, options);
     });
   }
 
-  async #compared(group: LocalGroup, quote: Quote, options: TrialOptions): Promise<PrintableAnswer> {
+  async #compared(asked: Asked, quote: Quote, options: TrialOptions): Promise<PrintableAnswer> {
     const { runs, seed, noise = true, signal } = options;
     const { preparation, quoteContext } = quote;
     const postgres = await loadPostgres();
     const draw = (run: number): Promise<ReportAnswer> => {
       const seeded = seed === undefined ? {} : { seed: `${seed} ${run}` };
-      return ask(preparation, group.runner({ ...seeded, noise, now: this.#now }), postgres);
+      return ask(preparation, asked.group.runner({ ...seeded, noise, now: this.#now }), postgres);
     };
     const answer = await draw(0);
-    const comparisons = await comparisonsOf(answer, preparation.report, group, postgres);
+    const truths = await truthsOf(answer, preparation.report, asked, signal);
+    const comparisons = answer.tables.map(({ result }, i) => new Comparison(result, truths[i]!.results));
     for (let run = 0; run < (runs ?? 0); run++) {
       // A run may never wait for anything, and a signal would then not arrive.
       await setImmediate(undefined, signal && { signal });
@@ -203,11 +235,11 @@ export class Trial {
       tasks: answer.tasks,
       tables: answer.tables.map((table, i) => {
         const comparison = comparisons[i]!;
-        const advice = adviceOn(preparation.report.statements[i]!, table.result, isDefaultBudget);
+        const advice = adviceOn(table.result, isDefaultBudget);
         return {
           ...table,
           result: comparison.result,
-          notes: [...table.notes, ...advice, ...runsNote(comparison, runs ?? 0)],
+          notes: [...table.notes, ...truths[i]!.notes, ...advice, ...runsNote(comparison, runs ?? 0)],
         };
       }),
       trial: {

@@ -9,7 +9,7 @@ import type { LocalSnapshot } from '@scs/executor';
 import { quoteIdentifier, quoteLiteral, sqlType } from '@scs/vault/staging';
 import { Scratch } from '../files/scratch.ts';
 import { mergeTables, openSnapshot } from '../files/snapshot.ts';
-import type { Snapshots, TrialRecords, TrialVault } from '../records.ts';
+import type { StoredTable, TrialRecords, TrialVault } from '../records.ts';
 import { wishesFor, type TableWishes } from './conditions.ts';
 import { seededRandom, type Random } from './random.ts';
 import { rowMaker } from './rows.ts';
@@ -90,7 +90,7 @@ export const dummyRecords = (catalogue: Catalogue, now = () => new Date(), signa
   isDummy: true,
   unnamed: [],
   vaults: (report) => (report ? vaultsFor(report) : []),
-  async withSnapshots<T>(report: Report, use: (snapshots: Snapshots) => Promise<T>): Promise<T> {
+  async withSnapshots(report, use) {
     using closing = new DisposableStack();
     const scratch = closing.use(await Scratch.open(signal));
     const postgres = await loadPostgres();
@@ -101,14 +101,16 @@ export const dummyRecords = (catalogue: Catalogue, now = () => new Date(), signa
       wishes: wishesFor(table, report.source.text, today, postgres),
     }));
     const snapshots = new Map<string, LocalSnapshot>();
-    for (const [i, { vault, tables: own }] of vaultsFor(report).entries()) {
+    const stored: StoredTable[] = [];
+    for (const [i, { vault, labels, tables: own }] of vaultsFor(report).entries()) {
       const random = seededRandom(i);
       const files: Record<string, string> = {};
       for (const one of tables.filter(({ table }) => own.includes(table.name)))
         files[one.table.name] = await writeTable(scratch, one, i * OFFSET, random);
+      stored.push(...Object.entries(files).map(([table, path]) => ({ vault, labels, table, path })));
       snapshots.set(vault, await openSnapshot(scratch, await mergeTables(scratch, files), closing));
     }
-    return await use(snapshots);
+    return await use(snapshots, stored);
   },
   [Symbol.dispose]: () => undefined,
 });

@@ -10,7 +10,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
 import type { LocalSnapshot } from '@scs/executor';
 import { hasOneRowPerSubject } from '@scs/ingest';
-import type { TrialRecords, TrialVault } from '../records.ts';
+import type { StoredTable, TrialRecords, TrialVault } from '../records.ts';
 import { describedFile } from './described.ts';
 import { importFile, type MappedFile } from './import-file.ts';
 import { inferredFiles, type InferredFiles } from './inferred.ts';
@@ -94,6 +94,7 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
   const notes = [...guesses];
   const files: ReadFile[] = [];
   const vaults: TrialVault[] = [];
+  const stored: StoredTable[] = [];
   const snapshots = new Map<string, LocalSnapshot>();
   for (const [vault, own] of Map.groupBy(mapped, ({ file }) => file.vault)) {
     checkOneEach(own);
@@ -112,6 +113,7 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
       files.push({ path: file.path, vault, table, subject: mapping.subject, rows, people });
       notes.push(...imported.notes.map((note) => `${file.path}: ${note}`));
     }
+    stored.push(...Object.entries(tables).map(([table, path]) => ({ vault, table, path })));
     const written = only ?? (await mergeTables(scratch, tables));
     snapshots.set(vault, await openSnapshot(scratch, written, closing));
     vaults.push({ vault, tables: Object.keys(tables), people: written.people });
@@ -128,7 +130,7 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
     notes: [...new Set(notes)],
     snapshots,
     vaults: () => vaults,
-    withSnapshots: (_, use) => use(snapshots),
+    withSnapshots: (_, use) => use(snapshots, stored),
     [Symbol.dispose]: () => open.dispose(),
   };
 };

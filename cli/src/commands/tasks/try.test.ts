@@ -136,7 +136,7 @@ describe('files', { timeout: 30_000 }, () => {
       table,
       'SELECT count(*) FROM patient WHERE age = 50',
     );
-    expect(rows).toMatchObject([{ count: { truth: 490 } }]);
+    expect(rows).toMatchObject([{ count: { truth: 17 } }]);
     expect(err).toMatch(/column age: 473 values/);
   });
 
@@ -147,7 +147,7 @@ describe('files', { timeout: 30_000 }, () => {
     const { out, err } = await symphony(['try', ...data(towns), sql]);
     expect(err.match(/column town/gi)).toHaveLength(1);
     expect(out).not.toContain('top list is uncertain');
-    expect(out).toMatch(/try --budget 50%[^]+percentile's truth/);
+    expect(out).toMatch(/try --budget 50%/);
   });
 
   test('the mean of a ratio is not bounded by the least divisor', async () => {

@@ -1,0 +1,76 @@
+/**
+ * The truth of a trial: the user's own statement, run by a plain SQL engine on the pooled rows
+ * (ADR 0117). Neither the planner nor the executor computes it, so it can show their faults.
+ */
+import type { Table } from '@scs/protocol/sql';
+import { OTHER_KEY, type PlannedStatement } from '@scs/client/planner';
+import { PostgresError, type Postgres } from '@scs/client/postgres';
+import type { StatementResult } from '@scs/client/sql';
+import type { Scratch } from '../files/scratch.ts';
+import type { StoredTable } from '../records.ts';
+import { differenceOf, isOfOthers, shapedLike } from './difference.ts';
+import { inDuckDb, inPostgres } from './engines.ts';
+import { poolOf } from './pool.ts';
+import { plainStatement } from './statement.ts';
+
+export interface Truth {
+  /** A row's truth is in the first of these that has the row. */
+  readonly results: readonly StatementResult[];
+  readonly notes: readonly string[];
+}
+
+interface Sources {
+  readonly scratch: Scratch;
+  readonly postgres: Postgres;
+  readonly tables: readonly Table[];
+  readonly stored: readonly StoredTable[];
+}
+
+/** SCS's result without noise and bounds. */
+type OwnResults = readonly [limited: StatementResult, unlimited: StatementResult];
+
+const isSearched = ({ aggregates }: PlannedStatement): boolean => aggregates.some(({ searched }) => searched?.length);
+
+const causesIn = (planned: PlannedStatement): string[] =>
+  [
+    planned.blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'quantile')) &&
+      'A percentile is read from a histogram.',
+    planned.aggregates.some(({ clipped }) => clipped) &&
+      'A many-to-many join keeps a limited number of matches for each row.',
+    isSearched(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
+  ].filter((cause) => typeof cause === 'string');
+
+const independentTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
+  const { scratch, postgres, tables, stored } = sources;
+  const statement = plainStatement(planned.text, tables, postgres);
+  const notes = statement.ownWords.map((word) => `Only SCS has ${word}.`);
+  await scratch.sql.run("SET memory_limit = '1GiB'");
+  const pool = await poolOf(scratch.sql, statement, stored);
+  const small = await inPostgres(statement, pool, scratch.sql, postgres).catch((cause: unknown) => {
+    if (!(cause instanceof PostgresError)) throw cause;
+    notes.push(`PostgreSQL fails on this statement (${cause.message}), so the truth is DuckDB's.`);
+  });
+  const [first = [], all = first] = small ?? (await inDuckDb(statement, pool, scratch.sql, postgres));
+  const [limited, unlimited] = [shapedLike(own[0], first), shapedLike(own[1], all)];
+  const difference = differenceOf(own[1], unlimited, !isSearched(planned));
+  if (difference) {
+    const causes = [...(await pool.causes()), ...causesIn(planned)].join(' ');
+    const unknown = `The cause is not known, and the truth is ${small ? 'PostgreSQL' : 'DuckDB'}'s. The manual's page on SQL lists where SCS differs.`;
+    notes.push(`Even without noise, SCS would ${difference}. ${causes || unknown}`);
+  }
+  const others = own.map((result) => ({ ...result, rows: result.rows.filter(isOfOthers) }));
+  if (others[0]!.rows.length > 0) notes.push(`Only SCS has the row ${OTHER_KEY}, whose truth is its own sum.`);
+  return { results: [limited, unlimited, ...others], notes };
+};
+
+/** If no plain engine can run the statement, `own` stands in and a note says so. */
+export const plainTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
+  if (planned.blocks.length === 0 || planned.lookalike) return { results: own, notes: [] };
+  return independentTruth(planned, own, sources).catch((cause: unknown) => {
+    sources.scratch.signal.throwIfAborted();
+    if (!(cause instanceof Error)) throw cause;
+    const [reason] = cause.message.split('\n');
+    const note = `This truth is not independent: it is SCS's own result without noise, because plain SQL failed (${reason}).`;
+    return { results: own, notes: [note] };
+  });
+};

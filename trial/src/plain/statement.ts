@@ -1,0 +1,73 @@
+/** Takes out of a statement what only SCS has, and finds the tables and columns that it names. */
+import type { Node, SelectStmt } from 'libpg-query';
+import type { VaultChoice } from '@scs/protocol/resources';
+import type { Table } from '@scs/protocol/sql';
+import { findTable, takeChoices } from '@scs/client/planner';
+import type { Postgres } from '@scs/client/postgres';
+import { as, findAll, functionName, nameNodes, rewrite, tableName, walk } from '@scs/client/syntax-tree';
+
+export interface TableRead {
+  /** The name under which the plain statement reads it. */
+  readonly name: string;
+  readonly table: Table;
+  readonly choice: VaultChoice | undefined;
+}
+
+export interface PlainStatement {
+  /** The user's own text, unless something had to be rewritten. */
+  readonly text: string;
+  readonly select: SelectStmt;
+  readonly reads: readonly TableRead[];
+  readonly needsColumn: (name: string) => boolean;
+  /** The words that only SCS has, each with what the truth makes of it. */
+  readonly ownWords: readonly string[];
+}
+
+const HALF: Node = { A_Const: { fval: { fval: '0.5' } } };
+
+const plainAggregate = (node: Node): Node | undefined => {
+  const call = as('FuncCall', node);
+  if (call && functionName(call) === 'sample_avg') return { FuncCall: { ...call, funcname: nameNodes('avg') } };
+  if (!call || functionName(call) !== 'sample_median') return undefined;
+  const order = { agg_within_group: true, agg_order: [{ SortBy: { node: call.args![0]! } }] };
+  return { FuncCall: { ...call, ...order, funcname: nameNodes('percentile_cont'), args: [HALF] } };
+};
+
+/** Whether a column can matter without being named, as in SELECT DISTINCT *. */
+const readsUnnamedColumns = (select: SelectStmt): boolean => {
+  const has = (...keys: string[]): boolean => walk(select).some((node) => keys.some((key) => key in node));
+  const renamesTable = findAll('RangeVar', select).some(({ alias }) => alias?.colnames);
+  return renamesTable || has('isNatural') || (has('A_Star') && has('distinctClause', 'colnames', 'aliascolnames'));
+};
+
+/** `text` is one statement that the planner has accepted. */
+export const plainStatement = (text: string, tables: readonly Table[], postgres: Postgres): PlainStatement => {
+  const given = as('SelectStmt', postgres.parse(text)[0]?.stmt)!;
+  const { tree, choices } = takeChoices(given);
+  const reads = new Map<string, TableRead>();
+  const select = rewrite(rewrite(tree, plainAggregate), (node) => {
+    const range = as('RangeVar', node);
+    const table = range && findTable(tableName(range), tables);
+    if (!range || typeof table !== 'object') return undefined;
+    const choice = choices.get(range.location ?? 0);
+    const name = choice ? `chosen_${range.location}` : tableName(range);
+    reads.set(name, { name, table, choice });
+    if (name === range.relname) return undefined;
+    return { RangeVar: { relname: name, inh: true, alias: range.alias ?? { aliasname: range.relname! } } };
+  });
+  const names = new Set(findAll('String', given).map(({ sval }) => sval));
+  const options = new Set(findAll('NamedArgExpr', given).map(({ name }) => name));
+  const needsAll = readsUnnamedColumns(select);
+  return {
+    text: JSON.stringify(select) === JSON.stringify(given) ? text : postgres.deparse({ SelectStmt: select }),
+    select,
+    reads: [...reads.values()],
+    needsColumn: (name) => needsAll || names.has(name),
+    ownWords: [
+      names.has('sample_avg') && 'sample_avg, whose truth is that of avg',
+      names.has('sample_median') && 'sample_median, whose truth is that of percentile_cont(0.5)',
+      options.has('vaults') && 'vaults =>, whose truth is that of the chosen Vaults',
+      options.has('events') && 'events =>, which does not limit the truth',
+    ].filter((word) => word !== false),
+  };
+};
