@@ -94,10 +94,50 @@ spec:
                     person (B1).
                   format: int64
                 rows:
-                  description: Present if Vaults are to hold one record of each subject.
+                  description: Present if Vaults are to hold one record of each subject, or records of nobody.
                   type: string
                   enum:
                     - one-per-subject
+                    - without-people
+                subject:
+                  description: Own name of the person's column.
+                  type: string
+                  minLength: 1
+                  maxLength: 100
+                key:
+                  description: Columns in which no two records of a Vault agree.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 100
+                links:
+                  description: Foreign keys.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      columns:
+                        maxItems: 8
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 100
+                        description: Columns that hold the key of the other table.
+                      table:
+                        type: string
+                        minLength: 1
+                        maxLength: 100
+                        description: The other table.
+                      owner:
+                        description: Whether a record finds its person through this link.
+                        type: boolean
+                    required:
+                      - columns
+                      - table
                 joins:
                   description: Domains of a Vault that a task may read together with it (S4).
                   maxItems: 32

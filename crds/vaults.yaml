@@ -134,6 +134,9 @@ spec:
                             - train
                         description: Task classes offered for it.
                         x-kubernetes-list-type: set
+                      disclosed:
+                        description: Declares that the table has no people, and that submitters may learn its rows. Such a table needs it.
+                        type: boolean
                       fields:
                         description: Fields that it has, for `describe`; absent = those that its sources map, or else all. Nothing checks it.
                         minItems: 1

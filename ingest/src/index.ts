@@ -182,3 +182,4 @@ export {
   unreadableFileError,
   type FileFormat,
 } from './text.ts';
+export { tableFieldsOf } from './table-fields.ts';

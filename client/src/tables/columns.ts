@@ -7,11 +7,11 @@ import {
   type IdentifierForm,
 } from '@scs/protocol/catalogue';
 import {
+  columnNameOf,
   entriesOf,
   integerOf,
   itemsOf,
   LineFault,
-  nameOf,
   namesOf,
   textOf,
   unknownKeys,
@@ -71,14 +71,14 @@ const identifierFormOf = (kind: Item, settings: Settings): IdentifierForm => ({
 
 export const readColumn = (name: string, item: Item): ColumnDefinition | IdentifierDefinition => {
   const settings = settingsOf(item);
-  const common = { name: nameOf(name, item), ...optional(settings, 'description', descriptionOf) };
+  const common = { name: columnNameOf(name, item), ...optional(settings, 'description', descriptionOf) };
   const identifier = settings.get('identifier');
   if (identifier) {
     refuseOthers(settings, ['identifier', 'normalization', 'joins', 'description']);
     const joins = optional(settings, 'joins', (list) => namesOf(list, 'joins: [retail.purchase]'));
     return within(IdentifierDefinition, { ...common, form: identifierFormOf(identifier, settings), ...joins }, item);
   }
-  const { from = name } = optional(settings, 'from', (field) => nameOf(textOf(field, 'from: age'), field));
+  const { from = common.name } = optional(settings, 'from', (field) => columnNameOf(textOf(field, 'from: age'), field));
   for (const [key, read] of Object.entries(READERS)) {
     const given = settings.get(key);
     if (!given) continue;
@@ -103,7 +103,7 @@ export const readColumn = (name: string, item: Item): ColumnDefinition | Identif
 
 export const readField = (name: string, item: Item): FieldDefinition => {
   const settings = settingsOf(item);
-  const common = { name: nameOf(name, item), ...optional(settings, 'description', descriptionOf) };
+  const common = { name: columnNameOf(name, item), ...optional(settings, 'description', descriptionOf) };
   const identifier = settings.get('identifier');
   if (identifier) {
     refuseOthers(settings, ['identifier', 'normalization', 'description']);

@@ -135,12 +135,21 @@ export const within = <Schema extends z.ZodType>(schema: Schema, value: unknown,
   throw new LineFault(item, problems.join('; '));
 };
 
-/** Checks the name of a table, a column or a field. */
+const unfitName = (fit: string, item: Item): LineFault =>
+  new LineFault(item, `a name has lowercase letters, digits and _, and begins with a letter; write ${fit}`);
+
+/** Checks the name of a table. */
 export const nameOf = (name: string, item: Item): string => {
   if (/^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)*$/.test(name)) return name;
   const words = name.toLowerCase().match(/[a-z0-9.]+/g) ?? ['name'];
-  const fit = words.join('_').replace(/^(?![a-z])/, 'n');
-  throw new LineFault(item, `a name has lowercase letters, digits and _, and begins with a letter; write ${fit}`);
+  throw unfitName(words.join('_').replace(/^(?![a-z])/, 'n'), item);
+};
+/** A column or a field may also have the letters of any other script. */
+export const columnNameOf = (written: string, item: Item): string => {
+  const name = written.normalize('NFC');
+  if (!/[A-Z]/.test(name) && /^\p{L}[\p{L}\p{M}\p{Nd}_]*(\.\p{L}[\p{L}\p{M}\p{Nd}_]*)*$/u.test(name)) return name;
+  const words = name.toLowerCase().match(/[\p{L}\p{M}\p{Nd}.]+/gu) ?? ['name'];
+  throw unfitName(words.join('_').replace(/^(?!\p{L})/u, 'n'), item);
 };
 export const namesOf = (item: Item, example: string): string[] =>
   (item.kind === 'list' ? item.items : [item]).map((one) => nameOf(textOf(one, example), one));

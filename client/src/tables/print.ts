@@ -138,29 +138,44 @@ const fieldLine = ({ name, type, places, identifier, directlyQueryable, descript
 const section = (key: string, lines: readonly string[]): readonly string[] =>
   lines.length > 0 ? [`${key}:`, ...lines] : [];
 
+const keyText = (columns: readonly string[]): string => (columns.length > 1 ? list(columns) : columns.join());
+
 const documentOf = ({
   name,
   description,
   rows,
+  subject,
+  key,
+  links = [],
   joins,
   overlapBound,
   parent,
   columns,
   identifiers = [],
   fields = [],
-}: TableDefinition): string =>
-  [
+}: TableDefinition): string => {
+  const named = (names: readonly string[]): string[] =>
+    names.map((one) => (one === 'subject' ? (subject ?? one) : one));
+  const through = links.find(({ owner }) => owner)?.columns;
+  return [
     ...given([
       ['table', name],
       textEntry('description', description),
       ['rows', rows],
+      ['subject', through ? map([['through', keyText(through)]]) : subject],
+      ['key', key && keyText(named(key))],
       ['joins', joins && list(joins)],
       ['overlapBound', overlapBound],
       ['parent', parent],
-    ]).map(([key, value]) => wrapped(`${key}: ${value}`)),
+    ]).map(([setting, value]) => wrapped(`${setting}: ${value}`)),
+    ...section(
+      'links',
+      links.map((link) => `  ${named(link.columns).join(', ')}: ${link.table}`),
+    ),
     ...section('columns', [...columns.map(columnLine), ...identifiers.map(identifierLine)]),
     ...section('fields', fields.map(fieldLine)),
   ].join('\n');
+};
 
 /** `definitionOf` gives the definition of a catalogue's table. */
 export const tableFileText = (tables: readonly TableDefinition[]): string =>

@@ -1,5 +1,5 @@
 /** Reads a file that describes tables, one in each YAML document (ADR 0109). */
-import { TableDefinition, tryChanges, type Catalogue, type CatalogueChange } from '@scs/protocol/catalogue';
+import { SUBJECT, TableDefinition, tryChanges, type Catalogue, type CatalogueChange } from '@scs/protocol/catalogue';
 import { ScsError } from '../errors.ts';
 import { descriptionOf, optional, readColumn, readField } from './columns.ts';
 import {
@@ -15,8 +15,22 @@ import {
   wordOf,
   type Item,
 } from './items.ts';
+import { readKey, readLinks, readPerson } from './links.ts';
 
-const KEYS = ['table', 'description', 'rows', 'joins', 'overlapBound', 'parent', 'columns', 'fields'];
+const KEYS = [
+  'table',
+  'description',
+  'rows',
+  'subject',
+  'key',
+  'links',
+  'joins',
+  'overlapBound',
+  'parent',
+  'columns',
+  'fields',
+];
+const ROWS = ['one-per-subject', 'many', 'without-people'] as const;
 
 export interface TableFile {
   /** One change for each table, families first. They are incomplete unless `isWellFormed`. */
@@ -67,7 +81,7 @@ const readTable = (document: Item, findings: Findings): TableDefinition | undefi
   if (earlier) findings.add(label, new LineFault(document, `line ${earlier} describes this table already; keep one`));
   findings.lines.set(label, document.line);
   for (const fault of unknownKeys(entries, KEYS)) findings.add(label, fault);
-  const setting = <Key extends 'description' | 'joins' | 'overlapBound' | 'parent'>(
+  const setting = <Key extends 'description' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
     key: Key,
     read: (item: Item) => unknown,
   ) =>
@@ -82,10 +96,20 @@ const readTable = (document: Item, findings: Findings): TableDefinition | undefi
     );
   };
   const rows = entries.get('rows');
-  const isOne =
-    rows &&
-    findings.read(`${label}.rows`, rows, () => wordOf(rows, 'rows', ['one-per-subject', 'many'])) === 'one-per-subject';
+  const kind = rows && findings.read(`${label}.rows`, rows, () => wordOf(rows, 'rows', ROWS));
+  const subject = entries.get('subject');
+  const person = (subject && findings.read(`${label}.subject`, subject, () => readPerson(subject))) ?? {};
+  const links = findings.read(`${label}.links`, entries.get('links') ?? document, () =>
+    readLinks(entries.get('links'), person, subject ?? document),
+  );
+  const { key } = setting('key', (item) => readKey(item, person)) ?? {};
+  // A table whose key is the person has one row for each.
+  const isKeyedByPerson = String(key) === SUBJECT && kind !== 'without-people';
   const settings = {
+    ...(kind && kind !== 'many' && { rows: kind }),
+    ...(isKeyedByPerson ? { rows: 'one-per-subject' } : key !== undefined && { key }),
+    ...(person.subject && { subject: person.subject }),
+    ...(links?.length && { links }),
     ...setting('description', descriptionOf),
     ...setting('joins', (item) => namesOf(item, 'joins: [study.patient]')),
     ...setting('overlapBound', (item) => integerOf(item, 'overlapBound: 3')),
@@ -97,7 +121,6 @@ const readTable = (document: Item, findings: Findings): TableDefinition | undefi
   const table = {
     name,
     ...settings,
-    ...(isOne && { rows: 'one-per-subject' }),
     columns: columns.filter((column) => 'derivation' in column),
     ...(identifiers.length > 0 && { identifiers }),
     ...(fields.length > 0 && { fields }),

@@ -16,6 +16,7 @@ import {
 } from './catalogue.ts';
 import { nearestName } from '../core/nearest-name.ts';
 import { identifierName, identifierProblems } from './identifiers.ts';
+import { linkProblemsOf } from './link-problems.ts';
 import { shareRecords } from './lookup.ts';
 import { numberProblem, scaledNumber } from './numbers.ts';
 
@@ -208,6 +209,10 @@ export const catalogueFaults = function* (catalogue: Catalogue): Generator<Catal
     if (problem !== undefined) yield { name, message: `attribute ${name}: ${problem}`, place: [domain, field] };
   }
   yield* namesakeFaults(catalogue);
+  for (const domain of domains)
+    for (const [setting, problems] of Object.entries(linkProblemsOf(catalogue, domain)))
+      for (const problem of problems)
+        yield { name: domain.name, message: `table ${domain.name}: ${problem}`, place: [domain.name, setting] };
 };
 
 /** Returns the first problem as a sentence, or undefined if the catalogue is valid. */

@@ -7,26 +7,48 @@ import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { NumberText, Places } from './numbers.ts';
 
-const name = z
+const tableName = z
   .string()
   .regex(/^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)*$/)
+  .max(100);
+/** Whole blocks of scripts, so that masters agree whatever version of Unicode they know. */
+export const LETTERS = 'a-z\u00c0-\u1fff\u2c00-\u2dff\u3005-\ud7ff\uf900-\ufdcf\uff66-\uffdc\u{10000}-\u{3ffff}';
+const WORD = `[${LETTERS}][${LETTERS}0-9_]*`;
+const name = z
+  .string()
+  .regex(new RegExp(`^${WORD}(\\.${WORD})*$`, 'u'))
   .max(100);
 export const attributeStates = ['proposed', 'registered', 'active', 'deprecated', 'retired', 'superseded'] as const;
 const state = z.enum(attributeStates);
 
+export const KeyColumns = z.array(name).min(1).max(8);
+/** A foreign key. Its columns meet the key of `table`, in order (ADR 0133). */
+const Link = z.strictObject({
+  columns: KeyColumns,
+  table: tableName,
+  /** A row belongs to the person of the row that this link leads to. */
+  owner: z.literal(true).exactOptional(),
+});
+export type Link = z.infer<typeof Link>;
+
 export const Domain = z.strictObject({
-  name,
+  name: tableName,
   /** The parent domain; the global domain has none (S4). */
-  parent: name.optional(),
+  parent: tableName.optional(),
   /**
    * The maximum number of Vaults that hold one subject of the domain. Privacy limits are divided by
    * it, and no further Vault can join (B1).
    */
   overlapBound: z.int().min(1).max(1000),
-  /** Vaults are to hold one record of each subject. No slice relies on it (ADR 0109). */
-  rows: z.literal('one-per-subject').exactOptional(),
+  /** No slice relies on `one-per-subject` (ADR 0109). Rows without people count as disclosed. */
+  rows: z.enum(['one-per-subject', 'without-people']).exactOptional(),
+  /** The own name of the person's column. */
+  subject: name.exactOptional(),
+  /** No two rows of a Vault are to agree in these columns. No slice relies on it. */
+  key: KeyColumns.exactOptional(),
+  links: z.array(Link).min(1).max(32).exactOptional(),
   /** Governance lets a plan read these domains of a Vault together with this one (S4). */
-  joins: z.array(name).min(1).max(32).exactOptional(),
+  joins: z.array(tableName).min(1).max(32).exactOptional(),
   description: z.string().max(500),
 });
 export const identifierKinds = ['email', 'phone', 'code'] as const;
@@ -39,7 +61,7 @@ export const IdentifierForm = z.strictObject({
 });
 export type IdentifierForm = z.infer<typeof IdentifierForm>;
 /** Governance lets an identifier match people across these two domains (S4). */
-export const JoinApproval = z.strictObject({ domains: z.array(name).length(2), why: z.string().min(1).max(500) });
+export const JoinApproval = z.strictObject({ domains: z.array(tableName).length(2), why: z.string().min(1).max(500) });
 /**
  * A Vault stores the last three as integers:
  *
@@ -50,16 +72,16 @@ export const JoinApproval = z.strictObject({ domains: z.array(name).length(2), w
 export const attributeTypes = ['string', 'integer', 'date', 'identifier', 'decimal', 'boolean', 'timestamp'] as const;
 export const CanonicalAttribute = z.strictObject({
   name,
-  domain: name,
+  domain: tableName,
   type: z.enum(attributeTypes),
   places: Places.exactOptional(),
   /** Its short name in the table's file, which is also its column's name in imported files. */
   field: name.exactOptional(),
   identifier: IdentifierForm.exactOptional(),
   /** An identifier with this list belongs to these domains, and not to all below its own. */
-  tables: z.array(name).max(200).exactOptional(),
+  tables: z.array(tableName).max(200).exactOptional(),
   /** These domains had the identifier. Their Vaults keep its column, and no new join uses it. */
-  formerTables: z.array(name).min(1).max(200).exactOptional(),
+  formerTables: z.array(tableName).min(1).max(200).exactOptional(),
   joins: z.array(JoinApproval).min(1).max(32).exactOptional(),
   state,
   directlyQueryable: z.boolean(),
@@ -200,7 +222,7 @@ export const MeasureBounds = z
   .refine(({ grid = [] }) => grid.every((value, i) => i === 0 || value > grid[i - 1]!), 'grid must ascend');
 export const QueryAttribute = z.strictObject({
   name,
-  domain: name,
+  domain: tableName,
   /** Another attribute had the name first, so the log knows this one as `DOMAIN.NAME`. */
   qualified: z.literal(true).exactOptional(),
   state,
@@ -215,7 +237,9 @@ export const QueryAttribute = z.strictObject({
   /** Shown beside a number, such as "cents". */
   unit: z.string().min(1).max(32).optional(),
   /** Whether governance lets it derive from a domain that is not one of its ancestors (S4). */
-  crossDomain: z.strictObject({ from: name, approved: z.boolean(), why: z.string().min(1).max(500) }).exactOptional(),
+  crossDomain: z
+    .strictObject({ from: tableName, approved: z.boolean(), why: z.string().min(1).max(500) })
+    .exactOptional(),
   successor: name.optional(),
   description: z.string().max(500),
 });

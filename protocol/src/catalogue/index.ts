@@ -15,11 +15,23 @@ export {
   type IdentifierForm,
   isTableRule,
   lineageOf,
+  type Link,
   QueryAttribute,
   semanticVersion,
 } from './catalogue.ts';
 export { identifierName, identifiersOf, unapprovedJoin, type Identifier } from './identifiers.ts';
 export { connectedTables, unapprovedTables } from './joined-tables.ts';
+export {
+  domainNamed,
+  isWithoutPeople,
+  namesItsPerson,
+  ownerLinkOf,
+  storedFields,
+  storedTables,
+  SUBJECT,
+  type StoredLink,
+  type StoredTable,
+} from './links.ts';
 export { queryAttributeOf, recordAttributesOf } from './lookup.ts';
 export { scaledNumber } from './numbers.ts';
 export { OwnAttribute } from './own-attribute-spec.ts';

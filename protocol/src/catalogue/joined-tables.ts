@@ -1,18 +1,20 @@
 /** Governance approves which tables of one Vault a task may read together (rule S4). */
 import { lineageOf, type Catalogue } from './catalogue.ts';
+import { domainNamed, isWithoutPeople } from './links.ts';
 
 type Domains = Pick<Catalogue, 'domains'>;
 
 /**
- * The sets of tables that `joins` connects, directly or through others. Each is sorted. A family
- * stands for the tables below it.
+ * The sets of tables that `joins` or links connect, directly or through others. Each is sorted. A
+ * family stands for the tables below it. A link to a table without people connects nothing.
  */
 export const connectedTables = (catalogue: Domains): readonly (readonly string[])[] => {
   const lineages = catalogue.domains.map(({ name }) => ({ name, lineage: lineageOf(catalogue, name) }));
   let sets: (readonly string[])[] = [];
-  for (const { name, joins } of catalogue.domains) {
-    if (!joins) continue;
-    const listed = new Set([name, ...joins]);
+  for (const { name, joins = [], links = [] } of catalogue.domains) {
+    const linked = links.map(({ table }) => table).filter((table) => !isWithoutPeople(domainNamed(catalogue, table)));
+    if (joins.length + linked.length === 0) continue;
+    const listed = new Set([name, ...joins, ...linked]);
     const tables = new Set(
       lineages.filter(({ lineage }) => lineage.some((one) => listed.has(one))).map((one) => one.name),
     );

@@ -120,6 +120,8 @@ export const INTRODUCED_IN = {
   // Version 6
   /** A person has a public cap on records in each table. */
   recordCap: 6,
+  /** Tables have keys and links, some have no people, and columns have any script (ADR 0133). */
+  links: 6,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { U64_MAX } from '../core/amounts.ts';
 import { Catalogue } from '../catalogue/catalogue.ts';
-import { needsTables } from '../catalogue/tables/version.ts';
+import { needsLinks, needsTables } from '../catalogue/tables/version.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from '../economy/inflation.ts';
@@ -160,6 +160,10 @@ export const Genesis = z
   .refine(({ protocolVersion, catalogue }) => versionHas(protocolVersion, 'tables') || !needsTables(catalogue), {
     path: ['protocolVersion'],
     message: `must be at least ${INTRODUCED_IN.tables} where the catalogue has the types, names or joins of table files`,
+  })
+  .refine(({ protocolVersion, catalogue }) => versionHas(protocolVersion, 'links') || !needsLinks(catalogue), {
+    path: ['protocolVersion'],
+    message: `must be at least ${INTRODUCED_IN.links} where a table has subject, key or links, or a name beyond ASCII`,
   })
   .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
     path: ['actors'],

@@ -77,6 +77,8 @@ export {
   keepsInVault,
   MAX_CELLS,
   reportOf,
+  linkedSources,
+  tablesLinked,
   tablesRead,
   Plan,
   planDigest,

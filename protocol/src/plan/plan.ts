@@ -5,6 +5,7 @@
 import { isJoin, ResolvedJoin } from '../sql/join/plan.ts';
 import { givesRows, ResolvedRows } from '../sql/rows-plan.ts';
 import { ResolvedSql } from '../sql/sources.ts';
+import type { LinkPath } from '../sql/tables.ts';
 import * as z from 'zod';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
@@ -118,11 +119,23 @@ export type PlanMeasure = z.infer<typeof PlanMeasure>;
 export const reportOf = ({ sql }: Pick<Plan, 'sql'>): ResolvedSql | ResolvedJoin | undefined =>
   sql && !givesRows(sql) ? sql : undefined;
 
+type Reading = Pick<Plan, 'domain' | 'sql'>;
+const partOf = ({ domain, sql }: Reading) =>
+  sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql;
+
 /** Returns the tables whose records the plan reads, its domain first (ADR 0110). */
-export const tablesRead = ({ domain, sql }: Pick<Plan, 'domain' | 'sql'>): readonly [string, ...string[]] => {
-  const part = sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql;
-  return [domain, ...(part?.tables ?? [])];
-};
+export const tablesRead = (plan: Reading): readonly [string, ...string[]] => [
+  plan.domain,
+  ...(partOf(plan)?.tables ?? []),
+];
+
+export const linkedSources = (plan: Reading): readonly LinkPath[] =>
+  partOf(plan)?.sources.flatMap(({ linked }) => linked ?? []) ?? [];
+
+/** Returns the tables without people that the plan reads. They are offered, but never charged. */
+export const tablesLinked = (plan: Reading): readonly string[] => [
+  ...new Set(linkedSources(plan).flatMap(({ steps }) => steps.map(({ table }) => table))),
+];
 
 /**
  * Returns every domain that the plan reads, its own first. A Vault must offer each (C1), and each

@@ -212,7 +212,23 @@ export const DomainSpec = z.object({
     .describe(
       'At most so many Vaults serve the domain. Without privacy.vaultsPerPerson in the policy, each may hold every person (B1).',
     ),
-  rows: z.enum(['one-per-subject']).optional().describe('Present if Vaults are to hold one record of each subject.'),
+  rows: z
+    .enum(['one-per-subject', 'without-people'])
+    .optional()
+    .describe('Present if Vaults are to hold one record of each subject, or records of nobody.'),
+  subject: attributeName.optional().describe("Own name of the person's column."),
+  key: z.array(attributeName).max(8).optional().describe('Columns in which no two records of a Vault agree.'),
+  links: z
+    .array(
+      z.object({
+        columns: z.array(attributeName).max(8).describe('Columns that hold the key of the other table.'),
+        table: attributeName.describe('The other table.'),
+        owner: z.boolean().optional().describe('Whether a record finds its person through this link.'),
+      }),
+    )
+    .max(32)
+    .optional()
+    .describe('Foreign keys.'),
   joins: z
     .array(attributeName)
     .max(32)

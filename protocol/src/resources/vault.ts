@@ -24,6 +24,12 @@ export const VaultSpec = z.object({
         name: z.string().min(1).max(100).describe('Domain of the semantic catalogue.'),
         usages: z.array(z.enum(usages)).min(1).max(4).describe('Usage categories offered for it.'),
         classes: z.array(z.enum(taskClasses)).min(1).max(4).describe('Task classes offered for it.'),
+        disclosed: z
+          .boolean()
+          .exactOptional()
+          .describe(
+            'Declares that the table has no people, and that submitters may learn its rows. Such a table needs it.',
+          ),
         fields: z
           .array(z.string().min(1).max(100))
           .min(1)

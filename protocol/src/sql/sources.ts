@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { DerivationRule } from '../catalogue/catalogue.ts';
 import { scannedColumns, tableNamed, tablesIn, type KnownTables, type Scanning } from './plan-tables.ts';
 import { SqlPlan } from './plan.ts';
+import { LinkPath } from './tables.ts';
 
 /** A Vault's own attribute derives from a column whose name no catalogue can have. */
 const source = { from: z.string().max(100) };
@@ -22,6 +23,8 @@ export const ColumnSource = z.strictObject({
     aggregate.extend(source),
     ...others,
   ]),
+  /** The Vault joins the column in from a table without people (ADR 0133). */
+  linked: LinkPath.exactOptional(),
   /** The key of a hashed attribute in the epoch of admission. */
   hashKey: z
     .string()
@@ -40,12 +43,13 @@ export const sourcesOf = (
 ): ColumnSource[] =>
   tablesIn(plan).flatMap((table) =>
     scannedColumns(plan, table).map((name) => {
-      const { attribute } = tableNamed(known, table).columns.find((column) => column.name === name)!;
+      const { attribute, linked } = tableNamed(known, table).columns.find((column) => column.name === name)!;
       const { derivation } = attribute;
       return {
         name,
         ...(table !== plan.domain && { table }),
         derivation,
+        ...(linked && { linked }),
         ...(derivation.kind === 'hash' && { hashKey: hashKeyOf(attribute.name) }),
       };
     }),

@@ -2,10 +2,40 @@
  * The tables that an analyst sees (rules S1, S2, S4, S7). A domain is a table. Its columns are
  * `subject` and the query attributes that are served for it.
  */
-import { groupNames, isServed, lineageOf, type Catalogue, type QueryAttribute } from '../catalogue/catalogue.ts';
+import * as z from 'zod';
+import {
+  groupNames,
+  isServed,
+  KeyColumns,
+  lineageOf,
+  type Catalogue,
+  type QueryAttribute,
+} from '../catalogue/catalogue.ts';
 import { identifiersOf, type Identifier } from '../catalogue/identifiers.ts';
+import { domainNamed, isWithoutPeople, keyOf } from '../catalogue/links.ts';
 import type { ColumnType } from './plan-expressions.ts';
 import { isNumber, isTime } from './types.ts';
+
+export const MAX_LINK_STEPS = 8;
+/** The way from a person's row to a field of a table without people. */
+export const LinkPath = z.strictObject({
+  /** Each compares `fields` of the table before with the `key` of its own. */
+  steps: z
+    .array(z.strictObject({ table: z.string().max(100), fields: KeyColumns, key: KeyColumns }))
+    .min(1)
+    .max(MAX_LINK_STEPS),
+  /** Without it, the value is 1 if the last step finds a row, and else 0. */
+  field: z.string().max(100).exactOptional(),
+});
+export type LinkPath = z.infer<typeof LinkPath>;
+
+/** A foreign key. The person's column is `subject` on both sides. */
+export interface TableLink {
+  readonly columns: readonly string[];
+  readonly table: string;
+  readonly key: readonly string[];
+  readonly owner?: true;
+}
 
 export interface TableColumn {
   readonly name: string;
@@ -30,6 +60,7 @@ export interface TableColumn {
   readonly grid?: readonly number[];
   readonly unit?: string;
   readonly attribute: QueryAttribute;
+  readonly linked?: LinkPath;
 }
 
 export interface Table {
@@ -38,7 +69,14 @@ export interface Table {
   readonly overlapBound: number;
   /** Vaults are to hold one row of each subject. Neither privacy nor cost may rely on it. */
   readonly onePerSubject?: true;
-  /** Without `subject`, which every table has. */
+  /** No plan scans such a table. Its columns are reached by links (linked-columns.ts). */
+  readonly withoutPeople?: true;
+  /** The own name of the person's column. */
+  readonly subject?: string;
+  /** Vaults refuse two rows that agree in it. Neither privacy nor cost may rely on that. */
+  readonly key?: readonly string[];
+  readonly links?: readonly TableLink[];
+  /** Without `subject`, which every table of people has. */
   readonly columns: readonly TableColumn[];
   /** Only a join can name these, and only to match people. */
   readonly identifiers?: readonly Identifier[];
@@ -98,13 +136,17 @@ export const tableOf = (catalogue: Catalogue, name: string): Table | undefined =
     if (crosses && !(attribute.crossDomain?.approved && attribute.crossDomain.from === source.domain)) return [];
     return columnOf(attribute, crosses) ?? [];
   });
-  const { description, overlapBound } = domain;
+  const { description, overlapBound, subject, key, links } = domain;
   const identifiers = identifiersOf(catalogue, name);
   return {
     name,
     description,
     overlapBound,
-    ...(domain.rows && { onePerSubject: true }),
+    ...(domain.rows === 'one-per-subject' && { onePerSubject: true }),
+    ...(isWithoutPeople(domain) && { withoutPeople: true }),
+    ...(subject && { subject }),
+    ...(key && { key }),
+    ...(links && { links: links.map((link) => ({ ...link, key: keyOf(domainNamed(catalogue, link.table)) })) }),
     columns,
     ...(identifiers.length > 0 && { identifiers }),
   };

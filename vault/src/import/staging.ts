@@ -200,8 +200,9 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
          FROM (SELECT ${cells.join(', ')}, ${isKept} AS is_kept, ${table.number} AS number FROM ${table.source}))
        ${Array.from(digests.values(), ({ join }) => join).join(' ')})`,
   );
+  const subjects = inputs.some(({ field }) => field.name === 'subject') ? 'approx_count_distinct(subject)' : '1';
   const counts = await sql.rows(
-    `SELECT wrong, count(*) AS rows, min(number) AS first, approx_count_distinct(subject) AS subjects
+    `SELECT wrong, count(*) AS rows, min(number) AS first, ${subjects} AS subjects
        ${precise.map(({ name }) => `, count(${preciseColumn(name)}) AS ${preciseColumn(name)}`).join('')}
        ${remarks.map(({ count }, i) => `, ${count(`"remark/${i}"`)} AS remark${i}`).join('')} FROM checked GROUP BY wrong ORDER BY first`,
   );

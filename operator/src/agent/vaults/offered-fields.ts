@@ -12,11 +12,11 @@ const mappedFields = ({ sources = [] }: Manifest, domain: string): string[] | un
 };
 
 export const withoutFields = ({ domains }: Manifest): VaultOffer['domains'] =>
-  domains.map(({ fields: _fields, ...domain }) => domain);
+  domains.map(({ fields: _fields, disclosed: _disclosed, ...domain }) => domain);
 
 /** An offer with too many fields names none, which stands for all. */
 export const withFields = (manifest: Manifest): VaultOffer['domains'] => {
-  const domains = manifest.domains.map((domain) => {
+  const domains = manifest.domains.map(({ disclosed: _disclosed, ...domain }) => {
     const fields = domain.fields ?? mappedFields(manifest, domain.name);
     return { ...domain, ...(fields && { fields }) };
   });

@@ -45,8 +45,9 @@ const sanitized = (text: string): string =>
     .toLowerCase()
     .replace(/[^a-z0-9.-]+/g, '-')
     .replace(/^[.-]+|[.-]+$/g, '');
-/** Converts a catalogue name, which may have underscores, to a Kubernetes name. */
-export const catalogueName = (name: string): string => sanitized(name);
+/** Converts a catalogue name to a Kubernetes name. One in another script becomes its digest. */
+export const catalogueName = (name: string): string =>
+  /[^ -~]/.test(name) ? `0${digest('name', encodeCanonical(name)).slice(0, 32)}` : sanitized(name);
 /** Display names can collide, so the object's name includes the start of the address. */
 export const actorName = ({ name, address }: Pick<Actor, 'name' | 'address'>): string =>
   `${sanitized(name).slice(0, 50) || 'actor'}-${address.slice(2, 10)}`;

@@ -13,6 +13,7 @@ import {
   type QueryAttribute,
 } from '../catalogue.ts';
 import { sourceProblem, type CatalogueFault } from '../catalogue-problem.ts';
+import { domainNamed, isWithoutPeople, ownerLinkOf, storedFields } from '../links.ts';
 import {
   DEFAULT_OVERLAP_BOUND,
   defaultParent,
@@ -36,7 +37,8 @@ const addFamily = (edit: TableEdit, name: string | undefined, root: string): voi
   edit.domains.set(name, { name, ...(parent && { parent }), overlapBound: DEFAULT_OVERLAP_BOUND, description: '' });
 };
 
-const setDomain = (edit: TableEdit, { name, rows, joins, description = '', ...given }: TableDefinition): void => {
+const setDomain = (edit: TableEdit, definition: TableDefinition): void => {
+  const { name, rows, subject, key, links, joins, description = '', ...given } = definition;
   const old = edit.domains.get(name);
   const root = rootOf([...edit.domains.values()]);
   const parent = old ? old.parent : (given.parent ?? defaultParent(name, root));
@@ -58,6 +60,9 @@ const setDomain = (edit: TableEdit, { name, rows, joins, description = '', ...gi
     ...(parent && { parent }),
     overlapBound,
     ...(rows && { rows }),
+    ...(subject && { subject }),
+    ...(key && { key }),
+    ...(links && { links }),
     ...(joins && { joins }),
     description,
   });
@@ -115,6 +120,32 @@ const setColumn = (edit: TableEdit, column: ColumnDefinition, old: QueryAttribut
   edit.query.set(fullName(attribute), attribute);
 };
 
+/** No vote gives stored rows to other people, discloses them, or lets a link meet two of them. */
+const checkStoredRows = (edit: TableEdit, base: Catalogue, now: TableDefinition): void => {
+  const { table } = edit;
+  const old = domainNamed(base, table);
+  if (!old) return;
+  // A field of another type is new, and no stored row has a value in it.
+  const keepsFields = (before: readonly string[] = [], after: readonly string[] = []): boolean =>
+    before.length === after.length &&
+    storedFields(edit.catalogue, table, after).every((field, i) => {
+      const stored = storedFields(base, table, before)[i] ?? '';
+      return field === stored || field === edit.canonical.get(stored)?.successor;
+    });
+  const [oldOwner, owner] = [ownerLinkOf(old), ownerLinkOf(now)];
+  const advice = 'keep that, or give the table another name';
+  if (isWithoutPeople(old) !== isWithoutPeople(now))
+    edit.refuse('rows', `its stored rows belong to ${isWithoutPeople(old) ? 'nobody' : 'people'}; ${advice}`);
+  else if (oldOwner?.table !== owner?.table || !keepsFields(oldOwner?.columns, owner?.columns))
+    edit.refuse(
+      'subject',
+      `its stored rows have their person from ${oldOwner?.columns.join(', ') ?? 'a column'}; ${advice}`,
+    );
+  const isReliedOn = isWithoutPeople(old) || base.domains.some((other) => ownerLinkOf(other)?.table === table);
+  if (isReliedOn && !keepsFields(old.key, now.key))
+    edit.refuse('key', `links rely on its key ${old.key?.join(', ')}; ${advice}`);
+};
+
 const checkSize = (edit: TableEdit): void => {
   if (edit.domains.size > MAX_DOMAINS)
     edit.refuse('table', `a catalogue has at most ${MAX_DOMAINS} tables and families`);
@@ -143,6 +174,7 @@ export const withTable = (
   setIdentifiers(edit, definition);
   for (const old of before.values()) if (isServed(old)) edit.query.set(fullName(old), { ...old, state: 'retired' });
   for (const column of columns) setColumn(edit, column, before.get(column.name));
+  checkStoredRows(edit, base, definition);
   checkSize(edit);
   return { catalogue: edit.catalogue, faults: edit.faults };
 };

@@ -5,7 +5,8 @@
 import * as z from 'zod';
 import { CanonicalAttribute, Domain, IdentifierForm, QueryAttribute, type DerivationRule } from '../catalogue.ts';
 
-const { name, joins, description } = Domain.shape;
+const { joins, description } = Domain.shape;
+const { name } = QueryAttribute.shape;
 
 /** A bound can rise and never fall, so the default is low. */
 export const DEFAULT_OVERLAP_BOUND = 3;
@@ -44,7 +45,7 @@ export const FieldDefinition = CanonicalAttribute.pick({
 });
 export type FieldDefinition = z.infer<typeof FieldDefinition>;
 
-export const TableDefinition = Domain.pick({ name: true, parent: true, rows: true, joins: true }).extend({
+export const TableDefinition = Domain.extend({
   /** Without it, a table keeps the bound that it has. */
   overlapBound: Domain.shape.overlapBound.exactOptional(),
   description: description.exactOptional(),

@@ -14,7 +14,13 @@ const statementsOn = (catalogue: Catalogue, table: string): readonly string[] =>
   if (!domain) return [];
   const served = catalogue.canonicalAttributes.filter(isServed);
   return [
-    ...(domain.rows ? ['has one row for each subject'] : []),
+    ...(domain.rows === 'one-per-subject' ? ['has one row for each subject'] : []),
+    ...(domain.rows === 'without-people' ? ['has no people, so a Vault that offers it discloses its columns'] : []),
+    ...(domain.subject ? [`names its person in ${domain.subject}`] : []),
+    ...(domain.key ? [`has the key ${domain.key.join(', ')}`] : []),
+    ...(domain.links ?? []).map(
+      (link) => `${link.owner ? 'finds its person in' : 'links to'} ${link.table} by ${link.columns.join(', ')}`,
+    ),
     ...(domain.joins ?? []).map((other) => `joins ${other}`),
     ...identifiersOf(catalogue, table).map(({ column, kind }) => `has the identifier ${column} (${kind})`),
     ...served.flatMap(({ name, joins = [] }) =>

@@ -1,6 +1,7 @@
 /** A catalogue while one table of it is being set, with the faults found so far. */
 import {
   fullName,
+  LETTERS,
   lineageOf,
   type CanonicalAttribute,
   type Catalogue,
@@ -9,8 +10,9 @@ import {
 } from '../catalogue.ts';
 import type { CatalogueFault } from '../catalogue-problem.ts';
 
+const WORD = `[${LETTERS}][${LETTERS}0-9]*`;
 /** Names of this form stay distinct when they become names of Kubernetes objects. */
-const PLAIN_NAME = /^[a-z][a-z0-9]*(_[a-z0-9]+|\.[a-z][a-z0-9]*)*$/;
+const PLAIN_NAME = new RegExp(`^${WORD}(_[${LETTERS}0-9]+|\\.${WORD})*$`, 'u');
 const MAX_NAME_LENGTH = 100;
 
 const byFullName = <T extends { readonly name: string }>(objects: readonly T[]): Map<string, T> =>

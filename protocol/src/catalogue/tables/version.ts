@@ -1,4 +1,4 @@
-/** Finds what release 4 can't read, and so no genesis or block of version 4 may hold (rule X4). */
+/** Finds what a release can't read, and so no genesis or block of its version may hold (rule X4). */
 import {
   isTableRule,
   type CanonicalAttribute,
@@ -20,4 +20,20 @@ export const changeNeedsTables = (change: CatalogueChange): boolean => {
   if (change.kind === 'addDomain') return isNewDomain(change.domain);
   if (change.kind === 'addQuery') return isNewQuery(change.attribute);
   return 'attribute' in change ? isNewCanonical(change.attribute) : change.kind === 'setTable';
+};
+
+const isLinked = ({ rows, subject, key, links }: Pick<Domain, 'rows' | 'subject' | 'key' | 'links'>): boolean =>
+  rows === 'without-people' || (subject ?? key ?? links) !== undefined;
+type Named = Partial<Pick<CanonicalAttribute, 'name' | 'field' | 'successor'> & Pick<QueryAttribute, 'derivation'>>;
+const hasOtherScript = ({ name, field, successor, derivation }: Named): boolean =>
+  /[^ -~]/.test([name, field, successor, derivation?.from].join());
+
+export const needsLinks = ({ domains, canonicalAttributes, queryAttributes }: Catalogue): boolean =>
+  domains.some(isLinked) || [...canonicalAttributes, ...queryAttributes].some(hasOtherScript);
+
+export const changeNeedsLinks = (change: CatalogueChange): boolean => {
+  if (change.kind === 'addDomain') return isLinked(change.domain);
+  if (change.kind !== 'setTable') return 'attribute' in change && hasOtherScript(change.attribute);
+  const { columns, fields = [], identifiers = [] } = change.table;
+  return isLinked(change.table) || [...columns, ...fields, ...identifiers].some(hasOtherScript);
 };

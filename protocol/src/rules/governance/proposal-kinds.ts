@@ -58,8 +58,8 @@ const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[
 };
 
 /** Two proposals of one epoch could connect tables that neither of them shows together. */
-const connecting = ({ joins }: { readonly joins?: readonly string[] }): string[] =>
-  joins ? ['which tables go together'] : [];
+const connecting = ({ joins, links }: { readonly joins?: unknown; readonly links?: unknown }): string[] =>
+  (joins ?? links) ? ['which tables go together'] : [];
 
 const membership = ({ enterprise }: { readonly enterprise: string }): string[] => [`the membership of ${enterprise}`];
 

@@ -26,6 +26,7 @@ import { domainsRead, type Plan, type PlanMeasure } from '../../plan/plan.ts';
 import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { Predicate, Query, TaskTerms } from '../../resources/task.ts';
+import { domainNamed, isWithoutPeople } from '../../catalogue/links.ts';
 import { semanticHashKey } from '../../catalogue/semantic-hash.ts';
 import { directPredicateOf, groupOf, predicateOf, type HashKeyOf } from './derivation.ts';
 import { measureOf, measuresRejection } from './measures.ts';
@@ -200,8 +201,13 @@ export const resolveWhere = (
   query: Pick<Query, 'domain' | 'where' | 'anyOf'>,
 ): Resolved<{ where: Plan['where']; used: readonly Derived[] }> => {
   const { catalogue } = semantics;
-  if (!catalogue.domains.some(({ name }) => name === query.domain))
-    return refused(unknownDomain(catalogue, query.domain));
+  const domain = domainNamed(catalogue, query.domain);
+  if (!domain) return refused(unknownDomain(catalogue, query.domain));
+  if (isWithoutPeople(domain))
+    return refused({
+      code: 'SpecInvalid',
+      problem: `${domain.name} has no people; join it to a table that links to it`,
+    });
   const conditions = conditionsOf(query);
   const used = all(
     conditions.map((condition) => all(condition.map(({ attribute }) => derive(semantics, query.domain, attribute)))),

@@ -1,6 +1,7 @@
 /** Checks a plan of SQL against the catalogue, and adds its columns' sources (rules S2, S6). */
 import { identifiersOf } from '../../catalogue/identifiers.ts';
 import { unapprovedTables } from '../../catalogue/joined-tables.ts';
+import { domainNamed } from '../../catalogue/links.ts';
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -13,12 +14,13 @@ import { resolveJoin } from '../../sql/join/check.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
 import { isJoin, type JoinPlan, type ResolvedJoin } from '../../sql/join/plan.ts';
 import { MAX_SQL_OUTPUT_VALUES, outputSize } from '../../sql/layout.ts';
+import { isLinkedName, linkedColumn } from '../../sql/linked-columns.ts';
 import { scannedColumns, tablesIn, type Scanning } from '../../sql/plan-tables.ts';
 import type { SqlPlan } from '../../sql/plan.ts';
 import { PlanError } from '../../sql/problem.ts';
 import { givesRows } from '../../sql/rows-plan.ts';
 import { withSources, type ResolvedSql } from '../../sql/sources.ts';
-import { columnOf, type Table } from '../../sql/tables.ts';
+import { columnOf, tablesOf, type Table } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
 import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
 import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './query-plan.ts';
@@ -26,6 +28,8 @@ import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantic
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
 const MAX_RESULT_BYTES = 850 * 1024;
 const BYTES_PER_NUMBER = 72;
+/** A Vault joins each of them to all rows of the table before any slice runs. */
+const MAX_LINKED_COLUMNS = 64;
 
 const checkProofSize = (terms: object, plan: object, numbers: number): void => {
   const bytes = 2 * encodeCanonical([terms, plan]).length + BYTES_PER_NUMBER * numbers;
@@ -71,13 +75,26 @@ const resolveScans = (
   for (const { part, domain } of parts.flatMap((part) => tablesIn(part).map((domain) => ({ part, domain })))) {
     const known = resolveWhere(semantics, { domain, where: [] });
     if (!known.ok) return known;
-    const derived = all(scannedColumns(part, domain).map((name) => derive(semantics, domain, name)));
+    const names = scannedColumns(part, domain);
+    if (names.filter(isLinkedName).length > MAX_LINKED_COLUMNS && domainNamed(semantics.catalogue, domain)?.links)
+      throw new PlanError(
+        'TooLarge',
+        `it joins more than ${MAX_LINKED_COLUMNS} columns to ${domain}; split the report`,
+      );
+    const linkable = names.some(isLinkedName) ? tablesOf(semantics.catalogue) : [];
+    const linked = names.flatMap((name) => linkedColumn(linkable, domain, name) ?? []);
+    const own = names.filter((name) => !linked.some((column) => column.name === name));
+    const derived = all(own.map((name) => derive(semantics, domain, name)));
     if (!derived.ok) return derived;
-    used.push(...derived.value);
+    const passed = all(
+      linked.flatMap(({ reads }) => reads.map(({ table, column }) => derive(semantics, table, column))),
+    );
+    if (!passed.ok) return passed;
+    used.push(...derived.value, ...passed.value);
     const columns = derived.value.flatMap(
       ({ attribute, crosses }) => (attribute && columnOf(attribute, crosses)) ?? [],
     );
-    tables.push({ name: domain, columns });
+    tables.push({ name: domain, columns: [...columns, ...linked] });
   }
   const apart = parts.map((part) => unapprovedTables(semantics.catalogue, tablesIn(part))).find(Boolean);
   if (apart) throw new PlanError('Malformed', `governance has not let ${apart.join(' and ')} go together`);

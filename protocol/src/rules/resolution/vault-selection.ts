@@ -5,7 +5,7 @@
  * the reason for the rejection.
  */
 import type { MissingReason, MissingVault } from '../../task/coverage.ts';
-import { domainsRead, tablesRead, type Plan } from '../../plan/plan.ts';
+import { domainsRead, tablesLinked, tablesRead, type Plan } from '../../plan/plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { largestVaults, matchingVaults, vaultChoiceText } from '../../resources/vault-choice.ts';
@@ -49,9 +49,10 @@ const vaultsOf = (state: ReadableState, tables: readonly string[]): readonly Vau
 };
 const offersOn = (domain: string, { domains }: VaultRecord, { task, plan }: SelectionCriteria): boolean =>
   domains.some((d) => d.name === domain && d.usages.includes(plan.usage) && d.classes.includes(task.spec.class));
+const needed = (plan: Plan): readonly string[] => [...domainsRead(plan), ...tablesLinked(plan)];
 /** The offer must cover every domain that the task reads (rule C1). */
 const offers = (vault: VaultRecord, wanted: SelectionCriteria): boolean =>
-  domainsRead(wanted.plan).every((domain) => offersOn(domain, vault, wanted));
+  needed(wanted.plan).every((domain) => offersOn(domain, vault, wanted));
 
 /** An overlap bound that was raised after the task's admission applies too (rule B1). */
 const partFor = (state: ReadableState, plan: Plan, policy: Policy): bigint => {
@@ -70,7 +71,7 @@ const room = (
  */
 const notOffered = (vaults: readonly VaultRecord[], wanted: SelectionCriteria): Rejection => {
   const { plan, quorum } = wanted;
-  const domain = domainsRead(plan).find((name) => !vaults.some((vault) => offersOn(name, vault, wanted)));
+  const domain = needed(plan).find((name) => !vaults.some((vault) => offersOn(name, vault, wanted)));
   if (domain === undefined || wanted.task.spec.class !== 'query')
     return { code: 'QuorumUnreachable', quorum, possible: 0, why: tooFewVaultsMessage(wanted) };
   const inDomain = vaults.flatMap(({ domains }) => domains.filter(({ name }) => name === domain));
@@ -81,7 +82,7 @@ const notOffered = (vaults: readonly VaultRecord[], wanted: SelectionCriteria): 
 export const singleVaultMessage = (vault: string): string =>
   `the query uses attributes of Vault ${vault} alone; set spec.coordination.quorum to 1`;
 const tooFewVaultsMessage = ({ plan, task: { spec } }: SelectionCriteria): string =>
-  `no more Vaults offer ${spec.class === 'query' ? '' : `class ${spec.class} for `}${plan.usage} on ${domainsRead(plan).join(' and ')}`;
+  `no more Vaults offer ${spec.class === 'query' ? '' : `class ${spec.class} for `}${plan.usage} on ${needed(plan).join(' and ')}`;
 const budgetExhausted = (
   exhausted: readonly { vault: VaultRecord; room: BudgetHeadroom }[],
   { plan }: SelectionCriteria,

@@ -1,0 +1,60 @@
+/** The queries that follow links, for a Vault and for a trial. `rows` is a table or a subquery. */
+import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
+import { linkedField, type LinkPath } from '@scs/protocol/sql';
+import { ImportError } from '@scs/ingest';
+import { quoteIdentifier, type Sql } from '../database/database.ts';
+
+export const fieldsSql = (fields: readonly string[], alias?: string): string[] =>
+  fields.map((field) => `${alias ? `${alias}.` : ''}${quoteIdentifier(field)}`);
+
+/** Holds if the row `from` links to the row `to`. A missing value links to nothing. */
+export const linksToSql = ({ fields, key }: Pick<StoredLink, 'fields' | 'key'>, from: string, to: string): string =>
+  fieldsSql(fields, from)
+    .map((field, i) => `${field} = ${fieldsSql(key, to)[i]}`)
+    .join(' AND ');
+
+/** Adds `subject` to the rows. It is NULL unless the row's key leads to exactly one person. */
+export const withOwnersSql = (link: StoredLink, rows: string, parentRows: string): string =>
+  `SELECT r.*, p.subject FROM ${rows} r LEFT JOIN (
+     SELECT ${fieldsSql(link.key).join(', ')}, min(o.subject) AS subject FROM ${parentRows} o
+     GROUP BY ALL HAVING min(o.subject) = max(o.subject)) p ON ${linksToSql(link, 'r', 'p')}`;
+
+/** Adds the column of each path to the rows. Paths that begin alike share their joins. */
+export const withLinkedSql = (rows: string, paths: readonly LinkPath[], rowsOf: (table: string) => string): string => {
+  const joins = new Map<string, { alias: string; join: string }>();
+  const columns = paths.map((path) => {
+    let at = 'r';
+    for (const step of path.steps) {
+      const way = [at, step.table, ...step.fields].join();
+      const alias = joins.get(way)?.alias ?? `l${joins.size}`;
+      joins.set(way, { alias, join: `LEFT JOIN ${rowsOf(step.table)} ${alias} ON ${linksToSql(step, at, alias)}` });
+      at = alias;
+    }
+    const [value] = fieldsSql(path.field ? [path.field] : (path.steps.at(-1)?.key ?? []), at);
+    return `${path.field ? value : `(${value} IS NOT NULL)::BIGINT`} AS ${quoteIdentifier(linkedField(path))}`;
+  });
+  return `SELECT ${['r.*', ...new Set(columns)].join(', ')} FROM ${rows} r ${Array.from(joins.values(), ({ join }) => join).join(' ')}`;
+};
+
+/** Throws ImportError KeyNotUnique. Its message reaches logs, so it quotes no value. */
+export const assertUniqueKey = async (
+  sql: Sql,
+  { name, key, withoutPeople }: StoredTable,
+  rows: string,
+  advice = 'correct the rows, or add to the key what tells them apart',
+): Promise<void> => {
+  if (!key) return;
+  const fields = fieldsSql(key.fields);
+  const [found] = await sql.rows(
+    `SELECT count(*) AS repeated, count(*) FILTER (is_shared) AS shared FROM (
+       SELECT ${withoutPeople ? 'false' : 'min(subject) <> max(subject)'} AS is_shared FROM ${rows}
+       WHERE ${fields.map((field) => `${field} IS NOT NULL`).join(' AND ')} GROUP BY ${fields.join(', ')} HAVING count(*) > 1)`,
+  );
+  const [repeated, shared] = [Number(found?.['repeated']), Number(found?.['shared'])];
+  if (repeated === 0) return;
+  const fault =
+    shared > 0
+      ? `${shared} of its values would lead to two people`
+      : `${repeated} of its values would have several rows`;
+  throw new ImportError('KeyNotUnique', `${key.columns.join(', ')} is the key of ${name}, and ${fault}; ${advice}`);
+};
