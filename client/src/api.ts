@@ -262,6 +262,19 @@ export interface Table {
   readonly overlapBound: number;
   /** Vaults are to hold one row of each subject. */
   readonly onePerSubject?: true;
+  /** A statement joins it along a link. Its rows count as disclosed. */
+  readonly withoutPeople?: true;
+  /** The other name of the column `subject`. */
+  readonly subject?: string;
+  /** The columns in which no two rows of a Vault agree. */
+  readonly key?: readonly string[];
+  /** Its foreign keys. A row finds its person through the one with `owner`. */
+  readonly links?: readonly {
+    readonly columns: readonly string[];
+    readonly table: string;
+    readonly key: readonly string[];
+    readonly owner?: true;
+  }[];
   /** The tables that one statement may read together with it, within a Vault. */
   readonly joins?: readonly string[];
   /** The catalogue's columns that no Vault says it has. `columns` and `identifiers` lack them. */

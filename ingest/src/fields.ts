@@ -29,6 +29,10 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   readonly kind: Exclude<ImportAttribute['type'], 'decimal'> | 'name' | 'part' | 'address' | 'time' | 'filter';
   /** The values of a filter in lower case, and whether they keep a row or leave it out. */
   readonly filter?: { readonly values: readonly string[]; readonly keeps: boolean };
+  /** It is part of the table's key, so no row may lack its value. */
+  readonly isRequired?: boolean;
+  /** Its place in the link through which a row finds its person. */
+  readonly placeInLink?: number;
   /** The reason why a file may lack the column. */
   readonly optional?: 'unmapped' | 'local' | 'replaced' | 'default' | undefined;
   /** The strings that mark a missing value. */

@@ -32,13 +32,15 @@ export const tableFieldsOf = (
   const plain = fieldsOf(table, attributes, { ...mapping, key: mapping.key ?? domain.key?.[0] });
   const fieldsCalled = (columns: readonly string[] = []): readonly ImportField[] =>
     storedFields(catalogue, table, columns).flatMap((name) => plain.find(({ of }) => of?.name === name) ?? []);
-  const needed = new Set([...fieldsCalled(domain.key), ...fieldsCalled(owner?.columns)]);
+  const [key, link] = [fieldsCalled(domain.key), fieldsCalled(owner?.columns)];
   return plain.flatMap((field): readonly ImportField[] => {
     if ((field.name === 'subject' || field.identifier) && !hasSubject) return [];
     if (field.name === 'subject' && !isNamed) return [{ ...field, from: domain.subject ?? field.from }];
-    if (field.name !== 'key' || mapping.key !== undefined)
-      return [needed.has(field) ? { ...field, optional: undefined } : field];
-    return fieldsCalled(domain.key).map(({ from, markers, kind }, i) => ({
+    const needed = { ...field, optional: undefined, isRequired: key.includes(field) };
+    if (link.includes(field)) return [{ ...needed, placeInLink: link.indexOf(field) }];
+    if (key.includes(field)) return [needed];
+    if (field.name !== 'key' || mapping.key !== undefined) return [field];
+    return key.map(({ from, markers, kind }, i) => ({
       name: i === 0 ? 'key' : `key/${i - 1}`,
       from,
       markers,

@@ -81,6 +81,7 @@ const openStore = async (
     httpfs: env.SCS_HTTPFS,
     catalogue: genesis.catalogue,
     domains: manifest.domains.map(({ name }) => name),
+    disclosed: manifest.domains.flatMap(({ name, disclosed }) => (disclosed ? name : [])),
     attributes: manifest.attributes,
     subjects: manifest.subjects,
     ...(journalCopy && { journalCopy }),

@@ -45,6 +45,8 @@ test.each([
   ['order_id: key', 'order_id: integer', 'order_id holds texts, and order_id of shop.orders holds integers'],
   ['order_id: shop.orders', 'order_id: shop.customer', 'write subject: order_id'],
   ['order_id: shop.orders', 'order_id: shop.line', 'its link leads back to it'],
+  ['order_id: key', 'order_id: text', 'give the type key to both'],
+  ['key: [order_id, line_number]', 'rows: one-per-subject', 'several keys may lead to one person'],
   ['through: order_id', 'through: product_id', 'product_id leads to nobody'],
   ['subject: { through: order_id }', 'rows: without-people', 'order_id leads to people'],
   ['key: supplier_id', 'key: supplier_id\nsubject: owner', 'say one of these'],

@@ -49,6 +49,9 @@ const pairProblems = function* (catalogue: Catalogue, domain: Domain, { columns 
         ? `${name} names the person; write subject: ${name}, and leave it out of columns`
         : `${name} holds ${own}, and ${key} of ${target.name} holds ${other}; give both one type`;
     const column = servedColumn(catalogue, domain.name, name);
+    const kinds = [column, servedColumn(catalogue, target.name, key)].map((one) => one?.derivation.kind === 'key');
+    if (own === other && kinds[0] !== kinds[1] && !isWithoutPeople(target))
+      yield `give the type key to both ${name} and ${key} of ${target.name}`;
     if (column && hidesValues(column))
       yield `a link shows the exact values of ${name}; write it without groups, bands, finest or groupable`;
     if (column?.derivation.kind === 'key' && isWithoutPeople(target)) yield `people share ${name}, and ${SHARED_KEY}`;
@@ -81,6 +84,8 @@ const subjectProblems = function* (catalogue: Catalogue, domain: Domain): Proble
   const ways = [subject, isWithoutPeople(domain), ...links.map(({ owner }) => owner)].filter(Boolean);
   if (ways.length > 1) yield 'its rows name their person, find it through one link, or have none; say one of these';
   if (subject && servedColumn(catalogue, name, subject)) yield `${subject} names the person; leave it out of columns`;
+  if (ownerLinkOf(domain) && domain.rows === 'one-per-subject')
+    yield 'several keys may lead to one person; leave rows out, and give it a key';
   const isIdentifier = (one: CanonicalAttribute) => one.identifier && homesOf(one).includes(name);
   if (!namesItsPerson(domain) && catalogue.canonicalAttributes.some(isIdentifier))
     yield 'an identifier belongs in a table that names its person';

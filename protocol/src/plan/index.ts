@@ -80,6 +80,7 @@ export {
   linkedSources,
   tablesLinked,
   tablesRead,
+  tablesUsed,
   Plan,
   planDigest,
   PlanMeasure,

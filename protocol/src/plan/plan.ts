@@ -11,7 +11,7 @@ import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { PlanWhere } from './predicate.ts';
 import { PlanCompute } from './compute-plan.ts';
-import { PlanJoin } from './join.ts';
+import { PlanJoin, planOfVault } from './join.ts';
 import { usages } from '../governance/policy.ts';
 
 export { PlanPredicate } from './predicate.ts';
@@ -136,6 +136,12 @@ export const linkedSources = (plan: Reading): readonly LinkPath[] =>
 export const tablesLinked = (plan: Reading): readonly string[] => [
   ...new Set(linkedSources(plan).flatMap(({ steps }) => steps.map(({ table }) => table))),
 ];
+
+/** Returns the tables that the plan reads in a Vault, with people and without. */
+export const tablesUsed = (plan: Plan, vault: string): string[] => {
+  const own = planOfVault(plan, vault);
+  return [...tablesRead(own), ...tablesLinked(own)];
+};
 
 /**
  * Returns every domain that the plan reads, its own first. A Vault must offer each (C1), and each

@@ -60,9 +60,10 @@ const mappingOf = async <T>(request: http.IncomingMessage, schema: z.ZodType<T>)
 /** A command's `--changed` and `--replace` take the place of the mapping's fields. */
 const recordOptionsOf = (
   mapping: Mapping | undefined,
+  hasKey: boolean,
   { name, changed, replace, asSource, subject, timeZone }: z.infer<typeof FileQuery>,
 ): RecordOptions => {
-  if (changed !== undefined && mapping?.key === undefined)
+  if (changed !== undefined && mapping?.key === undefined && !hasKey)
     throw new ImportError(
       'MappingInvalid',
       '--changed needs a --mapping with a key, which says what record a row means',
@@ -74,7 +75,7 @@ const recordOptionsOf = (
     name,
     asSource,
     preset: { ...(subject && { subject }), ...(timeZone && { timeZone }) },
-    mapping: mapping && changed ? { ...mapping, changed } : mapping,
+    mapping: changed ? { ...(mapping ?? Mapping.parse({})), changed } : mapping,
     whole: replace === 'all',
     replaces: replace === undefined ? undefined : { ...parsePeriod(replace), attribute },
   };
@@ -147,9 +148,10 @@ export const importFile = async (
     if (kind === 'check-consents') return await checkConsents(store, file, say, options).then(() => ({ ok: true }));
     load = (tell) => importConsents(store, file, Date.now(), tell, options);
   } else {
-    const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), query);
-    const ground = groundOf(query);
     const domain = query.domain ?? tableOfFile(name ?? '', store.domains);
+    const hasKey = store.catalogue.domains.some((table) => table.name === domain && table.key);
+    const options = recordOptionsOf(await mappingOf(request, Mapping.strict()), hasKey, query);
+    const ground = groundOf(query);
     if (domain === undefined) {
       const message = `say what is in the file: --consents, or --domain with one of ${store.domains.join(', ')}`;
       return { ok: false, code: 'DomainMissing', message };

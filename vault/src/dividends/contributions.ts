@@ -35,7 +35,7 @@ const sharesSql = (readSets: readonly string[]): string =>
  */
 const inTablesSql = (tables: readonly string[], readSets: readonly string[]): string =>
   `SELECT r.producer, count(*) AS brought, sum(c.total) AS charged, sum(c.total) FILTER (l.subject IS NOT NULL) AS again
-     FROM (${tables.map((table) => `SELECT DISTINCT subject, producer FROM ${recordsTable(table)}`).join(' UNION ')}) r
+     FROM (${tables.map((table) => `SELECT DISTINCT subject, producer FROM ${recordsTable(table)} WHERE subject >= 0`).join(' UNION ')}) r
      LEFT JOIN (${totalsBySubjectSql(sharesSql(readSets))}) c ON c.id = r.subject
      LEFT JOIN (${duplicateSubjectsSql(tables)}) l ON l.subject = r.subject
      GROUP BY r.producer`;

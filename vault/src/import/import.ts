@@ -1,13 +1,14 @@
 /** The ways into a Vault for a file of records or consents (rules C4, K4). */
 import { hash } from 'node:crypto';
+import { domainNamed, isWithoutPeople, ownerLinkOf } from '@scs/protocol/catalogue';
 import { Mapping, type ConsentMapping, type Replaces, type Source } from '@scs/protocol/resources';
 import {
   consentFieldsOf,
-  fieldsOf,
   hasOneRowPerSubject,
   importAttributesOf,
   ImportError,
   replacesProblem,
+  tableFieldsOf,
   type ImportAttribute,
   type MappingPreset,
 } from '@scs/ingest';
@@ -18,10 +19,11 @@ import { stageConsents } from './delivery/consent-table.ts';
 import { loadConsents } from './delivery/consents.ts';
 import { sourceNameOf, type Delivery, type ImportResult, type Origin, type Progress } from './delivery/delivery.ts';
 import { loadGrants, type Ground } from './delivery/grants.ts';
-import { importOnce, type ImportRequest } from './delivery/import-once.ts';
+import { importOnce, NOTHING, type ImportRequest } from './delivery/import-once.ts';
 import { loadRecords } from './delivery/records.ts';
 import { localOffsets } from './local-time.ts';
 import { stage, type StagingRules } from './staging.ts';
+import { namesPeople } from './delivery/staged-people.ts';
 import type { ImportFile } from './table.ts';
 
 export type { Delivery, ImportResult, Progress };
@@ -55,8 +57,20 @@ export const rulesOf = (
       'DomainNotOffered',
       `the catalogue in force has no table ${domain}; a table that was voted in comes with the next epoch`,
     );
+  const table = domainNamed(store.catalogue, domain);
+  if (isWithoutPeople(table) && !store.disclosed.includes(domain))
+    throw new ImportError(
+      'DomainNotOffered',
+      `${domain} is a table without people, so no noise protects its rows; if they tell nothing of a person, write disclosed: true beside it in the Vault's spec.domains`,
+    );
+  const parent = table && ownerLinkOf(table)?.table;
+  if (parent !== undefined && !store.domains.includes(parent))
+    throw new ImportError(
+      'DomainNotOffered',
+      `the rows of ${domain} find their person in ${parent}; add it to the Vault's spec.domains`,
+    );
   const producer = mapping?.producer ?? store.enterprise;
-  const fields = fieldsOf(domain, attributesIn(store, domain), withPreset(mapping, preset));
+  const fields = tableFieldsOf(store.catalogue, domain, attributesIn(store, domain), withPreset(mapping, preset));
   return {
     expected: fields.map((field) =>
       field.optional === 'default' && producer === undefined ? { ...field, optional: undefined } : field,
@@ -132,6 +146,7 @@ export const importRecords = (
           guard,
           goneFrom: countsGone ? origin?.name : undefined,
         },
+        store.catalogue,
       ),
   };
   return importOnce(store, request, progress);
@@ -150,6 +165,11 @@ export const grantForFile = (
 ): Promise<ImportResult> => {
   const rules: StagingRules = { ...rulesOf(store, domain, mapping, preset), unmatched: 'skip' };
   const expected = rules.expected.filter((field) => field.name === 'subject' || field.filter);
+  if (!namesPeople(expected))
+    return Promise.resolve({
+      ...NOTHING,
+      notes: [`no consent is recorded, because the rows of ${domain} name nobody`],
+    });
   const request: ImportRequest = {
     kind: 'consents',
     domain: '',

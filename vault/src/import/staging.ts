@@ -18,6 +18,7 @@ import {
   isFloat,
   lacksDecimalMark,
   matchColumns,
+  NOT_MISSING,
   precisionFinding,
   SAMPLE_ROWS,
   typeFor,
@@ -154,7 +155,9 @@ const check = async (sql: Sql, table: FileTable, { inputs, isKept, currencies, d
   const plain = new Map<string, string>();
   const reads = inputs.map(({ field, type }) => {
     const special = digests.get(field.name) ?? field.read?.(type);
-    const { value, checks } = special ?? readField(field, type);
+    const { value, checks: ofType } = special ?? readField(field, type);
+    const missing = { wrong: `${cellOf(field.name)} IS NULL`, reason: 'Missing', says: NOT_MISSING } as const;
+    const checks: typeof ofType = field.isRequired ? [missing, ...ofType] : ofType;
     const ofPlain = special ? undefined : plainValueSql(field, type);
     if (ofPlain === undefined) return { field, value, checks };
     plain.set(field.name, `${ofPlain} AS ${plainColumn(field.name)}`);

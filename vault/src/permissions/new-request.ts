@@ -2,7 +2,7 @@
 import { formatEpsilon, formatSym } from '@scs/protocol/core';
 import { splitFee } from '@scs/protocol/economy';
 import type { Policy } from '@scs/protocol/governance';
-import { planOfVault, tablesRead, type Plan } from '@scs/protocol/plan';
+import { tablesUsed, type Plan } from '@scs/protocol/plan';
 import { ruleFor } from '@scs/protocol/resources';
 import { priceOf, questionOf } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
@@ -32,7 +32,7 @@ export const newRequest = (record: TaskRecord, plan: Plan, policy: Policy, conte
     task: `${namespace}/${name}`,
     class: spec.class,
     sql: spec.sql,
-    tables: [...tablesRead(planOfVault(plan, vault))],
+    tables: tablesUsed(plan, vault),
     reads: (readsOf(record, context) ?? []).map(({ table, column }) => ({ table, column })),
     share: String((limit * BigInt(basisPoints)) / 10_000n),
     cost: {

@@ -5,6 +5,7 @@
  */
 import { quoteIdentifier, quoteLiteral, type Parameter, type Sql } from './database/database.ts';
 import { recordsTable, VERSION_COLUMN } from './database/schema.ts';
+import { hasRows } from './database/tables.ts';
 
 type Values = Readonly<Record<string, Parameter>>;
 
@@ -68,8 +69,17 @@ const remove = async (
 export const deleteRecords = (sql: Sql, domain: string, condition: string, values: Values = {}): Promise<bigint> =>
   remove(sql, domain, condition, values, 'partial');
 
-/** Deletes a subject's records from every domain, offered or not (C4). */
-export const eraseRecords = async (sql: Sql, id: bigint): Promise<void> => {
-  for (const domain of (await allRecordVersions(sql)).keys())
-    await remove(sql, domain, 'r.subject = $id::BIGINT', { id }, 'full');
+/**
+ * Deletes a subject's records from every domain, offered or not, and their rows of `others` (C4).
+ * Lines whose order was deleted wait under its key, and go too.
+ */
+export const eraseRecords = async (sql: Sql, id: bigint, others: readonly string[] = []): Promise<void> => {
+  const keys = 'key_owners WHERE subject = $id::BIGINT';
+  const waiting = (await hasRows(sql, keys, { id }))
+    ? [`r.subject < 0 AND r.subject IN (SELECT key FROM ${keys})`]
+    : [];
+  for (const condition of ['r.subject = $id::BIGINT', ...waiting]) {
+    for (const domain of (await allRecordVersions(sql)).keys()) await remove(sql, domain, condition, { id }, 'full');
+    for (const table of others) await sql.run(`DELETE FROM ${table} r WHERE ${condition}`, { id });
+  }
 };

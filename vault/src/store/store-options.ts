@@ -27,6 +27,8 @@ export interface StoreOptions extends Pick<
   /** The genesis catalogue. A Vault that has saved a later one starts with that instead. */
   readonly catalogue: Catalogue;
   readonly domains: readonly string[];
+  /** The domains that the manifest declares to have no people. */
+  readonly disclosed?: readonly string[];
   /** The manifest's local attributes whose values are stored (S3). */
   readonly attributes?: readonly Pick<OwnAttribute, 'domain' | 'local' | 'type'>[];
   /** The kind of the subjects' names. Without it they are codes. */

@@ -31,6 +31,7 @@ import { keptColumns } from './snapshots/features.ts';
 import { leftoverDeletions, pruneExpired } from './retention.ts';
 import type { JournalHead } from '../journal/chain.ts';
 import { journalHead } from './journaling/table.ts';
+import type { ReplayedRecords } from './journaling/replay.ts';
 import { joinGroup } from './group.ts';
 import { membersAt } from './budget/cohorts.ts';
 import { loadOrCreateVaultKeys, type VaultKeys } from './keys.ts';
@@ -120,7 +121,7 @@ export class VaultStore {
     this.#writer = new Writer({
       database,
       copy: this.#copy,
-      recordTables: () => this.#recordTables(),
+      records: () => this.#records(),
       onStep,
       onDuration,
       onBroken,
@@ -196,7 +197,7 @@ export class VaultStore {
     const former = formerJournalCopy?.(this.keys);
     if (former) await moveCopy(former, copy);
     await this.database.write(async (sql) => {
-      await syncAtStartup(sql, copy, { lost, rebuildAt }, this.#recordTables());
+      await syncAtStartup(sql, copy, { lost, rebuildAt }, this.#records());
       onStep?.('adopt:uncommitted');
     });
     // A leftover copy could later confirm an old volume as the latest.
@@ -211,6 +212,9 @@ export class VaultStore {
     };
     const stored = await this.database.read(storedDomains);
     this.#storedColumns = new Map(Array.from(stored, ([domain, columns]) => [domain, columns.map(typed)]));
+  }
+  #records(): ReplayedRecords {
+    return { tables: this.#recordTables(), catalogue: this.#catalogue, subjectKey: this.keys.subjectKey };
   }
   #recordTables(): readonly string[] {
     return [
@@ -230,6 +234,9 @@ export class VaultStore {
   /** The domains that the manifest offers to tasks. */
   get domains(): readonly string[] {
     return this.#options.domains;
+  }
+  get disclosed(): readonly string[] {
+    return this.#options.disclosed ?? [];
   }
   /** The attributes of each domain that has records here, whether the manifest offers it or not. */
   get storedColumns(): ReadonlyMap<string, readonly RecordColumn[]> {

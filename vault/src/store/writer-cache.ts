@@ -16,7 +16,7 @@ import { highestCharges, lastReservations } from './budget/ledger.ts';
 import { BloomFilter } from './database/bloom-filter.ts';
 import type { QuotaUse } from './budget/quotas.ts';
 import { QuotaUses } from './budget/quota-uses.ts';
-import { domainsOfReadSet } from './snapshots/read-set.ts';
+import { domainsOfReadSet, sourcesOfReadSet } from './snapshots/read-set.ts';
 import { reservationOf, reservationOfTask, type Reservation } from './budget/reservations.ts';
 import { allRecordVersions } from './records.ts';
 import { SubjectSets } from './subject-sets.ts';
@@ -179,7 +179,7 @@ export class WriterCache {
   }
   /** Returns the version of each domain that a read set reads. */
   versions(readSet: string): readonly bigint[] {
-    return domainsOfReadSet(readSet).map((domain) => this.#versions.get(domain) ?? 0n);
+    return sourcesOfReadSet(readSet).map((domain) => this.#versions.get(domain) ?? 0n);
   }
   /** No journal entry after this one has changed a consent. */
   get consentsAt(): bigint {

@@ -10,6 +10,7 @@
  */
 import type { JournalCopy } from '../journal/copy.ts';
 import { firstWaiting, chainWaitingEntries } from './journaling/outbox.ts';
+import type { ReplayedRecords } from './journaling/replay.ts';
 import { catchUpWithCopy, appendMissingEntries } from './journaling/sync.ts';
 import { Bypass } from './bypass.ts';
 import type { Decision } from './subjects/decision-rows.ts';
@@ -36,7 +37,7 @@ export type WriterView = Pick<WriterTransaction, 'sql' | 'lastAccount'>;
 export interface WriterOptions {
   readonly database: Database;
   readonly copy: JournalCopy | undefined;
-  readonly recordTables: () => readonly string[];
+  readonly records: () => ReplayedRecords;
   readonly onDuration?: ((step: string, ms: number) => void) | undefined;
   readonly onBroken?: (() => void) | undefined;
   readonly onStep?: ((step: string) => void) | undefined;
@@ -120,12 +121,12 @@ export class Writer {
     });
   }
   #journaled<T>(step: string, work: (sql: Sql) => Promise<T>, { writesCopy = false } = {}): Promise<T> {
-    const { copy, recordTables, onStep } = this.#options;
+    const { copy, records, onStep } = this.#options;
     // Close the open batch, so that later steps run after this one.
     this.#openBatch = undefined;
     return this.#inTransaction(async (sql) => {
       const ours = copy && (await journalHead(sql));
-      const before = copy && ours && (await catchUpWithCopy(sql, copy, recordTables(), ours));
+      const before = copy && ours && (await catchUpWithCopy(sql, copy, records(), ours));
       const value = await work(sql);
       if (copy && before && !writesCopy) await appendMissingEntries(sql, copy, before);
       if (before?.sequence !== ours?.sequence || !preservesCache(step)) this.#cache = undefined;
@@ -319,9 +320,9 @@ export class Writer {
     batch: readonly QueuedStep[],
     blame: (waiting: QueuedStep | undefined) => void,
   ): Promise<void> {
-    const { copy, recordTables, onStep } = this.#options;
+    const { copy, records, onStep } = this.#options;
     let cache = await this.#loadCache(sql);
-    const before = copy && (await catchUpWithCopy(sql, copy, recordTables(), cache.head));
+    const before = copy && (await catchUpWithCopy(sql, copy, records(), cache.head));
     if (before && before.sequence !== cache.head.sequence) cache = this.#cache = await WriterCache.read(sql);
     const entries: JournalEntry[] = [];
     const buffer = new AppendBuffer(sql);

@@ -6,7 +6,16 @@
 import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
 import { addressOf, equalBytes, instantMs, NEWEST_PROTOCOL, verifySignature } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
-import { domainsRead, encodePlan, planOfVault, sharesNoise, tablesRead, type Plan } from '@scs/protocol/plan';
+import {
+  domainsRead,
+  encodePlan,
+  planOfVault,
+  sharesNoise,
+  tablesLinked,
+  tablesRead,
+  tablesUsed,
+  type Plan,
+} from '@scs/protocol/plan';
 import { matchingRefusal, permittedActors, ruleFor, TrainingRound, type VaultSpec } from '@scs/protocol/resources';
 import {
   asCertified,
@@ -173,7 +182,7 @@ export const ownResolution = (
 export const readsOf = (record: TaskRecord, context: TaskCheckContext): readonly ColumnRead[] | undefined => {
   const own = ownResolution(record, context);
   if (!own?.ok) return undefined;
-  const tables = tablesRead(planOfVault(own.value.plan, context.store.vault));
+  const tables = tablesUsed(own.value.plan, context.store.vault);
   return own.value.reads.filter(({ table }) => tables.includes(table));
 };
 
@@ -187,7 +196,7 @@ const submitterRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckCont
   if (!reads) return refusal('PlanMismatch', 'this Vault can’t tell which columns the task reads');
   const refused = ruleRefusal(rule, {
     usage: plan.usage,
-    tables: tablesRead(planOfVault(plan, store.vault)),
+    tables: tablesUsed(plan, store.vault),
     reads,
     readsKeptFeatures: plan.compute?.kept !== undefined,
     time: Math.max(history[0]?.time ?? 0, Date.now()),
@@ -242,7 +251,9 @@ const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContex
   const offer = { domains: context.manifest.domains, actors: permittedActors(context.manifest) };
   // The manifest must allow the use of every record (C1), and so of every domain that is read (S4).
   const refusals = domainsRead(readingOf(plan, context)).map((domain) => useRefusal(offer, { ...use, domain }));
-  return refusals.find((refused) => refused !== undefined);
+  const disclosing = { ...offer, domains: offer.domains.filter(({ disclosed }) => disclosed) };
+  const linked = tablesLinked(readingOf(plan, context)).map((domain) => useRefusal(disclosing, { ...use, domain }));
+  return [...refusals, ...linked].find((refused) => refused !== undefined);
 };
 
 /** A held task has no certified plan yet, so `plan` is the Vault's own. */

@@ -1,6 +1,6 @@
 /** `vault new` prints the manifest of a Vault. */
 import { Document } from 'yaml';
-import { tryChanges } from '@scs/protocol/catalogue';
+import { isWithoutPeople, ownerLinkOf, tryChanges, type Domain } from '@scs/protocol/catalogue';
 import { nearestName } from '@scs/protocol/core';
 import { usages, type Policy } from '@scs/protocol/governance';
 import { API_VERSION, ActorReference } from '@scs/protocol/resources';
@@ -44,6 +44,19 @@ const submitterOf = ({ err }: Invocation, given: string, members: Members): stri
   return given;
 };
 
+const checkOffer = ({ texts }: Invocation, domain: Domain, wanted: readonly string[]): void => {
+  const { name } = domain;
+  if (isWithoutPeople(domain) !== texts('disclose').includes(name))
+    throw new UsageError(
+      isWithoutPeople(domain)
+        ? `${name} has no people, so no noise protects its rows. If they tell nothing of a person, give --disclose ${name}.`
+        : `${name} is a table of people. Give it with --table.`,
+    );
+  const parent = ownerLinkOf(domain)?.table;
+  if (parent !== undefined && !wanted.includes(parent))
+    throw new UsageError(`The rows of ${name} find their person in ${parent}. Give --table ${parent} too.`);
+};
+
 /** A table counts from its vote on, because the Vault waits for the epoch's end by itself. */
 const checkTables = async (invocation: Invocation, wanted: readonly string[], rules: RulesInForce): Promise<void> => {
   const lacking = wanted.filter((name) => !rules.catalogue.domains.some((domain) => domain.name === name));
@@ -53,6 +66,7 @@ const checkTables = async (invocation: Invocation, wanted: readonly string[], ru
     .flatMap(catalogueChangesIn);
   const { domains } = tryChanges(rules.catalogue, voted).catalogue;
   const missing = lacking.find((name) => !domains.some((domain) => domain.name === name));
+  for (const domain of domains.filter(({ name }) => wanted.includes(name))) checkOffer(invocation, domain, wanted);
   if (missing === undefined) return;
   const names = tablesOf(rules.catalogue).map(({ name }) => name);
   const message = `has no table ${missing}, but ${names.join(', ')}. Two masters add one: see docs/start/your-own-data.md.`;
@@ -82,6 +96,7 @@ export const vaultNew: CliCommand = {
 Prints the manifest of a Vault that answers queries. "kubectl explain vault.spec" shows what else it can say.
 
   --table TABLE         a table that the Vault offers; repeat it for several
+  --disclose TABLE      a table without people that it offers; submitters may learn its rows
   --allow SUBMITTER     name or address of a submitter who may ask; repeat it for several
   --usage USAGE         a purpose that it serves: ${usages.join(', ')} (default: analytics)
   --people NUMBER       the most people that it will hold, which sets its public size band (default: 10000)
@@ -92,6 +107,7 @@ ${KUBE_HELP.replace('of the task', 'of the Vault')}`,
     ...kubeOptions,
     ...genesisOptions,
     table: { type: 'string', multiple: true },
+    disclose: { type: 'string', multiple: true },
     allow: { type: 'string', multiple: true },
     usage: { type: 'string', multiple: true },
     people: { type: 'string', default: '10000' },
@@ -102,7 +118,8 @@ ${KUBE_HELP.replace('of the task', 'of the Vault')}`,
     const [name = ''] = invocation.positionals;
     if (!/^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name))
       throw new UsageError("Give the Vault's name: at most 40 lowercase letters, digits and dashes, such as patients.");
-    const tables = [...new Set(invocation.texts('table'))];
+    const disclosed = invocation.texts('disclose');
+    const tables = [...new Set([...invocation.texts('table'), ...disclosed])];
     if (tables.length === 0) throw new UsageError('Which table? Give --table; kubectl symphony tables lists them.');
     const allowed = invocation.texts('allow');
     if (allowed.length === 0) throw new UsageError('Who may ask? Give --allow; kubectl get actors lists them.');
@@ -116,7 +133,12 @@ ${KUBE_HELP.replace('of the task', 'of the Vault')}`,
     const sizeBand = sizeBandOf(invocation, policy);
     const spec = {
       enterprise: enterpriseOf(invocation, namespace, members),
-      domains: tables.map((table) => ({ name: table, usages: offered, classes: ['query', 'train'] })),
+      domains: tables.map((table) => ({
+        name: table,
+        usages: offered,
+        classes: ['query', 'train'],
+        ...(disclosed.includes(table) && { disclosed: true }),
+      })),
       actors: [...new Set(allowed.map((given) => submitterOf(invocation, given, members)))],
     };
     const manifest = new Document(

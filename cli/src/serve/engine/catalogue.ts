@@ -145,11 +145,19 @@ export const joinColumns = ({ identifiers = [], columns }: Table): { name: strin
     : []),
 ];
 
+export const personColumns = ({ withoutPeople, subject }: Table): string[] =>
+  withoutPeople ? [] : ['subject', ...(subject ? [subject] : [])];
+
 export const qualifiedName = (table: Table): string => Object.values(placeOf(table)).map(quoteName).join('.');
 
 const creation = (table: Table): string => {
   const [name, schema] = [qualifiedName(table), quoteName(placeOf(table).schema)];
   const all = [
+    ...personColumns(table).map((person) => ({
+      name: person,
+      type: 'text',
+      comment: `The person or household. It is ${KEY_USE}.`,
+    })),
     ...table.columns.map((column) => ({ name: column.name, type: TYPES[column.type], comment: commentOf(column) })),
     ...joinColumns(table).map((column) => ({ ...column, type: 'text' })),
   ];
@@ -158,9 +166,8 @@ const creation = (table: Table): string => {
     (column) => `COMMENT ON COLUMN ${name}.${quoteName(column.name)} IS ${quoteLiteral(column.comment)};`,
   );
   return `CREATE SCHEMA IF NOT EXISTS ${schema};
-    CREATE TABLE ${name} (subject text, ${columns.join(', ')});
+    CREATE TABLE ${name} (${columns.join(', ')});
     COMMENT ON TABLE ${name} IS ${quoteLiteral(table.description)};
-    COMMENT ON COLUMN ${name}.subject IS 'The person or household. It is only grouped by, joined on and counted.';
     ${comments.join('\n')}
     UPDATE pg_class SET relispopulated = false WHERE oid = ${quoteLiteral(name)}::regclass;
     GRANT USAGE ON SCHEMA ${schema} TO ${ROLE};

@@ -81,7 +81,7 @@ export const tablesLines = (tables: readonly ShownTable[]): string[] => [
     ['table', 'columns', 'Vaults', 'size bands', 'period', 'description'],
     ...tables.map(({ table, vaults }) => [
       table.name,
-      String(table.columns.length + (table.identifiers?.length ?? 0) + 1),
+      String(table.columns.length + (table.identifiers?.length ?? 0) + (table.withoutPeople ? 0 : 1)),
       String(vaults?.length ?? '?'),
       vaults?.map(({ sizeBand }) => sizeBand).join(', ') ?? '?',
       vaults ? [...new Set(vaults.map(periodText))].join('; ') : '?',
@@ -168,14 +168,25 @@ const vaultLines = (vaults: readonly ShownVault[] | undefined): string[] => {
 
 const SUBJECT = 'The person or household.';
 
+const linkLines = ({ withoutPeople, subject, key, links = [] }: Table): string[] => [
+  ...(withoutPeople ? ['It has no people. Join it to a table that links to it.'] : []),
+  ...(subject ? [`Its column subject is also called ${subject}.`] : []),
+  ...(key ? [`Its key is ${key.join(', ')}.`] : []),
+  ...links.map(
+    (link) =>
+      `It ${link.owner ? 'finds its person in' : 'links to'} ${link.table} (${link.key.join(', ')}) by ${link.columns.join(', ')}.`,
+  ),
+];
+
 export const describeLines = ({ table, vaults, absent, joins, rules = [] }: ShownTable): string[] => [
   table.description ? `${table.name}: ${table.description}` : table.name,
   ...(table.onePerSubject ? ['It has one row for each subject.'] : []),
+  ...linkLines(table),
   ...(joins ? [`Within a Vault it goes together with ${joins.join(', ')}.`] : []),
   '',
   ...rowLines([
     ['column', 'type', 'granularity', 'description'],
-    ['subject', 'key', KEY_USE, SUBJECT],
+    ...(table.withoutPeople ? [] : [['subject', 'key', KEY_USE, SUBJECT]]),
     ...(table.identifiers ?? []).map(({ name, kind, description }) => [
       name,
       `identifier (${kind})`,
@@ -199,23 +210,22 @@ export const describeLines = ({ table, vaults, absent, joins, rules = [] }: Show
 ];
 
 export const tableJson = ({
-  table: { name, description, overlapBound, onePerSubject, columns, identifiers },
+  table: { columns, identifiers, ...table },
   vaults,
   absent,
   joins,
   forbidden,
   rules,
 }: ShownTable): PlainTable => ({
-  name,
-  description,
-  overlapBound,
-  ...(onePerSubject && { onePerSubject }),
+  ...table,
   ...(joins && { joins }),
   ...(absent && { absent }),
   ...(forbidden && { forbidden }),
   ...(rules && { rules }),
   columns: [
-    { name: 'subject', type: 'key', nullable: false, groupable: false, description: SUBJECT },
+    ...(table.withoutPeople
+      ? []
+      : [{ name: 'subject', type: 'key', nullable: false, groupable: false, description: SUBJECT } as const]),
     ...columns.map((column) => {
       const { attribute, ...plain } = column;
       return { ...plain, type: sqlTypeOf(column), description: attribute.description };

@@ -7,7 +7,7 @@ import type { Policy } from '../../governance/policy.ts';
 import { sideOf } from '../../governance/side.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import { planOfVault, type PlanJoin } from '../../plan/join.ts';
-import { tablesLinked, tablesRead, type Plan } from '../../plan/plan.ts';
+import { tablesRead, tablesUsed, type Plan } from '../../plan/plan.ts';
 import { matchingRefusal } from '../../resources/matching.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { useRefusal } from '../budget/consent.ts';
@@ -30,8 +30,7 @@ export const offerRefusal = (
   const { vault } = offer;
   const { usage, join } = plan;
   const vaults = join.vaults.map((joined) => joined.vault);
-  const own = planOfVault(plan, vault);
-  const refusals = [...tablesRead(own), ...tablesLinked(own)].map((domain) =>
+  const refusals = tablesUsed(plan, vault).map((domain) =>
     useRefusal(offer, { submitter: spec.submitter, class: spec.class, domain, usage }),
   );
   return (

@@ -2,8 +2,7 @@
 import * as z from 'zod';
 import type { FeeShares } from '../../economy/settlement.ts';
 import type { Genesis } from '../../governance/genesis.ts';
-import { planOfVault } from '../../plan/join.ts';
-import { tablesLinked, tablesRead } from '../../plan/plan.ts';
+import { tablesUsed } from '../../plan/plan.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { isHeld, isReleased } from '../../task/task-stages.ts';
 import { isTerminal } from '../common/lifecycle.ts';
@@ -121,7 +120,7 @@ export const certifiedUse = (
     time: record.history[0]?.time ?? 0,
     submitter: spec.submitter,
     usage: spec.usage,
-    tables: plan ? [...tablesRead(planOfVault(plan, vault)), ...tablesLinked(planOfVault(plan, vault))] : [],
+    tables: plan ? tablesUsed(plan, vault) : [],
     microRho: String(microRhoOf(part, ending.outcome)),
     ...ending,
     isFinal,

@@ -59,7 +59,7 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
 /** The words with which an import's progress says that each of its steps begins. */
 export const IMPORT_STEPS = ['reading the file', 'checking columns and values', 'storing'] as const;
 const [READING, CHECKING, STORING] = IMPORT_STEPS;
-const NOTHING: ImportResult = {
+export const NOTHING: ImportResult = {
   fresh: false,
   rows: 0n,
   duplicates: 0n,

@@ -1,5 +1,7 @@
 /** Stores the staged rows of a file of records, with the corrections that its mapping asks for. */
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { countRows, dropTables } from '../../store/database/tables.ts';
+import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { firstSeen, isAnyErased, PENDING, STILL_ERASED } from '../../store/subjects/erasures.ts';
@@ -10,11 +12,12 @@ import { damaged, type ImportFile } from '../table.ts';
 import type { Loaded } from './import-once.ts';
 import { deletedSql, incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
+import { danglingNotes, dropOvertaken, findOwners } from './links.ts';
 import { assertMostStay, countGone, type LossGuard } from './losses.ts';
 import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
 import { dropStoredRows, noteRepeats } from './repeats.ts';
-import { leaveOut, stagedRowsSql } from './staged-people.ts';
+import { leaveOut, namesPeople, stagedRowsSql } from './staged-people.ts';
 
 /**
  * Leaves out those who were erased and have not consented again (C4): all of them if the file may
@@ -54,8 +57,10 @@ const addProducers = ({ sql, staged: { producer } }: RecordStep): Promise<void> 
     { producer: producer ?? null },
   );
 /** Returns at least one journal entry. */
-const newAccounts = (range: AccountRange): readonly object[] =>
-  Array.from(range.last < range.first ? [NO_ACCOUNTS] : accountReferences(range), (accounts) => ({ accounts }));
+const newAccounts = (range: AccountRange | undefined): readonly object[] =>
+  Array.from(!range || range.last < range.first ? [NO_ACCOUNTS] : accountReferences(range), (accounts) => ({
+    accounts,
+  }));
 
 interface Stored extends Pick<Loaded, 'rows' | 'source' | 'days' | 'gone'> {
   /** The number of rows that were read from the file. */
@@ -109,14 +114,23 @@ interface RecordFile extends Pick<ImportFile, 'format'> {
   readonly goneFrom: string | undefined;
 }
 /** Throws ImportError. */
-export const loadRecords = async (step: RecordStep, file: RecordFile): Promise<Loaded> => {
+export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue: Catalogue): Promise<Loaded> => {
+  const linking = await beginLinking(given.sql, catalogue, given.subjectKey);
+  const table = linking.tables.find(({ name }) => name === given.domain);
+  const isLinked = table?.owner !== undefined;
+  // Lines that had no person at an erasure are still there when their file is read again.
+  const step = isLinked && given.again ? { ...given, mapping: { ...given.mapping, cumulative: true } } : given;
+  if (table) await findOwners(step, linking, table);
   const { format, replacement, isReread, guard } = file;
   const { sql, staged, mapping, again, subjectKey } = step;
   const compares = step.hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
   const wanted = again ? await keepReturned(step) : staged.rows;
-  const unmatched = again ? [] : await leaveOutErased(step, compares || isReread, replacement !== undefined);
+  const unmatched = again
+    ? []
+    : await leaveOutErased(step, compares || isReread || isLinked, replacement !== undefined);
   if (mapping.deleted) await passOverStrangers(step);
-  const accounts = await enrol(sql, subjectKey, staged.subjects);
+  if (isLinked) await sql.run('UPDATE people SET id = waits_as WHERE waits_as IS NOT NULL');
+  const accounts = namesPeople(staged.fields) ? await enrol(sql, subjectKey, staged.subjects) : undefined;
   await addProducers(step);
   const { read, changes, ...stored } = await (compares ? merge(step, file) : append(step));
   // A join skips rows if a Parquet file's statistics are wrong.
@@ -124,13 +138,18 @@ export const loadRecords = async (step: RecordStep, file: RecordFile): Promise<L
   const sum = (count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
     changes.reduce((all, one) => all + (one[count] ?? 0n), 0n);
   if (guard && !again) await assertMostStay(step, sum('replaced') + sum('deleted') - stored.rows, guard);
+  const overtaken = table && again ? await dropOvertaken(step, table) : 0n;
+  const linkNotes = table
+    ? [...(await followLinks(linking, table.name)), ...(await danglingNotes(linking, table))]
+    : [];
   return {
     ...stored,
-    duplicates: sum('duplicates'),
+    rows: stored.rows - overtaken,
+    duplicates: sum('duplicates') + overtaken,
     replaced: sum('replaced'),
     deleted: sum('deleted'),
     unmatched,
-    notes: [...new Set(changes.flatMap(({ notes = [] }) => notes))],
+    notes: [...new Set(changes.flatMap(({ notes = [] }) => notes)), ...linkNotes],
     journaled: newAccounts(accounts),
   };
 };

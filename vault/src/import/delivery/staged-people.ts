@@ -4,13 +4,27 @@
  */
 import { describeSubjects } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
-import { hasRows } from '../../store/database/tables.ts';
+import { countRows, hasRows } from '../../store/database/tables.ts';
+import { keyTextSql } from '../../store/links/key-owners.ts';
 import { identify } from '../../store/subjects/people.ts';
 import { originalColumn, type StagedFile, type UnmatchedCount } from '../staging.ts';
 
-/** The staged rows, with their subject's name as the file spells it in the column `written`. */
-export const stagedRowsSql = ({ tidied }: StagedFile): string =>
-  `(SELECT *, ${tidied ? originalColumn('subject') : 'subject'} AS written FROM staged)`;
+/** The subject of the rows of a table without people. No snapshot has a negative one. */
+const NOBODY = -1;
+
+export const namesPeople = (fields: StagedFile['fields']): boolean => fields.some(({ name }) => name === 'subject');
+
+/**
+ * The staged rows, with their subject's name as the file spells it in the column `written`. Where
+ * rows don't name their person, the value of their link stands for the name.
+ */
+export const stagedRowsSql = ({ tidied, fields }: StagedFile): string => {
+  if (namesPeople(fields))
+    return `(SELECT *, ${tidied ? originalColumn('subject') : 'subject'} AS written FROM staged)`;
+  const link: string[] = [];
+  for (const { name, placeInLink } of fields) if (placeInLink !== undefined) link[placeInLink] = name;
+  return `(SELECT *, ${keyTextSql(link)} AS subject, subject AS written FROM staged)`;
+};
 export const columnOf = ({ fields }: StagedFile, field: string): string =>
   fields.find(({ name }) => name === field)?.from ?? field;
 
@@ -45,6 +59,13 @@ const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount): string =>
  * number is a typing error, which is counted and refuses no file, unless no row is left.
  */
 export const identifyStaged = async (sql: Sql, staged: StagedFile, subjectKey: string): Promise<StagedFile> => {
+  if (!namesPeople(staged.fields)) {
+    await sql.run(
+      `CREATE OR REPLACE TEMP TABLE people AS SELECT written, written AS name, ${NOBODY}::BIGINT AS id, NULL::BIGINT AS waits_as
+         FROM ${stagedRowsSql(staged)} GROUP BY written`,
+    );
+    return { ...staged, subjects: Number(await countRows(sql, 'people')) };
+  }
   const naming = await identify(sql, stagedRowsSql(staged), subjectKey, staged.subjects);
   const isTypingError = !(await hasRows(sql, 'people WHERE unfit AND former IS NULL'));
   const [unfit] = await leaveOut(sql, staged, 'unfit', 'TypeInvalid');

@@ -6,6 +6,7 @@ import { recordsTable, removedTable } from '../../store/database/schema.ts';
 import { areStillKept, KEPT_DAYS } from '../../store/imports/removed-records.ts';
 import { applyTakeBack, importsBehind, type TakeBack } from '../../store/imports/take-back.ts';
 import { appendJournal } from '../../store/journaling/table.ts';
+import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { sourceNameOf, type Progress } from './delivery.ts';
 
@@ -66,13 +67,20 @@ const undo = async (
   const dependents = await sql.rows(dependentsSql(report, ids, hasOneRowPerSubject(store.catalogue, domain)), entry);
   if (dependents.length > 0)
     throw refused(`later imports build on import ${id}; take them back first, in this order: ${numbers(dependents)}`);
+  const linking = await beginLinking(sql, store.catalogue, store.keys.subjectKey);
   const { removed, restored } = await applyTakeBack(sql, entry);
+  const waiting = await followLinks(linking, domain).catch((error: unknown) => {
+    throw error instanceof ImportError
+      ? refused(`a key that import ${id} removed is in use again; take the later import back first`)
+      : error;
+  });
   await appendJournal(sql, 'undo', entry);
   const repeating = await sql.rows(
     'SELECT id FROM import_reports WHERE id > $id::BIGINT AND domain = $domain AND taken_back IS NULL AND duplicates > 0 ORDER BY id LIMIT 20',
     entry,
   );
   return [
+    ...waiting.map((note) => `note: ${note}`),
     ...(repeating.length > 0 && removed > 0n
       ? [`note: rows that later imports (${numbers(repeating)}) left out as repeats of this one are gone with it`]
       : []),

@@ -69,6 +69,7 @@ import { quoteIdentifier, type Database, type Row, type Sql } from './database.t
  * - receipt_files: keyed hashes of the files already parsed from the enterprise's folders.
  * - record_removals: the subjects who lost records at a version of the domain, until the segments
  *   have followed. `whole` marks a full delete, as against a partial one.
+ * - key_owners: the last person to whom each key of a linked table led (`links/key-owners.ts`).
  * - later_records: the subjects whose records in a file were imported after the rest, and at which
  *   sequence (0 while pending).
  */
@@ -243,6 +244,7 @@ const migrations: readonly (readonly string[])[] = [
     'DROP TABLE accounts',
     'ALTER TABLE plain_accounts RENAME TO accounts',
   ],
+  ['CREATE TABLE key_owners (domain VARCHAR NOT NULL, key BIGINT NOT NULL, subject BIGINT NOT NULL)'],
 ];
 export const SCHEMA_VERSION = migrations.length;
 

@@ -13,7 +13,7 @@ const KEPT_MS = KEPT_DAYS * 86_400_000;
 /** Other writes wait for a prune, which comes again within seconds. */
 const MAX_ROWS_PER_PRUNE = 262_144;
 
-const columnsToKeep = async (sql: Sql, domain: string): Promise<readonly string[]> =>
+export const columnsToKeep = async (sql: Sql, domain: string): Promise<readonly string[]> =>
   (
     await sql.rows(`SELECT column_name FROM (DESCRIBE ${removedTable(domain)}) WHERE column_name <> 'import/remover'`)
   ).map((row) => quoteIdentifier(String(row['column_name'])));

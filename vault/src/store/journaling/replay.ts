@@ -5,6 +5,7 @@
  * gets one when it is needed.
  */
 import * as z from 'zod';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import { decodeCanonical, fromHex } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
@@ -14,6 +15,7 @@ import { forgetImportedObjects, recordErasure, recordSeen } from '../subjects/er
 import type { Sql } from '../database/database.ts';
 import { dropDocument } from '../subjects/document-rows.ts';
 import { recordFeatureSet } from '../snapshots/features.ts';
+import { beginLinking, followLinks } from '../links/follow-links.ts';
 import { applyTakeBack, forgetTakeBack, TakeBack } from '../imports/take-back.ts';
 import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
 import { journalRow } from './table.ts';
@@ -254,7 +256,15 @@ export const markJournalLost = async (sql: Sql): Promise<void> => {
 export const isJournalLost = async (sql: Sql): Promise<boolean> =>
   (await sql.rows("SELECT 1 FROM meta WHERE key = 'journal/lost'")).length > 0;
 
-const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonly string[]): Promise<void> => {
+/** What a replay needs to know of the Vault's records. */
+export interface ReplayedRecords {
+  /** The tables beside the records from which an erasure deletes. */
+  readonly tables: readonly string[];
+  readonly catalogue: Catalogue;
+  readonly subjectKey: string;
+}
+
+const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedRecords): Promise<void> => {
   switch (e.kind) {
     case 'lost':
       return markJournalLost(sql);
@@ -262,8 +272,11 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
       await recordSeen(sql, e.digest, sequence);
       await forgetTakeBack(sql, e.domain, e.digest);
       return replayAccounts(sql, e.accounts);
-    case 'undo':
-      return void (await applyTakeBack(sql, e));
+    case 'undo': {
+      const linking = await beginLinking(sql, records.catalogue, records.subjectKey);
+      await applyTakeBack(sql, e);
+      return void (await followLinks(linking, e.domain, { refuses: false }));
+    }
     case 'consents':
       await replayAccounts(sql, e.accounts);
       await replayConsents(sql, e);
@@ -286,7 +299,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, recordTables: readonl
     case 'document':
       return e.added ? undefined : dropDocument(sql, e.account, e.document);
     case 'erase':
-      await eraseAccount(sql, e.account, recordTables, e.hashes);
+      await eraseAccount(sql, e.account, records.tables, e.hashes);
       return recordErasure(sql, e.account, sequence, e.time ?? 0n);
     case 'reserve':
     case 'cohort':
@@ -335,7 +348,7 @@ export const replay = async (
   sql: Sql,
   from: JournalHead,
   entries: AsyncIterable<JournalEntry>,
-  recordTables: readonly string[],
+  records: ReplayedRecords,
 ): Promise<JournalHead> => {
   let head = from;
   let waiting = await firstWaiting(sql);
@@ -357,7 +370,7 @@ export const replay = async (
         'JournalForked',
         `entry ${sequence} of the journal's copy has other accounts than this Vault`,
       );
-    if (place === undefined) await apply(sql, parsed.data, sequence, recordTables);
+    if (place === undefined) await apply(sql, parsed.data, sequence, records);
     await sql.append('journal', [journalRow({ sequence, head: next, nonce, entry }, parsed.data.kind, place)]);
     if (place !== undefined) waiting = await firstWaiting(sql);
     head = { sequence, head: next };

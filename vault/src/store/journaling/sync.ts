@@ -7,7 +7,7 @@ import type { Sql } from '../database/database.ts';
 import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
 import { appendJournal, journalAfter, journalHead, MAX_ENTRIES_PER_READ } from './table.ts';
 import { JournalError, type JournalCopy } from '../../journal/copy.ts';
-import { markJournalLost, replay } from './replay.ts';
+import { markJournalLost, replay, type ReplayedRecords } from './replay.ts';
 
 const ADOPTED = 'journal/adopted';
 /** Marks a Vault that was restored from a backup, until it has caught up. */
@@ -36,7 +36,7 @@ export const assertNoCopyNeeded = async (sql: Sql): Promise<void> => {
 export const catchUpWithCopy = async (
   sql: Sql,
   copy: JournalCopy,
-  recordTables: readonly string[],
+  records: ReplayedRecords,
   local: JournalHead,
 ): Promise<JournalHead> => {
   const remote = await copy.head();
@@ -52,7 +52,7 @@ export const catchUpWithCopy = async (
   if (remote.sequence === local.sequence && remote.head !== local.head)
     throw new JournalError('JournalForked', `the journal's copy has another entry ${local.sequence} than this Vault`);
   if (remote.sequence === local.sequence) return local;
-  return replay(sql, local, copy.read(local.sequence), recordTables);
+  return replay(sql, local, copy.read(local.sequence), records);
 };
 
 /** Appends the database's entries after the copy's head, in pages. Throws JournalError. */
@@ -116,7 +116,7 @@ export const syncAtStartup = async (
   sql: Sql,
   copy: JournalCopy,
   { lost, rebuildAt }: CopyLoss,
-  recordTables: readonly string[],
+  records: ReplayedRecords,
 ): Promise<void> => {
   const [local, remote] = [await journalHead(sql), await copy.head()];
   const adopted = await isMarked(sql, ADOPTED);
@@ -128,7 +128,7 @@ export const syncAtStartup = async (
       await appendJournal(sql, 'lost', {});
     }
     await appendMissingEntries(sql, copy, remote);
-  } else await catchUpWithCopy(sql, copy, recordTables, local);
+  } else await catchUpWithCopy(sql, copy, records, local);
   await sql.run('DELETE FROM meta WHERE key = $key', { key: RESTORED });
   if (!adopted) await sql.run('INSERT INTO meta VALUES ($key, $value)', { key: ADOPTED, value: new Uint8Array([1]) });
 };

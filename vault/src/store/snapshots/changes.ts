@@ -90,7 +90,7 @@ const changesSince = (readSet: string, { versions }: Basis): Changes => {
     `FROM ${recordsTable(table)} SEMI JOIN (${partialDeletes(bounds)}) USING (subject)
        WHERE coalesce(${VERSION}, 0) <= ${versionOf(table)}`;
   const newRecords = (table: string): string => `FROM ${recordsTable(table)} WHERE ${VERSION} > ${versionOf(table)}`;
-  const newSubjects = tables.map((table) => `SELECT subject ${newRecords(table)}`).join(' UNION ALL ');
+  const newSubjects = tables.map((table) => `SELECT subject ${newRecords(table)} AND subject >= 0`).join(' UNION ALL ');
   return { newRecords, newSubjects, tombstones, partialDeletes, remainingRecords };
 };
 

@@ -5,13 +5,16 @@
  * - `retail.purchase+bank.account:account.income` when an approved derivation fetches a column from
  *   another domain (rule S4), or a join its identifier, which then replaces the tables' own;
  * - `study.diagnosis+study.patient:*` for several tables, whose rows then lie in one snapshot;
+ * - `+:` and the paths of the linked columns in base64url, if there are any (ADR 0133);
  * - `+@task:place:name` appended for each kept feature.
  * Names never contain these separators.
  */
-import { keptColumn, tablesRead, type Plan } from '@scs/protocol/plan';
-import { TABLE_COLUMN } from '@scs/protocol/sql';
+import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
+import { keptColumn, linkedSources, tablesRead, type Plan } from '@scs/protocol/plan';
+import { LinkPath, TABLE_COLUMN } from '@scs/protocol/sql';
 import { quoteIdentifier, quoteLiteral } from '../database/database.ts';
 import { recordsTable } from '../database/schema.ts';
+import { withLinkedSql } from '../links/link-sql.ts';
 
 /** A kept feature: the task that computed it, and its index in that task's rows. */
 export interface KeptColumn {
@@ -37,6 +40,14 @@ export interface ReadSet {
 }
 
 const ALL_COLUMNS = '*';
+const LINKED_SEPARATOR = '+:';
+
+/** The part of a read set that names people's records. */
+export const recordsOfReadSet = (name: string): string => withoutKept(name).split(LINKED_SEPARATOR)[0]!;
+const pathsOfReadSet = (name: string): readonly LinkPath[] => {
+  const [, paths] = withoutKept(name).split(LINKED_SEPARATOR);
+  return paths ? LinkPath.array().parse(decodeCanonical(Buffer.from(paths, 'base64url'))) : [];
+};
 
 export const encodeReadSet = (
   plan: Pick<Plan, 'domain' | 'crossed' | 'sql'>,
@@ -44,13 +55,15 @@ export const encodeReadSet = (
 ): string => {
   const [home, ...tables] = tablesRead(plan);
   const others = [...tables.map((domain) => ({ domain, column: ALL_COLUMNS })), ...(plan.crossed ?? [])];
+  const paths = linkedSources(plan);
   return (
     [home, ...others.map((of) => `${of.domain}:${of.column}`)].join('+') +
+    (paths.length > 0 ? LINKED_SEPARATOR + Buffer.from(encodeCanonical(paths)).toString('base64url') : '') +
     kept.map(({ task, place, name }) => `${KEPT_SEPARATOR}${task}:${place}:${name}`).join('')
   );
 };
 export const decodeReadSet = (name: string): ReadSet => {
-  const [home = '', ...rest] = withoutKept(name).split('+');
+  const [home = '', ...rest] = recordsOfReadSet(name).split('+');
   const others = rest.map((of) => ({ domain: of.slice(0, of.indexOf(':')), column: of.slice(of.indexOf(':') + 1) }));
   const tables = others.filter(({ column }) => column === ALL_COLUMNS).map(({ domain }) => domain);
   return { tables: [home, ...tables], crossed: others.filter(({ column }) => column !== ALL_COLUMNS) };
@@ -60,6 +73,11 @@ export const domainsOfReadSet = (name: string): readonly string[] => {
   const { tables, crossed } = decodeReadSet(name);
   return [...new Set([...tables, ...crossed.map(({ domain }) => domain)])];
 };
+/** Returns the domains whose changes outdate a snapshot: those above, then the linked ones. */
+export const sourcesOfReadSet = (name: string): readonly string[] => [
+  ...domainsOfReadSet(name),
+  ...new Set(pathsOfReadSet(name).flatMap(({ steps }) => steps.map(({ table }) => table))),
+];
 /** Returns the columns of a read set's tables. With several tables, each is `table:column`. */
 export const columnsOfReadSet = (name: string, columnsOf: (table: string) => readonly string[]): readonly string[] => {
   const { tables } = decodeReadSet(name);
@@ -135,5 +153,7 @@ export const readSetRowsSql = (
     fetched.push('k.* EXCLUDE (id)');
     joined.push(`LEFT JOIN (${keptValuesSql(kept, stored)}) k ON k.id = r.subject`);
   }
-  return `SELECT ${[...own, ...fetched].join(', ')} FROM ${records} r ${joined.join(' ')} WHERE ${within('r.subject')}`;
+  const paths = pathsOfReadSet(name);
+  const rows = `SELECT ${[...own, ...fetched].join(', ')} FROM ${records} r ${joined.join(' ')} WHERE ${within('r.subject')}`;
+  return paths.length > 0 ? withLinkedSql(`(${rows})`, paths, recordsTable) : rows;
 };

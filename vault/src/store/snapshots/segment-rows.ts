@@ -35,7 +35,7 @@ export const isNew = (segment: StoredSegment): segment is NewSegment => 'subject
 /** The state of the database that a snapshot reflects. */
 const Basis = z.object({
   columns: z.array(z.string()).readonly(),
-  /** The version of each domain of the read set, in the order of `domainsOfReadSet`. */
+  /** The version of each domain of the read set, in the order of `sourcesOfReadSet`. */
   versions: z.array(z.bigint()).readonly(),
   /** The journal's last entry. */
   sequence: z.bigint(),

@@ -15,7 +15,13 @@ import type { Writer } from '../writer.ts';
 import { addChanges, cutReadSet } from './changes.ts';
 import { isCheapToPurge, isPurgeDue, MAX_SEGMENTS, mergeSegments, mergeStart } from './compaction.ts';
 import type { HoldClock } from './kept-hold.ts';
-import { columnsOfReadSet, decodeReadSet, domainsOfReadSet, keptColumnsOfReadSet } from './read-set.ts';
+import {
+  columnsOfReadSet,
+  decodeReadSet,
+  domainsOfReadSet,
+  keptColumnsOfReadSet,
+  sourcesOfReadSet,
+} from './read-set.ts';
 import { SegmentFiles } from './segment-files.ts';
 import * as rows from './segment-rows.ts';
 import type { Basis, DataSnapshot, StoredRange } from './segment-rows.ts';
@@ -160,8 +166,13 @@ export class Snapshots {
     // The columns come first, because a table gains a column before the catalogue does.
     const columns = columnsOfReadSet(readSet, columnsOf);
     await this.#change(readSet, async (context, before) => {
-      const versions = await recordVersions(context.sql, domainsOfReadSet(readSet));
-      const isUsable = before !== undefined && before.basis.columns.join() === columns.join();
+      const versions = await recordVersions(context.sql, sourcesOfReadSet(readSet));
+      // One changed product may concern anybody, so all ranges are then cut again.
+      const ofLinked = (all: readonly bigint[]): string => all.slice(domainsOfReadSet(readSet).length).join();
+      const isUsable =
+        before !== undefined &&
+        before.basis.columns.join() === columns.join() &&
+        ofLinked(before.basis.versions) === ofLinked(versions);
       if (isUsable && before.basis.versions.join() === versions.join()) return undefined;
       const basis = { columns, versions, sequence: (await journalHead(context.sql)).sequence };
       const ranges = isUsable

@@ -149,8 +149,7 @@ export const eraseAccount = async (
   recordTables: readonly string[],
   hashes: readonly string[] = [],
 ): Promise<void> => {
-  await eraseRecords(sql, id);
-  for (const table of recordTables) await sql.run(`DELETE FROM ${table} WHERE subject = $id::BIGINT`, { id });
+  await eraseRecords(sql, id, recordTables);
   await sql.run('DELETE FROM consents WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM grounds WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM own_revocations WHERE id = $id::BIGINT', { id });

@@ -9,7 +9,7 @@ import { keysOf } from './subject-keys.ts';
 import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
 import { quoteIdentifier, type Row, type Sql } from '../database/database.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
-import { withoutKept } from '../snapshots/read-set.ts';
+import { recordsOfReadSet } from '../snapshots/read-set.ts';
 import { originColumns, ORIGINS_JOIN } from '../quality.ts';
 import { CHARGING_RESERVATIONS } from '../budget/cohorts.ts';
 import { LEDGER_OF_RANGE } from '../budget/ledger.ts';
@@ -159,7 +159,7 @@ const consentsOf = async (sql: Sql, id: bigint): Promise<SubjectConsents> => ({
 
 export const useOf = (row: Row): SubjectUse => ({
   task: String(row['task']),
-  domain: withoutKept(String(row['domain'])),
+  domain: recordsOfReadSet(String(row['domain'])),
   usage: String(row['usage']),
   submitter: String(row['submitter']),
   state: String(row['state']),

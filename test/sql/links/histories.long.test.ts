@@ -1,0 +1,95 @@
+/** Owners after random histories, after a restore, and where links come after the records. */
+import { cp, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, onTestFinished, test } from 'vitest';
+import { withTableFile } from '@scs/client/tables';
+import { undoImport } from '@scs/vault/internal/import/delivery/undo.ts';
+import { aFolder, copiedIn, openStore } from '@scs/vault/testing/a-store.ts';
+import { aStore } from '@scs/vault/testing/store-for-test.ts';
+import { bring, owners, SHOP } from './shop-vault.ts';
+
+const CUSTOMERS = new Map(Object.entries({ A: 'ann', B: 'ann', C: 'bob', D: 'cem', E: 'cem' }));
+const aStep = fc.oneof(
+  { weight: 1, arbitrary: fc.record({ erase: fc.constantFrom('ann', 'bob') }) },
+  {
+    weight: 5,
+    arbitrary: fc.record({
+      table: fc.constantFrom('orders', 'line', 'refund'),
+      keys: fc.subarray([...CUSTOMERS.keys()], { minLength: 2 }),
+    }),
+  },
+);
+
+test(
+  'owners follow from the latest exports, in any order, and an erasure changes nobody else',
+  () =>
+    fc.assert(
+      fc.asyncProperty(fc.array(aStep, { minLength: 7, maxLength: 10 }), async (steps) => {
+        const { store } = await aStore(SHOP);
+        await bring(store, 'customer', 'ann,home bob,home');
+        const held = new Map<string, readonly string[]>();
+        const erased = new Set<string | undefined>();
+        for (const step of steps) {
+          if ('erase' in step) {
+            erased.add(step.erase);
+            await store.erase(step.erase);
+          } else {
+            const rest = (key: string) => ({ orders: CUSTOMERS.get(key), line: '1,7,1', refund: '1' })[step.table];
+            await bring(store, step.table, step.keys.map((key) => `${key},${rest(key)}`).join(' '), { whole: true });
+            held.set(step.table, step.keys);
+          }
+          for (const [table, ...above] of [
+            ['line', 'orders'],
+            ['refund', 'line', 'orders'],
+          ] as const) {
+            const isLinked = (key: string): boolean => above.every((parent) => held.get(parent)?.includes(key));
+            const isErased = (key: string): boolean => erased.has(CUSTOMERS.get(key));
+            const expected = (held.get(table) ?? []).filter((key) => !isErased(key));
+            // The Vault can't know whose row it is if its order never came.
+            const mayWait = (row: string): boolean =>
+              row.endsWith(':') && isErased(row.charAt(0)) && !isLinked(row.charAt(0));
+            expect((await owners(store, table)).split(' ').filter((row) => row && !mayWait(row))).toEqual(
+              expected.map((key) => `${key}:${isLinked(key) ? CUSTOMERS.get(key) : ''}`),
+            );
+          }
+        }
+      }),
+      { numRuns: 12, seed: 133, endOnFailure: true },
+    ),
+  200_000,
+);
+
+test('B8: an older volume repeats an undoing and an erasure, and both reach the lines', async () => {
+  const { folder, remove } = await aFolder();
+  onTestFinished(remove);
+  const open = () => openStore(folder, { ...SHOP, ...copiedIn(folder) });
+  const [data, older] = [join(folder, 'data'), join(folder, 'older')];
+  let store = await open();
+  await bring(store, 'orders', 'A,ann B,bob');
+  await bring(store, 'line', 'A,1,7,1 B,1,7,1 C,1,7,1');
+  await bring(store, 'orders', 'A,cem C,cem', { whole: true });
+  await store.close();
+  await cp(data, older, { recursive: true });
+  store = await open();
+  await undoImport(store, 3n, () => undefined);
+  await store.erase('ann');
+  expect(await owners(store, 'line')).toBe('B:bob C:');
+  await store.close();
+  await rm(data, { recursive: true });
+  await rename(older, data);
+  store = await open();
+  onTestFinished(() => store.close());
+  expect(await owners(store, 'line')).toBe('B:bob C:');
+});
+
+test('orders from before their table had a key are checked when the first lines come', async () => {
+  const catalogue = withTableFile('table: shop.orders\ncolumns: { order_id: key }', 'orders', 'Invalid');
+  const { store } = await aStore({ ...SHOP, catalogue });
+  await bring(store, 'orders', 'A,ann A,bob', { preset: { subject: 'customer_id' } });
+  await store.learn(SHOP.catalogue, true);
+  await expect(bring(store, 'line', 'A,1,7,1')).rejects.toThrow(/key of shop.orders.*two people/);
+  await bring(store, 'orders', 'A,ann', { whole: true });
+  await bring(store, 'line', 'A,1,7,1');
+  expect(await owners(store, 'line')).toBe('A:ann');
+});

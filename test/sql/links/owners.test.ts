@@ -1,0 +1,62 @@
+/** A Vault gives each line the person of its order, through corrections and erasures (rule C4). */
+import { beforeEach, expect, test } from 'vitest';
+import { undoImport } from '@scs/vault/internal/import/delivery/undo.ts';
+import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
+import { aStore } from '@scs/vault/testing/store-for-test.ts';
+import { bring, owners, REPLACE, say, SHOP } from './shop-vault.ts';
+
+const LINES = 'A,1,7,1 A,2,7,1 B,1,7,1 C,1,7,1';
+let store: VaultStore;
+beforeEach(async () => void ({ store } = await aStore({ ...SHOP, disclosed: ['shop.product'] })));
+
+test('rows wait for their person, are counted meanwhile, and follow a correction and its undoing', async () => {
+  await bring(store, 'refund', 'A,2 C,1 ,1');
+  expect((await bring(store, 'line', LINES)).notes).toContain(
+    'column product_id: 4 rows find no row in shop.product so far',
+  );
+  const { notes } = await bring(store, 'orders', 'A,ann B,bob');
+  expect(notes.join('\n')).toMatch(/^1 rows of shop.line have no person.*\n2 rows of shop.refund have no person/m);
+  expect(await owners(store, 'refund')).toBe(': A:ann C:');
+  await bring(store, 'orders', 'A,bob C,cem', { whole: true });
+  expect(await owners(store, 'line')).toBe('A:bob A:bob B: C:cem');
+  expect(await owners(store, 'refund')).toBe(': A:bob C:cem');
+  await undoImport(store, 4n, () => undefined);
+  expect(await owners(store, 'line')).toBe('A:ann A:ann B:bob C:');
+  await store.erase('cem');
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob', ': A:ann']);
+});
+
+test('a key that leads to two people refuses its file, also if one of them was erased', async () => {
+  await bring(store, 'line', LINES);
+  await expect(bring(store, 'orders', 'A,ann A,bob B,bob')).rejects.toThrow('1 of its values would lead to two people');
+  await bring(store, 'orders', 'A,ann');
+  await expect(bring(store, 'orders', 'A,bob B,bob', REPLACE)).rejects.toThrow('would lead to two people');
+  expect(await owners(store, 'line')).toBe('A:ann A:ann B: C:');
+  await store.erase('ann');
+  for (const rows of ['A,bob', 'B,ann B,bob'])
+    await expect(bring(store, 'orders', rows)).rejects.toThrow('of an erased person');
+  expect(await owners(store, 'line')).toBe('B: C:');
+});
+
+test("an erased person's lines stay out, and come back with the person", async () => {
+  await bring(store, 'orders', 'A,ann B,bob');
+  await store.erase('ann');
+  expect((await bring(store, 'line', LINES)).unmatched).toMatchObject([{ reason: 'Erased', rows: '2' }]);
+  await bring(store, 'refund', 'C,1');
+  await bring(store, 'orders', 'C,ann');
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['B:bob', '']);
+  await say(store, 'ann', 'granted');
+  await bring(store, 'refund', 'C,1');
+  await bring(store, 'line', LINES);
+  for (const rows of ['A,ann B,bob', 'C,ann']) await bring(store, 'orders', rows);
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob C:ann', 'C:ann']);
+});
+
+test("a table without people needs its owner's declaration, and one row for each key", async () => {
+  await expect(bring(store, 'supplier', '1,Kenya')).rejects.toThrow('write disclosed: true');
+  await expect(bring(store, 'product', '7,1,2', { preset: { subject: 'price' } })).rejects.toThrow('names people');
+  await expect(bring(store, 'product', '7,1,2 7,1,3')).rejects.toMatchObject({ code: 'KeyNotUnique' });
+  await expect(bring(store, 'line', 'A,,7,1')).rejects.toThrow(/line_number.*empty/);
+  await bring(store, 'product', '7,1,2 8,1,2');
+  expect(await bring(store, 'product', '7,1,3 8,1,2', REPLACE)).toMatchObject({ replaced: 1n, duplicates: 1n });
+});

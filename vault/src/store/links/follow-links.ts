@@ -1,0 +1,128 @@
+/**
+ * Keeps one rule true within every transaction that changes records: a line belongs to the person
+ * of its order, and waits unused while there is no such order (ADR 0133). So owners follow from
+ * what the tables hold, and not from the order of imports.
+ */
+import { storedTables, type Catalogue, type StoredLink, type StoredTable } from '@scs/protocol/catalogue';
+import { ImportError } from '@scs/ingest';
+import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
+import { recordsTable, removedTable, storedDomains, VERSION_COLUMN } from '../database/schema.ts';
+import { countRows, dropTables } from '../database/tables.ts';
+import { columnsToKeep } from '../imports/removed-records.ts';
+import { allRecordVersions, deleteRecords, insertRecords } from '../records.ts';
+import { isAnyErased } from '../subjects/erasures.ts';
+import { ERASED_KEYS, hasKeyOwners, keyNumberSql, keyTextSql, saveKeyOwners } from './key-owners.ts';
+import { assertUniqueKey, fieldsSql, linksToSql, withOwnersSql } from './link-sql.ts';
+
+export interface Linking {
+  readonly sql: Sql;
+  readonly subjectKey: string;
+  /** The tables that the Vault stores, each after the one through which it finds its person. */
+  readonly tables: readonly StoredTable[];
+  /** The versions of their records before the change. */
+  readonly before: ReadonlyMap<string, bigint>;
+}
+
+/** Call it before the records change. */
+export const beginLinking = async (sql: Sql, catalogue: Catalogue, subjectKey: string): Promise<Linking> => {
+  const all = storedTables(catalogue);
+  if (!all.some(({ key, links }) => key ?? links[0])) return { sql, subjectKey, tables: [], before: new Map() };
+  const stored = await storedDomains(sql);
+  // A table that the manifest no longer offers gains no columns.
+  const tables = all.filter(({ name, key, owner }) => {
+    const fields = ['subject', ...(stored.get(name) ?? []).map((column) => column.name)];
+    return stored.has(name) && [key, owner].flatMap((one) => one?.fields ?? []).every((one) => fields.includes(one));
+  });
+  return { sql, subjectKey, tables, before: await allRecordVersions(sql) };
+};
+
+export const isParent = ({ tables }: Linking, { name }: StoredTable): boolean =>
+  tables.some(({ owner }) => owner?.table === name);
+export const isNewSql = ({ before }: Linking, table: string): string =>
+  `${quoteIdentifier(VERSION_COLUMN)} > ${before.get(table) ?? 0n}`;
+
+/** Looks at the records that wait, are new, or belong to somebody who lost a row of the parent. */
+const moveToOwners = async (linking: Linking, table: string, link: StoredLink): Promise<void> => {
+  const { sql, subjectKey, before } = linking;
+  const losers = `SELECT subject FROM record_removals WHERE domain = ${quoteLiteral(link.table)} AND version > ${before.get(link.table) ?? 0n}`;
+  const doubted = `(SELECT rowid AS place, subject AS former, ${fieldsSql(link.fields).join(', ')} FROM ${recordsTable(table)}
+    WHERE subject < 0 OR ${isNewSql(linking, table)} OR subject IN (${losers}))`;
+  const parents = `(FROM ${recordsTable(link.table)} p SEMI JOIN ${doubted} d ON ${linksToSql(link, 'd', 'p')} WHERE subject > 0)`;
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE moves AS
+       SELECT place AS "move/place", coalesce(subject, ${keyNumberSql(link.table, keyTextSql(link.fields))}) AS "move/to"
+       FROM (${withOwnersSql(link, doubted, parents)}) WHERE coalesce(subject <> former, former > 0)`,
+    { subjectKey },
+  );
+  const columns = await columnsToKeep(sql, table);
+  const moved = columns.map((column) => (column === '"subject"' ? '"move/to"' : column));
+  await insertRecords(
+    sql,
+    table,
+    columns,
+    `SELECT ${moved.join(', ')} FROM ${recordsTable(table)} r JOIN moves ON "move/place" = r.rowid`,
+  );
+  await deleteRecords(sql, table, 'r.rowid IN (SELECT "move/place" FROM moves)');
+  await dropTables(sql, 'moves');
+};
+
+/** Their files are read again if the person returns. */
+const dropWaitingOfErased = async (linking: Linking, table: StoredTable): Promise<void> => {
+  const { sql, subjectKey } = linking;
+  const theirs = `(SELECT r.* REPLACE (e.id AS subject) FROM ${recordsTable(table.name)} r JOIN ${ERASED_KEYS} e ON e.key = r.subject)`;
+  if (isParent(linking, table)) await saveKeyOwners(sql, table, theirs, subjectKey);
+  await sql.run(
+    `INSERT INTO later_records SELECT DISTINCT i.domain, i.digest, subject, 0 FROM ${theirs} JOIN import_reports i ON i.id = "import/id"`,
+  );
+  const isTheirs = `r.subject < 0 AND r.subject IN (SELECT key FROM ${ERASED_KEYS})`;
+  await deleteRecords(sql, table.name, isTheirs);
+  await sql.run(`DELETE FROM ${removedTable(table.name)} r WHERE ${isTheirs}`);
+};
+
+const ADVICE =
+  'correct the file; to give a row to another person, delete it by mapping.deleted or import all rows with --replace all';
+
+const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean): Promise<void> => {
+  const { sql, subjectKey, before } = linking;
+  const { name, key } = table;
+  if (!key) return;
+  const all = recordsTable(name);
+  // Records may be older than their table's key, and than the first link to it.
+  const isFirst = !before.has(name) || (isParent(linking, table) && !(await hasKeyOwners(sql, name)));
+  const fresh = isFirst ? all : `(FROM ${all} WHERE ${isNewSql(linking, name)})`;
+  const rivals = isFirst ? all : `(FROM ${all} SEMI JOIN ${fresh} USING (${fieldsSql(key.fields).join(', ')}))`;
+  if (refuses) await assertUniqueKey(sql, table, rivals, table.withoutPeople ? undefined : ADVICE);
+  if (isParent(linking, table) && (await saveKeyOwners(sql, table, fresh, subjectKey)) && refuses)
+    throw new ImportError(
+      'KeyNotUnique',
+      `${key.columns.join(', ')} is the key of ${name}, and a value of an erased person would lead to somebody else; correct such rows, or leave them out by mapping.where`,
+    );
+};
+
+/**
+ * Follows a change of the table `changed`, and returns notes on the rows that wait. Throws
+ * ImportError KeyNotUnique if it `refuses`, which a replay must not.
+ */
+export const followLinks = async (linking: Linking, changed: string, { refuses = true } = {}): Promise<string[]> => {
+  const { sql, tables } = linking;
+  const reached = new Set([changed]);
+  const notes: string[] = [];
+  for (const table of tables) {
+    const { name, owner } = table;
+    const parent = tables.find((one) => one.name === owner?.table);
+    if (parent && reached.has(parent.name)) reached.add(name);
+    if (!reached.has(name)) continue;
+    if (owner && parent) {
+      if (!(await hasKeyOwners(sql, parent.name))) await checkKeys(linking, parent, refuses);
+      await moveToOwners(linking, name, owner);
+      if (await isAnyErased(sql)) await dropWaitingOfErased(linking, table);
+      const waiting = await countRows(sql, `${recordsTable(name)} WHERE subject < 0`);
+      if (waiting > 0n)
+        notes.push(
+          `${waiting} rows of ${name} have no person, and are not used until their ${owner.columns.join(', ')} leads to one in ${owner.table}`,
+        );
+    }
+    await checkKeys(linking, table, refuses);
+  }
+  return notes;
+};

@@ -1,0 +1,53 @@
+/**
+ * The table `key_owners` has the last person to whom each key led, under the key's keyed hash. It
+ * outlives an erasure, so that the lines of an erased person's order are known as theirs (rule C4).
+ *
+ * The hash is a negative number. A record whose key leads to nobody has it as its `subject`. No
+ * snapshot has such a subject, and corrections compare the record only with others of that key.
+ */
+import type { StoredTable } from '@scs/protocol/catalogue';
+import { quoteLiteral, type Sql } from '../database/database.ts';
+import { KEY_SEPARATOR } from '../database/schema.ts';
+import { dropTables, hasRows } from '../database/tables.ts';
+import { shortHashSql } from '../imports/record-keys.ts';
+import { subjectHashSql } from '../subjects/accounts.ts';
+import { STILL_ERASED } from '../subjects/erasures.ts';
+import { fieldsSql } from './link-sql.ts';
+
+/** It is empty if a value is missing. */
+export const keyTextSql = (fields: readonly string[]): string => {
+  const texts = fieldsSql(fields).map((field) => `${field}::VARCHAR`);
+  return `coalesce(${texts.join(` || ${KEY_SEPARATOR} || `) || 'NULL'}, '')`;
+};
+
+/** Needs the parameter `$subjectKey`. */
+export const keyNumberSql = (table: string, text: string): string =>
+  `(-1 - (${shortHashSql(subjectHashSql(`${quoteLiteral(`${table}>`)} || ${text}`))} >> 1)::BIGINT)`;
+
+export const ERASED_KEYS = `(SELECT key, subject AS id FROM key_owners WHERE subject IN (SELECT id FROM ${STILL_ERASED}))`;
+
+export const hasKeyOwners = (sql: Sql, table: string): Promise<boolean> =>
+  hasRows(sql, 'key_owners WHERE domain = $table', { table });
+
+/**
+ * Notes whose keys the rows have. A waiting row counts for the last person of its link. Returns
+ * true if it took a key from an erased person.
+ */
+export const saveKeyOwners = async (
+  sql: Sql,
+  { name, key }: StoredTable,
+  rows: string,
+  subjectKey: string,
+): Promise<boolean> => {
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE owned AS SELECT ${keyNumberSql(name, 'text')} AS key, min(subject) AS subject
+       FROM (SELECT ${keyTextSql(key?.fields ?? [])} AS text, coalesce(o.subject, r.subject) AS subject
+         FROM ${rows} r LEFT JOIN key_owners o ON o.key = r.subject) WHERE text <> '' AND subject > 0 GROUP BY 1`,
+    { subjectKey },
+  );
+  const isTaken = await hasRows(sql, `owned JOIN ${ERASED_KEYS} e USING (key) WHERE e.id <> subject`);
+  await sql.run('DELETE FROM key_owners WHERE key IN (SELECT key FROM owned)');
+  await sql.run('INSERT INTO key_owners SELECT $name, key, subject FROM owned ORDER BY subject', { name });
+  await dropTables(sql, 'owned');
+  return isTaken;
+};
