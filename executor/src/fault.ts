@@ -1,6 +1,7 @@
 /**
  * The ways in which an executor can fail. Messages leave the pod, so they name columns and limits
- * but never a value from a record.
+ * but never a value from a record. A fault suspends its submitter unless the sidecar knows that no
+ * record decides it (`enclave-sidecar/src/slice/incidents.ts`).
  */
 export type ExecutorFault =
   | { readonly code: 'PlanUnfit'; readonly message: string }

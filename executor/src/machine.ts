@@ -4,6 +4,8 @@ import type { LockedDatabase } from './locked-database.ts';
 export interface Machine {
   /** The milliseconds of a monotonic clock. */
   readonly now: () => number;
+  /** The CPU time of all threads of this process. Without it, all time counts as CPU time. */
+  readonly cpuMs?: () => number;
   /** How many times as long as the reference machine this one takes. */
   readonly slowness: (database: LockedDatabase) => Promise<number>;
 }
@@ -21,15 +23,20 @@ const MAX_LOAD = 1.5;
 /** A measure beyond these limits is more likely a fluke than the machine's speed. */
 const [FASTEST, SLOWEST] = [0.5, 4];
 
+const cpuMs = (): number => {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
+};
+
 const probeMs = async (database: LockedDatabase): Promise<number> => {
-  const [began, usage] = [performance.now(), process.cpuUsage()];
+  const [began, cpuBegan] = [performance.now(), cpuMs()];
   await database.rows(PROBE);
-  const { user, system } = process.cpuUsage(usage);
-  return Math.min(performance.now() - began, (MAX_LOAD * (user + system)) / 1_000);
+  return Math.min(performance.now() - began, MAX_LOAD * (cpuMs() - cpuBegan));
 };
 
 export const thisMachine: Machine = {
   now: () => performance.now(),
+  cpuMs,
   slowness: async (database) => {
     let leastMs = Infinity;
     for (let run = 0; run < PROBES; run++) leastMs = Math.min(leastMs, await probeMs(database));

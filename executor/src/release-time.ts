@@ -75,21 +75,35 @@ export const releaseMs = (publicMs: number, busyMs: number, windowMs: number): n
   return busyMs <= lastMs ? Math.min(doubledMs, lastMs) : doubledMs;
 };
 
-export interface Hold {
+/** An answer is late through its own `work`, or through other `load` on the machine. */
+type OverrunCause = 'work' | 'load';
+export type OnOverrun = (cause: OverrunCause) => void;
+
+/** The process also compiles code, collects garbage and starts the next database. */
+const CPU_ALLOWANCE_MS = 250;
+const WATCH_MS = 100;
+
+const overrunCause = (publicMs: number, busyMs: number, cpuMs: number): OverrunCause | undefined => {
+  if (busyMs <= publicMs) return undefined;
+  return cpuMs > publicMs + CPU_ALLOWANCE_MS ? 'work' : 'load';
+};
+
+export interface Hold extends Disposable {
   /** The public time if the files are read once. */
   readonly publicMs: number;
   readonly onSplit: ExecutionContext['onSplit'];
-  /** Call it when the work is done. Returns how long its answer must still wait. */
-  readonly end: () => { readonly waitMs: number; readonly overran: boolean };
+  /** Call it when the work is done or stopped. Returns how long its answer must still wait. */
+  readonly end: () => number;
 }
 
-/** Call it before any record is read. */
+/** Call it before any record is read. `onOverrun` is called once at most. */
 export const beginHold = async (
   { database, plan, files, timeoutMs }: Omit<ExecutionContext, 'columns'>,
   machine: Machine,
+  onOverrun?: OnOverrun,
 ): Promise<Hold> => {
   const slowness = await machine.slowness(database);
-  const began = machine.now();
+  const [began, cpuBegan] = [machine.now(), machine.cpuMs?.() ?? 0];
   const sizes = paddedSizes(
     await countParquetRows(database, ...segmentPaths(files)),
     await countParquetRows(database, files.eligible),
@@ -100,11 +114,25 @@ export const beginHold = async (
   const onSplit: Hold['onSplit'] = (ranges) => void (passes = Math.max(passes, ranges(sizes)));
   const publicMs = (): number =>
     slowness * (referenceMs(plan, { ...sizes, passes }) + passes * textsMs) + moduleMs(plan, files);
-  const end: Hold['end'] = () => {
+  let told: OverrunCause | undefined;
+  const measure = () => {
     // A file's dictionary decides how many values are hashed. No condition of a plan does.
     const hashingMs = database.hashedValues && slowness * HASH_MS * paddedCount(database.hashedValues, HASH_STEP);
     const [allowedMs, busyMs] = [publicMs() + hashingMs, machine.now() - began];
-    return { waitMs: releaseMs(allowedMs, busyMs, timeoutMs) - busyMs, overran: busyMs > allowedMs };
+    const cpuMs = machine.cpuMs ? machine.cpuMs() - cpuBegan : busyMs;
+    return { allowedMs, busyMs, cause: overrunCause(allowedMs, busyMs, cpuMs) };
   };
-  return { publicMs: publicMs(), onSplit, end };
+  const tell = (cause: OverrunCause | undefined): void => {
+    if (cause && !told) onOverrun?.(cause);
+    told ??= cause;
+  };
+  // A submitter who sees no answer at the public time can cancel, so the report can't wait.
+  const watch = machine.cpuMs && setInterval(() => measure().cause === 'work' && tell('work'), WATCH_MS).unref();
+  const end: Hold['end'] = () => {
+    clearInterval(watch);
+    const { allowedMs, busyMs, cause } = measure();
+    tell(cause);
+    return releaseMs(allowedMs, busyMs, timeoutMs) - busyMs;
+  };
+  return { publicMs: publicMs(), onSplit, end, [Symbol.dispose]: () => clearInterval(watch) };
 };

@@ -14,7 +14,7 @@ import { done, failed, type ExecutorOutcome } from './fault.ts';
 import { realTimer, StartedDatabase, type QueryLimits, type LockedDatabase, type Timer } from './locked-database.ts';
 import type { PlanInputs, PlanResult, ExecutionContext } from './execution-context.ts';
 import { thisMachine, type Machine } from './machine.ts';
-import { beginHold } from './release-time.ts';
+import { beginHold, type OnOverrun } from './release-time.ts';
 import { runJoinSide } from './sql/join-side.ts';
 import { AUDIENCE_WORD, compile, compileAudience } from './sql/query.ts';
 import { runReport } from './sql/report.ts';
@@ -110,7 +110,7 @@ const threadsFor = async (files: PlanInputs, most: number): Promise<number> => {
 /** With a pace, an outcome is held until its public time (rule B4). */
 interface Pace {
   readonly machine: Machine;
-  readonly onOverrun?: (() => void) | undefined;
+  readonly onOverrun?: OnOverrun | undefined;
 }
 
 const tooLong = (publicMs: number, timeoutMs: number): ExecutorOutcome<never> =>
@@ -149,15 +149,13 @@ export const runPlan = async (
     database = await (await started).lock([...segmentPaths(files), files.eligible], { ...limits, threads });
     if (expired) return tooSlow();
     const given = { ...limits, database, plan, files };
-    const hold = pace && (await beginHold(given, pace.machine));
+    using hold = pace && (await beginHold(given, pace.machine, pace.onOverrun));
     if (hold && hold.publicMs >= limits.timeoutMs) return tooLong(hold.publicMs, limits.timeoutMs);
     const outcome = await evaluate({ ...given, onSplit: hold?.onSplit }).catch(readFault);
-    if (hold && !expired) {
+    if (hold) {
       // The time of closing follows from the memory that was used, so it is held too.
       close();
-      const { waitMs, overran } = hold.end();
-      if (overran) pace.onOverrun?.();
-      await waited.promise.finally(timer(waitMs, waited.resolve));
+      await waited.promise.finally(timer(hold.end(), waited.resolve));
     }
     return expired ? tooSlow() : outcome;
   } catch (thrown) {
@@ -191,7 +189,7 @@ export class PlanRunner {
     files: PlanInputs,
     limits: Omit<QueryLimits, 'threads'>,
     timer?: Timer,
-    onOverrun?: () => void,
+    onOverrun?: OnOverrun,
   ): Promise<ExecutorOutcome<PlanResult>> {
     const started = this.#next;
     this.#next = undefined;

@@ -20,8 +20,9 @@ const served = async (offers: readonly string[], alwaysFresh: boolean): Promise<
     if (task === 'away') throw Object.assign(new Error('no work'), { code: status.UNAVAILABLE });
     return create(WorkSchema, { task, round, module: new Uint8Array(task.startsWith('module') ? 8 : 0) });
   };
+  const never = () => new Promise<never>(() => undefined);
   const ports = {
-    enclave: { getWork, finish: reply, fail: reply, withdrawn: () => new Promise<never>(() => undefined) },
+    enclave: { getWork, finish: reply, fail: reply, withdrawn: never, reportOverrun: never },
     plans: { prepare: async () => undefined, run: () => Promise.reject(new Error('there is no plan')) },
     sleep: async () => undefined,
     stopped: () => waiting.length === 0,

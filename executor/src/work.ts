@@ -10,10 +10,11 @@ import { decodeCanonical } from '@scs/protocol/core';
 import { Plan } from '@scs/protocol/plan';
 import { failed, type ExecutorFault, type ExecutorOutcome } from './fault.ts';
 import { realTimer, type Timer } from './locked-database.ts';
+import type { OnOverrun } from './release-time.ts';
 import type { PlanResult, PlanRunner } from './run-plan.ts';
 
 export interface ExecutorPorts {
-  readonly enclave: Pick<GrpcClient<typeof Enclave>, 'getWork' | 'finish' | 'fail' | 'withdrawn'>;
+  readonly enclave: Pick<GrpcClient<typeof Enclave>, 'getWork' | 'finish' | 'fail' | 'withdrawn' | 'reportOverrun'>;
   readonly plans: Pick<PlanRunner, 'prepare' | 'run'>;
   /** Resolves after the time, or at once when stopped. */
   readonly sleep: (ms: number) => Promise<void>;
@@ -48,7 +49,7 @@ const evaluate = async (
   work: Work,
   { plans }: ExecutorPorts,
   timer: Timer,
-  onOverrun: () => void,
+  onOverrun: OnOverrun,
 ): Promise<ExecutorOutcome<PlanResult>> => {
   const plan = decodePlan(work.plan);
   if (!plan) return failed('PlanUnfit', 'The plan is not in its one canonical form.');
@@ -70,6 +71,14 @@ const report = (
         { timeoutMs: WAIT_MS },
       )
     : enclave.fail({ code: outcome.fault.code, message: outcome.fault.message, round: work }, { timeoutMs: WAIT_MS });
+
+const reportOverrun = async ({ task, round: number }: Work, { enclave, log }: ExecutorPorts): Promise<void> => {
+  try {
+    await enclave.reportOverrun({ round: number }, { timeoutMs: WAIT_MS });
+  } catch (error) {
+    log.warn({ task, status: statusOf(error) }, 'the sidecar did not take the report of an overrun');
+  }
+};
 
 /** Returns a timer that also fires when the work is withdrawn, so the query stops at once. */
 const whileWanted = ({ round: number }: Work, { enclave, log }: ExecutorPorts) => {
@@ -101,7 +110,12 @@ const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> 
   const wanted = whileWanted(work, ports);
   const begun = performance.now();
   let overran = false;
-  const outcome = await evaluate(work, ports, wanted.timer, () => (overran = true)).finally(wanted.done);
+  let reported: Promise<void> | undefined;
+  const outcome = await evaluate(work, ports, wanted.timer, (cause) => {
+    overran = true;
+    if (cause === 'work') reported = reportOverrun(work, ports);
+  }).finally(wanted.done);
+  await reported;
   logIfSlow(ports.log, 'query', performance.now() - begun);
   if (wanted.over()) {
     ports.log.info({ task: work.task }, 'the work was withdrawn');

@@ -15,6 +15,8 @@ import { eagerClock, startEnclave } from '@scs/enclave-sidecar/testing/enclave.t
 import type { ExecutorOutcome } from '@scs/executor/internal/fault.ts';
 import type { PlanInputs, PlanResult } from '@scs/executor/internal/run-plan.ts';
 import { realExecutor } from '@scs/executor/testing/real-executor.ts';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { IncidentReports } from '@scs/vault/internal/permissions/incident-reports.ts';
 import { openSlice, type OpenedSlice, type SealedPart } from '@scs/vault/internal/tasks/open-slice.ts';
 import { readRange } from '@scs/vault/internal/tasks/ranges/read-range.ts';
 import { readSubjects } from '@scs/vault/internal/tasks/ranges/read-subjects.ts';
@@ -77,6 +79,11 @@ const vaultPort = (
     handInSum: unused,
     signRowUrls: unused,
     bindJoin: unused,
+    reportWork: async () => ({ $typeName: 'scs.v1.ReportWorkReply' }),
+    reportIncident: async ({ code = '' }) => {
+      await new IncidentReports({ ...vault, log: silent }).take({ task: uid, pod: '', code });
+      return { $typeName: 'scs.v1.ReportIncidentReply' };
+    },
     release: async ({ evidence = new Uint8Array(), sealedOutput = new Uint8Array(), enc = new Uint8Array() }) => {
       seen.note('sizes from the slice', [evidence.length, sealedOutput.length]);
       const released = await storeAndRelease({ task: uid, evidence, sealedOutput, enc }, vault);

@@ -301,7 +301,10 @@ export class WholeTasks {
       run,
     });
     if (!slice && parts === realParts) throw new Error('the executor failed');
-    if (!slice) return undefined;
+    if (!slice) {
+      await this.#store.suspensions.resume(this.#masters.world.task(uid).spec.submitter);
+      return undefined;
+    }
     const { exact, ids, ranking } = netOf(slice.input, runs);
     const names = await this.#read('SELECT id AS key, subject AS value FROM subjects');
     const at = ids.findIndex((id) => names.get(id) === ANN);

@@ -15,6 +15,8 @@ import {
   HealthReplySchema,
   RangeChunkSchema,
   ReleaseReplySchema,
+  ReportIncidentReplySchema,
+  ReportWorkReplySchema,
   SealedChunkSchema,
   serverCredentials,
   serviceDefinition,
@@ -35,6 +37,8 @@ import {
   type ReadSubjectsRequest,
   type ReleaseReply,
   type ReleaseRequest,
+  type ReportIncidentRequest,
+  type ReportWorkRequest,
   type SealedChunk,
   type SignRowUrlsReply,
   type SignRowUrlsRequest,
@@ -45,6 +49,7 @@ import type { RulesReport, SourcesReport } from '@scs/protocol/resources';
 import { HelperEnclave } from '@scs/protocol/task';
 import { bindAddress, CodedError, errorCode, type Logger } from '@scs/runtime';
 import { localAttributes } from './import/local-attributes.ts';
+import { IncidentReports, suspensionRefusal } from './permissions/incident-reports.ts';
 import { openSlice, type OpenedSlice } from './tasks/open-slice.ts';
 import { RangeDealer } from './tasks/ranges/range-dealer.ts';
 import { rangesOfTask, readRange } from './tasks/ranges/read-range.ts';
@@ -114,8 +119,10 @@ class VaultService {
   readonly #options: ServerOptions;
   readonly #releasing = new ConcurrencyLimit(MAX_RELEASING);
   readonly #dealer = new RangeDealer();
+  readonly incidents: IncidentReports;
   constructor(options: ServerOptions) {
     this.#options = options;
+    this.incidents = new IncidentReports(options);
   }
 
   allowed(call: Call): boolean {
@@ -131,6 +138,10 @@ class VaultService {
   }
   async readRange(request: ReadRangeRequest): Promise<Streamed<RangeChunk>> {
     const { store, bucket } = this.#options;
+    const reservation = await store.reservation(request.task);
+    // A review reads the ranges of a committed task, and must get them (H5).
+    const suspended = reservation?.state === 'reserved' && suspensionRefusal(store, reservation.submitter);
+    if (suspended) return suspended;
     const segments = request.takesUrls && bucket && (await rangesOfTask(store, request))?.[request.range]?.segments;
     const urls = segments && (await bucket.urlsOf(segments));
     if (urls) return [create(RangeChunkSchema, { urls })];
@@ -166,8 +177,10 @@ class VaultService {
     if (!this.#releasing.enter()) return reply('Busy', 'other slices are being released');
     try {
       const released = await storeAndRelease(request, this.#options);
-      if (released.ok) this.#dealer.forget(request.task);
-      return released.ok ? reply('', '', released.height) : reply(released.refusal.code, released.refusal.message);
+      if (!released.ok) return reply(released.refusal.code, released.refusal.message);
+      this.#dealer.forget(request.task);
+      this.incidents.endWork(request.task);
+      return reply('', '', released.height);
     } catch (error) {
       return reply(errorCode(error), 'the release could not be completed now; ask again');
     } finally {
@@ -196,6 +209,7 @@ class VaultService {
       ...this.#options.backups?.(),
       sources: JSON.stringify(this.#options.sources?.()) ?? '',
       rules: JSON.stringify(this.#options.rules?.()) ?? '',
+      suspended: store.suspensions.submitters,
       localAttributes: local.length === 0 ? new Uint8Array() : encodeCanonical(local),
     });
   }
@@ -254,6 +268,14 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
       (request) => service.release(request),
       ({ code }) => code,
     ),
+    reportWork: unary('ReportWork', async ({ task, pod }: ReportWorkRequest) => {
+      service.incidents.beginWork(task, pod);
+      return create(ReportWorkReplySchema);
+    }),
+    reportIncident: unary('ReportIncident', async (request: ReportIncidentRequest) => {
+      await service.incidents.take(request);
+      return create(ReportIncidentReplySchema);
+    }),
     health: unary<HealthRequest, HealthReply>('Health', () => service.health()),
   });
   const credentials = serverCredentials(options.tls, options.authorities);

@@ -44,18 +44,22 @@ test('C4: /metrics does not tell how often subjects act, nor how many were activ
   }
 });
 
-test("C5: the chart's alert on waiting requests reads a figure that the Vault tells", async () => {
+test.each([
+  ['VaultRequestWaiting', 2],
+  ['VaultSubmitterSuspended', 3],
+])("C5: the chart's alert %s reads a figure that the Vault tells", async (alert, value) => {
   const alerts = readFileSync(new URL('../../charts/scs-enterprise/templates/alerts.yaml', import.meta.url), 'utf8');
-  const figure = /alert: VaultRequestWaiting\s+expr: (\w+)/.exec(alerts)?.[1];
+  const figure = new RegExp(`alert: ${alert}\\s+expr: (\\w+)`).exec(alerts)?.[1];
   const probes = await startHealth({
     host: '127.0.0.1',
     port: 0,
     health: () => ({ ready: true, reason: 'Serving', message: '' }),
     isAlive: () => true,
     waitingRequests: () => 2,
+    suspendedSubmitters: () => 3,
   });
   try {
-    expect(await (await fetch(`http://127.0.0.1:${probes.port}/metrics`)).text()).toContain(`\n${figure} 2\n`);
+    expect(await (await fetch(`http://127.0.0.1:${probes.port}/metrics`)).text()).toContain(`\n${figure} ${value}\n`);
   } finally {
     await probes.close();
   }

@@ -19,6 +19,7 @@ export interface HealthOptions extends ServerOptions {
   readonly isAlive: () => boolean;
   readonly sources?: () => readonly SourceStatus[];
   readonly waitingRequests?: () => number;
+  readonly suspendedSubmitters?: () => number;
 }
 const STEP_SECONDS = [0.1, 1, 10, 60];
 /**
@@ -33,6 +34,8 @@ const UNREPORTED: ReadonlySet<string> = new Set([
   'orphans',
   'checkpoint',
   'ConsentChanged',
+  // A slice reports the work for each revocation too.
+  'ReportWork',
 ]);
 /**
  * Rounds up to the bucket's limit, so that the histogram's sum reveals no more than its buckets.
@@ -41,7 +44,7 @@ const roundUpToBucket = (seconds: number): number => STEP_SECONDS.find((limit) =
 
 /** Rejects if the address is taken. */
 export const startHealth = async (options: HealthOptions): Promise<VaultProbes> => {
-  const { health, isAlive, sources, waitingRequests, ...address } = options;
+  const { health, isAlive, sources, waitingRequests, suspendedSubmitters, ...address } = options;
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   const calls = new Counter({
@@ -75,6 +78,11 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
     help: 'Statements that wait for approval.',
     registers: [registry],
   });
+  const suspended = new Gauge({
+    name: 'scs_vault_suspended_submitters',
+    help: 'Submitters whose tasks are refused until an owner resumes them.',
+    registers: [registry],
+  });
   const ofSource = (name: string, help: string) =>
     new Gauge({ name, help, labelNames: ['source'], registers: [registry] });
   const late = ofSource('scs_vault_source_late', '1 when a read is overdue, or nothing new has come in time.');
@@ -90,6 +98,7 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
       metrics: () => {
         ready.set(health().ready ? 1 : 0);
         waiting.set(waitingRequests?.() ?? 0);
+        suspended.set(suspendedSubmitters?.() ?? 0);
         for (const gauge of [late, differs, lastRead]) gauge.reset();
         for (const { name: source, late: why, differs: how, lastReadTime } of sources?.() ?? []) {
           late.set({ source }, Number(why !== undefined));
@@ -104,7 +113,7 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
   return {
     ...server,
     countCall: (method, code) => {
-      if (!UNREPORTED.has(code)) calls.inc({ method, code });
+      if (!UNREPORTED.has(code) && !UNREPORTED.has(method)) calls.inc({ method, code });
     },
     countTask: (what) => tasks.inc({ what }),
     timeStep: (step, ms) => {

@@ -10,6 +10,7 @@
  *   backup | backups | rotate-key | imports | audiences | requests | summary
  *   log [--query <filters as JSON>]
  *   decide  < an owner's decision on a statement, as JSON
+ *   resume [--submitter <address>]
  *   consent --subject <s> --usage <u> --state granted|revoked
  *   erase | subject | documents --subject <s>
  *   document --subject <s> --name <file name> [--domain <d> --record <key>]  < file
@@ -39,6 +40,7 @@ import {
   importFrom,
   printLog,
   readSourcesNow,
+  resumeSubmitter,
   runVaultCommand,
   undoImport,
 } from './admin/client.ts';
@@ -73,6 +75,7 @@ const options = {
   basis: { type: 'string' },
   'time-zone': { type: 'string' },
   subject: { type: 'string' },
+  submitter: { type: 'string', default: '' },
   query: { type: 'string', default: '{}' },
   usage: { type: 'string' },
   state: { type: 'string' },
@@ -173,6 +176,8 @@ const run = async (args: readonly string[]): Promise<number> => {
       return finish(await printLog(data, JSON.parse(values.query) as object, say));
     case 'decide':
       return finish(await decideFrom(data, input, say));
+    case 'resume':
+      return finish(await resumeSubmitter(data, values.submitter, say));
     case 'sources':
       return finish(await readSourcesNow(data, values, say));
     case 'activate':
@@ -205,7 +210,7 @@ const run = async (args: readonly string[]): Promise<number> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, log, summary`,
+        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary`,
       );
   }
 };

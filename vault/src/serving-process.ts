@@ -88,6 +88,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     isAlive: () => liveness.isAlive(),
     sources: () => sources?.report?.sources ?? [],
     waitingRequests: () => approvals?.waiting ?? 0,
+    suspendedSubmitters: () => serving?.suspensions.submitters.length ?? 0,
   });
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(() => probes.close());

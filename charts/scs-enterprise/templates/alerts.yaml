@@ -65,6 +65,13 @@ spec:
           annotations:
             summary: A submitter's statement waits for approval.
             runbook_url: "{{ $runbook }}#vaultrequestwaiting"
+        - alert: VaultSubmitterSuspended
+          expr: scs_vault_suspended_submitters{ {{- $here }}} > 0
+          for: 1m
+          labels: { severity: warning }
+          annotations:
+            summary: A Task failed or overran while it read records, and its submitter is suspended.
+            runbook_url: "{{ $runbook }}#vaultsubmittersuspended"
         - alert: VaultVolumeFilling
           expr: kubelet_volume_stats_available_bytes{ {{- $here }},persistentvolumeclaim=~"data-vault-.*"} / kubelet_volume_stats_capacity_bytes < 0.15
           for: 15m

@@ -164,6 +164,12 @@ export const OverviewPage = ({ vault, waiting }: { readonly vault: string; reado
     <LoadedView loaded={useApi('owner/overview')} doing="Asking the Vault">
       {(overview) => (
         <>
+          {overview.suspended.map((name) => (
+            <p class="trouble" role="alert" key={name}>
+              {name} is suspended, because a Task failed or overran while it read records. <a href="#/log">The log</a>{' '}
+              shows that Task, and <code>kubectl symphony vault resume</code> ends the suspension.
+            </p>
+          ))}
           <div class="tiles">
             <a class="card" href="#/requests">
               <Figure value={waiting === undefined ? '…' : number(waiting)}>

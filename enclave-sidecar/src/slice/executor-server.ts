@@ -15,6 +15,7 @@ import {
 import {
   Enclave,
   FinishReplySchema,
+  ReportOverrunReplySchema,
   serviceDefinition,
   WithdrawnReplySchema,
   WorkSchema,
@@ -22,6 +23,7 @@ import {
   type FinishReply,
   type FinishRequest,
   type GetWorkRequest,
+  type ReportOverrunRequest,
   type WithdrawnReply,
   type WithdrawnRequest,
   type Work,
@@ -124,6 +126,10 @@ export const serveExecutor = async (queue: ExecutorDesk, socket: string): Promis
     finish: finishHandler(queue, resultOf),
     fail: finishHandler(queue, failureOf),
     withdrawn: withdrawn(queue),
+    reportOverrun: handler(async ({ round }: ReportOverrunRequest) => {
+      await queue.reportOverrun(round);
+      return create(ReportOverrunReplySchema);
+    }),
   });
   rmSync(socket, { force: true });
   await new Promise<void>((resolve, reject) => {

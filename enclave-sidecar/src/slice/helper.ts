@@ -79,7 +79,8 @@ const helpEachLead = async (session: SliceSession): Promise<void> => {
       (now) => leadOf(now)?.sealKey === sealKey,
       async (whileLead) => {
         using vault = new VaultLink({ ...session, ...whileLead }, record);
-        await help(vault, own, sealKey, kept).catch((error: unknown) => {
+        await help(vault, own, sealKey, kept).catch(async (error: unknown) => {
+          await vault.incidents.onError(error);
           if (isSnapshotReplaced(error)) served = undefined;
           else if (!whileLead.signal.aborted) throw error;
         });

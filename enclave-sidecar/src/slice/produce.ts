@@ -36,7 +36,13 @@ import {
 
 const RELEASE_TIMEOUT_MS = 120_000;
 /** These refusals are permanent, so retrying is pointless. */
-const PERMANENT_REFUSALS = new Set(['AttestationInvalid', 'EnvelopeMismatch', 'EvidenceInvalid', 'NotReserved']);
+const PERMANENT_REFUSALS = new Set([
+  'AttestationInvalid',
+  'EnvelopeMismatch',
+  'EvidenceInvalid',
+  'NotReserved',
+  'SubmitterSuspended',
+]);
 /**
  * Each correction has fewer subjects than the one before. After so many refused releases only a
  * handful is left, so the hold that ends the race is short.

@@ -46,6 +46,7 @@ const produceInTurn = async (
   try {
     return await produce(vault, attestation);
   } catch (error) {
+    await vault.incidents.onError(error);
     if (wanted.aborted) return currentEnding(session);
     throw error;
   }

@@ -10,6 +10,7 @@ import { errorCode } from '@scs/runtime';
 import { backOff } from '../back-off.ts';
 import { EnclaveFault } from '../fault.ts';
 import type { EnclaveSession } from '../session.ts';
+import { IncidentReporter } from './incidents.ts';
 import {
   checkedSnapshot,
   checkedStored,
@@ -66,6 +67,8 @@ const FINAL_FAULTS: ReadonlySet<string> = new Set([
   'NoBucket',
   'ScratchFull',
   'SnapshotReplaced',
+  // To wait would keep a warm pod's turn from other submitters.
+  'SubmitterSuspended',
 ]);
 
 /** The Vault was restored, and has made the task a new snapshot. */
@@ -88,6 +91,7 @@ export class VaultLink implements Disposable {
   readonly session: SliceSession;
   readonly expected: ExpectedSlice;
   readonly port: VaultPort;
+  readonly incidents: IncidentReporter;
 
   /** Throws EnclaveFault TaskUnfit. */
   constructor(session: SliceSession, { envelope, plan, parts }: TaskRecord) {
@@ -98,6 +102,7 @@ export class VaultLink implements Disposable {
     this.session = session;
     this.expected = { task, vault, envelope, plan, genesisDigest };
     this.port = session.connectVault(part.enterprise);
+    this.incidents = new IncidentReporter(session, this.port);
   }
 
   /** An attempt's signal aborts when it ends, which cancels a stream that it left unread. */

@@ -38,6 +38,11 @@ export interface WorkReply {
   readonly code: string;
   readonly message: string;
 }
+export interface WorkObserver {
+  /** The executor has the work, and begins to read its records. */
+  onTaken(): void;
+  onOverrun(): Promise<void>;
+}
 type ExecutorQueueState =
   /** No work is waiting: none has been offered, or it was finished or withdrawn. */
   | { readonly kind: 'idle' }
@@ -52,11 +57,13 @@ type ExecutorQueueState =
 const RUN_AGAIN: WorkReply = { released: false, code: 'RunAgain', message: 'There are more subjects to count.' };
 
 /** The executor's side of a queue. */
-export type ExecutorDesk = Pick<ExecutorQueue, 'getWork' | 'finish' | 'withdrawn'>;
+export type ExecutorDesk = Pick<ExecutorQueue, 'getWork' | 'finish' | 'withdrawn' | 'reportOverrun'>;
 
 export class ExecutorQueue {
   #state: ExecutorQueueState = { kind: 'idle' };
   #nextRound: number;
+  /** The observer of the last round. It stays when that is withdrawn. */
+  #observer: WorkObserver | undefined;
   readonly #changes = new ChangeNotifier();
 
   /**
@@ -75,7 +82,8 @@ export class ExecutorQueue {
    * Offers work and returns the executor's result. An executor that finished an earlier item is
    * told to run again. If `signal` aborts, the work is withdrawn and the result is undefined.
    */
-  offer(item: WorkItem, signal: AbortSignal): Promise<WorkResult | undefined> {
+  offer(item: WorkItem, signal: AbortSignal, observer?: WorkObserver): Promise<WorkResult | undefined> {
+    this.#observer = observer;
     return new Promise((resolve) => {
       const round = this.#nextRound++;
       const giveUp = (): void => {
@@ -103,11 +111,18 @@ export class ExecutorQueue {
    */
   async getWork(signal: AbortSignal): Promise<GivenWork | WorkReply | undefined> {
     while (!signal.aborted) {
-      if (this.#state.kind === 'offered') return { ...this.#state.item, round: this.#state.round };
+      if (this.#state.kind === 'offered') {
+        this.#observer?.onTaken();
+        return { ...this.#state.item, round: this.#state.round };
+      }
       if (this.#state.kind === 'over') return this.#state.reply;
       await this.#changes.next(signal);
     }
     return undefined;
+  }
+
+  async reportOverrun(round: number): Promise<void> {
+    if (round === this.#nextRound - 1) await this.#observer?.onOverrun();
   }
 
   /** Resolves when the work of that round is withdrawn or finished, or when the caller cancels. */

@@ -39,3 +39,26 @@ test('A2: no turn follows one whose files could not be removed', async () => {
   givenUp.abort();
   expect(await second).toBeUndefined();
 });
+
+test('B4: the overrun of a cancelled slice is its own, even when the next has the turn', async () => {
+  const turns = new Turns(() => Promise.resolve());
+  const heard: string[] = [];
+  const offer = async (task: string, wanted: AbortSignal): Promise<void> => {
+    const { desk, takeTurn } = turns.join();
+    await using _ = await takeTurn(wanted);
+    await desk.offer({ task } as WorkItem, wanted, {
+      onTaken: () => void heard.push(`${task} reads`),
+      onOverrun: async () => void heard.push(`${task} overran`),
+    });
+  };
+  const cancelled = new AbortController();
+  const first = offer('a', cancelled.signal);
+  void offer('b', never);
+  const work = await turns.getWork(never);
+  if (!work || !('task' in work)) throw new Error('no work');
+  cancelled.abort();
+  await first;
+  await setImmediate();
+  await turns.reportOverrun(work.round);
+  expect(heard).toEqual(['a reads', 'a overran']);
+});

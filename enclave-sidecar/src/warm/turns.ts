@@ -12,6 +12,8 @@ export class Turns implements ExecutorDesk {
   /** The queues of the slices that asked for a turn. The first one has it. */
   readonly #line: ExecutorQueue[] = [];
   #current: ExecutorQueue | undefined;
+  /** The queue that the executor last asked for work. A cancelled slice loses its turn earlier. */
+  #served: ExecutorQueue | undefined;
   readonly #changes = new ChangeNotifier();
 
   /** `tidy` removes the files of a turn. If it fails, no further turn begins. */
@@ -47,9 +49,11 @@ export class Turns implements ExecutorDesk {
 
   readonly getWork: ExecutorDesk['getWork'] = async (signal) => {
     while (!this.#current && !signal.aborted) await this.#changes.next(signal);
+    this.#served = this.#current;
     return this.#current?.getWork(signal);
   };
   readonly finish: ExecutorDesk['finish'] = async (...call) =>
     this.#current ? this.#current.finish(...call) : { released: true, code: '', message: '' };
   readonly withdrawn: ExecutorDesk['withdrawn'] = async (...call) => this.#current?.withdrawn(...call);
+  readonly reportOverrun: ExecutorDesk['reportOverrun'] = async (round) => this.#served?.reportOverrun(round);
 }

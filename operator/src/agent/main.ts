@@ -40,11 +40,13 @@ import { withGuest } from './guest.ts';
 import { waitForMembership } from './membership.ts';
 import { configUnder, readReleases, type Releases } from './releases.ts';
 import { recoveriesOf } from './slices/recoveries.ts';
+import { crashReporter } from './slices/crash-reports.ts';
 import { SliceIndex } from './slices/slice-index.ts';
 import { SLICE_LABEL, WORKER_PORT } from './slices/slice-objects.ts';
 import { reconcileTask, SliceReconciler } from './slices/slice-reconciler.ts';
 import { CertifiedTasks } from './tasks.ts';
-import { vaultHealth } from './vaults/vault-health.ts';
+import { vaultClients, vaultHealth } from './vaults/vault-health.ts';
+import { vaultAddress } from './vaults/vault-objects.ts';
 import { reconcileVault, type RegistrationFailure } from './vaults/vault-reconciler.ts';
 import { isWarm, vaultOf } from './slices/warm-objects.ts';
 import { loadOf } from './slices/warm-places.ts';
@@ -174,7 +176,7 @@ const connectAgent = async (): Promise<Agent> => {
 
 /** Watches the agent's namespace, and queues the work that each change calls for. */
 const startInformers = (
-  { cluster, config }: Agent,
+  { cluster, config, identity }: Agent,
   queue: WorkQueue<string>,
   registry: Health['registry'],
   tasksOfWarmPod: (pod: string) => readonly string[],
@@ -200,12 +202,21 @@ const startInformers = (
       queue.add(`slice:${change.object.metadata.name}`);
     },
   });
+  const clientOf = vaultClients(identity);
+  const reportCrashes = crashReporter({
+    report: (vault, crash) =>
+      clientOf(vaultAddress(config.namespace, vault)).reportIncident(crash, { timeoutMs: 5_000 }),
+    clock: realClock,
+    log,
+    signal,
+  });
   const pods = startInformer<Pod>({
     ...inNamespace,
     kind: kinds.Pod,
     labelSelector: 'app.kubernetes.io/part-of=symphony',
     observer: informerMetrics(registry, 'Pod'),
-    onChange: ({ object }) => {
+    onChange: ({ object, type }) => {
+      void reportCrashes(object, type === 'deleted');
       const slice = object.metadata.labels?.[SLICE_LABEL];
       if (slice) queue.add(`slice:${slice}`);
       const { 'app.kubernetes.io/name': program, 'app.kubernetes.io/instance': vault } = object.metadata.labels ?? {};

@@ -107,3 +107,4 @@ export { settlementLeafOf } from './settlement/settle.ts';
 export { nextPendingBatch, waitingCount } from './settlement/settlement-queue.ts';
 export { fitOptionsProblem, fitTraining } from './resolution/fit-plan.ts';
 export { roundPlans } from './resolution/round-plans.ts';
+export { CPU_OVERRUN, Incident, incidentState } from './uses/incidents.ts';

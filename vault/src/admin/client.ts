@@ -146,6 +146,8 @@ export const runSubjectCommand = (
 ): Promise<AdminOutcome> => callAdminSocket(data, `/${what}`, JSON.stringify(body), say);
 export const undoImport = (data: string, id: string, say: (line: string) => void): Promise<AdminOutcome> =>
   callAdminSocket(data, `/undo?${new URLSearchParams({ id }).toString()}`, undefined, say);
+export const resumeSubmitter = (data: string, submitter: string, say: (line: string) => void): Promise<AdminOutcome> =>
+  callAdminSocket(data, `/resume?${new URLSearchParams({ submitter }).toString()}`, undefined, say);
 export const readSourcesNow = (
   data: string,
   { compare, confirm }: { readonly compare: boolean; readonly confirm?: string | undefined },

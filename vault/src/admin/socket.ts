@@ -17,6 +17,7 @@
  *   POST /erase {subject}, /subject {subject}, /key {subject, publicKey, remove}
  *   POST /activate {task, message}
  *   POST /requests, /decide {a Decision}
+ *   POST /resume[?submitter=<address>]   without a submitter, it lists the waiting incidents
  *   POST /log {a UseQuery}, /summary
  *   PUT /documents?subject=<s>&name=<n>[&domain=<d>&record=<key>]   the body is the document
  *   GET /documents?subject=<s>
@@ -193,6 +194,12 @@ const answer = async (
       const decision = Decision.parse(await bodyOf(request, MAX_DECISION_BYTES));
       if (!approvals) return failedOutcome('RequestUnknown', 'this Vault keeps no requests');
       say(JSON.stringify(await approvals.decide(decision)));
+      return { ok: true };
+    }
+    case 'POST /resume': {
+      const submitter = url.searchParams.get('submitter');
+      const incidents = submitter ? await store.suspensions.resume(submitter) : store.suspensions.waiting;
+      for (const incident of incidents) say(JSON.stringify(incident));
       return { ok: true };
     }
     case 'POST /log': {

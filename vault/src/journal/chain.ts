@@ -36,6 +36,7 @@ export type JournalKind =
   | 'join'
   | 'request'
   | 'use'
+  | 'incidents'
   | 'commit'
   | 'release'
   | 'replenish'

@@ -69,6 +69,7 @@ import { Snapshots } from './snapshots/snapshots.ts';
 import type { StoreOptions } from './store-options.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
 import { subjectId } from './subjects/subjects.ts';
+import { recordIncidents, Suspensions } from './suspensions.ts';
 import {
   commitTask,
   endTask,
@@ -94,6 +95,12 @@ export class VaultStore {
   readonly keys: VaultKeys;
   readonly folders: SnapshotFolders & { readonly incoming: string; readonly documents: string };
   readonly holds = new RevocationHolds();
+  readonly suspensions = new Suspensions((incidents) =>
+    this.#runStep('incidents', async ({ sql, journal }) => {
+      await recordIncidents(sql, incidents);
+      journal('incidents', { incidents });
+    }),
+  );
   readonly #snapshots: Snapshots;
   readonly #options: StoreOptions;
   readonly #copy: JournalCopy | undefined;
@@ -182,6 +189,7 @@ export class VaultStore {
     for (const domain of store.domains) await database.write((sql) => addDomain(sql, domain, store.columnsOf(domain)));
     await store.#loadStoredDomains();
     await store.#syncWithJournalCopy();
+    await database.read((sql) => store.suspensions.load(sql));
     await store.resumeImport();
     await useNaming(store, options.subjects);
     await removeOtherFiles(options.folder, store.#file);

@@ -15,6 +15,7 @@ import { errorCode, sleep, type Logger } from '@scs/runtime';
 import { withdrawAudience } from '../activation/activate.ts';
 import { NOT_APPROVED } from '../permissions/approvals.ts';
 import { HeldTasks } from '../permissions/held-tasks.ts';
+import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { newRequest } from '../permissions/new-request.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, endedForApproval, isFinished, partOf } from './duty.ts';
@@ -135,6 +136,7 @@ export class TaskFollower {
       return undefined;
     }
     const refused =
+      suspensionRefusal(store, record.spec.submitter) ??
       (await this.#refusalOrRequest(record)) ??
       (await versionRefusal(record.plan!, this.#options.masters)) ??
       rowsRefusal(record, store.vault, taskPolicy(record, this.#options)!, manifest.segments !== undefined) ??

@@ -17,6 +17,7 @@ import {
   type SubjectSet,
   type TaskRecord,
 } from '@scs/protocol/task';
+import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { certifiedEnvelope, certifiedTask } from './certified.ts';
 import { enclaveRefusal, reviewerRefusal } from './enclave-check.ts';
 import { sealForOldSidecar, wholeFileSnapshot } from './legacy/whole-file.ts';
@@ -133,7 +134,9 @@ export const admitEnclave = async (
   // stays released (B3), but a join's rows leave only while the Vault agrees (J2).
   const refused = stored
     ? joinRefusal(record, context)
-    : (taskRefusal(record, context) ?? (await cachedRollbackRefusal(context)));
+    : (taskRefusal(record, context) ??
+      suspensionRefusal(store, reservation.submitter) ??
+      (await cachedRollbackRefusal(context)));
   return refused ?? { record, reservation, stored };
 };
 

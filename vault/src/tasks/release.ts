@@ -19,6 +19,7 @@ import {
   type TaskRecord,
 } from '@scs/protocol/task';
 import { open, type MastersPort } from '@scs/proto';
+import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, isFinished, partOf } from './duty.ts';
 import { enclaveRefusal } from './enclave-check.ts';
@@ -156,7 +157,9 @@ export const storeAndRelease = async (
   if (!opened) return refusedRelease('SealInvalid', "the output does not open with this Vault's key");
   const { audience, ...output } = opened;
   if (!signed) return refusedRelease('EvidenceInvalid', 'the evidence is not canonical evidence of a slice');
-  const denied = before ? undefined : evidenceRefusal(signed, output, audience, record, context);
+  const denied = before
+    ? undefined
+    : (evidenceRefusal(signed, output, audience, record, context) ?? suspensionRefusal(store, record.spec.submitter));
   if (denied) return { ok: false, refusal: denied };
   const stored = await store.storeOutput({
     task: request.task,

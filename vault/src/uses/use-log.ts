@@ -158,14 +158,20 @@ export class UseLog {
     const lines = await store.database.read(async (sql) => {
       const uses = await readUses(sql, { ...query, limit }, declined);
       const proofs = query.verify ? await proofsOf(sql, uses) : [];
-      return uses.map(({ use }, i) => ({ ...use, request: requestOf(use, requests), ...proofs[i] }));
+      return uses.map(({ use }, i) => ({
+        ...use,
+        request: requestOf(use, requests),
+        incident: store.suspensions.incidentOf(use.uid),
+        ...proofs[i],
+      }));
     }, 'log');
     return { lines, hasMore: lines.length === limit };
   }
 
   /** Throws StoreError. */
-  summary(sources: readonly SourceStatus[]): Promise<VaultSummary> {
-    return vaultSummary(this.#context.store, this.#context.manifest, sources, Date.now());
+  async summary(sources: readonly SourceStatus[]): Promise<VaultSummary> {
+    const { store, manifest } = this.#context;
+    return { ...(await vaultSummary(store, manifest, sources, Date.now())), suspended: store.suspensions.submitters };
   }
 
   async #prepareReading({ verify }: UseQuery): Promise<void> {

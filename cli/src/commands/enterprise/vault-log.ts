@@ -1,12 +1,11 @@
 /** `vault log` lists the uses of a Vault (ADR 0120). */
 import { useOutcomes } from '@scs/protocol/rules';
 import { ScsError, UsageError } from '@scs/client/core';
-import type { Member } from '../../governance/members.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 import { filterOf } from '../../vault/log/log-filter.ts';
 import { CSV_HEADER, useCsv, useLines } from '../../vault/log/log-formats.ts';
-import { ownersView, readLog } from '../../vault/log/read-log.ts';
+import { addressOf, ownersView, readLog } from '../../vault/log/read-log.ts';
 import type { ShownUse } from '../../vault/log/shown-use.ts';
 import { vaultName } from '../../vault/verb.ts';
 
@@ -16,13 +15,6 @@ const limitOption = (invocation: Invocation): number | undefined => {
   const text = invocation.text('limit');
   if (text !== undefined && !/^[1-9]\d{0,8}$/.test(text)) throw new UsageError('--limit takes a number from 1 on.');
   return text === undefined ? undefined : Number(text);
-};
-
-const addressOf = (given: string | undefined, members: readonly Member[]): string | undefined => {
-  if (given === undefined || given.startsWith('0x')) return given;
-  const [member, namesake] = members.filter(({ name }) => name === given);
-  if (member && !namesake) return member.address;
-  throw new ScsError('ActorUnknown', `No single actor is called ${given}. "kubectl get actors" lists them.`);
 };
 
 /** Each format prints a line as it comes, because a log can be longer than the memory. */

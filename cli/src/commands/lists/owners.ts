@@ -59,6 +59,11 @@ export const forOwners: readonly ListedCommand[] = [
     load: async () => (await import('../enterprise/vault-requests.ts')).vaultDecline,
   },
   {
+    words: ['vault', 'resume'],
+    summary: 'show why a submitter is suspended, and serve it again',
+    load: async () => (await import('../enterprise/vault-resume.ts')).vaultResume,
+  },
+  {
     words: ['vault', 'imports'],
     summary: 'show what each file brought, and what was left out',
     load: async () => (await import('../enterprise/vault.ts')).vaultImports,

@@ -31,6 +31,8 @@ export interface Overview {
   readonly uses: number;
   readonly answered: number;
   readonly turnedAway: number;
+  /** The names of the submitters who are suspended. */
+  readonly suspended: readonly string[];
   readonly earned: string;
   readonly earnedByMonth: readonly string[];
   readonly submitters: readonly { name: string; address: string; uses: number; earned: string }[];

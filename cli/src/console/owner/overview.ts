@@ -67,6 +67,7 @@ export const overviewOf = (summary: VaultSummary, nameOf: NameOf, now: number): 
     uses: countOf(uses),
     answered: countOf(uses.filter(({ outcome }) => outcome === 'answered')),
     turnedAway: countOf(uses.filter(({ outcome }) => ['refused', 'declined', 'needs-approval'].includes(outcome))),
+    suspended: (summary.suspended ?? []).map(nameOf),
     earned: earnedBy(uses),
     earnedByMonth: months.map((month) => earnedBy(uses.filter((use) => use.month === month))),
     submitters: [...Map.groupBy(uses, ({ submitter }) => submitter)]

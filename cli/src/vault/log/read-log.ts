@@ -4,8 +4,9 @@ import { createInterface } from 'node:readline';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatSym } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
-import { ListedUse, useChecker, type UseQuery } from '@scs/protocol/rules';
+import { CPU_OVERRUN, ListedUse, useChecker, type Incident, type UseQuery } from '@scs/protocol/rules';
 import { connect, findGenesis, rulesInForce, withCurrentMasters } from '@scs/client/cluster';
+import { ScsError } from '@scs/client/core';
 import { describePlan, inOneLine, reviewRequest, useOfRows } from '@scs/client/sql';
 import { membersOf, type Member } from '../../governance/members.ts';
 import type { Invocation } from '../../shell/command.ts';
@@ -44,6 +45,13 @@ export const namesOf = (members: readonly Member[]): ((address: string) => strin
   return (address) => names.get(address) ?? inOneLine(address);
 };
 
+export const addressOf = (given: string | undefined, members: readonly Member[]): string | undefined => {
+  if (given === undefined || given.startsWith('0x')) return given;
+  const [member, namesake] = members.filter(({ name }) => name === given);
+  if (member && !namesake) return member.address;
+  throw new ScsError('ActorUnknown', `No single actor is called ${given}. "kubectl get actors" lists them.`);
+};
+
 type Described = Pick<ShownUse, 'statement' | 'runs' | 'plan'>;
 
 const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Described> => {
@@ -80,6 +88,16 @@ const endingOf = ({ outcome, code, reason, request }: ListedUse) => ({
   request: request?.number ?? null,
 });
 
+const CONSEQUENCES = {
+  tolerated: 'which was within the allowance',
+  suspended: 'so the submitter is suspended',
+  resumed: 'and an owner has resumed the submitter',
+};
+const incidentEnding = ({ code, state }: Incident) => ({
+  code,
+  reason: `the slice ${code === CPU_OVERRUN ? 'overran' : 'failed'} while it read records, ${CONSEQUENCES[state]}`,
+});
+
 const shownUse = (use: ListedUse, submitter: string, what: Described): ShownUse => ({
   time: use.time === 0 ? null : new Date(use.time).toISOString(),
   uid: inOneLine(use.uid),
@@ -97,6 +115,7 @@ const shownUse = (use: ListedUse, submitter: string, what: Described): ShownUse 
     Number(use.limit) > 0 ? Number(((100 * Number(use.microRho)) / Number(use.limit)).toPrecision(3)) : null,
   earnings: use.earnings === undefined ? null : formatSym(BigInt(use.earnings)),
   ...endingOf(use),
+  ...(use.incident && incidentEnding(use.incident)),
 });
 
 /** Calls `take` for each line, newest first. Throws ScsError. */

@@ -152,7 +152,7 @@ export class RangeCounter {
         shareSubjects: heldSubjects(shareOfBand, subjects.length),
       }),
     };
-    const result = await session.desk.offer(work, signal);
+    const result = await session.desk.offer(work, signal, this.vault.incidents);
     if (!result) throw signal.reason;
     if (result.kind === 'failed') throw new EnclaveFault(result.code, result.message);
     if (result.overran) session.countOverrun?.();

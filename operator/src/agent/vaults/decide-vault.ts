@@ -34,6 +34,8 @@ export interface VaultHealth {
   readonly lastRestore?: RestoreOutcome | undefined;
   readonly sources?: SourcesReport | undefined;
   readonly rules?: RulesReport | undefined;
+  /** The addresses of the submitters who are suspended. */
+  readonly suspended?: readonly string[];
 }
 export interface VaultInput {
   readonly vault: Vault;
@@ -113,6 +115,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     ...manifestApplied(input),
     ...sourcesMatch(sources),
     ...requestsAnswered(vault, waitingRequests),
+    ...submittersServed(input),
   ];
   // Drop the conditions that do not apply any more.
   const before = (vault.status?.conditions as Condition[] | undefined)?.filter((c) =>
@@ -208,6 +211,14 @@ const requestsAnswered = ({ metadata: { name, namespace } }: Vault, waiting = 0)
   const count = waiting === 1 ? 'A statement waits' : `${waiting} statements wait`;
   const message = `${count} for approval. See kubectl symphony vault requests ${name} -n ${namespace}.`;
   return waiting > 0 ? [{ type: 'RequestsAnswered', status: 'False', reason: 'ApprovalRequested', message }] : [];
+};
+
+/** This condition exists only while a submitter is suspended (docs/adr/0132). */
+const submittersServed = ({ vault: { metadata }, health }: VaultInput): NewCondition[] => {
+  const suspended = health?.suspended?.length ?? 0;
+  const count = suspended === 1 ? 'A submitter is' : `${suspended} submitters are`;
+  const message = `${count} suspended, because a Task failed or overran while it read records. See kubectl symphony vault resume ${metadata.name} -n ${metadata.namespace}.`;
+  return suspended > 0 ? [{ type: 'SubmittersServed', status: 'False', reason: 'SubmitterSuspended', message }] : [];
 };
 
 const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultOffer['rules'] => {

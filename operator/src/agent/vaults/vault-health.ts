@@ -10,6 +10,7 @@ import {
   enterpriseIdentity,
   grpcClient,
   VaultNode,
+  type GrpcClient,
   type TlsFiles,
 } from '@scs/proto';
 import type { VaultHealth } from './decide-vault.ts';
@@ -25,21 +26,25 @@ interface Caller {
 const localAttributesOf = (bytes: Uint8Array): readonly LocalAttribute[] =>
   bytes.length === 0 ? [] : z.array(LocalAttribute).max(64).parse(decodeCanonical(bytes));
 
-/**
- * Returns a health check with one cached client per Vault. An unreachable Vault gives undefined.
- */
-export const vaultHealth = (
-  { genesis, address, tls }: Caller,
-  log: { readonly debug: (facts: object, message: string) => void },
-) => {
+type VaultClients = (target: string) => GrpcClient<typeof VaultNode>;
+
+/** Keeps one client for each Vault. */
+export const vaultClients = ({ genesis, address, tls }: Caller): VaultClients => {
   const credentials = clientCredentials(tls, authoritiesFor(genesis, tls), enterpriseIdentity(address));
-  const clients = new Map<string, ReturnType<typeof connect>>();
-  const connect = (target: string) => grpcClient(VaultNode, target, credentials);
-  return async (target: string, signal: AbortSignal): Promise<VaultHealth | undefined> => {
-    const client = clients.get(target) ?? connect(target);
+  const clients = new Map<string, GrpcClient<typeof VaultNode>>();
+  return (target) => {
+    const client = clients.get(target) ?? grpcClient(VaultNode, target, credentials);
     clients.set(target, client);
+    return client;
+  };
+};
+
+/** Returns a health check. An unreachable Vault gives undefined. */
+export const vaultHealth = (caller: Caller, log: { readonly debug: (facts: object, message: string) => void }) => {
+  const clientOf = vaultClients(caller);
+  return async (target: string, signal: AbortSignal): Promise<VaultHealth | undefined> => {
     try {
-      const reply = await client.health({}, { timeoutMs: 5_000, signal });
+      const reply = await clientOf(target).health({}, { timeoutMs: 5_000, signal });
       const { ready, reason, message, publicKey, noiseKeyCommitment } = reply;
       return {
         ready,
@@ -52,6 +57,7 @@ export const vaultHealth = (
         lastBackupTime: reply.lastBackupTime?.slice(0, 32),
         lastRestore: reply.lastRestore ? RestoreOutcome.parse(JSON.parse(reply.lastRestore)) : undefined,
         sources: reply.sources ? SourcesReport.parse(JSON.parse(reply.sources)) : undefined,
+        suspended: reply.suspended,
         rules: reply.rules ? RulesReport.parse(JSON.parse(reply.rules)) : undefined,
       };
     } catch (cause) {

@@ -212,3 +212,11 @@ test.each([
   const healthOf = async () => ({ ...healthy, ready: true, reason: 'Serving', rules: { waiting, rules: [] } });
   expect((await told({ healthOf }, { waitingRequests })).includes('Normal ApprovalRequested')).toBe(tells);
 });
+
+test.each([
+  [[], false],
+  [['0x01'], true],
+])('B4: with %j suspended, it is %s that an event warns', async (suspended, warns) => {
+  const healthOf = async () => ({ ...healthy, ready: true, reason: 'Serving', suspended });
+  expect((await told({ healthOf }, {})).includes('Warning SubmitterSuspended')).toBe(warns);
+});

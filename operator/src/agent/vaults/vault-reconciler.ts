@@ -333,6 +333,11 @@ const writeStatus = async (
     const { reason, message: note } = requested;
     events.record({ regarding: regarding(vault), type: 'Normal', reason, action: 'Reconcile', note });
   }
+  const suspended = status.conditions?.find(({ type }) => type === 'SubmittersServed');
+  if (suspended && !before?.conditions?.some(({ message }) => message === suspended.message)) {
+    const { reason, message: note } = suspended;
+    events.record({ regarding: regarding(vault), type: 'Warning', reason, action: 'Reconcile', note });
+  }
   const readyOf = (of: Vault['status']) => of?.conditions?.find(({ type }) => type === 'Ready');
   const ready = readyOf(status);
   if (!ready || (before?.state === status.state && readyOf(before)?.reason === ready.reason)) return;

@@ -8,6 +8,7 @@ import { isHeld, isReleased } from '../../task/task-stages.ts';
 import { isTerminal } from '../common/lifecycle.ts';
 import { questionOf } from '../permissions/requests.ts';
 import { feeSplitOf } from '../settlement/fee-split.ts';
+import { Incident } from './incidents.ts';
 
 /**
  * - failed: the task ended without an answer.
@@ -162,6 +163,7 @@ export type UseQuery = z.infer<typeof UseQuery>;
 export const ListedUse = VaultUse.extend({
   /** The request for approval that the task left, as it stands today. */
   request: z.object({ number: z.int(), state: z.string(), reason: z.string().optional() }).optional(),
+  incident: Incident.optional(),
   /** The masters' certified leaf of the task, in the form of `encodeTaskProof`. */
   proof: z.string().optional(),
   /** The reason why the line is not the one in the Vault's journal. */

@@ -9,6 +9,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { decodeCanonical, fromHex } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
+import { Incident } from '@scs/protocol/rules';
 import { savePart } from '../dividends/leaves.ts';
 import { eraseAccount } from '../subjects/consents.ts';
 import { forgetImportedObjects, recordErasure, recordSeen } from '../subjects/erasures.ts';
@@ -26,6 +27,7 @@ import { addMembers, markActivated, markBatch, recordAudience } from '../audienc
 import { recordOwnDecision } from '../subjects/own-revocations.ts';
 import { JoinBinding, recordBinding } from '../join-bindings.ts';
 import { recordRequest } from '../statement-requests.ts';
+import { recordIncidents } from '../suspensions.ts';
 import { replayUse, UseEntry } from '../uses/use-table.ts';
 import { listAllKeptParts } from '../kept-parts.ts';
 import { applyReplenishment } from '../budget/replenish.ts';
@@ -140,6 +142,7 @@ const Entry = z.discriminatedUnion('kind', [
   }),
   JoinBinding.extend({ kind: z.literal('join') }),
   z.object({ kind: z.literal('request'), number: z.int(), json: z.string() }),
+  z.object({ kind: z.literal('incidents'), incidents: z.array(Incident) }),
   UseEntry.extend({ kind: z.literal('use') }),
   z.object({ kind: z.literal('batch'), task, key: z.string(), members: z.string() }),
   z.object({ kind: z.literal('activate'), task, time: amount, members: z.string() }),
@@ -325,6 +328,8 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       return recordBinding(sql, e);
     case 'use':
       return replayUse(sql, e, sequence);
+    case 'incidents':
+      return recordIncidents(sql, e.incidents);
     case 'request':
       return recordRequest(sql, e);
     case 'commit':

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/enclave.proto.
  */
 export const file_scs_v1_enclave: GenFile = /*@__PURE__*/
-  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIi4KDkdldFdvcmtSZXF1ZXN0EhwKFHJlYWRzX2xhdGVyX3NlZ21lbnRzGAEgASgIIpkCCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDRIOCgZtb2R1bGUYCCABKAwSEgoKcGFyYW1ldGVycxgJIAMoERIVCg1iYW5kX3N1YmplY3RzGAogASgNEisKDmxhdGVyX3NlZ21lbnRzGAwgAygLMhMuc2NzLnYxLlNlZ21lbnRGaWxlEhYKDnNoYXJlX3N1YmplY3RzGA0gASgNEgwKBGRheXMYDiABKA1KBAgLEAwiLAoLU2VnbWVudEZpbGUSDAoEcGF0aBgBIAEoCRIPCgdyZW1vdmVzGAIgASgIInMKDUZpbmlzaFJlcXVlc3QSDQoFY2VsbHMYASADKAkSDwoHcHJvZ3JhbRgCIAEoCRIQCghhdWRpZW5jZRgDIAEoDBINCgVyb3VuZBgEIAEoDRIQCghmZWF0dXJlcxgFIAEoDBIPCgdvdmVycmFuGAYgASgIIj4KC0ZpbmlzaFJlcGx5EhAKCHJlbGVhc2VkGAEgASgIEgwKBGNvZGUYAiABKAkSDwoHbWVzc2FnZRgDIAEoCSI7CgtGYWlsUmVxdWVzdBIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDQoFcm91bmQYAyABKA0iIQoQV2l0aGRyYXduUmVxdWVzdBINCgVyb3VuZBgBIAEoDSIQCg5XaXRoZHJhd25SZXBseTLhAQoHRW5jbGF2ZRIvCgdHZXRXb3JrEhYuc2NzLnYxLkdldFdvcmtSZXF1ZXN0Ggwuc2NzLnYxLldvcmsSNAoGRmluaXNoEhUuc2NzLnYxLkZpbmlzaFJlcXVlc3QaEy5zY3MudjEuRmluaXNoUmVwbHkSMAoERmFpbBITLnNjcy52MS5GYWlsUmVxdWVzdBoTLnNjcy52MS5GaW5pc2hSZXBseRI9CglXaXRoZHJhd24SGC5zY3MudjEuV2l0aGRyYXduUmVxdWVzdBoWLnNjcy52MS5XaXRoZHJhd25SZXBseWIGcHJvdG8z");
+  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIi4KDkdldFdvcmtSZXF1ZXN0EhwKFHJlYWRzX2xhdGVyX3NlZ21lbnRzGAEgASgIIpkCCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDRIOCgZtb2R1bGUYCCABKAwSEgoKcGFyYW1ldGVycxgJIAMoERIVCg1iYW5kX3N1YmplY3RzGAogASgNEisKDmxhdGVyX3NlZ21lbnRzGAwgAygLMhMuc2NzLnYxLlNlZ21lbnRGaWxlEhYKDnNoYXJlX3N1YmplY3RzGA0gASgNEgwKBGRheXMYDiABKA1KBAgLEAwiLAoLU2VnbWVudEZpbGUSDAoEcGF0aBgBIAEoCRIPCgdyZW1vdmVzGAIgASgIInMKDUZpbmlzaFJlcXVlc3QSDQoFY2VsbHMYASADKAkSDwoHcHJvZ3JhbRgCIAEoCRIQCghhdWRpZW5jZRgDIAEoDBINCgVyb3VuZBgEIAEoDRIQCghmZWF0dXJlcxgFIAEoDBIPCgdvdmVycmFuGAYgASgIIj4KC0ZpbmlzaFJlcGx5EhAKCHJlbGVhc2VkGAEgASgIEgwKBGNvZGUYAiABKAkSDwoHbWVzc2FnZRgDIAEoCSI7CgtGYWlsUmVxdWVzdBIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDQoFcm91bmQYAyABKA0iIQoQV2l0aGRyYXduUmVxdWVzdBINCgVyb3VuZBgBIAEoDSIQCg5XaXRoZHJhd25SZXBseSIlChRSZXBvcnRPdmVycnVuUmVxdWVzdBINCgVyb3VuZBgBIAEoDSIUChJSZXBvcnRPdmVycnVuUmVwbHkyrAIKB0VuY2xhdmUSLwoHR2V0V29yaxIWLnNjcy52MS5HZXRXb3JrUmVxdWVzdBoMLnNjcy52MS5Xb3JrEjQKBkZpbmlzaBIVLnNjcy52MS5GaW5pc2hSZXF1ZXN0GhMuc2NzLnYxLkZpbmlzaFJlcGx5EjAKBEZhaWwSEy5zY3MudjEuRmFpbFJlcXVlc3QaEy5zY3MudjEuRmluaXNoUmVwbHkSPQoJV2l0aGRyYXduEhguc2NzLnYxLldpdGhkcmF3blJlcXVlc3QaFi5zY3MudjEuV2l0aGRyYXduUmVwbHkSSQoNUmVwb3J0T3ZlcnJ1bhIcLnNjcy52MS5SZXBvcnRPdmVycnVuUmVxdWVzdBoaLnNjcy52MS5SZXBvcnRPdmVycnVuUmVwbHliBnByb3RvMw");
 
 /**
  * @generated from message scs.v1.GetWorkRequest
@@ -283,6 +283,36 @@ export const WithdrawnReplySchema: GenMessage<WithdrawnReply> = /*@__PURE__*/
   messageDesc(file_scs_v1_enclave, 7);
 
 /**
+ * @generated from message scs.v1.ReportOverrunRequest
+ */
+export type ReportOverrunRequest = Message<"scs.v1.ReportOverrunRequest"> & {
+  /**
+   * @generated from field: uint32 round = 1;
+   */
+  round: number;
+};
+
+/**
+ * Describes the message scs.v1.ReportOverrunRequest.
+ * Use `create(ReportOverrunRequestSchema)` to create a new message.
+ */
+export const ReportOverrunRequestSchema: GenMessage<ReportOverrunRequest> = /*@__PURE__*/
+  messageDesc(file_scs_v1_enclave, 8);
+
+/**
+ * @generated from message scs.v1.ReportOverrunReply
+ */
+export type ReportOverrunReply = Message<"scs.v1.ReportOverrunReply"> & {
+};
+
+/**
+ * Describes the message scs.v1.ReportOverrunReply.
+ * Use `create(ReportOverrunReplySchema)` to create a new message.
+ */
+export const ReportOverrunReplySchema: GenMessage<ReportOverrunReply> = /*@__PURE__*/
+  messageDesc(file_scs_v1_enclave, 9);
+
+/**
  * Inside a slice's pod, over a Unix socket on memory-backed scratch: the executor asks its enclave sidecar for work.
  *
  * @generated from service scs.v1.Enclave
@@ -327,6 +357,16 @@ export const Enclave: GenService<{
     methodKind: "unary";
     input: typeof WithdrawnRequestSchema;
     output: typeof WithdrawnReplySchema;
+  },
+  /**
+   * The work of that round is late through its own CPU time. Answers when the Vault knows.
+   *
+   * @generated from rpc scs.v1.Enclave.ReportOverrun
+   */
+  reportOverrun: {
+    methodKind: "unary";
+    input: typeof ReportOverrunRequestSchema;
+    output: typeof ReportOverrunReplySchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_scs_v1_enclave, 0);

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/vault.proto.
  */
 export const file_scs_v1_vault: GenFile = /*@__PURE__*/
-  fileDesc("ChJzY3MvdjEvdmF1bHQucHJvdG8SBnNjcy52MSJ0ChBPcGVuU2xpY2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDAoEaGVsZBgDIAEoCRIUCgxyZWFkc19yYW5nZXMYBCABKAgSDAoEaG9sZBgFIAEoCBIOCgZoZWxwZXIYBiABKAwiVQoQUmVhZFJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEg0KBXJhbmdlGAMgASgNEhIKCnRha2VzX3VybHMYBCABKAgiKQoKUmFuZ2VDaHVuaxINCgVieXRlcxgBIAEoDBIMCgR1cmxzGAIgAygJIlkKE1JlYWRTdWJqZWN0c1JlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzZWFsX2tleRgCIAEoCRIQCghzbmFwc2hvdBgDIAEoCRIQCghzdWJqZWN0cxgEIAMoDSJ1ChFDbGFpbVJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEgwKBGxlYWQYAyABKAkSEAoIc2VhbF9rZXkYBCABKAkSDwoHY291bnRlZBgFIAMoDRIPCgd3YWl0X21zGAYgASgNIj0KD0NsYWltUmFuZ2VSZXBseRISCgVyYW5nZRgBIAEoDUgAiAEBEgwKBHN1bXMYAiADKAxCCAoGX3JhbmdlIk0KEEhhbmRJblN1bVJlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzbmFwc2hvdBgCIAEoCRIMCgRsZWFkGAMgASgJEgsKA3N1bRgEIAEoDCIQCg5IYW5kSW5TdW1SZXBseSI8CgtTZWFsZWRDaHVuaxILCgNlbmMYASABKAwSEgoKY2lwaGVydGV4dBgCIAEoDBIMCgRsYXN0GAMgASgIIlQKDlJlbGVhc2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIZXZpZGVuY2UYAiABKAwSFQoNc2VhbGVkX291dHB1dBgDIAEoDBILCgNlbmMYBCABKAwiPQoMUmVsZWFzZVJlcGx5Eg4KBmhlaWdodBgBIAEoBBIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiVAoSU2lnblJvd1VybHNSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDwoHbWFpbGJveBgDIAEoCRINCgVwYXJ0cxgEIAEoDSI2ChBTaWduUm93VXJsc1JlcGx5EhAKCHB1dF91cmxzGAEgAygJEhAKCGdldF91cmxzGAIgAygJIlMKD0JpbmRKb2luUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNlYWxfa2V5GAIgASgJEg8KB21haWxib3gYAyABKAkSDwoHYmluZGluZxgEIAEoCSIPCg1CaW5kSm9pblJlcGx5Ig8KDUhlYWx0aFJlcXVlc3QiowIKC0hlYWx0aFJlcGx5Eg0KBXJlYWR5GAEgASgIEg4KBnJlYXNvbhgCIAEoCRIPCgdtZXNzYWdlGAMgASgJEhIKCnB1YmxpY19rZXkYBCABKAkSHAoUbm9pc2Vfa2V5X2NvbW1pdG1lbnQYBSABKAkSGAoQam91cm5hbF9zZXF1ZW5jZRgGIAEoBBIUCgxqb3VybmFsX2hlYWQYByABKAkSGAoQbG9jYWxfYXR0cmlidXRlcxgIIAEoDBIdChBsYXN0X2JhY2t1cF90aW1lGAkgASgJSACIAQESFAoMbGFzdF9yZXN0b3JlGAogASgJEg8KB3NvdXJjZXMYCyABKAkSDQoFcnVsZXMYDCABKAlCEwoRX2xhc3RfYmFja3VwX3RpbWUyuwQKCVZhdWx0Tm9kZRI8CglPcGVuU2xpY2USGC5zY3MudjEuT3BlblNsaWNlUmVxdWVzdBoTLnNjcy52MS5TZWFsZWRDaHVuazABEjsKCVJlYWRSYW5nZRIYLnNjcy52MS5SZWFkUmFuZ2VSZXF1ZXN0GhIuc2NzLnYxLlJhbmdlQ2h1bmswARJCCgxSZWFkU3ViamVjdHMSGy5zY3MudjEuUmVhZFN1YmplY3RzUmVxdWVzdBoTLnNjcy52MS5TZWFsZWRDaHVuazABEkAKCkNsYWltUmFuZ2USGS5zY3MudjEuQ2xhaW1SYW5nZVJlcXVlc3QaFy5zY3MudjEuQ2xhaW1SYW5nZVJlcGx5Ej0KCUhhbmRJblN1bRIYLnNjcy52MS5IYW5kSW5TdW1SZXF1ZXN0GhYuc2NzLnYxLkhhbmRJblN1bVJlcGx5EjcKB1JlbGVhc2USFi5zY3MudjEuUmVsZWFzZVJlcXVlc3QaFC5zY3MudjEuUmVsZWFzZVJlcGx5EkMKC1NpZ25Sb3dVcmxzEhouc2NzLnYxLlNpZ25Sb3dVcmxzUmVxdWVzdBoYLnNjcy52MS5TaWduUm93VXJsc1JlcGx5EjoKCEJpbmRKb2luEhcuc2NzLnYxLkJpbmRKb2luUmVxdWVzdBoVLnNjcy52MS5CaW5kSm9pblJlcGx5EjQKBkhlYWx0aBIVLnNjcy52MS5IZWFsdGhSZXF1ZXN0GhMuc2NzLnYxLkhlYWx0aFJlcGx5YgZwcm90bzM");
+  fileDesc("ChJzY3MvdjEvdmF1bHQucHJvdG8SBnNjcy52MSJ0ChBPcGVuU2xpY2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDAoEaGVsZBgDIAEoCRIUCgxyZWFkc19yYW5nZXMYBCABKAgSDAoEaG9sZBgFIAEoCBIOCgZoZWxwZXIYBiABKAwiVQoQUmVhZFJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEg0KBXJhbmdlGAMgASgNEhIKCnRha2VzX3VybHMYBCABKAgiKQoKUmFuZ2VDaHVuaxINCgVieXRlcxgBIAEoDBIMCgR1cmxzGAIgAygJIlkKE1JlYWRTdWJqZWN0c1JlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzZWFsX2tleRgCIAEoCRIQCghzbmFwc2hvdBgDIAEoCRIQCghzdWJqZWN0cxgEIAMoDSJ1ChFDbGFpbVJhbmdlUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNuYXBzaG90GAIgASgJEgwKBGxlYWQYAyABKAkSEAoIc2VhbF9rZXkYBCABKAkSDwoHY291bnRlZBgFIAMoDRIPCgd3YWl0X21zGAYgASgNIj0KD0NsYWltUmFuZ2VSZXBseRISCgVyYW5nZRgBIAEoDUgAiAEBEgwKBHN1bXMYAiADKAxCCAoGX3JhbmdlIk0KEEhhbmRJblN1bVJlcXVlc3QSDAoEdGFzaxgBIAEoCRIQCghzbmFwc2hvdBgCIAEoCRIMCgRsZWFkGAMgASgJEgsKA3N1bRgEIAEoDCIQCg5IYW5kSW5TdW1SZXBseSI8CgtTZWFsZWRDaHVuaxILCgNlbmMYASABKAwSEgoKY2lwaGVydGV4dBgCIAEoDBIMCgRsYXN0GAMgASgIIlQKDlJlbGVhc2VSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIZXZpZGVuY2UYAiABKAwSFQoNc2VhbGVkX291dHB1dBgDIAEoDBILCgNlbmMYBCABKAwiPQoMUmVsZWFzZVJlcGx5Eg4KBmhlaWdodBgBIAEoBBIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiVAoSU2lnblJvd1VybHNSZXF1ZXN0EgwKBHRhc2sYASABKAkSEAoIc2VhbF9rZXkYAiABKAkSDwoHbWFpbGJveBgDIAEoCRINCgVwYXJ0cxgEIAEoDSI2ChBTaWduUm93VXJsc1JlcGx5EhAKCHB1dF91cmxzGAEgAygJEhAKCGdldF91cmxzGAIgAygJIlMKD0JpbmRKb2luUmVxdWVzdBIMCgR0YXNrGAEgASgJEhAKCHNlYWxfa2V5GAIgASgJEg8KB21haWxib3gYAyABKAkSDwoHYmluZGluZxgEIAEoCSIPCg1CaW5kSm9pblJlcGx5Ii4KEVJlcG9ydFdvcmtSZXF1ZXN0EgwKBHRhc2sYASABKAkSCwoDcG9kGAIgASgJIhEKD1JlcG9ydFdvcmtSZXBseSJAChVSZXBvcnRJbmNpZGVudFJlcXVlc3QSDAoEdGFzaxgBIAEoCRILCgNwb2QYAiABKAkSDAoEY29kZRgDIAEoCSIVChNSZXBvcnRJbmNpZGVudFJlcGx5Ig8KDUhlYWx0aFJlcXVlc3QitgIKC0hlYWx0aFJlcGx5Eg0KBXJlYWR5GAEgASgIEg4KBnJlYXNvbhgCIAEoCRIPCgdtZXNzYWdlGAMgASgJEhIKCnB1YmxpY19rZXkYBCABKAkSHAoUbm9pc2Vfa2V5X2NvbW1pdG1lbnQYBSABKAkSGAoQam91cm5hbF9zZXF1ZW5jZRgGIAEoBBIUCgxqb3VybmFsX2hlYWQYByABKAkSGAoQbG9jYWxfYXR0cmlidXRlcxgIIAEoDBIdChBsYXN0X2JhY2t1cF90aW1lGAkgASgJSACIAQESFAoMbGFzdF9yZXN0b3JlGAogASgJEg8KB3NvdXJjZXMYCyABKAkSDQoFcnVsZXMYDCABKAkSEQoJc3VzcGVuZGVkGA0gAygJQhMKEV9sYXN0X2JhY2t1cF90aW1lMssFCglWYXVsdE5vZGUSPAoJT3BlblNsaWNlEhguc2NzLnYxLk9wZW5TbGljZVJlcXVlc3QaEy5zY3MudjEuU2VhbGVkQ2h1bmswARI7CglSZWFkUmFuZ2USGC5zY3MudjEuUmVhZFJhbmdlUmVxdWVzdBoSLnNjcy52MS5SYW5nZUNodW5rMAESQgoMUmVhZFN1YmplY3RzEhsuc2NzLnYxLlJlYWRTdWJqZWN0c1JlcXVlc3QaEy5zY3MudjEuU2VhbGVkQ2h1bmswARJACgpDbGFpbVJhbmdlEhkuc2NzLnYxLkNsYWltUmFuZ2VSZXF1ZXN0Ghcuc2NzLnYxLkNsYWltUmFuZ2VSZXBseRI9CglIYW5kSW5TdW0SGC5zY3MudjEuSGFuZEluU3VtUmVxdWVzdBoWLnNjcy52MS5IYW5kSW5TdW1SZXBseRI3CgdSZWxlYXNlEhYuc2NzLnYxLlJlbGVhc2VSZXF1ZXN0GhQuc2NzLnYxLlJlbGVhc2VSZXBseRJDCgtTaWduUm93VXJscxIaLnNjcy52MS5TaWduUm93VXJsc1JlcXVlc3QaGC5zY3MudjEuU2lnblJvd1VybHNSZXBseRI6CghCaW5kSm9pbhIXLnNjcy52MS5CaW5kSm9pblJlcXVlc3QaFS5zY3MudjEuQmluZEpvaW5SZXBseRJACgpSZXBvcnRXb3JrEhkuc2NzLnYxLlJlcG9ydFdvcmtSZXF1ZXN0Ghcuc2NzLnYxLlJlcG9ydFdvcmtSZXBseRJMCg5SZXBvcnRJbmNpZGVudBIdLnNjcy52MS5SZXBvcnRJbmNpZGVudFJlcXVlc3QaGy5zY3MudjEuUmVwb3J0SW5jaWRlbnRSZXBseRI0CgZIZWFsdGgSFS5zY3MudjEuSGVhbHRoUmVxdWVzdBoTLnNjcy52MS5IZWFsdGhSZXBseWIGcHJvdG8z");
 
 /**
  * @generated from message scs.v1.OpenSliceRequest
@@ -470,6 +470,83 @@ export const BindJoinReplySchema: GenMessage<BindJoinReply> = /*@__PURE__*/
   messageDesc(file_scs_v1_vault, 14);
 
 /**
+ * @generated from message scs.v1.ReportWorkRequest
+ */
+export type ReportWorkRequest = Message<"scs.v1.ReportWorkRequest"> & {
+  /**
+   * @generated from field: string task = 1;
+   */
+  task: string;
+
+  /**
+   * @generated from field: string pod = 2;
+   */
+  pod: string;
+};
+
+/**
+ * Describes the message scs.v1.ReportWorkRequest.
+ * Use `create(ReportWorkRequestSchema)` to create a new message.
+ */
+export const ReportWorkRequestSchema: GenMessage<ReportWorkRequest> = /*@__PURE__*/
+  messageDesc(file_scs_v1_vault, 15);
+
+/**
+ * @generated from message scs.v1.ReportWorkReply
+ */
+export type ReportWorkReply = Message<"scs.v1.ReportWorkReply"> & {
+};
+
+/**
+ * Describes the message scs.v1.ReportWorkReply.
+ * Use `create(ReportWorkReplySchema)` to create a new message.
+ */
+export const ReportWorkReplySchema: GenMessage<ReportWorkReply> = /*@__PURE__*/
+  messageDesc(file_scs_v1_vault, 16);
+
+/**
+ * A sidecar names the task, and the agent the pod.
+ *
+ * @generated from message scs.v1.ReportIncidentRequest
+ */
+export type ReportIncidentRequest = Message<"scs.v1.ReportIncidentRequest"> & {
+  /**
+   * @generated from field: string task = 1;
+   */
+  task: string;
+
+  /**
+   * @generated from field: string pod = 2;
+   */
+  pod: string;
+
+  /**
+   * @generated from field: string code = 3;
+   */
+  code: string;
+};
+
+/**
+ * Describes the message scs.v1.ReportIncidentRequest.
+ * Use `create(ReportIncidentRequestSchema)` to create a new message.
+ */
+export const ReportIncidentRequestSchema: GenMessage<ReportIncidentRequest> = /*@__PURE__*/
+  messageDesc(file_scs_v1_vault, 17);
+
+/**
+ * @generated from message scs.v1.ReportIncidentReply
+ */
+export type ReportIncidentReply = Message<"scs.v1.ReportIncidentReply"> & {
+};
+
+/**
+ * Describes the message scs.v1.ReportIncidentReply.
+ * Use `create(ReportIncidentReplySchema)` to create a new message.
+ */
+export const ReportIncidentReplySchema: GenMessage<ReportIncidentReply> = /*@__PURE__*/
+  messageDesc(file_scs_v1_vault, 18);
+
+/**
  * @generated from message scs.v1.HealthRequest
  */
 export type HealthRequest = Message<"scs.v1.HealthRequest"> & {
@@ -480,7 +557,7 @@ export type HealthRequest = Message<"scs.v1.HealthRequest"> & {
  * Use `create(HealthRequestSchema)` to create a new message.
  */
 export const HealthRequestSchema: GenMessage<HealthRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_vault, 15);
+  messageDesc(file_scs_v1_vault, 19);
 
 /**
  * @generated from message scs.v1.HealthReply
@@ -559,6 +636,13 @@ export type HealthReply = Message<"scs.v1.HealthReply"> & {
    * @generated from field: string rules = 12;
    */
   rules: string;
+
+  /**
+   * The addresses of the submitters who are suspended.
+   *
+   * @generated from field: repeated string suspended = 13;
+   */
+  suspended: string[];
 };
 
 /**
@@ -566,7 +650,7 @@ export type HealthReply = Message<"scs.v1.HealthReply"> & {
  * Use `create(HealthReplySchema)` to create a new message.
  */
 export const HealthReplySchema: GenMessage<HealthReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_vault, 16);
+  messageDesc(file_scs_v1_vault, 20);
 
 /**
  * What a slice's enclave sidecar asks of the Vault beside it. The Vault trusts only the certified task record, the
@@ -654,6 +738,26 @@ export const VaultNode: GenService<{
     methodKind: "unary";
     input: typeof BindJoinRequestSchema;
     output: typeof BindJoinReplySchema;
+  },
+  /**
+   * B4: a pod's executor has begun on a task's records. If that pod crashes, the Vault knows whose task it was.
+   *
+   * @generated from rpc scs.v1.VaultNode.ReportWork
+   */
+  reportWork: {
+    methodKind: "unary";
+    input: typeof ReportWorkRequestSchema;
+    output: typeof ReportWorkReplySchema;
+  },
+  /**
+   * B4: work on records has failed or overrun. Returns when that is journaled. The agent calls it too.
+   *
+   * @generated from rpc scs.v1.VaultNode.ReportIncident
+   */
+  reportIncident: {
+    methodKind: "unary";
+    input: typeof ReportIncidentRequestSchema;
+    output: typeof ReportIncidentReplySchema;
   },
   /**
    * @generated from rpc scs.v1.VaultNode.Health

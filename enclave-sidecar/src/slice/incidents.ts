@@ -1,0 +1,77 @@
+/**
+ * Tells the Vault when work on its records fails or overruns (rule B4, ADR 0132). The Vault hears
+ * of it before the slice ends or releases, and so before the submitter can act on it.
+ */
+import { hostname } from 'node:os';
+import { status } from '@grpc/grpc-js';
+import { CPU_OVERRUN } from '@scs/protocol/rules';
+import { MastersUnavailable, type GrpcClient, type VaultNode } from '@scs/proto';
+import { errorCode } from '@scs/runtime';
+import { backOff } from '../back-off.ts';
+import { EnclaveFault, faultOf } from '../fault.ts';
+import type { EnclaveSession } from '../session.ts';
+import { VaultFault } from './sealed-input.ts';
+import type { WorkObserver } from './work-queue.ts';
+
+/** No condition on a record decides these. A timeout through the work itself is an overrun too. */
+const HARMLESS: ReadonlySet<string> = new Set([
+  'ColumnMissing',
+  'ColumnTypeUnfit',
+  'ExecutorTimeout',
+  'PlanUnfit',
+  'ProgramRefused',
+  'ScratchFull',
+  'VaultFaulty',
+]);
+const CALL = { timeoutMs: 5_000 };
+
+type Port = Pick<GrpcClient<typeof VaultNode>, 'reportWork' | 'reportIncident'>;
+
+export class IncidentReporter implements WorkObserver {
+  readonly #session: EnclaveSession;
+  readonly #port: Port;
+  #hasRead = false;
+
+  constructor(session: EnclaveSession, port: Port) {
+    this.#session = session;
+    this.#port = port;
+  }
+
+  onTaken(): void {
+    const { role, task } = this.#session;
+    // A review repeats work that has succeeded, and others than the submitter can ask for one.
+    if (role === 'review') return;
+    this.#hasRead = true;
+    // A Vault that is away releases nothing either, and the next range tells it again.
+    this.#port.reportWork({ task, pod: hostname() }, CALL).catch(() => undefined);
+  }
+
+  onOverrun(): Promise<void> {
+    return this.#report(CPU_OVERRUN);
+  }
+
+  async onError(error: unknown): Promise<void> {
+    const isHarmless =
+      error instanceof EnclaveFault
+        ? error instanceof VaultFault || HARMLESS.has(error.code)
+        : error instanceof MastersUnavailable || this.#session.signal.aborted;
+    if (!isHarmless) await this.#report(faultOf(error).code);
+  }
+
+  /** The call ignores the session's signal, so that cancelling the task does not stop it. */
+  async #report(code: string): Promise<void> {
+    if (!this.#hasRead) return;
+    const { task, signal, log } = this.#session;
+    for (let failures = 0; ; failures++) {
+      try {
+        await this.#port.reportIncident({ task, code }, CALL);
+        return;
+      } catch (error) {
+        log.warn({ incident: code, code: errorCode(error) }, 'the Vault did not take the report of an incident');
+        const isOlderVault = error instanceof Error && 'code' in error && error.code === status.UNIMPLEMENTED;
+        if (isOlderVault || signal.aborted) return;
+      }
+      await backOff(failures, this.#session, signal);
+    }
+  }
+}

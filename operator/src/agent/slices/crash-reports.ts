@@ -1,0 +1,63 @@
+/**
+ * Tells a Vault that a pod of its slices has crashed (rule B4, ADR 0132). A killed process can't
+ * say so itself, and only Kubernetes knows why it ended.
+ */
+import { errorCode, type Clock, type Logger } from '@scs/runtime';
+import type { Pod } from '../../kube/objects.ts';
+
+/** 128 plus SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE or SIGSEGV. A drain sends none of them. */
+const FATAL_SIGNALS: ReadonlySet<number> = new Set([132, 133, 134, 135, 136, 139]);
+const RETRY_MS = 2_000;
+/** A Vault that is away for longer has restarted, and has forgotten the pod's task. */
+const MAX_TRIES = 300;
+
+/** Returns the causes of the pod's crashes, each under a key of its own. */
+const crashesOf = ({ status }: Pod): { readonly key: string; readonly code: string }[] => {
+  const isDisrupted = status?.conditions?.some((one) => one.type === 'DisruptionTarget' && one.status === 'True');
+  if (!status || isDisrupted || status.reason === 'Evicted') return [];
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  return containers.flatMap(({ name, state, lastState }) => {
+    const ended = state?.terminated ?? lastState?.terminated;
+    if (!ended) return [];
+    const key = `${name} ${ended.containerID}`;
+    if (ended.reason === 'OOMKilled') return [{ key, code: 'OOMKilled' }];
+    // A sidecar also exits with 1 for the network's faults, and reports its other errors itself.
+    const hasCrashed = FATAL_SIGNALS.has(ended.exitCode) || (name === 'executor' && ended.exitCode === 1);
+    return hasCrashed ? [{ key, code: 'Crashed' }] : [];
+  });
+};
+
+const vaultOf = ({ spec }: Pod): string | undefined =>
+  spec?.initContainers
+    ?.flatMap(({ env }) => env ?? [])
+    .find(({ name }) => name === 'SCS_SUBJECT')
+    ?.value?.split('/')[1];
+
+interface CrashContext {
+  readonly report: (vault: string, crash: { readonly pod: string; readonly code: string }) => Promise<unknown>;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+}
+
+/** Returns the handler of a pod's changes. It needs no Slice, which a cancellation removes. */
+export const crashReporter = ({ report, clock, log, signal }: CrashContext) => {
+  const reported = new Map<string, readonly string[]>();
+  return async (changed: Pod, isDeleted: boolean): Promise<void> => {
+    const [pod, vault, crashes] = [changed.metadata.name, vaultOf(changed), crashesOf(changed)];
+    const crash = crashes.find(({ key }) => !reported.get(pod)?.includes(key));
+    const keys = crashes.map(({ key }) => key);
+    if (isDeleted) reported.delete(pod);
+    else if (crash) reported.set(pod, keys);
+    if (!crash || vault === undefined) return;
+    for (let tries = 0; tries < MAX_TRIES && !signal.aborted; tries++) {
+      try {
+        await report(vault, { pod, code: crash.code });
+        return;
+      } catch (error) {
+        if (tries === 0) log.warn({ pod, vault, code: errorCode(error) }, 'the Vault has not heard of a crash yet');
+        await clock.sleep(RETRY_MS, signal);
+      }
+    }
+  };
+};
