@@ -574,12 +574,15 @@ B4:
     not. Subjects without consent or budget are left out silently, and refusals, quotes and dry runs
     follow from public figures alone. One submitter's side may use only its share of a Vault's budget,
     until that budget returns. The executor holds each answer until a time that follows from the
-    plan's worst-case cost, from padded sizes and from the machine's speed.
+    plan's worst-case cost, from padded sizes and from the machine's speed. A Vault suspends a
+    submitter whose task fails on its records, or whose tasks overrun their CPU time, until an owner
+    resumes it.
   code:
     - protocol/src/rules/budget/odometer.ts#headroomFor
     - vault/src/tasks/task-checks.ts#taskRefusal
     - protocol/src/core/size-class.ts#encodePadded
     - vault/src/tasks/reply-timing.ts#ReplyDelay
+    - vault/src/store/suspensions.ts#Suspensions
     - executor/src/subject-ranges.ts#forEachRange
     - executor/src/release-time.ts#beginHold
     - executor/src/sql/relations.ts#Compiler
@@ -589,6 +592,8 @@ B4:
     - vault/src/tasks/slice-life.test.ts
     - vault/src/side-doors.test.ts
     - vault/src/tasks/reply-timing.test.ts
+    - vault/src/store/suspensions.test.ts
+    - test/integration/suspensions.test.ts
     - vault/src/tasks/nothing-beyond-the-ledger.test.ts
     - protocol/src/core/size-class.test.ts
     - executor/src/same-work.test.ts

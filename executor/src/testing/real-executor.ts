@@ -2,8 +2,12 @@
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { sleep } from '@scs/runtime';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { thisMachine } from '../machine.ts';
 import { PlanRunner } from '../run-plan.ts';
 import { workUntilReleased, type ExecutorPorts } from '../work.ts';
+
+/** The process' CPU time is that of the whole test, and would have submitters suspended. */
+const sharedProcess = { ...thisMachine, cpuMs: () => 0 };
 
 /** `run` replaces the running of one plan. */
 export const realExecutor =
@@ -11,7 +15,7 @@ export const realExecutor =
   async (enclave: ExecutorPorts['enclave'], signal: AbortSignal): Promise<string> => {
     const { code } = await workUntilReleased({
       enclave,
-      plans: run ? { prepare: () => Promise.resolve(), run } : new PlanRunner(1),
+      plans: run ? { prepare: () => Promise.resolve(), run } : new PlanRunner(1, sharedProcess),
       sleep: (ms) => sleep(ms, signal),
       stopped: () => signal.aborted,
       log: silent,

@@ -56,11 +56,12 @@ export const ownerTests = (): void => {
     expect.soft(await accessibilityViolationsOn(page, `owner-${name}`)).toEqual([]);
   const ask = (text: string, name: string): Promise<string> =>
     system.command(['sql', text, '--usage', 'personal', '--budget', '5%', '--name', name]).catch(String);
-  const vaultLog = (...args: string[]) => {
+  const asOwner = (verb: string, ...args: string[]) => {
     const { kubeconfig, at } = system;
     const environment = { SCS_GENESIS: at('genesis.bin'), PATH: at('.') };
-    return symphony(['vault', 'log', 'shoppers', '-n', 'alder', '--kubeconfig', kubeconfig, ...args], { environment });
+    return symphony(['vault', verb, 'shoppers', '-n', 'alder', '--kubeconfig', kubeconfig, ...args], { environment });
   };
+  const vaultLog = (...args: string[]) => asOwner('log', ...args);
 
   beforeAll(async () => {
     await serveAdmin(ending);
@@ -135,5 +136,18 @@ export const ownerTests = (): void => {
     await expectText(page.getByRole('region', { name: 'Earnings' }), /roastery\s+\d+\s+[\d.]*[1-9][\d.]* SYM/);
     await expectText(page.getByRole('region', { name: 'People who consent' }), '300');
     await expectUsable(page, 'overview');
+  });
+
+  test('B4: submitter and owner both read of a suspension, and the owner ends it', async () => {
+    const [{ uid, address }] = JSON.parse((await vaultLog('--task', 'owner-approved', '-o', 'json')).out) as [ShownUse];
+    const { suspensions } = system.contexts.get('alder')!.store;
+    await suspensions.add({ task: uid, submitter: address, code: 'OOMKilled', time: Date.now() });
+    expect(await ask(SHOPPERS, 'owner-suspended')).toMatch(/has suspended the submitter.*vault resume/s);
+    await using page = await open('Overview', 'roastery is suspended');
+    await expectUsable(page, 'suspended');
+    expect((await asOwner('resume')).out).toMatch(/^roastery is suspended.*owner-approved.*SELECT.*\(OOMKilled\)/s);
+    expect((await asOwner('resume', '--submitter', 'roastery')).out).toBe('Vault shoppers serves roastery again.');
+    expect((await asOwner('resume')).out).toBe('Vault shoppers has not suspended anybody.');
+    expect((await vaultLog('--task', uid, '--verify')).out).toMatch(/an owner has resumed.*verified +ok/s);
   });
 };
