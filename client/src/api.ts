@@ -163,7 +163,7 @@ export interface PrivacyLoss {
 
 export interface AnsweringTask {
   readonly name: string;
-  readonly purpose: 'keys' | 'bounds' | 'answer';
+  readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';
   /** True if an earlier question paid for it. */
   readonly stored: boolean;
   readonly ageSeconds: number;
@@ -221,7 +221,7 @@ export interface ExpectedError {
 /** The fields of `kubectl symphony sql --explain -o json`. */
 export interface Explanation {
   /** The Tasks that asking would create. There are none if the answer is stored. */
-  readonly tasks: readonly { readonly purpose: 'keys' | 'bounds' | 'answer'; readonly epsilon: string }[];
+  readonly tasks: readonly { readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer'; readonly epsilon: string }[];
   readonly vaults: readonly string[] | null;
   readonly quorum: number;
   /** In SYM. */

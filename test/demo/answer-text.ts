@@ -52,7 +52,12 @@ const tableOf = ({ title, columns, rows, notes }: Statement, numbers: readonly C
   return [`-- ${title}`, ...tableLines(shown), ...notes.map((note) => `- ${note}`)].join('\n');
 };
 
-const PURPOSES = { keys: 'Finding the keys', bounds: 'Finding the bounds', answer: 'The answer' } as const;
+const PURPOSES = {
+  keys: 'Finding the keys',
+  bounds: 'Finding the bounds',
+  subquery: 'A subquery',
+  answer: 'The answer',
+} as const;
 
 const costOf = ({ name, purpose, vaults, price, privacyLoss }: Task): string =>
   `${PURPOSES[purpose]} cost ${price} SYM, and at most epsilon ${privacyLoss?.epsilon} for a person in all ${vaults} Vaults (task/${name}).`;

@@ -22,8 +22,17 @@ import { createHash, hash, randomUUID } from 'node:crypto';
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import { noiseDraws, noiseSharesOf, reportOf, roundedSums } from '@scs/protocol/plan';
 import { noisedVectors } from '@scs/protocol/sql';
-import type { ReleasedTask, ReportAnswer, Setting, StatementResult, TaskRequest, TaskRunner } from '@scs/client/sql';
-import type { Report } from '@scs/client/planner';
+import {
+  findingOf,
+  withFinding,
+  type ReleasedTask,
+  type ReportAnswer,
+  type Setting,
+  type StatementResult,
+  type TaskRequest,
+  type TaskRunner,
+} from '@scs/client/sql';
+import { findingsIn, preliminariesOf, type Report } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
 import { addNumbers, combine, minShownCount, noisedOutput } from '@scs/enclave-sidecar';
 import { exactKey, exactNumbers, zerosOf } from './exact.ts';
@@ -108,7 +117,19 @@ export class LocalGroup {
    * to compare with, so that both have the same keys of an open text. Throws ScsError.
    */
   async truth(report: Report, postgres: Postgres, answer?: ReportAnswer): Promise<StatementResult[]> {
-    return truthOf(await withTrueKeys(report, this.#terms, answer), this.#terms, postgres);
+    const planned = await this.withTrueFindings(report, postgres, answer);
+    return truthOf(await withTrueKeys(planned, this.#terms, answer), this.#terms, postgres);
+  }
+
+  /** Answers the preliminary questions without noise, but keeps the cells that `answer` found. */
+  async withTrueFindings(report: Report, postgres: Postgres, answer?: ReportAnswer): Promise<Report> {
+    const [question] = preliminariesOf(report);
+    if (!question) return report;
+    const searches = question.purpose === 'keys' ? answer?.statements : undefined;
+    const finding =
+      searches?.map(({ statement }) => findingsIn(statement.text)[question.id]).find(Boolean) ??
+      findingOf(question, (await this.truth(question.report, postgres))[0]!);
+    return this.withTrueFindings(await withFinding(report, question.id, finding), postgres, answer);
   }
 
   /** A submitter without earlier Tasks. It remembers its own, so asking again is free. */

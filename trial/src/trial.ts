@@ -109,7 +109,8 @@ const truthsOf = async (
 
 /** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
 const unlessRefused = (error: unknown): undefined => {
-  if (error instanceof ScsError && ['AccuracyUnreachable', 'SqlFailed'].includes(error.code)) return undefined;
+  if (error instanceof ScsError && ['AccuracyUnreachable', 'SqlFailed', 'SqlTooManyCells'].includes(error.code))
+    return undefined;
   throw error;
 };
 
@@ -220,7 +221,8 @@ export class Trial {
       return ask(preparation, asked.group.runner({ ...seeded, noise, now: this.#now }), postgres);
     };
     const answer = await draw(0);
-    const truths = await truthsOf(answer, preparation.report, asked, signal);
+    const exact = await asked.group.withTrueFindings(preparation.report, postgres, answer);
+    const truths = await truthsOf(answer, exact, asked, signal);
     const comparisons = answer.tables.map(({ result }, i) => new Comparison(result, truths[i]!.results));
     for (let run = 0; run < (runs ?? 0); run++) {
       // A run may never wait for anything, and a signal would then not arrive.

@@ -1,6 +1,6 @@
 /** The keys of open texts for a true answer (ADR 0115). */
 import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
-import { OTHER_KEY, searchesOf, withKeys, withKeysOf, type Report } from '@scs/client/planner';
+import { OTHER_KEY, searchesOf, withKeys, withKeysOf, withoutFindings, type Report } from '@scs/client/planner';
 import { sketchPlan, type ReportAnswer } from '@scs/client/sql';
 import { valueOf } from './exact.ts';
 import { resolveTask, type LocalTerms } from './resolve.ts';
@@ -35,7 +35,9 @@ const withCommonestKeys = async (report: Report, terms: LocalTerms): Promise<Rep
 export const withTrueKeys = async (report: Report, terms: LocalTerms, answer?: ReportAnswer): Promise<Report> => {
   const statements = report.statements.map((statement) => {
     const isLimited = statement.postProcessing.sql !== statement.unlimitedPostProcessing.sql;
-    const noised = answer?.statements.find((one) => one.statement.text === statement.text);
+    const noised = answer?.statements.find(
+      (one) => withoutFindings(one.statement.text) === withoutFindings(statement.text),
+    );
     const plans = isLimited ? [] : (noised?.answers ?? []).map(({ release }) => release.plan);
     return withKeysOf({ ...report, statements: [statement] }, ...plans).statements[0]!;
   });

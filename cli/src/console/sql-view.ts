@@ -13,6 +13,7 @@ import {
   joinStarter,
   KEY_USE,
   leftOutWarnings,
+  needsEarlierTasks,
   percentOfEpoch,
   plainText,
   sqlTypeOf,
@@ -137,7 +138,7 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
     ...costView(quote),
-    findsBounds: (preparation.bounds ?? preparation.search) !== undefined,
+    findsBounds: needsEarlierTasks(preparation),
     statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,

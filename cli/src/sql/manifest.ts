@@ -15,6 +15,7 @@ import {
   findBounds,
   guessedSums,
   guessedWarning,
+  needsEarlierTasks,
   notWorthAsking,
   obstacleTo,
   plannedRequests,
@@ -29,7 +30,15 @@ import {
   type Terms,
 } from '@scs/client/sql';
 import { planFit, planLookalike } from '@scs/client/fit';
-import { planAudience, planMismatch, planReport, withKeysOf, type Report, type SqlSource } from '@scs/client/planner';
+import {
+  nextToAsk,
+  planAudience,
+  planMismatch,
+  planReport,
+  withKeysOf,
+  type Report,
+  type SqlSource,
+} from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import type { CompletedSpec } from '@scs/client/tasks';
 import { rulesWithOverride } from '../genesis/catalogue-file.ts';
@@ -84,6 +93,11 @@ const withBoundsFound = async (
     quoteContext,
   );
   if (!runner || missingBounds === 'refuse') {
+    if (preparation.preliminary)
+      throw new ScsError(
+        'BoundsUnknown',
+        `Preliminary Tasks must find the cells or answer a subquery. Add --find-bounds to pay up to ${formatSym(price)} SYM and a part of the budget for them, or write the limits and values into the statement.`,
+      );
     if (preparation.search)
       throw new ScsError(
         'BoundsUnknown',
@@ -108,24 +122,24 @@ const withBoundsFound = async (
   const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
   if (obstacle) throw obstacle;
   invocation.err(
-    preparation.search
-      ? `Tasks of ${formatSym(price)} SYM find the keys first. Their fees and their budget are taken from the manifest's.`
+    (preparation.search ?? preparation.preliminary)
+      ? `Tasks of ${formatSym(price)} SYM ${preparation.search ? 'find the keys' : 'run'} first. Their fees and their budget are taken from the manifest's.`
       : `A Task of ${formatSym(price)} SYM finds the bounds first. Its fee and its budget are taken from the manifest's.`,
   );
   const { bounded } = await findBounds(preparation, runner);
   for (const warning of guessedWarning(guessedSums(bounded))) invocation.err(warning);
-  const { plan, epsilon, histograms } = requestFor(bounded)!;
+  const { text, plan, presentation, epsilon, histograms } = requestFor(bounded)!;
   const maxFee = formatSym(parseSym(spec.maxFee) - price);
   const privacy = { ...spec.privacy, epsilon: formatEpsilon(epsilon) };
-  return { spec: { ...spec, sqlPlan: encodeSqlPlan(plan), privacy, maxFee }, histograms };
+  return { spec: { ...spec, sql: text, sqlPlan: encodeSqlPlan(plan), privacy, maxFee }, presentation, histograms };
 };
 
 const withBoundsKnown = (spec: TaskSpec, preparation: Preparation): CompletedSpec => {
   const refusal = notWorthAsking(preparation);
   if (refusal) throw refusal;
-  const { plan, epsilon, histograms } = requestFor(preparation)!;
+  const { text, plan, presentation, epsilon, histograms } = requestFor(preparation)!;
   const privacy = preparation.aiming ? { ...spec.privacy, epsilon: formatEpsilon(epsilon) } : spec.privacy;
-  return { spec: { ...spec, sqlPlan: encodeSqlPlan(plan), privacy }, histograms };
+  return { spec: { ...spec, sql: text, sqlPlan: encodeSqlPlan(plan), privacy }, presentation, histograms };
 };
 
 /** A manifest spends its epsilon, unless an option makes that a limit. Throws UsageError. */
@@ -199,10 +213,11 @@ export const planManifest = async (
   const chosen = withSignedText(manifest, report);
   if (!report.table)
     throw new ScsError('ManifestInvalid', `spec.sql of ${file} reads no table. See kubectl symphony tables.`);
-  const isPlanned = chosen.sqlPlan !== undefined && !planMismatch(chosen.sqlPlan, report, tablesOf(catalogue));
+  const isPlanned =
+    chosen.sqlPlan !== undefined && !planMismatch(chosen.sqlPlan, nextToAsk(report), tablesOf(catalogue));
   const presented = (spec: TaskSpec): CompletedSpec => {
     const plan = decodeReportPlan(spec.sqlPlan ?? '');
-    return { spec, presentation: presentationOf(withKeysOf(report, plan).statements, plan) };
+    return { spec, presentation: presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan) };
   };
   const { within, questions } = accuracyOf(given);
   if (isPlanned && (!report.join || chosen.join) && (within ?? questions) !== undefined)
@@ -255,8 +270,8 @@ export const planManifest = async (
     runner ?? { stored: () => Promise.resolve([]) },
   );
   const planned =
-    signs && (preparation.bounds ?? preparation.search)
+    signs && needsEarlierTasks(preparation)
       ? await withBoundsFound(invocation, spec, preparation, quoteContext, runner, missingBounds)
       : withBoundsKnown(spec, preparation);
-  return { ...presented(planned.spec), histograms: planned.histograms, sql: { preparation, quoteContext } };
+  return { ...planned, sql: { preparation, quoteContext } };
 };

@@ -22,7 +22,7 @@ export {
   rhoFor,
   type PostProcessor,
 } from '../sql/asking/ask.ts';
-export type { Preparation } from '../sql/asking/preparation.ts';
+export { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 export {
   agreedChoice,
   aimedWithin,
@@ -79,3 +79,4 @@ export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
 export { plannedForApproval, reviewRequest, useOfRows, type ReviewedRequest } from '../permissions/whole-plan.ts';
+export { findingOf, withFinding } from '../sql/asking/preliminary.ts';

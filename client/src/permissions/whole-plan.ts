@@ -10,12 +10,13 @@ import { planFit } from '../fit/plan-fit.ts';
 import { describePlan } from '../sql/output/plan-text.ts';
 import { assemble, type DraftStatement } from '../sql/planner/assemble/assemble.ts';
 import { distinctAggregates, overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
-import { isOfPlainSums, type PrivateAggregate, type Report } from '../sql/planner/model.ts';
+import { isOfPlainSums, nextToAsk, type PrivateAggregate, type Report } from '../sql/planner/model.ts';
 import { planReport } from '../sql/planner/plan-report.ts';
 import { SqlError, type SqlSource } from '../sql/planner/refusal.ts';
 import { loadPostgres, type Postgres } from '../sql/postgres.ts';
 import { inOneLine } from './own-rules.ts';
 import { planAudience } from '../sql/planner/plan-audience.ts';
+import { hasFindings } from '../sql/planner/parse/findings.ts';
 
 /** A centred mean learns its size from a histogram of the values themselves. */
 const sizingStatements = ({ relation, dimensions, sums, block }: PrivateAggregate): DraftStatement[] => {
@@ -69,7 +70,7 @@ export const plannedForApproval = (
       throw new SqlError('SqlInvalid', 'It has other columns than the fit states.', source, 0);
     return { sql: rows.source.text, sqlPlan: encodeSqlPlan(rows.plan) };
   }
-  const report = planReport(source, catalogue, postgres, today);
+  const report = nextToAsk(planReport(source, catalogue, postgres, today));
   const plan = wholePlan(report);
   return plan && { sql: report.source.text, sqlPlan: encodeSqlPlan(plan) };
 };
@@ -99,6 +100,13 @@ const checked = (request: StatementRequest, text: string, catalogue: Catalogue, 
   if (!whole || !isCovered(request, [{ ...whole, parts: partsOf(whole) }]))
     return { problem: 'the plan asks for something that the text does not' };
   const statements = postgres.parse(text).flatMap(({ stmt }) => (stmt ? [postgres.deparse(stmt)] : []));
+  // The submitter chooses the findings, and they decide the plan as constants do.
+  statements.push(
+    ...postgres
+      .scan(text)
+      .map((token) => token.text)
+      .filter(hasFindings),
+  );
   return { statement: statements.map(inOneLine).join(';\n'), planned: { sql: text, sqlPlan: whole.sqlPlan } };
 };
 

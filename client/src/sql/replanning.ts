@@ -13,6 +13,7 @@ import { planReport } from './planner/plan-report.ts';
 import { SqlError } from './planner/refusal.ts';
 import { loadPostgres } from './postgres.ts';
 import { planAudience, type PlannedAudience } from './planner/plan-audience.ts';
+import { nextToAsk } from './planner/model.ts';
 
 export interface Replanned {
   /** The reason why the Task's plan or its Vaults don't follow from its text, if they don't. */
@@ -47,7 +48,7 @@ export const replan = async (spec: TaskSpec, catalogue: Catalogue): Promise<Repl
         return { problem: 'the fit has other columns than the SQL text' };
       return replannedRows(spec, { sqlPlan: encodeSqlPlan(plan), vaults });
     }
-    const report = planReport(source, catalogue, postgres);
+    const report = nextToAsk(planReport(source, catalogue, postgres));
     const isChosen = report.join
       ? report.join.namedVaults.every((name) => spec.join?.vaults.some(({ vault }) => vault === name))
       : asksChosen(spec, report.vaults);

@@ -99,6 +99,7 @@ export {
   inputsOf,
   NormsStatement,
   MAX_DIMENSIONS,
+  MAX_EDGES,
   MAX_EXPRESSION_DEPTH,
   MAX_EXPRESSION_NODES,
   MAX_RELATION_DEPTH,

@@ -326,10 +326,10 @@ describe("a dashboard's series", () => {
 
   test('a bare day is never read as a week, and scs.adapt turns all of this off', async () => {
     expect((await client.refusal('SELECT purchase_day, count(*) FROM purchase GROUP BY 1')).message).toContain(
-      'SqlCellsUnknown',
+      'SqlTooFine',
     );
     await client.query('SET scs.adapt = off');
-    expect((await client.refusal(series('year'))).message).toContain('SqlCellsUnknown');
+    expect((await client.rows(`EXPLAIN ${series('year')}`)).join('\n')).toContain('preliminary ones find the cells');
   });
 
   if (LONG_RUN)

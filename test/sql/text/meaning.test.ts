@@ -76,6 +76,7 @@ const CONDITIONS = [
     'code IS NOT DISTINCT FROM cause',
   ],
   ["coalesce(code, cause, ward) LIKE 'e%'", "CASE WHEN cost > 9 THEN code ELSE 'E1' END LIKE 'E1%'"],
+  ["code::varchar = 'E11'", "code::varchar(2) = 'E1'"],
   ["greatest(code, cause) = 'E11'", "least(code, cause, 'E2') = 'E2'", "nullif(code, '') IS NULL"],
 ];
 test.each(CONDITIONS)('conditions such as %s', (...conditions) =>
@@ -101,6 +102,13 @@ test.each([
   `SELECT plan, code, count(DISTINCT email) FROM diagnosis JOIN member USING (email)
      WHERE code IN ('E11', '高血圧') GROUP BY 1, 2 ORDER BY 1, 2`,
 ])('%s', (sql) => expectSame(sql));
+
+test('a code that is text matches a number by its digits, with a warning', async () => {
+  using snapshot = await snapshotOf(['7', '007', '12'].map((code) => ({ subject: code, code })));
+  const sql = 'SELECT count(*) FILTER (WHERE code = 7), count(*) FILTER (WHERE code IN (7, 12)) FROM diagnosis';
+  expect(await rowsOf(sql, groupOf(snapshot))).toEqual([['1', '2']]);
+  expect(reportOf(sql).statements[0]!.warnings).toEqual([expect.stringContaining("not '007'")]);
+});
 
 test('a text counts up to its 128th character, and case is that of Unicode', async () => {
   using snapshot = await snapshotOf([{ subject: 'one', code: `Ä${'x'.repeat(4000)}y` }]);

@@ -37,6 +37,8 @@ const causesIn = (planned: PlannedStatement): string[] =>
       'A percentile is read from a histogram.',
     planned.aggregates.some(({ clipped }) => clipped) &&
       'A many-to-many join keeps a limited number of matches for each row.',
+    planned.notes?.some((note) => note.startsWith('A private search')) &&
+      'The search for cells leaves out rare values.',
     isSearched(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
   ].filter((cause) => typeof cause === 'string');
 

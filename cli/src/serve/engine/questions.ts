@@ -5,6 +5,7 @@ import { tablesOf, type Table } from '@scs/protocol/sql';
 import {
   findTable,
   planReport,
+  preliminariesOf,
   Refusal,
   SqlError,
   takeChoices,
@@ -80,7 +81,7 @@ const refusalOf = ({ code, reason, position, message }: SqlError, ownText: strin
   });
 
 /** Changes a refused SELECT into the nearest that can be asked. Without a notice, there is none. */
-const adapt = ({ select, tables }: Draft, { code }: SqlError, postgres: Postgres): Notice[] => {
+const adapt = ({ select, tables }: Draft, { code }: Pick<SqlError, 'code'>, postgres: Postgres): Notice[] => {
   const idioms = [...adaptTimeBuckets(select, postgres), ...adaptDistinctCounts(select, postgres)];
   if (idioms.length === 0 && !SERIES_REFUSALS.has(code)) return [];
   return [...idioms, ...tables.flatMap(({ table, period }) => adaptSeries(select, table, period, postgres))];
@@ -104,7 +105,11 @@ export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postg
   const ends = takeIntervalEnds(select);
   try {
     try {
-      return { report: plan(), ends, notices: [] };
+      const report = plan();
+      // The days that the Vaults state cost nothing, unlike a search for them.
+      const searches = draft.adapts && preliminariesOf(report).some(({ purpose }) => purpose === 'keys');
+      const notices = searches ? adapt(draft, { code: 'SqlCellsUnknown' }, postgres) : [];
+      return { report: notices.length > 0 ? plan() : report, ends, notices };
     } catch (error) {
       const notices = draft.adapts && error instanceof SqlError ? adapt(draft, error, postgres) : [];
       if (notices.length === 0) throw error;

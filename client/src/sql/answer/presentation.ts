@@ -13,8 +13,8 @@
 import * as z from 'zod';
 import { LookalikeDesign } from '../../fit/model-file.ts';
 
-/** The newest format. Format 2 adds a statement's `lookalike`. */
-export const PRESENTATION_FORMAT = 2;
+/** The newest format. Format 2 adds a statement's `lookalike`, and 3 `notes` and distinct counts. */
+export const PRESENTATION_FORMAT = 3;
 export const MAX_SEALED_LENGTH = 64 * 1024;
 
 const index = z.int().min(0);
@@ -27,6 +27,8 @@ export const Statistic = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.enum(['count', 'sum', 'mean', 'sampleMean']) }),
   z.strictObject({ kind: z.enum(['variance', 'deviation', 'covariance']), sample: z.boolean() }),
   z.strictObject({ kind: z.enum(['correlation', 'slope', 'intercept']) }),
+  /** The number of values that occur. Its sums are histograms, with so many `bins` each. */
+  z.strictObject({ kind: z.literal('distinct'), bins: list(index), most: index }),
   z.strictObject({
     kind: z.literal('quantile'),
     fraction: z.number(),
@@ -124,6 +126,10 @@ export const PresentedStatement = z.strictObject({
   refinesCells: z.boolean().optional(),
   /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
   lookalike: LookalikeDesign.optional(),
+  /** They say what preliminary Tasks decided. */
+  notes: list(z.string()).optional(),
+  /** Set if the intervals leave out the error of a preliminary Task. */
+  mayBeBiased: z.boolean().optional(),
 });
 export type PresentedStatement = z.infer<typeof PresentedStatement>;
 
@@ -148,8 +154,14 @@ export type Presentation = z.infer<typeof Presentation>;
 /** A fit or an audience is printed from its spec, so its presentation only names the planner. */
 export const PRESENTATION_OF_ROWS: Presentation = { statements: [], histogramLabels: [] };
 
+export const countsValues = ({ blocks }: Pick<PresentedStatement, 'blocks'>): boolean =>
+  blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'distinct'));
+
 /** The oldest format that holds it, so that as many releases as possible can open the result. */
-export const formatOf = ({ statements }: Presentation): number => (statements.some((one) => one.lookalike) ? 2 : 1);
+export const formatOf = ({ statements }: Presentation): number => {
+  if (statements.some((one) => one.notes !== undefined || countsValues(one))) return 3;
+  return statements.some((one) => one.lookalike) ? 2 : 1;
+};
 
 /** The stored form of a presentation, or of one of its statements. */
 export const presentationJson = (presented: Presentation | PresentedStatement): string =>

@@ -200,7 +200,7 @@ export const statementResult = (
         type,
         unit,
         noised: measures.length > 0,
-        noiseOnly: coversNoiseOnly(traced[i]!, estimated),
+        noiseOnly: (statement.mayBeBiased === true && measures.length > 0) || coversNoiseOnly(traced[i]!, estimated),
         key: direct && aggregates.length === 1 ? key?.index : undefined,
       };
     }),

@@ -19,7 +19,7 @@ const once = <Value>(make: () => Value): (() => Value) => {
   return () => (value ??= make());
 };
 
-type OfSums = Exclude<Statistic, { kind: 'quantile' }>;
+type OfSums = Exclude<Statistic, { kind: 'quantile' | 'distinct' }>;
 
 /** The sums come in the order of `PrintableMeasure.sums`. */
 const compute = (statistic: OfSums, [n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[]): number => {
@@ -107,6 +107,23 @@ const quantileValue = (
   return { value, interval: () => interval, draws };
 };
 
+/** No answer can rule out that one person has a value, so the interval reaches up to all values. */
+const distinctValue = (
+  { bins, most }: Extract<Statistic, { kind: 'distinct' }>,
+  histograms: readonly EstimatedSum[],
+  cell: number,
+): NoisedValue => {
+  // By the union bound, noise lifts any empty bin so far in fewer than 3 of 100 cells.
+  const deviations = Math.sqrt(2 * Math.log(5 * (most + 1)));
+  const present = histograms.flatMap(({ noised: { values, deviation } }, i) =>
+    values.slice(cell * bins[i]!, (cell + 1) * bins[i]!).filter((people) => Number(people) > deviations * deviation),
+  );
+  const low = Math.min(most, present.length);
+  const high = histograms[0]!.noised.deviation > 0 ? most : low;
+  const draws = once(() => Array.from({ length: SIMULATIONS }, (_, run) => (run % 2 === 0 ? low : high)));
+  return { value: low, interval: () => ({ low, high }), draws };
+};
+
 /** `sums` are those of the measure's grouping. The cell must not be suppressed. */
 export const noisedValue = (
   { statistic, sums: indices, ranges = [], divisor = 1 }: PrintableMeasure,
@@ -117,6 +134,7 @@ export const noisedValue = (
   const inputs = indices.map((index) => sums[index]!);
   const normal = normalsOf(seed, cell);
   if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
+  if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell);
   const values = withSquares(
     ranges,
     inputs.map((input) => input.value(cell)),

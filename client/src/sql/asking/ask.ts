@@ -1,5 +1,6 @@
 /**
  * Asks a planned report, and prints nothing. It takes two Tasks at most, and two more to find keys.
+ * Each preliminary question is asked before them, as a report of its own.
  *
  *   prepare        splits the budget and looks for stored answers, keys and bounds; it is free
  *   findBounds     runs the Tasks that find the missing keys and bounds
@@ -14,8 +15,8 @@ import type { PrintableStatement } from '../answer/printable.ts';
 import { statementResult, type StatementResult } from '../answer/result.ts';
 import { distinctAggregates, hasKnownBound, isMeasured, overOf } from '../planner/assemble/sums-statements.ts';
 import { searchesOf, withKeys } from '../planner/assemble/key-searches.ts';
-import type { Report } from '../planner/model.ts';
-import type { Postgres } from '../postgres.ts';
+import { preliminariesOf, type Report } from '../planner/model.ts';
+import { loadPostgres, type Postgres } from '../postgres.ts';
 import { aimedBudgets, aimingAt, checkAim, pricedAmong, storedForAim } from './aim.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import {
@@ -44,6 +45,7 @@ import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import { derivedAnswers, type Accuracy } from './derive/derived-answers.ts';
 import { answersIn, histogramsIn, storedAnswers, storedHistograms, type ReleasedAnswer } from './reuse.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
+import { findingOf, withFinding } from './preliminary.ts';
 
 export { epsilonFor, rhoFor };
 
@@ -197,8 +199,7 @@ const prepareSums = async (
   return { report, budgetRequest, setting, reused, known, precedents, guesses, aiming, budgets, bounds };
 };
 
-/** Throws ScsError. */
-export const prepare = async (
+const prepareKeys = async (
   report: Report,
   budgetRequest: BudgetRequest,
   setting: Setting,
@@ -214,6 +215,46 @@ export const prepare = async (
   if (search.open.length > 0) return { ...afterSearch, search };
   // The first answer had only what its search left, and must be good enough for the same question.
   return afterSearch.budgets.length === 0 ? afterSearch : within(budgetRequest);
+};
+
+/** Asks the first preliminary question, and prepares the report with its answer. */
+const afterFirstQuestion = async (
+  report: Report,
+  { questions, left }: NonNullable<Preparation['preliminary']>,
+  runner: TaskRunner,
+): Promise<{ next: Preparation; paid: ReleasedTask[] }> => {
+  const question = questions[0]!;
+  const { id, purpose, preparation } = question;
+  const run = async (request: TaskRequest) => ({ ...(await runner.run({ ...request, purpose })), purpose });
+  const { statements, paid } = await ask(preparation, { stored: () => runner.stored(), run }, await loadPostgres());
+  const answered = await withFinding(report, id, findingOf(question, statements[0]!.result));
+  return { next: await prepare(answered, left, preparation.setting, runner), paid: [...paid] };
+};
+
+/** Throws ScsError. */
+export const prepare = async (
+  report: Report,
+  budgetRequest: BudgetRequest,
+  setting: Setting,
+  runner: Pick<TaskRunner, 'stored'>,
+): Promise<Preparation> => {
+  const fresh = budgetRequest.fresh && !budgetRequest.keepsBounds;
+  const questions = [];
+  let left = budgetRequest;
+  let afterFirst: BudgetRequest | undefined;
+  for (const question of preliminariesOf(report)) {
+    // A stored answer takes its share too, so that the same question finds its stored result again.
+    const rho = (left.rho * question.share) / report.statements.length;
+    const preparation = await prepareKeys(question.report, { rho, maxRho: rho, fresh }, setting, runner);
+    questions.push({ ...question, preparation });
+    left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
+    afterFirst ??= left;
+    if (questions.length > 1 || plannedRequests(preparation).length > 0) continue;
+    const free = { stored: () => runner.stored(), run: () => Promise.reject(new Error('A quote runs no Task.')) };
+    return (await afterFirstQuestion(report, { questions, left }, free)).next;
+  }
+  if (!afterFirst) return prepareKeys(report, left, setting, runner);
+  return { ...(await prepareKeys(report, left, setting, runner)), preliminary: { questions, left: afterFirst } };
 };
 
 /**
@@ -288,13 +329,21 @@ const requestsForSums = (preparation: Preparation): TaskRequest[] => {
  * missing keys, it is the most.
  */
 export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
-  const { report, search, budgetRequest } = preparation;
-  if (!search) return requestsForSums(preparation);
+  const { report, search, preliminary, budgetRequest } = preparation;
+  if (!search && !preliminary) return requestsForSums(preparation);
   const rho = budgetRequest.within === undefined ? budgetRequest.rho : budgetRequest.maxRho;
   const first = preparation.bounds ? [preparation.bounds] : [];
   const left = epsilonFor(rho - first.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0));
   const answers = requestsForSums(preparation).slice(first.length);
-  return [...searchRequests(report, search), ...first, ...answers.map((answer) => ({ ...answer, epsilon: left }))];
+  const earlier = (preliminary?.questions ?? []).flatMap(({ purpose, preparation: own }) =>
+    plannedRequests(own).map((request) => ({ ...request, purpose })),
+  );
+  return [
+    ...earlier,
+    ...(search ? searchRequests(report, search) : []),
+    ...first,
+    ...answers.map((answer) => ({ ...answer, epsilon: left })),
+  ];
 };
 
 /** Runs the Tasks that find the missing keys and bounds, if any is needed. Throws ScsError. */
@@ -302,9 +351,14 @@ export const findBounds = async (
   preparation: Preparation,
   runner: TaskRunner,
 ): Promise<{ bounded: Preparation; paid: ReleasedTask[] }> => {
-  const { report, budgetRequest, setting, bounds, known, search } = preparation;
+  const { report, budgetRequest, setting, bounds, known, search, preliminary } = preparation;
   const refusal = notWorthAsking(preparation);
   if (refusal) throw refusal;
+  if (preliminary) {
+    const { next, paid } = await afterFirstQuestion(report, preliminary, runner);
+    const later = await findBounds(next, runner);
+    return { ...later, paid: [...paid, ...later.paid] };
+  }
   if (search) {
     const { keys, paid } = await findKeys(report, search, runner);
     const next = await findBounds(await prepareSums(withKeys(report, keys), budgetRequest, setting, runner), runner);

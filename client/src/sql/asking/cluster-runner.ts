@@ -268,12 +268,16 @@ export const runTask = async (submission: Submission, connection: Connection, po
 export const clusterRunner = (connection: Connection, quoteContext: QuoteContext, name?: string): TaskRunner => {
   const { terms, quorum, policy } = quoteContext;
   const suffix = randomBytes(4).toString('hex');
+  const steps: string[] = [];
   const nameOf = ({ purpose, plan }: TaskRequest): string => {
     if (purpose === 'answer') return name ?? `sql-${suffix}`;
     const isSketch = plan.statements.some(
       (one) => one.kind === 'sums' && one.sums.some(({ of }) => of.fn === 'sketch'),
     );
-    return `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${suffix}-${isSketch ? 'sketch' : purpose}`;
+    const step = isSketch ? 'sketch' : purpose.replace('subquery', 'first');
+    const letters = steps.includes(step) ? randomBytes(4).toString('hex') : suffix;
+    steps.push(step);
+    return `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${letters}-${step}`;
   };
   const manifestOf = (request: TaskRequest): object => ({
     apiVersion: API_VERSION,

@@ -172,6 +172,7 @@ export const likelyRho = (preparation: Preparation): number | undefined => {
     !aiming ||
     !bounds ||
     preparation.search ||
+    preparation.preliminary ||
     budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined)
   )
     return undefined;

@@ -1,6 +1,6 @@
 /** A report before any Task of it runs: the budget that the user gives, and all that is known. */
 import type { NormHistogram } from '../answer/scaling/histogram.ts';
-import type { Report } from '../planner/model.ts';
+import type { PreliminaryQuestion, Report } from '../planner/model.ts';
 import type { Aim, Aiming } from './aim.ts';
 import type { AggregateBudget, KnownBounds, Setting } from './budget.ts';
 import type { KeyFindings } from './keys/search.ts';
@@ -49,4 +49,14 @@ export interface Preparation {
    * search's.
    */
   readonly search?: KeyFindings;
+  /** Set while preliminary questions are open. All else is then prepared with placeholders. */
+  readonly preliminary?: {
+    readonly questions: readonly (PreliminaryQuestion & { readonly preparation: Preparation })[];
+    /** The budget that the first of them leaves. */
+    readonly left: BudgetRequest;
+  };
 }
+
+/** Whether other Tasks must run before the one that answers. */
+export const needsEarlierTasks = ({ bounds, search, preliminary }: Preparation): boolean =>
+  (bounds ?? search ?? preliminary) !== undefined;

@@ -63,6 +63,7 @@ export const presentedStatement = (
     unlimitedPostProcessing,
     aggregatesChosenRows,
     refinesCells: true,
+    ...(statement.notes?.length && { notes: statement.notes, mayBeBiased: statement.mayBeBiased }),
     ...(statement.lookalike && { lookalike: statement.lookalike }),
   };
 };

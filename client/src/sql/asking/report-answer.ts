@@ -5,6 +5,7 @@ import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '.
 import { intervalsCover } from '../output/sampling.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import type { ReleasedTask } from './runner.ts';
+import { withoutFindings } from '../planner/parse/findings.ts';
 
 export interface ReportAnswer extends PrintableAnswer {
   readonly statements: readonly AnsweredStatement[];
@@ -25,7 +26,7 @@ const printableTask = (release: ReleasedTask, paid: readonly ReleasedTask[]): Pr
   const identifier = matchedBy(release);
   return {
     ...release,
-    purpose: purposeOf(plan),
+    purpose: release.purpose ?? purposeOf(plan),
     stored: !isAmong(release, paid),
     domains: (isJoin(plan) ? plan.sides : [plan]).flatMap(tablesIn),
     join: identifier === undefined ? undefined : { identifier, vaults: joined },
@@ -42,7 +43,7 @@ const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask
   const { statement, answers, result } = answered;
   return {
     title: statement.title,
-    sql: statement.text,
+    sql: withoutFindings(statement.text),
     lookalike: statement.lookalike,
     result,
     groupBy: groupByOf(answered),

@@ -8,7 +8,7 @@ import type { Presentation } from '../answer/presentation.ts';
 import type { PlanHistograms } from '../sealed-histograms.ts';
 
 export interface TaskRequest {
-  readonly purpose: 'keys' | 'bounds' | 'answer';
+  readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';
   /** The statements that the plan follows from. */
   readonly text: string;
   readonly plan: ReportPlan;
@@ -21,6 +21,8 @@ export interface TaskRequest {
 
 /** The opened result of a Task. */
 export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms'> {
+  /** Set for a preliminary Task, whose plan looks like that of an answer. */
+  readonly purpose?: TaskRequest['purpose'];
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;
   readonly noiseShares?: NoiseShares | undefined;

@@ -5,7 +5,7 @@ import { personLossText } from '@scs/protocol/privacy';
 import type { ExpectedError, Explanation } from '../../api.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { plannedRequests } from '../asking/ask.ts';
-import type { Preparation } from '../asking/preparation.ts';
+import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
 import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
 import { notWorthAsking } from '../asking/not-worth-asking.ts';
 import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
@@ -34,7 +34,9 @@ const statementLines = ({ statement, cells, storedIn, columns, warnings }: State
   return [
     '',
     headingOf(statement),
-    `${cells} ${cells === 1 ? 'cell' : 'cells'}${stored}`,
+    statement.preliminary?.some(({ purpose }) => purpose === 'keys')
+      ? 'The cells are still to be found.'
+      : `${cells} ${cells === 1 ? 'cell' : 'cells'}${stored}`,
     ...(columns.length > 0 ? tableLines([0, 1].map((i) => ({ cells: rows.map((row) => row[i]!) }))) : []),
     ...(carried ? [`A person's row ${room} ${carried} in each Vault.`] : []),
     ...warnings.map((warning) => `Warning: ${warning}`),
@@ -47,7 +49,13 @@ const forecastLines = (preparation: Preparation, quoteContext: QuoteContext): st
   forecastIn(preparation, quoteContext).flatMap(statementLines);
 
 const tasksText = (preparation: Preparation): string => {
-  const { bounds, budgets, search } = preparation;
+  const { bounds, budgets, search, preliminary } = preparation;
+  if (preliminary) {
+    const aims = preliminary.questions.map(({ purpose }) =>
+      purpose === 'keys' ? 'find the cells' : 'answer a subquery',
+    );
+    return `up to ${plannedRequests(preparation).length}: preliminary ones ${[...new Set(aims)].join(' and ')}, and the last answers`;
+  }
   if (search) {
     const requests = plannedRequests(preparation);
     const searching = requests.filter(({ purpose }) => purpose === 'keys').length > 1 ? 'two find' : 'one finds';
@@ -80,8 +88,7 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
   const { availability, vaults, noiseShares, setting, leftRho } = quoteContext;
   const isOpen =
-    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined &&
-    (preparation.bounds ?? preparation.search) !== undefined;
+    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined && needsEarlierTasks(preparation);
   const obstacle = obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation);
   const { join } = preparation.report;
   return [
@@ -107,10 +114,9 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
 /** For `resolve`, whose own lines are about one Task. */
 export const manifestLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
   const { price } = costOf(plannedRequests(preparation), quoteContext);
-  const both =
-    (preparation.bounds ?? preparation.search)
-      ? `; ${preparation.search ? 'all' : 'both'} cost ${quoteContext.availability ? '' : 'at most '}${formatSym(price)} SYM and share the epsilon`
-      : '';
+  const both = needsEarlierTasks(preparation)
+    ? `; ${(preparation.search ?? preparation.preliminary) ? 'all' : 'both'} cost ${quoteContext.availability ? '' : 'at most '}${formatSym(price)} SYM and share the epsilon`
+    : '';
   return [line('Tasks', `${tasksText(preparation)}${both}`), ...forecastLines(preparation, quoteContext)];
 };
 

@@ -13,6 +13,7 @@ import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable
 import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';
+import { countsValues } from '../answer/presentation.ts';
 
 const MAX_NAMED_CELLS = 6;
 
@@ -109,10 +110,15 @@ const foundKeysNotes = ({ statement, result }: AnsweredStatement): string[] => {
   return [...new Set(notes)];
 };
 
+const DISTINCT_NOTE =
+  'A distinct count is a lower limit: it counts the values that enough people have to stand out from the noise. Its interval reaches up to the number of possible values.';
+
 /** The gravest note comes first. */
 export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...noiseOnlyNotes(answered.result),
   ...clippingNote(answered),
+  ...(answered.statement.notes ?? []).map((note) => note.replaceAll(/[\s\p{C}]+/gu, ' ')),
+  ...(countsValues(answered.statement) ? [DISTINCT_NOTE] : []),
   ...foundKeysNotes(answered),
   ...rankingNotes(answered.result),
   ...suppressionNote(answered),
@@ -158,7 +164,12 @@ const ageText = (seconds: number): string => {
   return `${Math.floor(seconds / size)} ${unit}${seconds === 1 ? '' : 's'}`;
 };
 
-const DEEDS = { keys: 'searched for the keys in', bounds: 'found the bounds in', answer: 'was answered by' };
+const DEEDS = {
+  keys: 'searched for the keys in',
+  bounds: 'found the bounds in',
+  subquery: 'prepared a subquery in',
+  answer: 'was answered by',
+};
 
 const taskNote = (printable: PrintableTask, now: Date): string => {
   const { task, purpose, stored, vaults, chosen, coverage, privacyLoss, price } = printable;

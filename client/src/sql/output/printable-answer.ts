@@ -10,7 +10,7 @@ import type { TaskFacts } from '../../result/facts.ts';
 import type { StatementResult } from '../answer/result.ts';
 
 export interface PrintableTask extends TaskFacts {
-  readonly purpose: 'keys' | 'bounds' | 'answer';
+  readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';
   /** True if an earlier question paid for it. */
   readonly stored: boolean;
   readonly domains: readonly string[];

@@ -1,5 +1,5 @@
 /** The parts into which the planner splits a report. */
-import type { Identifier } from '@scs/protocol/catalogue';
+import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
 import type { LookalikeDesign } from '../../fit/model-file.ts';
@@ -40,6 +40,7 @@ export type Statistic =
   | { readonly kind: 'sampleMean' }
   | { readonly kind: 'variance' | 'deviation' | 'covariance'; readonly sample: boolean }
   | { readonly kind: 'correlation' | 'slope' | 'intercept' }
+  | { readonly kind: 'distinct'; readonly bins: readonly number[]; readonly most: number }
   | {
       readonly kind: 'quantile';
       readonly fraction: number;
@@ -150,8 +151,23 @@ export interface PlannedStatement {
   readonly aggregatesChosenRows: boolean;
   /** For example that some codes of a list match nothing. */
   readonly warnings: readonly string[];
+  /** While any is open, the aggregates hold placeholders and serve only the quote. */
+  readonly preliminary?: readonly PreliminaryQuestion[];
+  /** They stand beside the answer, and say what preliminary Tasks decided. */
+  readonly notes?: readonly string[];
+  /** Set if the intervals leave out the error of a preliminary Task. */
+  readonly mayBeBiased?: boolean;
   /** It comes with the source, because the text does not say all of it. */
   readonly lookalike?: LookalikeDesign | undefined;
+}
+
+/** A question whose answer the planner needs: the values of a key, or a subquery across people. */
+export interface PreliminaryQuestion {
+  readonly id: string;
+  readonly purpose: 'keys' | 'subquery';
+  /** Its part of the budget that its statement has left. */
+  readonly share: number;
+  readonly statement: PlannedStatement;
 }
 
 export interface ReportJoin {
@@ -181,7 +197,23 @@ export interface Report {
   /** Undefined if the text chooses no Vaults. */
   readonly vaults?: VaultChoice | undefined;
   readonly statements: readonly PlannedStatement[];
+  /** Set while preliminary questions are open, because the text is then planned again. */
+  readonly catalogue?: Catalogue;
 }
+
+/** The open questions in the order of asking, each as a report to the same Vaults. */
+export const preliminariesOf = (report: Report): (PreliminaryQuestion & { readonly report: Report })[] => {
+  const all = report.statements.flatMap(({ preliminary = [] }) => preliminary);
+  return all
+    .filter(({ id }, i) => all.findIndex((other) => other.id === id) === i)
+    .map((question) => {
+      const source = { ...report.source, text: question.statement.text };
+      return { ...question, report: { ...report, source, statements: [question.statement] } };
+    });
+};
+
+/** The report that a Task with this text answers. */
+export const nextToAsk = (report: Report): Report => preliminariesOf(report)[0]?.report ?? report;
 
 /** Whether the measure's error in percent follows from those of its sums. */
 export const isOfPlainSums = ({ statistic }: Measure): boolean => ['count', 'sum', 'mean'].includes(statistic.kind);

@@ -54,11 +54,11 @@ test.each([
   ],
   [
     'SqlMixesPeople',
-    'SELECT count(*) FROM purchase WHERE spend > (SELECT »avg(spend) FROM purchase)',
-    'Ask for it first',
+    'SELECT count(*) FROM purchase a WHERE »EXISTS (SELECT FROM purchase WHERE brand = a.brand GROUP BY category HAVING count(*) > 9)',
+    'Compute it in WITH',
   ],
   ['SqlMixesPeople', 'SELECT »max(spend) FROM purchase', 'percentile_cont(0.99)'],
-  ['SqlMixesPeople', 'SELECT »count(DISTINCT category) FROM purchase', 'count the groups'],
+  ['SqlMixesPeople', 'SELECT »count(DISTINCT spend) FROM purchase', 'rare values stay hidden'],
   ['SqlUnsupported', 'SELECT count(*) FROM (SELECT subject FROM purchase GROUP BY subject, spend »> 100) p', 'FILTER'],
   ['SqlUnsupported', 'SELECT sum(»sin(spend)) FROM purchase', 'aggregated result'],
   [
@@ -71,22 +71,7 @@ test.each([
   ['SqlUnsupported', 'SELECT 1; »DELETE FROM purchase', 'Write a SELECT'],
   ['SqlUnsupported', '»EXPLAIN SELECT count(*) FROM purchase', '--explain'],
   ['SqlUnsupported', 'SELECT count(*) FROM purchase; SELECT count(*) FROM »retail.campaign', 'report of its own'],
-  [
-    'SqlCellsUnknown',
-    "SELECT »date_trunc('week', purchase_day), sum(spend) FROM purchase GROUP BY 1",
-    'WHERE purchase_day BETWEEN',
-  ],
-  [
-    'SqlCellsUnknown',
-    "SELECT count(*) FROM purchase WHERE purchase_day > '2017-01-01' GROUP BY »extract(year FROM purchase_day)",
-    'a last day',
-  ],
-  [
-    'SqlCellsUnknown',
-    "SELECT »to_char(purchase_day, 'YYYY-MM'), sum(spend) FROM purchase GROUP BY 1",
-    'WHERE purchase_day BETWEEN',
-  ],
-  ['SqlCellsUnknown', 'SELECT »spend, count(*) FROM purchase GROUP BY 1', 'width_bucket'],
+  ['SqlCellsUnknown', 'SELECT »ln(spend), count(*) FROM purchase GROUP BY 1', 'width_bucket'],
   [
     'SqlTooManyCells',
     `SELECT count(*) FROM purchase WHERE ${YEAR} GROUP BY »date_trunc('week', purchase_day), category, age_band, household_size`,
@@ -124,14 +109,8 @@ test.each([
   ],
   [
     'SqlCellsUnknown',
-    "SELECT »date_trunc('month', began), count(*) FROM (SELECT min(purchase_day) AS began FROM purchase GROUP BY subject) h GROUP BY 1",
-    'WHERE began BETWEEN',
-  ],
-  ['SqlCellsUnknown', 'SELECT »least(quantity, 10), count(*) FROM purchase GROUP BY 1', 'as in greatest(x, 0)'],
-  [
-    'SqlCellsUnknown',
-    'SELECT »n, count(*) FROM (SELECT count(*) n FROM purchase GROUP BY subject) h GROUP BY 1',
-    'as in least(x, 10)',
+    "SELECT count(*) FROM purchase WHERE »to_char(purchase_day, 'YYYY-MM') > '2017'",
+    'WHERE purchase_day BETWEEN',
   ],
   ['SqlUnknownName', 'SELECT brand, sum(spend) s FROM purchase GROUP BY 1 HAVING »s > 9', 'Repeat the expression'],
   ['SqlUnknownName', 'SELECT count(*) FROM »purchases', 'Did you mean purchase?'],

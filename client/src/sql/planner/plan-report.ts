@@ -22,7 +22,7 @@ import type { Over } from './assemble/assemble.ts';
 import { aggregatesOf, distinctAggregates, furtherOf, overOf } from './assemble/sums-statements.ts';
 import { checkAggregates } from './assemble/check-plan.ts';
 import { translateExpression } from './lower/expression.ts';
-import type { PlannedStatement, Report, PostProcessing } from './model.ts';
+import { preliminariesOf, type PlannedStatement, type PostProcessing, type Report } from './model.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
 import { SUBJECT_LEAVES_VAULT } from './split/federated/partial-aggregate.ts';
@@ -31,6 +31,7 @@ import { Refusal, type SqlSource } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
 import { signedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
+import { PreliminaryQuestions } from './assemble/preliminary.ts';
 
 /** Runs the post-processing over no cells, so that its mistakes show before anything is paid. */
 const checkPostProcessing = (
@@ -97,10 +98,12 @@ const checkEventsApply = ({ choices, blocks, report }: Context): void => {
 };
 
 const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']): PlannedStatement => {
-  const context = contextOf(parsed, base, report);
-  const { select, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
+  const questions = new PreliminaryQuestions(parsed.text);
+  const context = { ...contextOf(parsed, base, report), preliminary: report.matching ? undefined : questions };
+  const { select: whole, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
+  const { select, blocks } = questions.remaining(context.blocks, whole, columns);
   const { limitCount: _count, limitOffset: _offset, limitOption: _option, ...unlimited } = select;
-  const { postgres, blocks } = context;
+  const { postgres } = context;
   checkEventsApply(context);
   const over = overOfStatement(context);
   const statement = {
@@ -113,8 +116,13 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
     unlimitedPostProcessing: postProcessingOf(unlimited, postgres),
     aggregatesChosenRows: context.selection.isAggregated,
     warnings: [...context.warnings],
+    preliminary: [...questions.open.values()],
+    notes: [...questions.notes],
+    mayBeBiased: questions.mayBeBiased,
   };
   if (blocks.length > 0) checkAggregates(statement.aggregates, over, base.tables, parsed.text);
+  for (const question of statement.preliminary)
+    checkAggregates(question.statement.aggregates, over, base.tables, parsed.text);
   checkPostProcessing(statement, parsed, postgres);
   return statement;
 };
@@ -202,7 +210,8 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
     const aggregates = distinctAggregates(statements);
     if (aggregates.length > 0) checkAggregates(aggregates, over, base.tables, source.text);
     const vaults = join ? undefined : commonChoice(asking);
-    return { source, today: signed.today, table: tables[0], tables, join, vaults, statements };
+    const report = { source, today: signed.today, table: tables[0], tables, join, vaults, statements };
+    return preliminariesOf(report).length > 0 ? { ...report, catalogue } : report;
   } catch (error) {
     throw error instanceof Refusal ? signed.locate(error, start) : error;
   }

@@ -176,7 +176,7 @@ const derived = (expression: Expression, facts: Facts): ValueSet => {
     }
     case 'dateTrunc': {
       const start = finite((day) => startOfPeriod(expression.period, day));
-      return mapped('date', set, start);
+      return { ...mapped('date', set, start), period: expression.period };
     }
     case 'datePart': {
       const { of, cycle } = DATE_PARTS[expression.part];

@@ -27,6 +27,8 @@ export interface ValueSet {
   /** The bounds of a number or a date. Both are included, and may be infinite. */
   readonly low: number;
   readonly high: number;
+  /** Set if each value is the first day of such a period. */
+  readonly period?: Period;
 }
 
 export const anyOf = (type: ColumnType, nullable: boolean): ValueSet =>
@@ -108,7 +110,8 @@ export const union = (a: ValueSet, b: ValueSet): ValueSet => {
   const nullable = a.nullable || b.nullable;
   const [first, second] = [pointsOf(a), pointsOf(b)];
   if (first && second) return listOf(type, [...first, ...second], nullable);
-  return { type, nullable, low: Math.min(a.low, b.low), high: Math.max(a.high, b.high) };
+  const period = second?.length === 0 || a.period === b.period ? a.period : undefined;
+  return { type, nullable, low: Math.min(a.low, b.low), high: Math.max(a.high, b.high), ...(period && { period }) };
 };
 
 const DAY_MS = 86_400_000;

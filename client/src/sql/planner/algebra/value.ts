@@ -42,6 +42,8 @@ export interface Value {
   readonly type: SqlType;
   /** The months of a constant interval. */
   readonly months?: number;
+  /** Set for an `INSTANT` that is a timestamptz, so that a text beside it keeps its offset. */
+  readonly hasZone?: boolean | undefined;
   readonly unit?: string | undefined;
   /** The table's column, while the value is one of that column's values. */
   readonly source?: TableColumn | undefined;
@@ -119,7 +121,7 @@ export const literal = (text: string | null, type: SqlType, at: object): Value =
     if (day === undefined)
       throw new Refusal('SqlUnsupported', `Tables hold the years 1 to 9999, and ${text} is in none. Write a DATE.`, at);
     if (type !== INSTANT && time === '00:00:00') return typed(day);
-    return { expression: constant('timestamp', `${day} ${time}`), type: INSTANT };
+    return { expression: constant('timestamp', `${day} ${time}`), type: INSTANT, hasZone: type === 'timestamptz' };
   }
   if (!isNumber(type)) {
     if (text.length > 128) throw new Refusal('SqlTooLarge', 'A text has at most 128 characters here. Shorten it.', at);

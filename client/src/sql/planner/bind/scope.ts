@@ -6,11 +6,12 @@ import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import type { Postgres } from '../../postgres.ts';
 import { as, lastName, namesOf, outputName, targetsOf } from '../../syntax-tree.ts';
-import type { Block, MeasureReference, OutputColumn } from '../model.ts';
+import type { Block, MeasureReference, OutputColumn, PreliminaryQuestion } from '../model.ts';
 import { Refusal } from '../refusal.ts';
 import type { PersonRelation } from '../algebra/relation.ts';
 import { keyOf, type Value } from '../algebra/value.ts';
 import type { TableChoices } from '../parse/vault-choice.ts';
+import type { Finding } from '../parse/findings.ts';
 
 export interface Binding {
   readonly name: string;
@@ -67,6 +68,16 @@ export interface Matching {
   readonly hasSubject: boolean;
 }
 
+/** The planner's way to answers that earlier Tasks must give. */
+export interface Preliminaries {
+  /** Undefined while the question is open. */
+  answerTo(block: Block, purpose: PreliminaryQuestion['purpose'], share: number): Finding | undefined;
+  /** The block's noised cells as JSON, or placeholders. */
+  cellsOf(block: Block): string;
+  readonly notes: Set<string>;
+  mayBeBiased: boolean;
+}
+
 /** The functions are passed here because queries and expressions contain each other. */
 export interface Context {
   readonly postgres: Postgres;
@@ -85,6 +96,8 @@ export interface Context {
   readonly selection: { readonly measures: MeasureReference[]; isAggregated: boolean };
   /** Collects what the submitter should know before paying. */
   readonly warnings: Set<string>;
+  /** Absent for a fit, an audience and a join across Vaults. */
+  readonly preliminary?: Preliminaries | undefined;
   readonly named: ReadonlyMap<string, NamedQuery>;
   /** The public tables of the queries around this one. */
   readonly outer: readonly PublicSource[];

@@ -24,7 +24,7 @@ import type { Alias, Node, RangeVar, SelectStmt } from 'libpg-query';
 import { vaultChoiceText } from '@scs/protocol/resources';
 import type { ColumnType, Table } from '@scs/protocol/sql';
 import { PostgresError, type Postgres, type Rows } from '../../postgres.ts';
-import { as, findAll, namesOf, tableName } from '../../syntax-tree.ts';
+import { as, findAll, namesOf, rewrite, tableName } from '../../syntax-tree.ts';
 import { findTable } from '../../find-table.ts';
 import { Refusal } from '../refusal.ts';
 import { identifiersText } from './several-tables.ts';
@@ -98,7 +98,7 @@ export const leaveWith = (query: PublicQuery, { withClause }: SelectStmt, contex
   return { ...query, select: ctes.length > 0 ? { ...select, withClause: { ...withClause, ctes } } : select };
 };
 
-/** The rows of a query that reads no table, such as a list of VALUES. */
+/** The rows of a public query, such as a list of VALUES or a result across people. */
 export const constantRows = ({ select }: PublicQuery, context: Context, at: object): Rows => {
   const needed = new Set<NamedQuery>();
   const visit = (tree: SelectStmt): void => {
@@ -111,14 +111,17 @@ export const constantRows = ({ select }: PublicQuery, context: Context, at: obje
   };
   visit(select);
   const ctes = definitionsOf([...context.named.values()].filter((query) => needed.has(query)));
-  if (findAll('ParamRef', [select, ctes]).length > 0) {
+  const { postgres, preliminary, blocks } = context;
+  const withCells = (node: Node): Node | undefined => {
+    if (!('ParamRef' in node)) return undefined;
+    if (preliminary) return { A_Const: { sval: { sval: preliminary.cellsOf(blocks[node.ParamRef.number! - 1]!) } } };
     const message =
-      "This is a result across people, and one person's rows can't depend on others. Ask for it first, and write its value here.";
+      "This is a result across people, on which the rows of a fit, an audience or a join across Vaults can't depend. Ask for it first, and write its value here.";
     throw new Refusal('SqlMixesPeople', message, at);
-  }
-  const { postgres } = context;
-  const prefix = ctes.length > 0 ? `WITH RECURSIVE ${ctes.map((node) => postgres.deparse(node)).join(', ')} ` : '';
-  return queryAt(postgres, `${prefix}SELECT * FROM (${postgres.deparse({ SelectStmt: select })}) constants`, at);
+  };
+  const sqlOf = (node: Node): string => postgres.deparse(rewrite(node, withCells));
+  const prefix = ctes.length > 0 ? `WITH RECURSIVE ${ctes.map(sqlOf).join(', ')} ` : '';
+  return queryAt(postgres, `${prefix}SELECT * FROM (${sqlOf({ SelectStmt: select })}) constants`, at);
 };
 
 const PERSON: Value = { expression: TRUE, type: 'subject' };

@@ -51,6 +51,15 @@ const TYPES_BY_OID: Readonly<Record<number, SqlType>> = {
 /** A CASE of a plan has at most this many branches. */
 const MAX_BRANCHES = 128;
 
+/** A refusal that knowing the values of an expression would lift, if they are at most `most`. */
+export class UnknownValues extends Refusal {
+  readonly needed: Pick<Scope, 'bindings'> & { readonly expression: Expression; readonly most: number };
+  constructor({ code, message, location }: Refusal, needed: UnknownValues['needed']) {
+    super(code, message, location);
+    this.needed = needed;
+  }
+}
+
 const intervalOf = (text: string, postgres: Postgres, at: object): Value => {
   const parts = `SELECT extract(year FROM i) * 12 + extract(month FROM i), extract(day FROM i), (extract(epoch FROM i - date_trunc('month', i)) * 1000000)::bigint, i = date_trunc('day', i)`;
   const [months, days, micros, isWholeDays] = queryAt(
@@ -123,12 +132,7 @@ const CALENDAR_CYCLE = Array.from({ length: dayOf(2028, 0) - dayOf(2000, 0) }, (
 /**
  * Finds the period or the part of a date that decides the function, as for to_char(day, 'YYYY-MM').
  */
-const dayVariable = (
-  template: Node,
-  { expression: value, type }: Value,
-  scope: Scope,
-  at: object,
-): Variable | undefined => {
+const dayVariable = (template: Node, { expression: value, type }: Value, scope: Scope, at: Node): Variable => {
   const set = valuesOf(value, scope.relation.facts);
   const listed = pointsOf(set)?.map(Number);
   const days = listed ?? CALENDAR_CYCLE;
@@ -141,17 +145,21 @@ const dayVariable = (
     selector: { op: 'datePart', part, value } as const,
     of: (day: number) => String(DATE_PARTS[part].of(day)),
   }));
+  const classesBy = (of: (day: number) => string) => [...Map.groupBy(days.keys(), (i) => of(days[i]!))];
+  const decides = (classes: ReturnType<typeof classesBy>): boolean =>
+    classes.every(([, members]) => new Set(members.map((i) => constantIn(results[i]!.expression))).size === 1);
+  const nulls = set.nullable || days.length === 0 ? [null] : [];
   for (const { selector, of } of listed ? [...byPeriod, ...byPart, { selector: value, of: formatDay }] : byPart) {
-    const classes = [...Map.groupBy(days.keys(), (i) => of(days[i]!))];
-    const decides = classes.every(
-      ([, members]) => new Set(members.map((i) => constantIn(results[i]!.expression))).size === 1,
-    );
-    if (!decides || classes.length >= MAX_BRANCHES) continue;
-    const nulls = set.nullable ? [null] : [];
+    const classes = classesBy(of);
+    if (!decides(classes) || classes.length >= MAX_BRANCHES) continue;
     const samples = classes.map(([, [first]]) => formatDay(days[first!]!));
     return { type, selector, cases: [...classes.map(([key]) => key), ...nulls], samples: [...samples, ...nulls] };
   }
-  return undefined;
+  const selector = byPeriod.find(({ of }) => decides(classesBy(of)))?.selector ?? value;
+  const starts = pointsOf(valuesOf(selector, scope.relation.facts));
+  if (!starts) throw new UnknownValues(missingRange(scope, at), { ...scope, expression: selector, most: Infinity });
+  const cases = [...starts.map((day) => formatDay(Number(day))), ...nulls];
+  return { type, selector, cases, samples: cases };
 };
 
 const listedVariable = (
@@ -186,6 +194,14 @@ const branches = ([variable, ...others]: readonly Variable[], results: readonly 
   if (!variable) return results[0]!.expression;
   if (others.length === 0 && planType(variable.type) === 'text') return lookup(variable, results);
   const { selector, cases } = variable;
+  if (others.length === 0 && cases.length > MAX_BRANCHES) {
+    const days = cases.filter((day) => day !== null);
+    const table = lookup({ ...variable, cases: days }, results.slice(0, days.length));
+    const ofDay = table.op === 'lookup' ? { ...table, keys: 'date' as const } : table;
+    return days.length < cases.length
+      ? call('case', call('isNull', selector), results.at(-1)!.expression, ofDay)
+      : ofDay;
+  }
   const { type } = valuesOf(selector, scope.relation.facts);
   const size = results.length / cases.length;
   const args = cases.flatMap((one, i) => [
@@ -217,6 +233,9 @@ const notComputable = (node: Node): Refusal => {
   return new Refusal('SqlUnsupported', message, node);
 };
 
+const makesLabel = (node: Node): boolean =>
+  'TypeCast' in node || /^(\|\||concat|format|to_char|make_date)/.test(nameOf(node));
+
 /** Whether it is `to_char` with a format that has no time of day. */
 const printsDayOnly = (node: Node): boolean => {
   const print = as('FuncCall', node);
@@ -246,8 +265,8 @@ export const evaluate = (node: Node, scope: Scope): Value => {
     const variable = isSingleDay
       ? dayVariable(template, value, scope, node)
       : listedVariable(value, scope, as('A_Expr', node)?.kind?.endsWith('LIKE') ?? false);
-    if (!variable && isSingleDay && !pointsOf(valuesOf(value.expression, scope.relation.facts)))
-      throw missingRange(scope, node);
+    if (!variable && makesLabel(node))
+      throw new UnknownValues(notComputable(node), { ...scope, expression: value.expression, most: MAX_BRANCHES - 1 });
     if (!variable || variable.cases.length === 0) throw notComputable(node);
     return variable;
   });

@@ -44,6 +44,7 @@ import {
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
+import { isZoned } from './timestamps.ts';
 
 const NULL: Value = { expression: constant('text', null), type: 'unknown' };
 
@@ -70,7 +71,11 @@ const alternatives = (
   const units = new Set(values.filter(({ expression }) => expression.op !== 'constant').map(({ unit }) => unit));
   return {
     expressions: unified.map(({ expression }) => expression),
-    result: { type: unified[0]!.type, unit: units.size === 1 ? [...units][0] : undefined },
+    result: {
+      type: unified[0]!.type,
+      unit: units.size === 1 ? [...units][0] : undefined,
+      hasZone: values.some(isZoned),
+    },
   };
 };
 

@@ -5,11 +5,12 @@ import { inWholeNumbers } from './integer-division.ts';
 import { as, functionName, lastName } from '../../syntax-tree.ts';
 import { evaluate } from './evaluate.ts';
 import { arithmetic, unify } from './operators.ts';
-import { dated, monthsBetweenTimes, timeField, truncatedTime } from './timestamps.ts';
+import { dated, monthsBetweenTimes, roundedTime, timeField, truncatedTime } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import {
   call,
+  constant,
   constantIn,
   INSTANT,
   integer,
@@ -21,7 +22,8 @@ import {
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
-import { openTextFunction } from './open-text.ts';
+import { isOpenValue, openTextFunction, textPart } from './open-text.ts';
+import { valuesOf } from '../algebra/facts.ts';
 
 /** Undefined if the plan can't compute it for these arguments. */
 type Translation = (args: readonly Value[], scope: Scope, at: object) => Value | undefined;
@@ -32,7 +34,7 @@ const fieldName = (value: Value | undefined): string =>
     .replace(/s$/, '');
 
 const dateTrunc: Translation = ([field, value, zone]) => {
-  const day = value && dated(value, 'timestamp');
+  const day = value && dated(value, value.hasZone ? 'timestamptz' : 'timestamp');
   if (!day || zone || !isDay(day.type)) return undefined;
   const type = day.type === 'date' ? 'timestamptz' : day.type;
   if (fieldName(field) === 'day') return { ...day, type };
@@ -61,12 +63,24 @@ const toDigits = (op: 'round' | 'trunc', value: Expression, digits: number): Exp
   return call(back, call('toDecimal', call(op, call(there, call('toDecimal', value), scale))), scale);
 };
 
+/** PostgreSQL rounds the halves of a float to even, and those of a numeric away from zero. */
+const rounded = ({ expression, type }: Value, scope: Scope): Expression => {
+  const set = type === 'float8' ? valuesOf(expression, scope.relation.facts) : undefined;
+  if (set?.type !== 'decimal' || set.points?.every((point) => Math.abs(Number(point) % 2) !== 0.5))
+    return call('round', expression);
+  // This form has no comparison, which a date with a `finest` would not allow.
+  const half = constant('decimal', '0.5');
+  const pairs = (op: 'add' | 'subtract'): Expression => call('multiply', call(op, expression, half), half);
+  return call('add', call('floor', pairs('add')), call('ceil', pairs('subtract')));
+};
+
 const rounding =
   (op: 'round' | 'trunc' | 'floor' | 'ceil'): Translation =>
-  ([value, digits]) => {
+  ([value, digits], scope) => {
     if (!value || !isNumber(value.type)) return undefined;
     const { expression, type, unit } = value;
-    if (!digits) return { expression: call(op, expression), type: isWhole(type) ? 'float8' : type, unit };
+    const whole = op === 'round' ? rounded(value, scope) : call(op, expression);
+    if (!digits) return { expression: whole, type: isWhole(type) ? 'float8' : type, unit };
     const count = Number(constantIn(digits.expression) ?? Number.NaN);
     if (op === 'floor' || op === 'ceil' || !Number.isInteger(count) || Math.abs(count) > 9) return undefined;
     return { expression: toDigits(op, expression, count), type: 'numeric', unit };
@@ -234,19 +248,32 @@ const CAST_TYPES = new Map<string, SqlType>([
   ['bool', 'boolean'],
 ]);
 
+const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
+  if (digits >= 6) return time;
+  const columns = time.source ? [time.source] : context.tables.flatMap((table) => table.columns);
+  if (columns.every(({ type, minimumDays }) => type !== 'timestamp' || minimumDays === 0))
+    return { expression: roundedTime(time.expression, digits), type: INSTANT };
+  context.warnings.add(`The cast to timestamp(${digits}) does not round, because the catalogue hides the time of day.`);
+  return time;
+};
+
 export const translateCast = (node: Node, { arg, typeName }: TypeCast, scope: Scope): Value => {
   const type = typeName?.arrayBounds ? undefined : CAST_TYPES.get(lastName(typeName?.names));
   const value = translate(arg!, scope);
   const { expression, unit } = value;
   if (type && isNumber(type) && isNumber(value.type)) {
-    if (isWhole(type) && !isWhole(value.type)) return { expression: call('round', expression), type, unit };
+    if (isWhole(type) && !isWhole(value.type)) return { expression: rounded(value, scope), type, unit };
     if (type !== 'numeric' || !typeName?.typmods) return { ...value, type };
     const digits = as('A_Const', typeName.typmods[1])?.ival?.ival ?? 0;
     return Math.abs(digits) > 9
       ? { ...value, type }
       : { expression: toDigits('round', expression, digits), type, unit };
   }
-  if (type && isDay(type) && value.type === INSTANT) return type === 'date' ? dated(value) : value;
-  if (type === value.type || (type && isDay(type) && isDay(value.type))) return { ...value, type };
+  const size = typeName?.typmods && (as('A_Const', typeName.typmods[0])?.ival?.ival ?? 0);
+  if (type && isDay(type) && value.type === INSTANT)
+    return type === 'date' ? dated(value) : { ...withDigits(value, size ?? 6, scope), hasZone: type === 'timestamptz' };
+  if (lastName(typeName?.names) === 'varchar' && !typeName?.arrayBounds && isOpenValue(value, scope))
+    return size === undefined ? value : textPart(expression, 1, size)!;
+  if (type === value.type || (type && isDay(type) && isDay(value.type))) return { ...value, type, hasZone: false };
   return evaluate(node, scope);
 };

@@ -41,6 +41,8 @@ export const listedItems = (
   const nearest = source.type === 'text' ? nearestValue(first, values) : undefined;
   const more = unlisted.length > SHOWN_UNLISTED ? ` and ${unlisted.length - SHOWN_UNLISTED} more` : '';
   const lacks = `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(shown).join(', ')}${more}`;
+  // A subquery's placeholder or noised result is no misspelling.
+  if (context.preliminary?.mayBeBiased && source.type !== 'text') return kept;
   if (kept.some(({ expression }) => constantIn(expression) !== null)) {
     const hint = nearest === undefined || unlisted.length > 1 ? '' : ` Did you mean ${nearest}?`;
     context.warnings.add(`${lacks}, so ${unlisted.length > 1 ? 'these match' : 'it matches'} nothing.${hint}`);

@@ -199,7 +199,8 @@ const checkUnique = (keys: readonly (readonly Value[])[], at: object): void => {
 };
 
 const columnFor = (key: Key, values: readonly Value[], at: object): Value => {
-  const type = values[0]?.type ?? 'text';
+  const type = values[0]?.type;
+  if (!type) return literal(null, 'unknown', at);
   if (type === 'interval')
     throw new Refusal('SqlUnsupported', 'A lookup holds no intervals. Write numbers of days.', at);
   const hasFractions = values.some(({ expression }) => expression.op === 'constant' && expression.type === 'decimal');

@@ -46,11 +46,12 @@ const plain =
     others.length === 0 ? { expression: call(op, text), type: op === 'length' ? 'integer' : 'text' } : undefined;
 
 /** Places before the first character count toward the length, as in PostgreSQL. */
-const part = (text: Expression, from: number, count: number): Value | undefined =>
+export const textPart = (text: Expression, from: number, count: number): Value | undefined =>
   Number.isInteger(from) && count >= 0
     ? asText(call('substring', text, asCount(from, 1), asCount(count + Math.min(0, from - 1))))
     : undefined;
-const substring: Translation = (text, [from, count]) => part(text, numberIn(from), count ? numberIn(count) : Infinity);
+const substring: Translation = (text, [from, count]) =>
+  textPart(text, numberIn(from), count ? numberIn(count) : Infinity);
 
 const escaped = (text: string): string => text.replaceAll(/[\\%_]/g, '\\$&');
 
@@ -63,7 +64,7 @@ const FUNCTIONS = new Map<string, Translation>([
   ['character_length', plain('length')],
   ['substring', substring],
   ['substr', substring],
-  ['left', (text, [count]) => part(text, 1, numberIn(count))],
+  ['left', (text, [count]) => textPart(text, 1, numberIn(count))],
   [
     'right',
     (text, [count]) => (numberIn(count) >= 0 ? asText(call('right', text, asCount(numberIn(count)))) : undefined),

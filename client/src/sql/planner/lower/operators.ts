@@ -1,7 +1,7 @@
 /** Comparisons and arithmetic of the person's part, with PostgreSQL's rules for types. */
 import type { A_Expr, Node } from 'libpg-query';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
-import { as, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
+import { as, binaryOperation, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
 import { listedItems, warnOfTextOrder } from './listed-values.ts';
 import { isOpenValue, openTextPattern } from './open-text.ts';
@@ -32,7 +32,7 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { quoteLiteral } from '../../names.ts';
-import { isTimed, timeArithmetic, timed } from './timestamps.ts';
+import { intervalArithmetic, isTimed, isZoned, timeArithmetic, timed, withoutMonths } from './timestamps.ts';
 
 const COMPARISONS: Readonly<Record<string, FunctionName>> = {
   '=': 'eq',
@@ -94,7 +94,8 @@ export const unify = (values: readonly Value[], scope: Scope, at: object): Value
     const types = `${type} and ${value.type}`.replaceAll('(6)', '');
     throw new Refusal('SqlInvalid', `The types ${types} don't go together. ${mismatchHint(values)}`, at);
   }, 'unknown');
-  const coerced = values.map((value) => coerce(value, common === 'unknown' ? 'text' : common, scope, at));
+  const ofLiterals = values.some(isZoned) ? 'timestamptz' : common === 'unknown' ? 'text' : common;
+  const coerced = values.map((value) => coerce(value, value.type === 'unknown' ? ofLiterals : common, scope, at));
   // Only a literal's text shows whether it has a time of day, or months.
   const differ = coerced.some(({ type, months }) => type !== coerced[0]!.type || months);
   return differ ? unify(coerced, scope, at) : coerced;
@@ -110,6 +111,16 @@ export const condition = (node: Node, scope: Scope): Expression => {
   );
 };
 
+/** Codes that look like numbers may be stored as free text, and are then matched by their digits. */
+const asCode = (item: Value, tested: Value, scope: Scope): Value => {
+  const digits = isWhole(item.type) && isOpenValue(tested, scope) ? constantIn(item.expression) : undefined;
+  if (typeof digits !== 'string') return item;
+  scope.context.warnings.add(
+    `${tested.source?.name ?? 'A compared value'} is text, so a number such as 7 matches '7', and not '007' or '7.0'.`,
+  );
+  return { expression: constant('text', digits), type: 'text' };
+};
+
 /** `value IN (items)`. `places` has the node of each item. */
 export const membership = (
   value: Value,
@@ -117,7 +128,7 @@ export const membership = (
   scope: Scope,
   places: readonly object[],
 ): Expression => {
-  const unified = unify([value, ...items], scope, places[0]!);
+  const unified = unify([value, ...items.map((item) => asCode(item, value, scope))], scope, places[0]!);
   const tested = unified[0]!.expression;
   const candidates = listedItems(value, unified.slice(1), scope, places).map(({ expression }) => expression);
   if (value.isVault)
@@ -136,11 +147,22 @@ export const compare = (operator: string, left: Value, right: Value, scope: Scop
   if (operator === '=' && left.type === 'subject' && right.type === 'subject')
     return and(left.expression, right.expression);
   const [variable, fixed] = left.expression.op === 'constant' ? [right, left] : [left, right];
-  if ((operator === '=' || operator === '<>') && variable.type === 'text' && fixed.expression.op === 'constant') {
+  const mayBeUnlisted = variable.type === 'text' || (variable.source?.values && scope.context.preliminary?.mayBeBiased);
+  if ((operator === '=' || operator === '<>') && mayBeUnlisted && fixed.expression.op === 'constant') {
     const equal = membership(variable, [fixed], scope, [at]);
     return operator === '=' ? equal : not(equal);
   }
-  return call(COMPARISONS[operator]!, ...unify([left, right], scope, at).map(({ expression }) => expression));
+  const beside = (value: Value, { type }: Value): Value =>
+    value.type === 'unknown' && isInterval(type) ? coerce(value, type, scope, at) : value;
+  const sides = [beside(left, right), beside(right, left)];
+  if (sides.some(({ months }) => months))
+    scope.context.warnings.add(
+      "In a comparison of intervals, a month has 30 days and a year 360, as in PostgreSQL. For the calendar's, write later < earlier + interval '1 year'.",
+    );
+  return call(
+    COMPARISONS[operator]!,
+    ...unify(sides.map(withoutMonths), scope, at).map(({ expression }) => expression),
+  );
 };
 
 const dayArithmetic = (op: FunctionName, day: Value, other: Value): Value | undefined => {
@@ -174,6 +196,8 @@ export const arithmetic = (
   }
   if (left.type === INSTANT && right.type === 'unknown')
     return timeArithmetic(op, left, coerce(right, DURATION, scope, at));
+  const ofIntervals = intervalArithmetic(op, left, right);
+  if (ofIntervals) return ofIntervals;
   if (isTimed(left) || isTimed(right)) return timeArithmetic(op, left, right);
   if (isDay(left.type)) return dayArithmetic(op, left, right);
   if (isDay(right.type)) return op === 'add' ? dayArithmetic(op, right, left) : undefined;
@@ -197,6 +221,22 @@ const limitOf = (left: Value, operator: string, node: Node, scope: Scope): Value
   return evaluateSql(operator === '<=' || operator === '>' ? day : `${day} + 1`, postgres, node)[0]!;
 };
 
+/** `time + n * interval '1 month'`. Only a constant interval has months, so it is one step. */
+const movedByMonths = (time: Value, operator: string, node: Node, scope: Scope): Value | undefined => {
+  const product = binaryOperation(node);
+  const moves = (operator === '+' || operator === '-') && (isDay(time.type) || time.type === INSTANT);
+  if (!moves || product?.operator !== '*' || isConstantNode(node, scope.context.postgres)) return undefined;
+  const { left, right } = product;
+  const [fixed, varying] = isConstantNode(left, scope.context.postgres) ? [left, right] : [right, left];
+  const step = isConstantNode(fixed, scope.context.postgres) ? translate(fixed, scope) : undefined;
+  if (!step?.months || constantIn(step.expression) !== '0') return undefined;
+  const count = translate(varying, scope);
+  if (valuesOf(count.expression, scope.relation.facts).type !== 'integer' || !isNumber(count.type)) return undefined;
+  const months = call('multiply', count.expression, integer(operator === '+' ? step.months : -step.months));
+  const type = time.type === 'date' ? 'timestamp' : time.type;
+  return { expression: call('addMonths', time.expression, months), type, hasZone: time.hasZone };
+};
+
 const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
   const operator = lastName(name);
   if (operator === '^' && lexpr)
@@ -213,6 +253,8 @@ const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Va
       : right;
   }
   const left = translate(lexpr, scope);
+  const moved = movedByMonths(left, operator, rexpr!, scope);
+  if (moved) return moved;
   const right = limitOf(left, operator, rexpr!, scope);
   if (ARITHMETIC[operator]) return arithmetic(ARITHMETIC[operator], left, right, scope, node);
   const orders = operator !== '=' && operator !== '<>';

@@ -16,6 +16,7 @@ import {
   filterField,
   identifies,
   integer,
+  isInterval,
   isNumber,
   keyOf,
   misusedIdentity,
@@ -24,6 +25,7 @@ import {
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
+import { intervalArithmetic } from './timestamps.ts';
 
 export const isAggregateCall = (node: object, { functions }: Postgres): boolean => {
   const functionCall = as('FuncCall', node);
@@ -111,7 +113,8 @@ export const numberInput = ({ value, isSubject }: AggregateInput, at: FuncCall):
   if (value && identifies(value)) throw misusedIdentity(value, at);
   if (at.agg_distinct)
     throw new Refusal('SqlUnsupported', `Only count takes DISTINCT. Leave it out of ${functionName(at)}().`, at);
-  if (value && isNumber(value.type)) return value;
+  const takesIntervals = /^(sum|avg|percentile_)/.test(functionName(at));
+  if (value && (isNumber(value.type) || (takesIntervals && isInterval(value.type) && !value.months))) return value;
   const hint =
     value?.type === 'boolean'
       ? 'Write count(*) FILTER (WHERE ...), or cast it with ::int.'
@@ -162,11 +165,12 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
     return { parts: [part('sum')], combine: ([sum]) => ({ expression: sum!, type: sumType(type), unit }) };
   return {
     parts: [part('sum'), part('count')],
-    combine: ([sum, count]) => ({
-      expression: keptInRange(call('divide', call('toDecimal', sum!), count!), expression, scope.relation),
-      type: meanType(type),
-      unit,
-    }),
+    combine: ([sum, count]) =>
+      intervalArithmetic('divide', { expression: sum!, type }, { expression: count!, type: 'bigint' }) ?? {
+        expression: keptInRange(call('divide', call('toDecimal', sum!), count!), expression, scope.relation),
+        type: meanType(type),
+        unit,
+      },
   };
 };
 

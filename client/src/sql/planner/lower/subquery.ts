@@ -307,7 +307,11 @@ const byEqualities = (link: SubLink, scope: Scope): Value => {
     ...(select.groupClause && { groupClause: [...select.groupClause, ...inner] }),
   };
   const query = context.planQuery(extended, context);
-  if (query.kind === 'public') return ofPublicQuery(link, query, scope);
+  if (query.kind === 'public') {
+    const message =
+      "A result across people can't refer to the outer row here. Compute it in WITH, and JOIN it or use IN.";
+    throw new Refusal('SqlMixesPeople', message, link);
+  }
   const value = ofPrivateQuery(link, query, parts.correlations, scope);
   const applies = and(...parts.outerConditions.map((node) => call('same', condition(node, scope), TRUE)));
   return link.subLinkType === 'EXPR_SUBLINK' ? onlyIf(applies, value) : booleanValue(and(applies, value.expression));

@@ -10,6 +10,8 @@ import {
   integer,
   isDay,
   isInterval,
+  isNumber,
+  isWhole,
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
@@ -20,6 +22,8 @@ const MICROS_IN: Readonly<Record<string, number>> = { day: DAY, hour: DAY / 24, 
 const MICROS_AROUND: Readonly<Record<string, number | undefined>> = { hour: DAY, minute: DAY / 24, second: 60_000_000 };
 
 export const isTimed = ({ type }: Value): boolean => type === INSTANT || type === DURATION;
+
+export const isZoned = ({ type, hasZone = false }: Value): boolean => hasZone || type === 'timestamptz';
 
 /** A day as its midnight, or an interval of days in microseconds. Other values stay as they are. */
 export const timed = (value: Value): Value => {
@@ -51,7 +55,47 @@ export const timeArithmetic = (op: FunctionName, left: Value, right: Value): Val
   if (otherType === INSTANT && op === 'subtract') return { expression: call(op, time, other), type: DURATION };
   if (otherType !== DURATION) return undefined;
   const moved = months ? call('addMonths', time, integer(op === 'add' ? months : -months)) : time;
-  return { expression: constantIn(other) === '0' ? moved : call(op, moved, other), type };
+  return { expression: constantIn(other) === '0' ? moved : call(op, moved, other), type, hasZone: isZoned(left) };
+};
+
+/** Sums, multiples and parts of intervals without months. Undefined for anything else. */
+export const intervalArithmetic = (op: FunctionName, left: Value, right: Value): Value | undefined => {
+  if (op === 'multiply' && isNumber(left.type) && isInterval(right.type)) return intervalArithmetic(op, right, left);
+  const scales = (op === 'multiply' || op === 'divide') && isNumber(right.type);
+  const adds = (op === 'add' || op === 'subtract') && isInterval(right.type);
+  if (!isInterval(left.type) || left.months || right.months || !(scales || adds)) return undefined;
+  const staysWhole = adds || (op === 'multiply' && isWhole(right.type));
+  if (staysWhole && !isTimed(left) && !isTimed(right))
+    return { expression: call(op, left.expression, right.expression), type: 'interval' };
+  const [a, b] = [timed(left).expression, timed(right).expression];
+  return { expression: staysWhole ? call(op, a, b) : call('round', call(op, call('toDecimal', a), b)), type: DURATION };
+};
+
+/** PostgreSQL compares intervals as if each month had 30 days. */
+export const withoutMonths = (value: Value): Value => {
+  const { expression, type, months } = value;
+  if (!months) return value;
+  const length = BigInt(constantIn(expression)!) + BigInt(30 * months) * (type === DURATION ? DAY_MICROS : 1n);
+  return { expression: constant('integer', String(length)), type };
+};
+
+/** An interval as a number of days. Other values stay as they are. */
+export const inDays = (value: Value): Value => {
+  if (!isInterval(value.type) || value.months) return value;
+  const { expression, type } = value;
+  const days = type === DURATION ? call('divide', call('toDecimal', expression), integer(DAY)) : expression;
+  return { expression: days, type: 'numeric', unit: 'days' };
+};
+
+/** The cast to timestamp(digits). PostgreSQL rounds halves away from the start of 2000. */
+export const roundedTime = (time: Expression, digits: number): Expression => {
+  const unit = 10 ** (6 - digits);
+  const rest = call('modulo', call('subtract', time, constant('timestamp', '2000-01-01 00:00:00')), integer(unit));
+  return call(
+    'add',
+    time,
+    call('subtract', call('multiply', call('divide', rest, integer(unit / 2)), integer(unit)), rest),
+  );
 };
 
 /** The months of `age`. A month is whole only when its first time of day has come again. */
@@ -71,7 +115,11 @@ export const truncatedTime = (field: string, value: Value): Value | undefined =>
   if (value.type !== INSTANT || !MICROS_AROUND[field]) return undefined;
   const unit = integer(MICROS_IN[field]!);
   const units = call('divide', call('timeOfDay', value.expression), unit);
-  return { expression: call('add', timed(dated(value)).expression, call('multiply', units, unit)), type: INSTANT };
+  return {
+    expression: call('add', timed(dated(value)).expression, call('multiply', units, unit)),
+    type: INSTANT,
+    hasZone: value.hasZone,
+  };
 };
 
 const inSeconds = (micros: Expression): Expression => call('multiply', micros, constant('decimal', '0.000001'));

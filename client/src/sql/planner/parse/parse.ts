@@ -32,10 +32,11 @@ import { Refusal } from '../refusal.ts';
 import { equivalentOf } from './other-dialects.ts';
 import { withoutShorthands } from './shorthands.ts';
 import { takeChoices, type TableChoices } from './vault-choice.ts';
+import { hasFindings } from './findings.ts';
 
 export interface ParsedStatement {
   readonly select: SelectStmt;
-  /** With the comments before it, and without its semicolon. */
+  /** With the comments before it and its findings, and without its semicolon. */
   readonly text: string;
   /** The last line comment before the statement. */
   readonly title: string | undefined;
@@ -185,9 +186,11 @@ export const parseStatements = (text: string, postgres: Postgres): ParsedStateme
     checkFunctions(select, postgres);
     const earlier = allTokens.filter((token) => token.start < tokens[0]!.start);
     const comments = earlier.slice(earlier.findLastIndex((token) => !isComment(token)) + 1);
+    const next = allTokens[allTokens.indexOf(tokens.at(-1)!) + 1];
+    const last = next?.tokenName === 'C_COMMENT' && hasFindings(next.text) ? next : tokens.at(-1)!;
     return {
       select: withoutShorthands(select),
-      text: bytes.toString('utf8', (comments[0] ?? tokens[0]!).start, tokens.at(-1)!.end),
+      text: bytes.toString('utf8', (comments[0] ?? tokens[0]!).start, last.end),
       title: /^--\s*(.+)/.exec(comments.at(-1)?.text ?? '')?.[1]?.trim(),
       tokens,
       choices,

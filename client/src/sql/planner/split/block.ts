@@ -10,19 +10,21 @@
  */
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
 import {
+  binCount,
   cellCount,
   isTime,
   MAX_DIMENSIONS,
   MAX_LIST_LENGTH,
   MAX_SQL_OUTPUT_VALUES,
   type Dimension,
+  type Expression,
 } from '@scs/protocol/sql';
 import { splitFederatedJoin } from './federated/split-join.ts';
 import { as, columnNode, locationOf, rewrite } from '../../syntax-tree.ts';
 import { missingRange } from '../lower/evaluate.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { anyOverflow, overflowsIn } from '../algebra/product.ts';
-import { isSearched, othersLast, topListLength, withStandIns } from './searched-dimensions.ts';
+import { isSearched, MIN_FOUND_KEYS, othersLast, topListLength, withStandIns } from './searched-dimensions.ts';
 import { Measures } from './statistics-to-sums.ts';
 import type { Block, Grouping, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
@@ -39,15 +41,19 @@ import {
 } from '../bind/scope.ts';
 import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
 import {
+  and,
   constantIn,
   identifies,
   isInterval,
   keyOf,
   misusedIdentity,
   quotedConstant,
+  TRUE,
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
+import { filter } from '../algebra/relation.ts';
+import { axisOf, hasFoundValue, MAX_FOUND_VALUES } from './found-values.ts';
 
 export interface GroupKey {
   readonly node: Node;
@@ -100,6 +106,8 @@ const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
     throw new Refusal('SqlCellsUnknown', message, node);
   }
   const cells = [...points.map((point) => toConstant(set.type, point)), ...(set.nullable ? [null] : [])];
+  // A placeholder, or a search that found nothing, may leave no row.
+  if (cells.length === 0 && scope.context.preliminary?.notes.size) cells.push(null);
   if (cells.length === 0)
     throw new Refusal(
       'SqlInvalid',
@@ -107,6 +115,30 @@ const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
       node,
     );
   return withOrigin({ value: value.expression, cells }, locationOf(node));
+};
+
+const narrowed = (scope: Scope, ...conditions: readonly Expression[]): Scope => ({
+  ...scope,
+  relation: filter(scope.relation, and(...conditions)),
+});
+
+/** For each key, the condition that gives it few values. Unlimited keys share the Task's room. */
+const limitsOf = ({ keys, sets, calls }: Aggregation, scope: Scope): Expression[] => {
+  const lists = keys.map(({ value }) => pointsOf(valuesOf(value.expression, scope.relation.facts)));
+  const axes = keys.map(({ value }, i) => (lists[i] || isInterval(value.type) ? undefined : axisOf(value, scope)));
+  if (!axes.some(Boolean)) return keys.map(() => TRUE);
+  const measures = new Measures(
+    { ...scope },
+    MAX_SQL_OUTPUT_VALUES,
+    keys.map(({ value }) => value.expression),
+  );
+  for (const call of calls) measures.add(call);
+  const ofCell = measures.sums.reduce((sum, { of }) => sum + binCount(of), 0);
+  const sizes = lists.map((list, i) => (axes[i] ? 1 : (list?.length ?? MIN_FOUND_KEYS + 1) + 1));
+  const ofValue = sets.reduce((sum, set) => sum + set.reduce((product, i) => product * sizes[i]!, ofCell), 0);
+  const each = Math.floor((MAX_SQL_OUTPUT_VALUES / ofValue) ** (1 / axes.filter(Boolean).length)) - 2;
+  const room = Math.max(MIN_FOUND_KEYS, Math.min(each, MAX_FOUND_VALUES));
+  return axes.map((axis, i) => (axis ? hasFoundValue(axis, room, scope, keys[i]!.node) : TRUE));
 };
 
 const cellTable = (number: number, keys: readonly GroupKey[], { measures }: Block, scope: Scope): Node[] => {
@@ -143,6 +175,7 @@ const overCells = (
   scope: Scope,
   keys: readonly GroupKey[],
   measureOf: ReadonlyMap<FuncCall, number>,
+  ofIntervals: ReadonlySet<FuncCall>,
   prefix: 'value' | 'shown',
 ) => {
   const { postgres } = scope.context;
@@ -153,6 +186,7 @@ const overCells = (
   return (node: Node): Node | undefined => {
     if ('SelectStmt' in node || 'A_Const' in node) return node;
     const measure = measureOf.get(as('FuncCall', node)!);
+    if (ofIntervals.has(as('FuncCall', node)!)) return parsed(`${CELLS}.${prefix}${measure} * interval '1 day'`);
     if (measure !== undefined) return columnNode(CELLS, `${prefix}${measure}`);
     if (keyIndex(node) >= 0) return columnNode(CELLS, `key${keyIndex(node)}`);
     if ('GroupingFunc' in node) {
@@ -215,7 +249,10 @@ export const planBlock = (
   { targets, keys, sets, calls }: Aggregation,
 ): PublicQuery => {
   const { context } = scope;
-  const listed = keys.map((key) => (isSearched(key, scope) ? undefined : dimensionOf(key, scope)));
+  const limits = limitsOf({ targets, keys, sets, calls }, scope);
+  const listed = keys.map((key, i) =>
+    isSearched(key, scope) ? undefined : dimensionOf(key, narrowed(scope, limits[i]!)),
+  );
   const searched = [...keys.keys()].filter((index) => !listed[index]);
   const dimensions = withStandIns(keys, listed);
   const measures = new Measures(
@@ -229,7 +266,13 @@ export const planBlock = (
   const cells = top ? withStandIns(keys, listed, top) : dimensions;
   const block: Block = {
     groupings: sets.map((set) => ({
-      ...groupingOf(set, cells, measures, scope, select.groupClause ?? select.targetList!),
+      ...groupingOf(
+        set,
+        cells,
+        measures,
+        narrowed(scope, ...set.map((i) => limits[i]!)),
+        select.groupClause ?? select.targetList!,
+      ),
       ...(searched.length > 0 && { searched: [...set.keys()].filter((i) => searched.includes(set[i]!)) }),
       ...(top && { isTopList: true }),
     })),
@@ -239,8 +282,8 @@ export const planBlock = (
     related: measures.measures.filter(({ statistic }) => statistic.kind !== 'sampleMean').map(({ sums }) => sums),
   };
   const [withValues, withShown] = [
-    overCells(scope, keys, measureOf, 'value'),
-    overCells(scope, keys, measureOf, 'shown'),
+    overCells(scope, keys, measureOf, measures.ofIntervals, 'value'),
+    overCells(scope, keys, measureOf, measures.ofIntervals, 'shown'),
   ];
   // HAVING and ORDER BY read the shown values, so that a simulation keeps the same rows.
   const ordering = (node: Node): Node => {
@@ -261,10 +304,19 @@ export const planBlock = (
     ...kept
   } = select;
   const { limitCount: _count, limitOption: _option, ...unlimited } = kept;
+  // Only a number can show its confidence interval, so a shown interval also gets a column of days.
+  const ofDays = (select === context.outermost ? targets : []).flatMap(({ name, node }) => {
+    const call = as('FuncCall', node);
+    if (!call || !measures.ofIntervals.has(call)) return [];
+    return { ResTarget: { name: `${name}[days]`, val: columnNode(CELLS, `value${measureOf.get(call)}`) } };
+  });
   const overTable: SelectStmt = {
     // A top list has no further keys to cut, and each row that it cut would be missing from all.
     ...(top ? unlimited : kept),
-    targetList: targets.map(({ name, node }) => ({ ResTarget: { name, val: rewrite(node, withValues) } })),
+    targetList: [
+      ...targets.map(({ name, node }) => ({ ResTarget: { name, val: rewrite(node, withValues) } })),
+      ...ofDays,
+    ],
     fromClause: cellTable(context.blocks.push(block), keys, block, scope),
     ...(havingClause && { whereClause: rewrite(havingClause, withShown) }),
     ...(windowClause && { windowClause: rewrite(windowClause, withValues) }),

@@ -43,6 +43,7 @@ import {
 import { withSemiJoins } from '../lower/semi-joins.ts';
 import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
 import { isTrue, not } from '../algebra/value.ts';
+import { translateLabel } from './found-values.ts';
 
 /** GROUP BY prefers a column of FROM to a name of the select list. */
 const groupedNode = (node: Node, targets: readonly Target[], scope: Scope): Node => {
@@ -91,15 +92,17 @@ const setsOfItem = (item: Node): Node[][] => {
 };
 
 const aggregationOf = (
-  items: readonly Node[],
+  select: SelectStmt,
   targets: readonly Target[],
   scope: Scope,
 ): Pick<Aggregation, 'keys' | 'sets'> => {
+  const items = select.groupClause ?? [];
   const keys = new Map<string, GroupKey>();
+  const isKeyOfAll = select === scope.context.outermost && groupingSets(items).length === 1;
   const indexOf = (item: Node): number => {
     const node = groupedNode(item, targets, scope);
     const print = fingerprint(node, scope.bindings);
-    if (!keys.has(print)) keys.set(print, { node, value: translate(node, scope) });
+    if (!keys.has(print)) keys.set(print, { node, value: translateLabel(node, scope, isKeyOfAll) });
     return [...keys.keys()].indexOf(print);
   };
   const sets = groupingSets(items).map((set) => [...new Set(set.map(indexOf))]);
@@ -117,7 +120,7 @@ const checkNoLimit = ({ limitCount, limitOffset }: SelectStmt): void => {
 const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Query => {
   const { distinctClause, ...plain } = select;
   const scope = withWindows(select, rows, targets);
-  const keys = targets.map(({ node }) => ({ node, value: translate(node, scope) }));
+  const keys = targets.map(({ node }) => ({ node, value: translateLabel(node, scope, false) }));
   const columns = (within: Scope): PrivateQuery['columns'] =>
     targets.map(({ name, node }) => ({ name, value: translate(node, within) }));
   const distinctOn = distinctClause?.filter((node) => Object.keys(node).length > 0) ?? [];
@@ -154,7 +157,7 @@ const planOverRows = (select: SelectStmt, context: Context): Query => {
   );
   if (!groupClause && !havingClause && calls.length === 0) return selectRows(select, scope, targets);
   checkNoAlias(havingClause, targets, scope);
-  const { keys, sets } = aggregationOf(groupClause ?? [], targets, scope);
+  const { keys, sets } = aggregationOf(select, targets, scope);
   if (sets.length > 1 || !keys.some(({ value }) => separatesPeople(value, scope)))
     return planBlock(select, scope, { targets, keys, sets, calls });
   const grouping = findOwn('GroupingFunc', select.targetList)[0];

@@ -12,7 +12,7 @@ import { quoteLiteral } from '../../names.ts';
 
 /** A table with further dimensions gets fewer keys, so that eight sums still fit into a Task. */
 const USUAL_CELLS = 1000;
-const MIN_FOUND_KEYS = 10;
+export const MIN_FOUND_KEYS = 10;
 
 interface Key {
   readonly node: Node;

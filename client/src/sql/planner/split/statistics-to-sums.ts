@@ -2,7 +2,7 @@
  * Turns each aggregate across people into the sums that get noise, and a statistic of those sums.
  */
 import type { FuncCall, Node } from 'libpg-query';
-import type { Contribution, Expression } from '@scs/protocol/sql';
+import { MAX_EDGES, MAX_LIST_LENGTH, type Contribution, type Expression } from '@scs/protocol/sql';
 import { as, functionName, rewrite } from '../../syntax-tree.ts';
 import { assuming, valuesOf } from '../algebra/facts.ts';
 import type { Measure, PrivateSum, Statistic } from '../model.ts';
@@ -20,21 +20,25 @@ import { Refusal } from '../refusal.ts';
 import { isPerPerson } from '../algebra/relation.ts';
 import { asUnique } from '../algebra/window.ts';
 import { translate, type Scope } from '../bind/scope.ts';
-import type { ValueSet } from '../algebra/value-set.ts';
+import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
 import {
   and,
   call,
+  constant,
   constantIn,
   decimalText,
   filterField,
   integer,
+  isInterval,
   isNotNull,
   isNumber,
   isTrue,
+  not,
   TRUE,
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
+import { inDays } from '../lower/timestamps.ts';
 
 const SPREADS: Readonly<Record<string, Statistic>> = {
   stddev: { kind: 'deviation', sample: true },
@@ -68,6 +72,8 @@ const isShare = ({ type, low, high }: ValueSet): boolean => type === 'integer' &
 export class Measures {
   readonly sums: PrivateSum[] = [];
   readonly measures: Measure[] = [];
+  /** The calls that give an interval. Their measures count days. */
+  readonly ofIntervals = new Set<FuncCall>();
   readonly #scope: Scope;
   readonly #cells: number;
   readonly #keys: readonly Expression[];
@@ -98,6 +104,12 @@ export class Measures {
       'SubLink' in part ? { ColumnRef: { fields: [{ String: { sval: 'subquery' } }] } } : undefined,
     );
     return named ? this.#scope.context.postgres.deparse(named) : '*';
+  }
+
+  #number(input: AggregateInput, functionCall: FuncCall): Value {
+    const value = numberInput(input, functionCall);
+    if (isInterval(value.type)) this.ofIntervals.add(functionCall);
+    return inDays(value);
   }
 
   #label(name: string, argument: string, { agg_filter: where }: FuncCall): string {
@@ -198,12 +210,47 @@ export class Measures {
     if (!functionCall.agg_distinct) return measure(this.#count(value, filter, label));
     if (isSubject) return measure(this.#people(filter, label));
     if (value && isPerSubject) {
+      if (!as('RowExpr', functionCall.args?.[0])) this.#warnOfSharedKey(value);
       const of = { fn: 'countDistinct', value: value.expression, ...filterField(filter) } as const;
       return measure(this.#sum(of, { label, unit: undefined, scale: 'count', maxNorm: Infinity }));
     }
-    const message =
-      'Across people, only subject and key columns have a distinct count. Write count(DISTINCT (subject, x)) to count each value once for each person, or GROUP BY a listed column and count the groups.';
+    const ofValues = value && this.#distinctValues(value, filter, label);
+    if (ofValues) return ofValues;
+    const message = `Across people, a distinct count takes subject, a key, or up to ${MAX_LIST_LENGTH} values that the catalogue or WHERE lists, because rare values stay hidden. Write count(DISTINCT (subject, x)) to count each value once for each person, or GROUP BY x to see the common ones.`;
     throw new Refusal('SqlMixesPeople', message, functionCall);
+  }
+
+  /** A Vault checks only of a table's own key, and of the link to its person, that nobody shares it. */
+  #warnOfSharedKey({ source }: Value): void {
+    const { tables, warnings, report } = this.#scope.context;
+    if (source?.type !== 'key') return;
+    const person = report.matching?.identifier.name ?? 'subject';
+    const { key, links = [] } = tables.find(({ name }) => name === source.attribute.domain) ?? {};
+    const checked = [key, links.find(({ owner }) => owner)?.columns];
+    if (checked.some((columns) => columns?.join() === source.name)) return;
+    warnings.add(
+      `${source.name} is a key, so a value that people share counts once for each person. If you mean that, count(DISTINCT (${person}, ${source.name})) says so.`,
+    );
+  }
+
+  /** Each possible value gets a bin. Only its presence matters, so the bound is 1. */
+  #distinctValues({ expression, source }: Value, filter: Expression, label: string): Measure | undefined {
+    const set = this.#values({ expression }, filter);
+    const { type } = set;
+    const values = pointsOf(set)?.map((point) => toConstant(type, point));
+    if (!values?.length || type === 'key' || source?.groupable === false) return undefined;
+    const parts = [...Map.groupBy(values, (_, i) => Math.floor(i / MAX_EDGES)).values()];
+    const sums = parts.map((from) => {
+      const to = from.map((_, i) => String(i + 1));
+      const value: Expression =
+        type === 'boolean'
+          ? call('case', expression, integer(1), not(expression), integer(0), constant('integer', null))
+          : { op: 'lookup', value: expression, from, to, type: 'integer', ...(type !== 'text' && { keys: type }) };
+      const of = { fn: 'histogram', value, edges: to, ...filterField(filter) } as const;
+      return this.#sum(of, { label, unit: 'people', scale: 'count', maxNorm: 1 });
+    });
+    const statistic = { kind: 'distinct', bins: parts.map(({ length }) => length + 1), most: values.length } as const;
+    return { statistic, sums, type: 'bigint', unit: undefined, whole: true };
   }
 
   #percentile(functionCall: FuncCall): Measure {
@@ -224,7 +271,7 @@ export class Measures {
 
   #quantile(functionCall: FuncCall, argument: Node | undefined, which: { fraction: number; sample?: true }): Measure {
     const input = aggregateInput(functionCall, argument, this.#scope);
-    const value = numberInput(input, functionCall);
+    const value = this.#number(input, functionCall);
     const set = this.#values(value, input.filter);
     const edges = percentileGrid(set, value.source?.grid, this.#cells, isDeclaredRange(set, this.#scope.relation));
     const of: Contribution = {
@@ -316,7 +363,7 @@ export class Measures {
     if (OF_TWO[name]) return this.#ofTwo(functionCall, OF_TWO[name]);
     const input = aggregateInput(functionCall, functionCall.args?.[0], this.#scope);
     if (name === 'count') return this.#countMeasure(functionCall, input);
-    const [value, { filter }, text] = [numberInput(input, functionCall), input, this.#text(functionCall.args![0])];
+    const [value, { filter }, text] = [this.#number(input, functionCall), input, this.#text(functionCall.args![0])];
     const places = this.#scope.context.report.matching && value.source?.places;
     if (!places) return this.#ofOne(functionCall, value, filter, text);
     // A join adds whole numbers only, so a decimal column counts its last digits.

@@ -1,0 +1,34 @@
+/**
+ * The answers to a statement's preliminary questions (ADR 0065). They stand in a comment at its
+ * end, so the signed text alone decides the plan, and is still the user's SQL.
+ */
+import * as z from 'zod';
+
+const Finding = z.strictObject({
+  /** The cells of a subquery. A search for values has a row of bins for each sieve. */
+  rows: z.array(z.array(z.string().nullable())),
+  /** For a subquery of one row, the ends of each measure's confidence interval. */
+  intervals: z.array(z.array(z.number().nullable())).optional(),
+});
+export type Finding = z.infer<typeof Finding>;
+
+const COMMENT = /\s?\/\* found first: (\{[^*]*\}) \*\/$/;
+
+/** By the ids of their questions. Any other comment holds none. */
+export const findingsIn = (text: string): Readonly<Record<string, Finding>> => {
+  try {
+    return z.record(z.string(), Finding).parse(JSON.parse(COMMENT.exec(text)?.[1] ?? '{}'));
+  } catch {
+    return {};
+  }
+};
+
+export const hasFindings = (text: string): boolean => COMMENT.test(text);
+export const withoutFindings = (text: string): string => text.replace(COMMENT, '');
+
+/** Stars are escaped, so that no value of a Vault can end the comment. */
+export const textWithFinding = (text: string, id: string, finding: Finding): string => {
+  const json = JSON.stringify({ ...findingsIn(text), [id]: finding });
+  const escaped = json.replaceAll(/[*\p{Cc}]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return `${withoutFindings(text)} /* found first: ${escaped} */`;
+};
