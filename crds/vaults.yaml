@@ -1258,7 +1258,7 @@ spec:
                           attributes:
                             default: []
                             description: Attributes whose column has another name, format or other values.
-                            maxItems: 100
+                            maxItems: 508
                             type: array
                             items:
                               type: object
@@ -1279,6 +1279,20 @@ spec:
                                   type: string
                                   maxLength: 40
                                   pattern: ^[^\r\n]+$
+                                latestYear:
+                                  description: "Latest year that two digits (%y) stand for. Without it: 2068."
+                                  type: integer
+                                  minimum: 2000
+                                  maximum: 2099
+                                  format: int64
+                                missing:
+                                  description: What else stands for a missing value in this column, such as -99.
+                                  maxItems: 100
+                                  type: array
+                                  items:
+                                    type: string
+                                    maxLength: 254
+                                    description: A marker.
                                 scale:
                                   description: "Of amounts: decimal places that become part of the whole number. With 2, $12.50 is 1250."
                                   type: integer
@@ -1295,7 +1309,7 @@ spec:
                                   description: "Of amounts: rounds the places beyond `scale`, a half away from zero. Without it they do not map."
                                   type: boolean
                                 currency:
-                                  description: "Of amounts: the sign that they may have, such as $ or EUR. Those with another do not map."
+                                  description: "Of amounts: the sign that they may have, such as $, EUR or %. Those with another do not map."
                                   type: string
                                   minLength: 1
                                   maxLength: 3
@@ -1336,6 +1350,9 @@ spec:
                                   x-kubernetes-list-type: map
                                   x-kubernetes-list-map-keys:
                                     - from
+                                keepOthers:
+                                  description: Reads the cells that `values` does not name as they are.
+                                  type: boolean
                               required:
                                 - attribute
                                 - column

@@ -36,6 +36,12 @@ console.info = () => undefined;
 const abort = new AbortController();
 process.once('SIGINT', () => abort.abort());
 process.once('SIGTERM', () => abort.abort());
+// DuckDB can't be interrupted while it plans a statement, and `process.exit` would wait for it.
+// These commands leave nothing behind if they are killed.
+if (['try', 'table', 'import'].includes(process.argv[2] ?? '') || process.argv.includes('--data'))
+  abort.signal.addEventListener('abort', () => {
+    setTimeout(() => process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT'), 1000);
+  });
 /** Ctrl-C and Ctrl-D give the empty answer. */
 const ask = async (question: string): Promise<string> => {
   using terminal = createInterface({ input: process.stdin, output: process.stderr, prompt: question });

@@ -109,8 +109,8 @@ const isoReader = (): ((text: string) => LocalTime | CellProblem) => {
     return day === undefined ? OUT_OF_RANGE : { day, minutes: Number(hours) * 60 + Number(minutes) };
   };
 };
-const formatReader = (format: string): ((text: string) => LocalTime | CellProblem) => {
-  const [read, short] = [localTimeReader(format), localTimeReader(format.replace('%Y', '%y'))];
+const formatReader = (format: string, latestYear?: number): ((text: string) => LocalTime | CellProblem) => {
+  const [read, short] = [localTimeReader(format, latestYear), localTimeReader(format.replace('%Y', '%y'))];
   return (text) =>
     format === COMPACT_DAY && text.length !== 8
       ? MALFORMED
@@ -127,7 +127,7 @@ const dateReader = (field: ImportField, type: string): CellParser => {
       count.test(text) ? (dayAt(Math.floor((Number(text) - counted.zero) * counted.unit)) ?? OUT_OF_RANGE) : MALFORMED;
   }
   const format = isTime(type) ? undefined : (dateFormat ?? (type === 'VARCHAR' ? undefined : COMPACT_DAY));
-  const read = format === undefined ? isoReader() : formatReader(format);
+  const read = format === undefined ? isoReader() : formatReader(format, field.latestYear);
   const { utc, other } = timeZone === undefined || type !== 'VARCHAR' ? {} : offsetPatterns(format);
   const withOffset = other !== undefined && movesEveryOffset(field) ? new RegExp(other) : undefined;
   const inUtc = utc === undefined ? undefined : new RegExp(utc);

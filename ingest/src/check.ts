@@ -10,7 +10,10 @@ import { inspectParquet } from './formats/parquet.ts';
 import { textRows } from './formats/text-rows.ts';
 import { lastRowNote } from './corrections.ts';
 import { ImportError } from './import-error.ts';
-import { toYamlFlow, propose, type MappingPreset, type Sample } from './propose.ts';
+import { lacksHeader } from './guess/header.ts';
+import type { FirstRows } from './guess/profile.ts';
+import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
+import type { MappingProposal } from './propose.ts';
 import { secondRowMessage, sharedKeyMessage } from './notes.ts';
 import { readFileHead, readTextChunks, type FileFormat } from './text.ts';
 
@@ -33,6 +36,8 @@ export interface DryRunResult {
    * different values.
    */
   readonly duplicates: number;
+  /** The column of the key, which the mapping or the table names. */
+  readonly key: string;
   readonly shared: number | undefined;
   /** The first row whose subject has an earlier one, in a table with one row for each. */
   readonly secondRow: number | undefined;
@@ -52,12 +57,12 @@ export interface FileCheck {
   readonly encoding?: string | undefined;
   readonly domain: string;
   readonly attributes: readonly ImportAttribute[];
-  readonly hasOneRow: boolean;
   readonly mapping: Mapping | undefined;
   readonly preset?: MappingPreset | undefined;
   /** Receives the outcome as data, before a refusal is thrown. */
   readonly onResult?: (result: DryRunResult & { readonly mapping: Mapping }) => void;
-  readonly sampleParquet: () => Promise<Sample>;
+  readonly sampleParquet: () => Promise<FirstRows>;
+  readonly propose: (preset: MappingPreset) => Promise<MappingProposal>;
   readonly attempt: (mapping: Mapping) => Promise<DryRunResult>;
 }
 type Say = (line: string) => void;
@@ -76,29 +81,32 @@ export const assertLossesAllowed = (
   if (rows === 0) throw new ImportError('NothingMapped', `no row maps; ${fault}`);
 };
 
-/**
- * The file of a check, and how to read the first rows of Parquet, which each program does itself.
- */
-export type SampledFile = Pick<FileCheck, 'path' | 'name' | 'format' | 'encoding' | 'sampleParquet'>;
-const sampleText = async ({ path, encoding }: SampledFile, format: Exclude<FileFormat, 'parquet'>, say: Say) => {
-  const csv: NonNullable<Mapping['csv']> = encoding === undefined ? {} : { encoding };
+/** The file of a check, and how to read the first rows of Parquet, which takes a database. */
+export type SampledFile = Pick<FileCheck, 'path' | 'name' | 'format' | 'encoding' | 'preset' | 'sampleParquet'>;
+const sampleText = async (
+  { path, preset, encoding = preset?.csv?.encoding }: SampledFile,
+  format: Exclude<FileFormat, 'parquet'>,
+  say: Say,
+) => {
+  const csv: NonNullable<Mapping['csv']> = { ...preset?.csv, ...(encoding !== undefined && { encoding }) };
   const questions: string[] = [];
   if (format !== 'xlsx')
     for await (const piece of readTextChunks(path, (await readFileHead(path, encoding, format)).encoding))
       if (piece === undefined) csv.encoding ??= 'windows-1252';
   if (csv.encoding !== encoding) questions.push('The file is not in UTF-8. Is windows-1252 (Latin-1) its encoding?');
-  let file = await textRows({ path, format }, [], { csv });
-  const numbers = file.columns.filter(({ name }) => /^\d[\d.,/: -]*$/.test(name));
-  if (format === 'csv' && numbers.length * 4 >= file.columns.length) {
-    csv.columns = file.columns.map((_, i) => `column${i + 1}`);
-    questions.push('The first line looks like a record. What are the columns called? Write it in csv.columns.');
-    file = await textRows({ path, format }, [], { csv });
-  }
-  say(printable(file.description));
-  const rows: (readonly string[])[] = [];
-  for await (const some of file.batches())
-    if (rows.push(...some.slice(0, SAMPLE_ROWS).map(({ cells }) => cells)) >= SAMPLE_ROWS) break;
-  return { columns: file.columns, rows, csv, questions };
+  const read = async () => {
+    const { columns, description, batches } = await textRows({ path, format }, [], { csv, sheet: preset?.sheet });
+    const rows: (readonly string[])[] = [];
+    for await (const some of batches())
+      if (rows.push(...some.slice(0, SAMPLE_ROWS).map(({ cells }) => cells)) >= SAMPLE_ROWS) break;
+    return { columns, description, rows, csv, questions };
+  };
+  const first = await read();
+  say(printable(first.description));
+  if (format !== 'csv' || csv.columns || !lacksHeader(first)) return first;
+  csv.columns = first.columns.map((_, i) => `column${i + 1}`);
+  questions.push('The first line looks like a record. What are the columns called? Write it in csv.columns.');
+  return read();
 };
 /**
  * Reads the first rows of a file of any format, and says what it is. `csv` and `questions` have
@@ -112,7 +120,7 @@ export const sampleFile = async (file: SampledFile, say: Say) => {
       ? { ...(await file.sampleParquet()), csv: {}, questions: [] }
       : await sampleText(file, format, say);
   const partitions = partitionsOf(file.name).filter(([name]) => !columns.some((column) => column.name === name));
-  const sample: Sample = {
+  const sample: FirstRows = {
     columns: [...columns, ...partitions.map(([name]) => ({ name, type: 'VARCHAR' }))],
     rows: rows.map((row) => [...row, ...partitions.map(([, value]) => value)]),
   };
@@ -125,33 +133,40 @@ export const section = (say: Say, title: string, lines: readonly string[]): void
 };
 const sourceLines = (
   { domain, format, name }: FileCheck,
-  { attributes, producerColumn, ...rest }: Mapping,
+  { subject, attributes, producerColumn, ...rest }: Mapping,
 ): readonly string[] => [
   `- domain: ${domain}`,
   `  format: ${format}`,
   `  path: ${toYamlFlow(name || 'FILE')}`,
   '  mapping:',
-  ...Object.entries({ ...rest, ...(producerColumn !== 'producer' && { producerColumn }) }).map(
-    ([key, value]) => `    ${key}: ${toYamlFlow(value)}`,
-  ),
+  ...Object.entries({
+    ...(subject !== 'subject' && { subject }),
+    ...rest,
+    ...(producerColumn !== 'producer' && { producerColumn }),
+  }).map(([key, value]) => `    ${key}: ${toYamlFlow(value)}`),
   `    attributes:${attributes.length === 0 ? ' []' : ''}`,
-  ...attributes.map(({ values: _none, ...mapped }) => `      - ${toYamlFlow(mapped)}`),
+  ...attributes.map(
+    ({ values, ...mapped }) => `      - ${toYamlFlow({ ...mapped, ...(values.length > 0 && { values }) })}`,
+  ),
 ];
 const proposed = async (checking: FileCheck, say: Say): Promise<Mapping> => {
-  const { csv, questions, ...sample } = await sampleFile(checking, say);
-  const proposal = propose(sample, checking.attributes, checking);
-  const mapping = { ...proposal.mapping, ...(Object.keys(csv).length > 0 && { csv }) };
+  const { csv, questions } = await sampleFile(checking, say);
+  const proposal = await checking.propose({ ...checking.preset, ...(Object.keys(csv).length > 0 && { csv }) });
+  const { mapping, subjectQuestion } = proposal;
   section(say, 'Proposed for vault import --mapping FILE, or for spec.sources:', sourceLines(checking, mapping));
-  section(say, 'For you to decide:', [...questions, ...proposal.questions]);
+  section(say, 'For you to decide:', [
+    ...questions,
+    ...proposal.questions,
+    ...(subjectQuestion ? [subjectQuestion] : []),
+  ]);
   return mapping;
 };
 const tableOf = (records: DryRunResult['records'], attributes: readonly ImportAttribute[]): readonly string[] => {
   const [first] = records;
   if (!first) return [];
-  const shown: readonly ImportAttribute[] = [
-    { name: 'subject', type: 'string' },
-    ...attributes.filter(({ name }) => name in first),
-  ];
+  const shown: readonly ImportAttribute[] = [{ name: 'subject', type: 'string' } as const, ...attributes].filter(
+    ({ name }) => name in first,
+  );
   const cellsOf = (record: typeof first): readonly string[] =>
     shown.map((attribute) => {
       const stored = record[attribute.name];
@@ -180,8 +195,8 @@ export const checkFile = async (checking: FileCheck, say: Say): Promise<void> =>
   const mapping = checking.mapping ? { ...checking.mapping, ...checking.preset } : await proposed(checking, say);
   const result = await checking.attempt(mapping);
   checking.onResult?.({ mapping, ...result });
-  const { rows, duplicates, shared, secondRow, findings, records, losses, unread, notes } = result;
-  const { key = '', changed = 'refuse', unmatched } = mapping;
+  const { rows, key, duplicates, shared, secondRow, findings, records, losses, unread, notes } = result;
+  const { changed = 'refuse', unmatched } = mapping;
   const describeClash = changed === 'replace' ? lastRowNote : sharedKeyMessage;
   const clash = shared === undefined || changed === 'add' ? undefined : describeClash(key, shared);
   const refusesClash = changed === 'refuse' && unmatched === 'refuse';

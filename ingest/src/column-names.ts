@@ -1,20 +1,101 @@
-/** Turns the heading of a file's column into a name that SQL and the catalogue accept. */
+/**
+ * Turns headings into names that SQL and the catalogue accept, and finds a name's heading again. A
+ * name never depends on a column's position, which differs from site to site.
+ */
+import { hash } from 'node:crypto';
 import { normalizeName } from './spelling.ts';
 
-const MAX_LENGTH = 60;
+/** PostgreSQL cuts a name at 63 bytes. */
+const MAX_BYTES = 60;
 /** Unicode does not split these letters into a base and an accent. */
 const LETTERS: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', đ: 'd', ł: 'l', ı: 'i', μ: 'u' };
-
-/**
- * "Weight (kg)" becomes weight_kg. "BirthDate" becomes birthdate, as SQL reads it without quotes. A
- * heading without Latin letters or digits gives the empty text.
- */
-export const sqlNameOf = (heading: string): string => {
-  const plain = normalizeName(heading)
-    .normalize('NFKD')
-    .toLowerCase()
-    .replaceAll(/\p{M}/gu, '')
-    .replaceAll(/[^ -~]/g, (letter) => LETTERS[letter] ?? ' ');
-  const words = plain.match(/[a-z0-9]+/g) ?? [];
-  return words.join('_').replace(/^\d/, 'n$&').slice(0, MAX_LENGTH);
+const SIGNS: Readonly<Record<string, string>> = {
+  '+': 'plus',
+  '-': 'minus',
+  '−': 'minus',
+  '%': 'pct',
+  '<': 'lt',
+  '>': 'gt',
+  '≤': 'le',
+  '≥': 'ge',
+  $: 'dollar',
+  '€': 'euro',
+  '£': 'pound',
 };
+/** A hyphen between words is no sign. */
+const SIGN = /[+−%<>≤≥$€£]|(?<=\S)-(?![\p{L}\d])/gu;
+const LATIN_LETTER = /\p{sc=Latin}\p{M}*|μ(?=[a-z])/gu;
+
+export const wordsOf = (name: string): readonly string[] =>
+  normalizeName(name)
+    .replaceAll(/([a-z])([A-Z])/g, '$1 $2')
+    .toLowerCase()
+    .match(/[\p{L}\d]+/gu) ?? [];
+
+/** Normalizes a column name, ignoring case and the difference between spaces and underscores. */
+export const foldColumnName = (name: string): string =>
+  normalizeName(name)
+    .toLowerCase()
+    .replaceAll(/[\s_]+/g, '_');
+
+const decomposed = (heading: string): string => normalizeName(heading).normalize('NFKD').toLowerCase();
+const withoutAccents = (text: string): string =>
+  text.replaceAll(/\p{M}/gu, '').replaceAll(/[^ -~]/g, (letter) => LETTERS[letter] ?? letter);
+const joined = (words: readonly string[] | null): string => (words ?? []).join('_').replace(/^\d/, 'n$&');
+const shortened = (name: string, bytes = MAX_BYTES): string =>
+  name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(bytes)).read).replace(/_$/, '');
+const wholeNameOf = (heading: string): string =>
+  joined(
+    decomposed(heading)
+      .replaceAll(LATIN_LETTER, withoutAccents)
+      .normalize('NFC')
+      .match(/[\p{L}\d][\p{L}\p{M}\p{Nd}]*/gu),
+  );
+
+/** It is empty for a heading without Latin letters or digits. */
+export const asciiNameOf = (heading: string): string =>
+  shortened(joined(withoutAccents(decomposed(heading)).match(/[a-z\d]+/g)));
+
+/** "Weight (kg)" becomes weight_kg, "BirthDate" becomes birthdate, and 年齢 stays. */
+export const sqlNameOf = (heading: string): string => shortened(wholeNameOf(heading));
+
+/** Two sites' headings are one column if these are equal: "Age" and "age", but not CD4+ and CD4-. */
+export const signedNameOf = (heading: string): string =>
+  wholeNameOf(heading.normalize('NFKC').replaceAll(SIGN, (sign) => ` ${SIGNS[sign]} `));
+
+/** No other heading has this name. */
+export const uniqueNameOf = (heading: string): string => {
+  const written = normalizeName(heading);
+  if (/^[a-z][a-z\d]*(_[a-z\d]+)*$/.test(written) && written.length <= MAX_BYTES) return written;
+  const suffix = `_${hash('sha256', written).slice(0, 6)}`;
+  return shortened(wholeNameOf(written) || 'column', MAX_BYTES - suffix.length) + suffix;
+};
+
+/** The names that a heading's column may get, the plainest first. */
+export const NAMINGS = [sqlNameOf, (heading: string) => shortened(signedNameOf(heading)), uniqueNameOf];
+/** The closest comes first. Table files of release 5 have ASCII names for all headings. */
+const SPELLINGS = [(heading: string) => heading, foldColumnName, ...NAMINGS.toReversed(), asciiNameOf];
+
+export interface ColumnMatch<C> {
+  readonly columns: readonly C[];
+  /** It is 0 if the heading is spelled as the name. */
+  readonly distance: number;
+}
+/** Returns a search for the columns whose headings are closest to a name. */
+export const columnFinder = <C extends { readonly name: string }>(
+  columns: readonly C[],
+): ((wanted: string) => ColumnMatch<C> | undefined) => {
+  const indexes: Map<string, C[]>[] = [];
+  return (wanted) => {
+    for (const [distance, spell] of SPELLINGS.entries()) {
+      const index = (indexes[distance] ??= Map.groupBy(columns, ({ name }) => spell(name)));
+      const found = index.get(spell === foldColumnName ? spell(wanted) : wanted);
+      if (found) return { columns: found, distance };
+    }
+    return undefined;
+  };
+};
+
+const DELETION = /^(.+_)?(is)?(deleted|voided)(_?(at|on|date|flag|ind|yn))?$|^(is_?delete|del(ete)?_?fla?g)$/;
+/** Replication tools and applications keep a deleted row, and mark it in such a column. */
+export const isDeletionName = (heading: string): boolean => DELETION.test(foldColumnName(heading));

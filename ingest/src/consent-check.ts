@@ -3,11 +3,27 @@
  * mapping, tries it on the whole file, and stores nothing.
  */
 import type { ConsentMapping } from '@scs/protocol/resources';
-import { aligned, assertLossesAllowed, describeLoss, sampleFile, section, type SampledFile } from './check.ts';
+import {
+  aligned,
+  assertLossesAllowed,
+  describeLoss,
+  sampleFile,
+  section,
+  type RejectedRows,
+  type SampledFile,
+} from './check.ts';
 import { proposeConsents } from './consent-proposal.ts';
-import type { ConsentTrial } from './consent-rows.ts';
-import { toYamlFlow } from './propose.ts';
+import { toYamlFlow } from './guess/settings.ts';
 
+export interface ConsentTrial {
+  /** The number of decisions that map, by usage and state. */
+  readonly counts: readonly { readonly usage: string; readonly state: string; readonly rows: number }[];
+  /** The first decisions, each as subject, usage, state and time. */
+  readonly first: readonly (readonly string[])[];
+  /** Sorted by their first row. */
+  readonly losses: readonly RejectedRows[];
+  readonly notes: readonly string[];
+}
 interface ConsentCheck extends SampledFile {
   readonly mapping: ConsentMapping | undefined;
   /** The zone that a command names, in place of a guess. */

@@ -4,8 +4,9 @@
  */
 import type { ConsentKind, ConsentMapping } from '@scs/protocol/resources';
 import { EMPTY_CELLS } from './consent-mapping.ts';
-import { cellText, isEnd, timeReader } from './consent-rows.ts';
-import type { Sample } from './propose.ts';
+import { isEnd, timeReader } from './consent-times.ts';
+import type { FirstRows } from './guess/profile.ts';
+import { normalizeName } from './spelling.ts';
 import { guessSubjectKind } from './subject-names.ts';
 
 type States = Record<'granted' | 'revoked' | 'ignored', string[]>;
@@ -121,7 +122,7 @@ const stateColumns = (columns: readonly Column[]): readonly Column[] => {
 };
 
 export const proposeConsents = (
-  sample: Sample,
+  sample: FirstRows,
   timeZone?: string,
 ): { readonly mapping: ConsentMapping; readonly questions: readonly string[] } => {
   const questions: string[] = [];
@@ -129,7 +130,7 @@ export const proposeConsents = (
   const columns = sample.columns.map((column, i): Column => ({
     name: column.name,
     bare: bare(column.name),
-    cells: [...new Set(sample.rows.map((row) => cellText(column, row[i])))].filter(
+    cells: [...new Set(sample.rows.map((row) => normalizeName(row[i] ?? '')))].filter(
       (cell) => !EMPTY_CELLS.includes(cell),
     ),
   }));

@@ -3,7 +3,8 @@
  * from it. Rows are numbered from 1 below the header, and empty lines do not count.
  */
 import type { Mapping } from '@scs/protocol/resources';
-import { foldColumnName, formatColumnNames } from './fields.ts';
+import { foldColumnName } from './column-names.ts';
+import { formatColumnNames } from './fields.ts';
 import { ImportError } from './import-error.ts';
 import { readFileHead, wrongEncodingMessage, readTextChunks, unreadableFileError } from './text.ts';
 
@@ -88,6 +89,23 @@ const widthOf = (names: readonly string[], rows: readonly (readonly string[])[])
   return closed ? width : names.length;
 };
 
+/** Returns where the rows begin. Qualtrics writes its questions and their ids below the header. */
+const endOfHeaders = (text: string, end: number, delimiter: string): number => {
+  const split = splitter(delimiter);
+  const second = split(text, end);
+  const third = second && split(text, second.end);
+  return [second, third].find((row) => row?.cells.some((cell) => /^\{["']ImportId["']/.test(cell)))?.end ?? end;
+};
+/**
+ * R's write.table quotes a name before each row, and gives those no heading. Among commas, such a
+ * row could as well have a number with a decimal comma.
+ */
+const hasRowNames = (text: string, { cells, end }: Split, delimiter: string): boolean =>
+  delimiter !== ',' &&
+  text.startsWith(cells.map((name) => `"${name}"`).join(delimiter)) &&
+  text[end] === '"' &&
+  firstRows(text, end, delimiter, 20).every((row) => row.length === cells.length + 1 && row.at(-1) !== '');
+
 /**
  * Detects a file's layout. The header is the first line with the most `wanted` names or, if none
  * are given, the first line as wide as the table. Throws ImportError.
@@ -127,7 +145,7 @@ export const csvLayout = async (
   if (!best) throw unreadableFileError('csv', 'it has no line of names');
   const { cells, delimiter, before, end, score } = best;
   if (columns) return { encoding, delimiter, names: columns, width: columns.length, lead: '', notes: [] };
-  const lead = text.slice(0, end);
+  const lead = text.slice(0, endOfHeaders(text, end, delimiter));
   if (lead.includes('\ufffd')) throw unreadableFileError('csv', wrongEncodingMessage(encoding), ', in its header');
   // Such a line may be somebody's record, so the message does not quote it.
   if (known.size > 0 && (score === 0 || (score === 1 && cells.some((cell) => /^\d|@/.test(cell)))))
@@ -135,12 +153,15 @@ export const csvLayout = async (
       'ColumnMissing',
       `the first line is taken as the header, but its ${cells.length} cells, ${delimitedBy(delimiter)}, are not ${formatColumnNames(wanted)}; import --check proposes a mapping, and mapping.csv.columns names the columns of a file without a header`,
     );
-  const width = widthOf(cells, firstRows(text, end, delimiter, 20));
+  const names = hasRowNames(text, best, delimiter) ? ['row.names', ...cells] : cells;
+  const width = widthOf(names, firstRows(text, lead.length, delimiter, 20));
   const notes = [
     ...(before > 0 ? [`the header is line ${before + 1}; what stands above it is not read`] : []),
-    ...(width > cells.length ? ['each row ends with a delimiter that the header lacks'] : []),
+    ...(lead.length > end ? ["Qualtrics' further header rows are not read"] : []),
+    ...(names === cells ? [] : ["the first cell of each row has no heading, and is read as R's row.names"]),
+    ...(width > names.length ? ['each row ends with a delimiter that the header lacks'] : []),
   ];
-  return { encoding, delimiter, names: cells.slice(0, width), width, lead, notes };
+  return { encoding, delimiter, names: names.slice(0, width), width, lead, notes };
 };
 
 /**
@@ -178,8 +199,9 @@ export const csvRows = async function* (
         const count = cells.length;
         if (count !== width || !cells.splice(names.length).every(isBlank)) {
           const advice = count > names.length ? '; a value that has the delimiter in it needs quotes' : '';
+          const ofR = row === 1 && count === names.length + 1 ? ", and R's row names need a heading" : '';
           const others = count === names.length ? `the rows above have ${width}` : `the header has ${names.length}`;
-          throw fault(`it has ${count} cells and ${others}, ${delimitedBy(delimiter)}${advice}`);
+          throw fault(`it has ${count} cells and ${others}, ${delimitedBy(delimiter)}${advice}${ofR}`);
         }
         rows.push({ cells, row: row++, line });
       }

@@ -45,7 +45,7 @@ export interface LocalTime {
   readonly micros?: number;
 }
 /** Throws ImportError MappingInvalid for a directive that only a Vault supports. */
-export const localTimeReader = (format: string): ((text: string) => LocalTime | undefined) => {
+export const localTimeReader = (format: string, latestYear = 2068): ((text: string) => LocalTime | undefined) => {
   const bare = withoutOffset(format);
   const source = bare.replaceAll(/%-?(.)| +|[^]/g, (all, letter: string | undefined) => {
     if (letter === undefined) return all.startsWith(' ') ? '\\s+' : escapeForRegex(all);
@@ -73,7 +73,7 @@ export const localTimeReader = (format: string): ((text: string) => LocalTime | 
     } = found;
     const named = name === undefined ? undefined : MONTHS.findIndex((full) => full.startsWith(name.toLowerCase())) + 1;
     const written = dayOf(
-      Number(year ?? Number(short) + (Number(short) < 69 ? 2000 : 1900)),
+      Number(year ?? latestYear - ((latestYear - Number(short)) % 100)),
       named ?? Number(month),
       Number(day),
     );

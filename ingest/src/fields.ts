@@ -1,7 +1,7 @@
 /** Derives the fields that a mapping expects, and matches them to a file's columns. */
 import type { Mapping } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
-import { sqlNameOf } from './column-names.ts';
+import { columnFinder, type ColumnMatch } from './column-names.ts';
 import { correctionsProblem } from './corrections.ts';
 import { identifierMappingProblem, type IdentifierReading } from './identifiers.ts';
 import { ImportError } from './import-error.ts';
@@ -37,6 +37,8 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   readonly optional?: 'unmapped' | 'local' | 'replaced' | 'default' | undefined;
   /** The strings that mark a missing value. */
   readonly markers: readonly string[];
+  /** These cells are read as other texts, and all others as they are. */
+  readonly replacements?: CellFormat['values'];
   /** Strings that may mean a missing value, but are stored. */
   readonly doubtful?: readonly string[];
   readonly timeZone?: string | undefined;
@@ -45,6 +47,8 @@ export interface FileColumn {
   readonly name: string;
   /** The DuckDB type. */
   readonly type: string;
+  /** Whether its writer declared it as text, so that inference looks for no other type. */
+  readonly isText?: boolean | undefined;
   /** Whether it is a field of a structure, such as `customer.id`. */
   readonly isInner?: boolean | undefined;
   /**
@@ -100,16 +104,19 @@ const mappingProblem = (
   if (keyWith?.length && key === undefined) return 'mapping.keyWith needs mapping.key';
   if (timeZone !== undefined && !isTimeZone(timeZone))
     return `mapping.timeZone: there is no ${timeZone}; write it as America/New_York`;
+  const meanings = attributes.map(({ attribute }) => attributeCalled(known, attribute));
   for (const [i, mapped] of attributes.entries()) {
     const { attribute, dateFormat } = mapped;
-    const meant = attributeCalled(known, attribute);
-    if (!meant || attributes.findIndex((other) => attributeCalled(known, other.attribute) === meant) !== i)
+    const meant = meanings[i];
+    if (!meant || meanings.indexOf(meant) !== i)
       return `the mapping's attribute ${attribute} is not of ${domain}, or there twice`;
     const { type, identifier, places } = meant;
     if (type === 'decimal' && mapped.scale !== undefined)
       return `attribute ${attribute} has ${places} places in the catalogue, so it takes no scale`;
     if (isAmount(mapped) && type !== 'integer' && type !== 'decimal')
       return `attribute ${attribute} is no number, so it takes neither scale nor decimal, round or currency`;
+    if (mapped.latestYear !== undefined && !dateFormat?.includes('%y'))
+      return `attribute ${attribute} takes latestYear only with a dateFormat that has %y`;
     const unfit = identifierMappingProblem(identifier, mapped);
     if (unfit !== undefined) return `attribute ${attribute} ${unfit}`;
     const problem = dateFormat === undefined ? undefined : formatProblem(dateFormat, timeZone);
@@ -137,11 +144,14 @@ export const fieldsOf = (
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
   const chosen = mapping?.missing?.map(normalizeName);
   const markers = ['', ...(chosen ?? [...MARKERS, ...DOUBTFUL_MARKERS])];
+  const entries = new Map(mapping?.attributes.map((one) => [attributeCalled(attributes, one.attribute), one]));
   const ofAttribute = (of: ImportAttribute): ImportField => {
     const { name, type, identifier, local, isReplaced } = of;
-    const mapped = mapping?.attributes.find(({ attribute }) => attributeCalled(attributes, attribute) === of);
+    const mapped = entries.get(of);
     const values = (mapped?.values ?? []).map(({ from, to }) => ({ from: normalizeName(from), to }));
-    const doubtful = type === 'string' && !chosen && values.length === 0 ? DOUBTFUL_MARKERS : [];
+    const own = mapped?.missing?.map(normalizeName) ?? [];
+    const isFreeText = type === 'string' && (values.length === 0 || mapped?.keepOthers);
+    const doubtful = isFreeText && !chosen ? DOUBTFUL_MARKERS.filter((marker) => !own.includes(marker)) : [];
     const unmapped = isReplaced ? 'replaced' : local === undefined ? 'unmapped' : 'local';
     return {
       ...mapped,
@@ -150,9 +160,11 @@ export const fieldsOf = (
       from: mapped?.column ?? local ?? of.field ?? name,
       ...readingOf(of, mapped),
       ...(identifier && { identifier }),
-      values,
+      ...(mapped?.keepOthers ? { values: [], replacements: values } : { values }),
       optional: mapped ? undefined : unmapped,
-      markers: markers.filter((marker) => !doubtful.includes(marker) && !values.some(({ from }) => from === marker)),
+      markers: [...markers, ...own].filter(
+        (marker) => !doubtful.includes(marker) && !values.some(({ from }) => from === marker),
+      ),
       doubtful,
       timeZone: mapping?.timeZone,
     };
@@ -244,11 +256,12 @@ export const maxExactInteger = (type: string): number => 2 ** (type === 'FLOAT' 
 export const INSTANT_TYPE = 'TIMESTAMP WITH TIME ZONE';
 export const isTime = (type: string): boolean => type === INSTANT_TYPE || /^(DATE|TIMESTAMP(_[A-Z]+)?)$/.test(type);
 
+const TEXT_TYPES = ['VARCHAR', 'BLOB', 'UUID', '"NULL"'];
 const typeProblem = (field: ImportField, type: string): string | undefined => {
   const { kind } = field;
   if (kind === 'date' && type === INSTANT_TYPE && field.timeZone === undefined)
     return 'the day of an instant depends on the place; set mapping.timeZone, such as UTC or America/New_York';
-  const isText = ['VARCHAR', 'BLOB', 'UUID', '"NULL"'].includes(type);
+  const isText = TEXT_TYPES.includes(type);
   const isNumber = isInteger(type) || hasFractions(type) || type === 'BOOLEAN';
   const isCompatible =
     isText ||
@@ -259,24 +272,11 @@ const typeProblem = (field: ImportField, type: string): string | undefined => {
   return isCompatible ? undefined : `expected ${describeExpected(field)}`;
 };
 
-/** Normalizes a column name, ignoring case and the difference between spaces and underscores. */
-export const foldColumnName = (name: string): string =>
-  normalizeName(name)
-    .toLowerCase()
-    .replaceAll(/[\s_]+/g, '_');
 export const formatColumnNames = (names: readonly string[]): string =>
   names
     .slice(0, 30)
     .map((name) => name.slice(0, 60) || '(no name)')
     .join(', ') + (names.length > 30 ? `, and ${names.length - 30} more` : '');
-
-/** The closest spelling wins: the same, the same but for case and spaces, or its name in SQL. */
-const columnsCalled = <C extends FileColumn>(wanted: string, columns: readonly C[]): readonly C[] =>
-  [
-    columns.filter(({ name }) => name === wanted),
-    columns.filter(({ name }) => foldColumnName(name) === foldColumnName(wanted)),
-    columns.filter(({ name }) => sqlNameOf(name) === wanted),
-  ].find((found) => found.length > 0) ?? [];
 
 const NAME_THE_SUBJECT = '; say which column names the person, by --subject or mapping.subject';
 /**
@@ -289,12 +289,16 @@ export const matchColumns = <C extends FileColumn>(
   shape = '',
 ): readonly (C | undefined)[] => {
   const has = `the file has ${formatColumnNames(columns.map(({ name }) => name))}${shape}`;
-  const found = fields.map((field) => {
+  const find = columnFinder(columns);
+  const matches = fields.map((field) => namesOf(field).map(find).find(Boolean));
+  const unmapped = matches.filter((_, i) => fields[i]?.optional === 'unmapped');
+  // "Tax %" would do for `tax`, but not in a table that has `tax_pct`.
+  const isTaken = (match: ColumnMatch<C>): boolean =>
+    unmapped.includes(match) &&
+    unmapped.some((other) => other && other.distance < match.distance && other.columns[0] === match.columns[0]);
+  const found = fields.map((field, i) => {
     const { from } = field;
-    const [column, second] =
-      namesOf(field)
-        .map((name) => columnsCalled(name, columns))
-        .find((called) => called.length > 0) ?? [];
+    const [column, second] = matches[i] && !isTaken(matches[i]) ? matches[i].columns : [];
     if (second) throw new ImportError('ColumnTwice', `column ${from} is there twice`);
     const advice = field.name === 'subject' && from === 'subject' ? NAME_THE_SUBJECT : '';
     if (!column && !field.optional)
@@ -319,6 +323,12 @@ export const matchColumns = <C extends FileColumn>(
 /** Returns the type as which a field reads its column. A key keeps the spelling that it has had. */
 export const typeFor = ({ kind }: ImportField, { type, isInt96 }: FileColumn): string =>
   isInt96 && (kind === 'date' || kind === 'timestamp' || kind === 'time') ? INSTANT_TYPE : type;
+/** Returns why no import can read the column. It continues the sentence "column x ...". */
+export const problemOf = ({ type, problem }: FileColumn): string | undefined => {
+  const isRead =
+    [...TEXT_TYPES, 'BOOLEAN'].includes(type) || [isInteger, hasFractions, isTime].some((has) => has(type));
+  return problem ?? (isRead ? undefined : `has the type ${type.slice(0, 40)}, which a Vault can't store`);
+};
 /** Returns the columns that no field reads. A structure's fields stand for it. */
 export const unreadColumns = <C extends FileColumn>(columns: readonly C[], found: readonly (C | undefined)[]): C[] =>
   columns.filter(

@@ -2,7 +2,6 @@
  * Values that are stored, but that a question will not see as the file has them. A finding quotes
  * the file, so it goes to the owner alone, and never to a log, a status or a master.
  */
-import { scaledNumber } from '@scs/protocol/catalogue';
 import type { ImportAttribute, ValueLimit } from './attributes.ts';
 
 export const findingKinds = ['NotListed', 'OutOfRange', 'TooPrecise'] as const;
@@ -42,20 +41,6 @@ export const NEGLIGIBLE = '[ _]|\\.0+$';
 const negligible = new RegExp(NEGLIGIBLE, 'g');
 export const foldValue = (value: string): string => value.toLowerCase().replaceAll(negligible, '');
 
-/** Returns the test of a stored value. The Vault's SQL finds the same values. */
-export const exceeds = (limit: ValueLimit, { type, places }: StoredForm): ((stored: string) => boolean) => {
-  if (limit.kind === 'OutOfRange') {
-    const low = scaledNumber(limit.low, places);
-    const high = scaledNumber(limit.high, places);
-    return (stored) => BigInt(stored) < low || BigInt(stored) > high;
-  }
-  const listed = new Set(
-    limit.values.map((value) => (type === 'string' ? value : String(scaledNumber(value, places)))),
-  );
-  const folded = new Set(limit.values.map(foldValue));
-  return (stored) => !listed.has(stored) && (!limit.isPartial || folded.has(foldValue(stored)));
-};
-
 const MAX_QUOTED_LENGTH = 80;
 export const limitFinding = (limit: ValueLimit, form: StoredForm, { rows, commonest }: Tally): Finding => ({
   column: limit.column,
@@ -82,25 +67,6 @@ export const precisionFinding = ({ name, field, type, places }: ImportAttribute,
       : `have more places than the column's ${places}, and are rounded`,
   commonest: type === 'date' ? [] : tally.commonest,
 });
-
-/** A check in the plugin counts in memory, so it tells this many values apart. */
-const MAX_COUNTED_VALUES = 100_000;
-export const valueCounter = () => {
-  const counts = new Map<string, number>();
-  let all = 0;
-  return {
-    add: (value: string): void => {
-      all++;
-      if (counts.size < MAX_COUNTED_VALUES || counts.has(value)) counts.set(value, (counts.get(value) ?? 0) + 1);
-    },
-    tally: (): Tally => ({
-      rows: all,
-      commonest: Array.from(counts, ([value, rows]) => ({ value, rows }))
-        .toSorted((a, b) => b.rows - a.rows || (a.value < b.value ? -1 : 1))
-        .slice(0, COMMONEST_VALUES),
-    }),
-  };
-};
 
 /** Replaces control characters, so that no cell can break a line or control the terminal. */
 export const printable = (line: string): string => line.replaceAll(/\p{Cc}/gu, '·');

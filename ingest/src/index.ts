@@ -11,14 +11,12 @@ export {
 } from './attributes.ts';
 export {
   COMMONEST_VALUES,
-  exceeds,
   findingKinds,
   findingLine,
   foldValue,
   limitFinding,
   NEGLIGIBLE,
   precisionFinding,
-  valueCounter,
   type Finding,
   type Tally,
 } from './findings.ts';
@@ -27,14 +25,24 @@ export { cellReader, fullMatchRegex, type CellProblem } from './cells.ts';
 export {
   assertLossesAllowed,
   checkFile,
+  describeLoss,
   SAMPLE_ROWS,
-  sampleFile,
-  section,
   SHOWN_RECORDS,
   type DryRunResult,
+  type FileCheck,
   type RejectedRows,
 } from './check.ts';
-export { sqlNameOf } from './column-names.ts';
+export {
+  asciiNameOf,
+  columnFinder,
+  foldColumnName,
+  isDeletionName,
+  NAMINGS,
+  signedNameOf,
+  sqlNameOf,
+  uniqueNameOf,
+  wordsOf,
+} from './column-names.ts';
 export {
   csvLayout,
   csvRows,
@@ -48,7 +56,7 @@ export {
   describeExpected,
   fieldsOf,
   movesEveryOffset,
-  foldColumnName,
+  problemOf,
   formatColumnNames,
   hasFractions,
   INSTANT_TYPE,
@@ -89,9 +97,8 @@ export {
   ZONE_EXPECTED,
   type UsageReading,
 } from './consent-mapping.ts';
-export { checkConsentFile } from './consent-check.ts';
+export { checkConsentFile, type ConsentTrial } from './consent-check.ts';
 export { proposeConsents } from './consent-proposal.ts';
-export { tryConsents, type ConsentTrial } from './consent-rows.ts';
 export { changedKeyMessage, lastRowNote, parsePeriod, replacesProblem } from './corrections.ts';
 export { meantPhoneNumber } from './legacy/former-phone-numbers.ts';
 export { plainPhonePatterns } from './phone-numbers.ts';
@@ -120,22 +127,45 @@ export {
   cellNote,
   columnNotes,
   currenciesNote,
+  deletionNote,
   filteredNote,
   secondRowMessage,
   sharedKeyMessage,
   type CellNote,
 } from './notes.ts';
-export { DATE_FORMATS, propose, wordsOf, type MappingPreset, type Sample } from './propose.ts';
+export { propose, type MappingProposal, type ProposalTarget } from './propose.ts';
+export { HEADER_ROWS, lacksHeader, secondHeaderProblem } from './guess/header.ts';
+export { missingCodeNotes } from './guess/missing-codes.ts';
 export {
-  currencyColumns,
-  currencyIn,
-  isCurrencyName,
-  lacksDecimalMark,
-  precisionTest,
-  remarksOn,
-  unmovedInstants,
-  withDecimalMark,
-} from './remarks.ts';
+  guessSubject,
+  isKeyHeading,
+  isPersonHeading,
+  isSubjectHeading,
+  repeatedReferences,
+} from './guess/person-column.ts';
+export { examplesOf, isPresent, rowsOf, type CountedValue, type FirstRows, type Profile } from './guess/profile.ts';
+export {
+  dateReading,
+  habitsOf,
+  markedReading,
+  MAX_PLACES,
+  numberReading,
+  serialReading,
+  SERIALS,
+  type DateReading,
+  type Habits,
+  type NumberReading,
+  type Reading,
+  type WrittenColumn,
+} from './guess/readings.ts';
+export {
+  mergedSettings,
+  settingText,
+  type MappedAttribute,
+  type MappingPreset,
+  type Spelling,
+} from './guess/settings.ts';
+export { currencyColumns, isCurrencyName, lacksDecimalMark, unmovedInstants, withDecimalMark } from './remarks.ts';
 export {
   ADDRESS,
   AMBIGUOUS,

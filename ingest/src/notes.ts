@@ -1,5 +1,6 @@
 /** The warnings of imports and checks. None of them quotes a value from the file. */
 import { formatColumnNames, INSTANT_TYPE, typeFor, type FileColumn, type ImportField } from './fields.ts';
+import { toYamlFlow } from './guess/settings.ts';
 import { otherRulesNote } from './identifiers.ts';
 
 export const CELL_NOTES = {
@@ -26,6 +27,9 @@ export const currenciesNote = (column: string, how: 'signs' | 'names'): string =
   how === 'signs'
     ? `column ${column} has several currencies, whose amounts are stored as if they were one; convert them first, or keep one by the attribute's currency and unmatched: skip`
     : `column ${column} names several currencies, whose amounts are stored as if they were one; convert them first, or keep one by mapping.where`;
+/** It continues the sentence "column x ...". */
+export const deletionNote = (column: string): string =>
+  `seems to mark deleted rows, which count like all others; name it in mapping.deleted, or leave them out by the mapping where: ${toYamlFlow([{ column, is: ['', 'false', 'f', 'no', 'n', '0'] }])}`;
 export const filteredNote = (rows: bigint | number): string => `${rows} rows are left out by mapping.where`;
 /** Returns the notes on how the fields' columns are read. */
 export const columnNotes = (

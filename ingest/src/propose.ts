@@ -1,27 +1,49 @@
 /**
- * Proposes a mapping from a file's column names and first rows. This is the only code that guesses,
- * because a person reviews the proposal. Anything ambiguous becomes a question.
+ * Proposes a mapping from a sample of a file, for a table that exists. It reads the evidence as the
+ * inference of a new table does, by the code in `guess/`. Anything ambiguous becomes a question.
  */
-import { identifierName } from '@scs/protocol/catalogue';
+import { domainNamed, identifierName, namesItsPerson, type Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { cellReader } from './cells.ts';
-import { sqlNameOf } from './column-names.ts';
-import { readingOf, foldColumnName, INSTANT_TYPE, unreadColumns, type FileColumn } from './fields.ts';
+import { columnFinder, foldColumnName, wordsOf } from './column-names.ts';
+import { readingOf, INSTANT_TYPE, type FileColumn } from './fields.ts';
+import { missingCodeNotes } from './guess/missing-codes.ts';
+import { guessSubject, type ProfiledColumn } from './guess/person-column.ts';
+import { examplesOf, isPresent } from './guess/profile.ts';
+import {
+  DATE_FORMATS,
+  dateReading,
+  markedReading,
+  numberReading,
+  serialReading,
+  type Habits,
+  type Reading,
+  type WrittenColumn,
+} from './guess/readings.ts';
+import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
 import { readIdentifier } from './identifiers.ts';
 import { isNationalNumber } from './phone-numbers.ts';
-import { DOUBTFUL_MARKERS, MARKERS, normalizeName, offsetPatterns, type CellFormat } from './spelling.ts';
+import { isAmount, offsetPatterns, type CellFormat } from './spelling.ts';
 
-export interface Sample {
-  readonly columns: readonly FileColumn[];
-  readonly rows: readonly (readonly (string | null)[])[];
+/** The columns of a file that can be read. `cells` are those of the first rows. */
+export interface FileEvidence {
+  readonly path: string;
+  readonly habits: Habits;
+  readonly columns: readonly (FileColumn & ProfiledColumn & { readonly cells: readonly string[] })[];
 }
-interface SampledColumn extends FileColumn {
-  readonly words: readonly string[];
-  readonly cells: readonly string[];
+type SampledColumn = FileEvidence['columns'][number] & { readonly words: readonly string[] };
+export interface ProposalTarget {
+  readonly attributes: readonly ImportAttribute[];
+  readonly catalogue: Catalogue;
+  readonly domain: string;
 }
-/** The parts of a mapping that a command's options give. */
-export type MappingPreset = Partial<Pick<Mapping, 'subject' | 'timeZone'>>;
+export interface MappingProposal {
+  readonly mapping: Mapping;
+  readonly questions: readonly string[];
+  /** Set if the mapping lacks its subject. */
+  readonly subjectQuestion?: string | undefined;
+}
 
 /** The words that exports use for the terms of mappings and catalogues, most likely first. */
 const SYNONYMS: ReadonlyMap<string, string> = new Map(
@@ -38,42 +60,13 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map(
     age: 'alter',
   }),
 );
-const DAYS = [
-  '%d.%m.%Y',
-  '%m/%d/%Y',
-  '%d/%m/%Y',
-  '%d-%m-%Y',
-  '%m-%d-%Y',
-  '%Y/%m/%d',
-  '%Y.%m.%d',
-  '%Y-%m-%d',
-  '%Y%m%d',
-  '%B %d, %Y',
-  '%b %d, %Y',
-  '%d %B %Y',
-  '%d %b %Y',
-  '%d-%b-%Y',
-  '%d-%b-%y',
-  '%d.%m.%y',
-  '%m/%d/%y',
-  '%d/%m/%y',
-];
-const TIMES = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p', ' %H:%M:%S.%f', ' %H:%M:%S %z'];
-/** The common ways to write a date that is not in ISO's form, most likely first. */
-export const DATE_FORMATS = TIMES.flatMap((time) => DAYS.map((day) => day + time));
 const COUNTS: readonly (readonly [string, RegExp])[] = [
   ['excel', /^[34]\d{4}(\.|$)/],
   ['unix-days', /^[12]\d{4}$/],
   ['unix-seconds', /^1\d{9}(\.|$)/],
   ['unix-millis', /^1\d{12}$/],
 ];
-export const wordsOf = (name: string): readonly string[] =>
-  normalizeName(name)
-    .replaceAll(/([a-z])([A-Z])/g, '$1 $2')
-    .toLowerCase()
-    .match(/[\p{L}\d]+/gu) ?? [];
-const present = ({ cells }: SampledColumn): readonly string[] =>
-  cells.filter((cell) => cell !== '' && !MARKERS.includes(cell) && !DOUBTFUL_MARKERS.includes(cell));
+const present = ({ cells }: SampledColumn): readonly string[] => cells.filter(isPresent);
 
 const candidateFormats = ({ name, type }: ImportAttribute, column: SampledColumn): readonly CellFormat[] => {
   if (type === 'string' || type === 'boolean') return [{}];
@@ -113,6 +106,33 @@ const bestFormatOf = (
   )?.way;
   return { best, rival: Object.keys(best).length > 0 ? rival : undefined };
 };
+/** Returns the reading that inference gives the column, if that suits the attribute. */
+const inferredReading = (
+  { name, type }: ImportAttribute,
+  { profile }: SampledColumn,
+  written: WrittenColumn,
+): Reading | undefined => {
+  if (type === 'string') return { spelling: {}, doubts: [] };
+  if (type === 'boolean') return markedReading(written);
+  if (type === 'date' || type === 'timestamp') return dateReading(written) ?? serialReading(written);
+  const reading = name.endsWith('cents') && !isAmount(written.given) ? undefined : numberReading(written);
+  if (!reading || (type === 'integer' && reading.places > 0)) return undefined;
+  const numbers = profile.values.flatMap((one) => {
+    const number = reading.read(one.value);
+    return number === undefined ? [] : { ...one, number };
+  });
+  return { ...reading, doubts: [...reading.doubts, ...missingCodeNotes(written, numbers)] };
+};
+/** Some cells may be wrong, so the format that reads most of them is proposed. */
+const likeliestReading = (attribute: ImportAttribute, column: SampledColumn, written: WrittenColumn): Reading => {
+  const { best, rival } = bestFormatOf(attribute, column) ?? {};
+  const otherWay = rival && (Object.keys(rival).length > 0 ? `with ${toYamlFlow(rival)}` : 'without a scale');
+  return {
+    spelling: { ...best, ...markedReading(written).spelling },
+    doubts: otherWay ? [`can also be read ${otherWay}; check which is right`] : [],
+  };
+};
+
 /** An identifier's column has its name, and may name the subject too. */
 const proposeIdentifier = (
   { name, field: attribute = name, identifier }: ImportAttribute,
@@ -142,36 +162,17 @@ const proposeIdentifier = (
   }
   return undefined;
 };
-export const toYamlFlow = (value: unknown): string => {
-  if (Array.isArray(value)) return `[${value.map(toYamlFlow).join(', ')}]`;
-  if (typeof value === 'object' && value !== null)
-    return `{ ${Object.entries(value)
-      .map(([key, of]) => `${key}: ${toYamlFlow(of)}`)
-      .join(', ')} }`;
-  const bare =
-    typeof value === 'string' && /^[a-z][\w.-]*$/i.test(value) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(value);
-  return bare ? value : JSON.stringify(value);
-};
 
 export const propose = (
-  sample: Sample,
-  attributes: readonly ImportAttribute[],
-  {
-    preset = {},
-    hasOneRow = false,
-  }: { readonly preset?: MappingPreset | undefined; readonly hasOneRow?: boolean } = {},
-): { readonly mapping: Mapping; readonly questions: readonly string[] } => {
-  const all = sample.columns.map((column, i): SampledColumn => ({
-    ...column,
-    words: wordsOf(column.name),
-    cells: sample.rows.map((row) => normalizeName(row[i] ?? '')),
-  }));
-  const free = new Set(
-    unreadColumns(all, []).filter(
-      ({ name, words, problem }) =>
-        words.length > 0 && !problem && all.filter((other) => other.name === name).length === 1,
-    ),
-  );
+  { path, habits, columns }: FileEvidence,
+  { attributes, catalogue, domain }: ProposalTarget,
+  preset: MappingPreset,
+): MappingProposal => {
+  const all = columns.map((column): SampledColumn => ({ ...column, words: wordsOf(column.name) }));
+  const free = new Set(all);
+  const table = domainNamed(catalogue, domain);
+  const hasSubject = !table || namesItsPerson(table);
+  const needsKey = table?.rows === undefined && !table?.key && preset.key === undefined;
   const questions: string[] = [];
   const take = (accepts: (column: SampledColumn) => boolean): SampledColumn | undefined => {
     const length = ({ words }: SampledColumn): number => words.length - Number(words.includes('id'));
@@ -187,16 +188,23 @@ export const propose = (
   const isId = ({ words }: SampledColumn): boolean =>
     words.length === 1 || words.some((word) => /^(id|key|no|nr|number|code|email)$/.test(word));
 
-  const named = (wanted: string | undefined): SampledColumn | undefined =>
-    wanted === undefined
-      ? undefined
-      : (take(({ name }) => foldColumnName(name) === foldColumnName(wanted)) ??
-        take(({ name }) => sqlNameOf(name) === wanted));
-  const givenSubject = named(preset.subject);
+  const find = columnFinder(all);
+  const named = (wanted: string | undefined): SampledColumn | undefined => {
+    const [column, second] = (wanted === undefined ? undefined : find(wanted))?.columns ?? [];
+    return column && !second && free.delete(column) ? column : undefined;
+  };
+  const givenFor = ({ name, field }: ImportAttribute) =>
+    preset.attributes?.find(({ attribute }) => attribute === name || attribute === field);
+  const headingOf = (attribute: ImportAttribute): string =>
+    givenFor(attribute)?.column ?? attribute.field ?? attribute.name;
+  const distanceOf = (attribute: ImportAttribute): number => find(headingOf(attribute))?.distance ?? 0;
+  const givenSubject = named(preset.subject ?? table?.subject);
   const canonical = attributes.filter(({ local, identifier, isReplaced }) => !local && !identifier && !isReplaced);
-  const chosen = new Map(canonical.map((attribute) => [attribute, named(attribute.field) ?? named(attribute.name)]));
+  const chosen = new Map<ImportAttribute, SampledColumn | undefined>(canonical.map((one) => [one, undefined]));
+  for (const attribute of canonical.toSorted((a, b) => distanceOf(a) - distanceOf(b)))
+    chosen.set(attribute, named(headingOf(attribute)) ?? named(attribute.name));
   const choose = (
-    find: (
+    search: (
       own: string,
       accepts: (column: SampledColumn) => boolean,
       attribute: ImportAttribute,
@@ -206,13 +214,22 @@ export const propose = (
       chosen.set(
         attribute,
         chosen.get(attribute) ??
-          find(attribute.name.split('.').at(-1)!, (c) => bestFormatOf(attribute, c) !== undefined, attribute),
+          search(attribute.name.split('.').at(-1)!, (c) => bestFormatOf(attribute, c) !== undefined, attribute),
       );
   };
   choose((own) => take(({ words }) => words.join('_') === own));
-  const subject = preset.subject === undefined ? (called('subject', isId) ?? named('id')) : givenSubject;
+  const guess =
+    hasSubject && !givenSubject && preset.subject === undefined
+      ? guessSubject([...free], path)
+      : { column: givenSubject };
+  const hinted = 'question' in guess && !guess.isDoubt ? (called('subject', isId) ?? named('id')) : undefined;
+  const subject = 'column' in guess ? guess.column : hinted;
+  if (subject && (hinted ?? (table?.subject && !givenSubject)))
+    questions.push(`Column ${subject.name} is taken to name the person. Is that right?`);
+  if (subject) free.delete(subject);
   const producer = called('producer', isId);
-  const [key, line] = hasOneRow ? [] : ['receipt', 'line'].map((word) => called(word, isId));
+  const [key, line] = needsKey ? ['receipt', 'line'].map((word) => called(word, isId)) : [];
+  const byHeading = new Set(chosen.values());
   choose((own, accepts) => called(own, accepts));
   choose((_, accepts, { type }) =>
     type === 'date' || type === 'timestamp' ? take((c) => /\D/.test(present(c)[0] ?? '') && accepts(c)) : undefined,
@@ -220,21 +237,26 @@ export const propose = (
 
   const mapped = [...chosen].flatMap(([attribute, column]) => {
     if (!column) return [];
-    const { best, rival } = bestFormatOf(attribute, column) ?? {};
-    if (rival)
-      questions.push(
-        `Column ${column.name} can also be read ${Object.keys(rival).length > 0 ? `with ${toYamlFlow(rival)}` : 'without a scale'}. Which is right?`,
-      );
-    const fitsAsItIs = foldColumnName(column.name) === attribute.field && Object.keys(best ?? {}).length === 0;
-    return fitsAsItIs
-      ? []
-      : [{ attribute: attribute.field ?? attribute.name, column: column.name, ...best, values: [] }];
+    const { name: heading, type, profile } = column;
+    const name = attribute.field ?? attribute.name;
+    const given = givenFor(attribute);
+    const written = { name, heading, type, cells: examplesOf(profile), habits, given: given ?? {} };
+    const { spelling, doubts } =
+      inferredReading(attribute, column, written) ?? likeliestReading(attribute, column, written);
+    if (!byHeading.has(column)) questions.push(`Column ${heading} is taken for ${name}. Is that right?`);
+    questions.push(...doubts.map((doubt) => `Column ${heading} ${doubt}.`));
+    const fitsAsItIs = foldColumnName(heading) === attribute.field && Object.keys(spelling).length === 0;
+    return fitsAsItIs && !given ? [] : [{ attribute: name, column: heading, values: [], ...given, ...spelling }];
   });
-  const identified = attributes.flatMap((attribute) => {
-    const proposal = proposeIdentifier(attribute, [...free, ...(subject ? [subject] : [])]);
-    if (proposal?.question) questions.push(proposal.question);
-    return proposal?.mapped ?? [];
-  });
+  const unplaced =
+    preset.attributes?.filter((one) => !mapped.some(({ attribute }) => attribute === one.attribute)) ?? [];
+  const identified = attributes
+    .filter((attribute) => !givenFor(attribute))
+    .flatMap((attribute) => {
+      const proposal = proposeIdentifier(attribute, [...free, ...(subject ? [subject] : [])]);
+      if (proposal?.question) questions.push(proposal.question);
+      return proposal?.mapped ?? [];
+    });
   for (const { column } of mapped.filter(({ round }) => round))
     questions.push(`Column ${column} has amounts below a cent. May they be rounded?`);
   const inUtc = new RegExp(offsetPatterns(undefined).utc!);
@@ -247,25 +269,27 @@ export const propose = (
   const zoned = [...chosen].some(hasInstants) || mapped.some(({ dateFormat }) => /^unix-[sm]/.test(dateFormat ?? ''));
   if (zoned && preset.timeZone === undefined)
     questions.push('The file has instants. In which timeZone do their days count?');
-  if (!subject && preset.subject === undefined) questions.push('Which column names the person? Write it as subject.');
-  const names = sample.rows.map((_, i) => JSON.stringify([subject, key, line].map((column) => column?.cells[i])));
+  const names = (key?.cells ?? []).map((_, i) =>
+    JSON.stringify([subject, key, line].map((column) => column?.cells[i])),
+  );
   const keyed = key && new Set(names).size === names.length;
   if (keyed)
     questions.push('Will later files correct these records? Then add changed: replace, or such a file is refused.');
-  else if (!hasOneRow)
+  else if (needsKey)
     questions.push(
       'No column was found that names a record. Will later files repeat these records? Then add cumulative: true.',
     );
   return {
     questions,
+    subjectQuestion: !subject && 'question' in guess ? guess.question : undefined,
     mapping: {
       subject: subject?.name ?? 'subject',
       producerColumn: producer?.name ?? 'producer',
       ...(keyed && { key: key.name, ...(line && { keyWith: [line.name] }) }),
       ...(zoned && { timeZone: 'UTC' }),
-      ...preset,
       unmatched: 'refuse',
-      attributes: [...mapped, ...identified],
+      ...preset,
+      attributes: [...mapped, ...identified, ...unplaced],
     },
   };
 };

@@ -1,11 +1,14 @@
 /**
- * Patterns for the ways in which files write values. A Vault parses cells in SQL and the plugin in
+ * Patterns for the ways in which files write values. An import parses cells in SQL and a guess in
  * JavaScript, so each pattern must mean the same in RE2 and JavaScript (docs/adr/0041).
  */
 import type { Mapping } from '@scs/protocol/resources';
 
 export type CellFormat = Partial<
-  Pick<Mapping['attributes'][number], 'dateFormat' | 'values' | 'scale' | 'decimal' | 'round' | 'currency'>
+  Pick<
+    Mapping['attributes'][number],
+    'dateFormat' | 'latestYear' | 'values' | 'scale' | 'decimal' | 'round' | 'currency'
+  >
 >;
 
 /** The characters trimmed from values: white space and invisible characters. */
@@ -55,6 +58,7 @@ export const amountPattern = (reading: CellFormat): string => {
   const whole = `([0-9]{1,40}|[1-9][0-9]{0,2}([${mark === '.' ? ',' : '.'}'’${space}][0-9]{3})+${indian})`;
   const scale = reading.round ? 30 : (reading.scale ?? 0);
   const number = `(${whole}([${mark}][0-9]{0,${scale}}0*)?|[${mark}]${scale === 0 ? '0' : `[0-9]{1,${scale}}`}0*)`;
+  if (reading.currency === '%') return `[-+−]?${number}([${space}]*%)?`;
   const amount = `${currency}${number}${currency}`;
   return `[-+−]?${amount}|${currency}[-−]${number}|${amount}-|${currency}\\(${amount}\\)`;
 };

@@ -4,6 +4,8 @@
  */
 export { LocalSnapshot } from '@scs/executor';
 export { dummyRecords } from './dummy/dummy-records.ts';
+export { checkConsentFile, checkRecordFile } from './files/check.ts';
+export type { FileMapping } from './files/settings.ts';
 export { fileRecords, type FileOptions, type FileRecords } from './files/file-records.ts';
 export { LocalGroup, type LocalRunner, type RunnerOptions } from './local-group.ts';
 export { productionPolicy } from './policy.ts';

@@ -1,9 +1,12 @@
 /** Reads `--mapping` in the forms in which people have a mapping. */
 import * as z from 'zod';
-import { parseYaml, readText, ScsError } from '@scs/client/core';
+import { ConsentMapping, Mapping } from '@scs/protocol/resources';
+import { parseWithSchema, parseYaml, readText, ScsError, unknownFields } from '@scs/client/core';
+import type { FileMapping } from '@scs/trial';
+import type { Invocation } from '../shell/command.ts';
 
 /** Cuts the proposed entry out of all that a check printed. Any other text stays as it is. */
-export const proposalIn = (text: string): string =>
+const proposalIn = (text: string): string =>
   /^Proposed for .*spec\.sources:\r?\n((?: .*(?:\r?\n|$))+)/m.exec(text)?.[1] ?? text;
 
 const Fields = z.record(z.string(), z.unknown());
@@ -31,6 +34,59 @@ export const readMapping = async (given: string): Promise<GivenMapping> => {
   if (!entry)
     throw new ScsError('MappingInvalid', `${where} has no mapping. Give one entry, as import --check prints it.`);
   const { domain, mapping, consents } = entry;
-  const json = JSON.stringify(mapping ?? consents ?? (domain === undefined ? entry : {}));
+  const isBare = !['domain', 'format', 'path'].some((field) => field in entry);
+  const json = JSON.stringify(mapping ?? consents ?? (isBare ? entry : {}));
   return { json, domain, isOfConsents: consents !== undefined };
 };
+
+const checked = <S extends z.ZodType>(schema: S, { json }: GivenMapping, given: string): z.infer<S> => {
+  const value: unknown = JSON.parse(json);
+  const parsed = parseWithSchema(schema, value, `The mapping ${given}`, 'MappingInvalid');
+  const [unknown] = unknownFields(value, parsed);
+  if (unknown)
+    throw new ScsError(
+      'MappingInvalid',
+      `${given}: there is no field ${unknown}. See kubectl explain vault.spec.sources.`,
+    );
+  return parsed;
+};
+
+export interface GivenSource {
+  readonly domain?: string | undefined;
+  readonly mapping?: Mapping;
+  readonly consents?: ConsentMapping;
+}
+/** Reads a whole mapping, which a Vault would take as it is. Throws ScsError. */
+export const readSource = async (given: string, isOfConsents: boolean): Promise<GivenSource> => {
+  const read = await readMapping(given);
+  const { domain } = read;
+  if (read.json === '{}') return { domain };
+  if (read.isOfConsents || (isOfConsents && domain === undefined))
+    return { domain, consents: checked(ConsentMapping, read, given) };
+  return { domain, mapping: checked(Mapping, read, given) };
+};
+
+/** Reads the settings that replace a guess. A default is none. Throws ScsError. */
+export const readSettings = async (given: string): Promise<Partial<Mapping>> => {
+  const read = await readMapping(given);
+  const written = Fields.parse(JSON.parse(read.json));
+  return Object.fromEntries(Object.entries(checked(Mapping, read, given)).filter(([field]) => field in written));
+};
+
+/** Reads each `--mapping [FILE=]MAPPING`, after `--encoding` and `--sheet`. Throws ScsError. */
+export const mappingsOption = async ({ text, texts }: Invocation): Promise<FileMapping[]> => {
+  const encoding = text('encoding');
+  const sheet = text('sheet');
+  const mappings: FileMapping[] = [{ settings: { ...(encoding && { csv: { encoding } }), ...(sheet && { sheet }) } }];
+  for (const option of texts('mapping')) {
+    const [, file, given = option] = /^([^=:{]+)=(.+)$/s.exec(option) ?? [];
+    mappings.push({ file, settings: await readSettings(given) });
+  }
+  return mappings;
+};
+
+/** Says how to follow the notes that advise a setting. */
+export const mappingAdvice = (notes: readonly string[]): string[] =>
+  notes.some((note) => /\bmapping\b/.test(note))
+    ? ["Give a mapping's setting as --mapping 'NAME: VALUE', or for one file as --mapping 'FILE=NAME: VALUE'."]
+    : [];

@@ -4,6 +4,7 @@ import { readText, ScsError, UsageError } from '@scs/client/core';
 import { formatNumber } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
 import { dummyRecords, fileRecords, type FileRecords, type TrialRecords } from '@scs/trial';
+import { mappingAdvice, mappingsOption } from '../import/mapping.ts';
 import type { Invocation } from '../shell/command.ts';
 
 interface OpenRecords {
@@ -42,13 +43,18 @@ const fileLines = (records: FileRecords): string[] => [
     return `Vault ${vault}: ${counted(people, 'person', 'people')} by ${subjects}, ${tables}.`;
   }),
   ...records.notes.map((note) => `Note: ${note}`),
+  ...mappingAdvice(records.notes),
 ];
 
 /** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
 export const openFiles = async (invocation: Invocation, statement: string | undefined): Promise<FileRecords> => {
   const { text, texts, err, signal } = invocation;
   const catalogue = await describedTables(invocation);
-  const reading = { subject: text('subject'), identifier: text('identifier'), encoding: text('encoding') };
+  const reading = {
+    subject: text('subject'),
+    identifier: text('identifier'),
+    mappings: await mappingsOption(invocation),
+  };
   const records = await fileRecords({ ...reading, data: texts('data'), catalogue, statement, signal });
   for (const line of fileLines(records)) err(line);
   return records;
@@ -59,7 +65,9 @@ export const openRecords = async (invocation: Invocation, statement: string | un
   const { text, texts, now, signal } = invocation;
   if (texts('data').length > 0) return { records: await openFiles(invocation, statement) };
   const catalogue = await describedTables(invocation);
-  const ofFiles = ['subject', 'identifier', 'encoding'].find((name) => text(name) !== undefined);
+  const ofFiles = ['subject', 'identifier', 'encoding', 'sheet', 'mapping'].find(
+    (name) => text(name) ?? texts(name)[0],
+  );
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   const rules = catalogue ? { catalogue, policy: undefined } : await groupRules(invocation);
   return { records: dummyRecords(rules.catalogue, now, signal), policy: rules.policy };

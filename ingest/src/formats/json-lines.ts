@@ -3,7 +3,7 @@
  * inner object are columns such as `customer.id`.
  */
 import { MAX_ROW_LENGTH } from '../csv.ts';
-import { foldColumnName } from '../fields.ts';
+import { foldColumnName } from '../column-names.ts';
 import { readFileHead, readTextChunks, unreadableFileError, wrongEncodingMessage } from '../text.ts';
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';
 

@@ -2,7 +2,8 @@
  * Reads one sheet of an Excel workbook. Cells keep their values and lose their looks, except that
  * a format decides which numbers are dates, and which codes have leading zeros.
  */
-import { foldColumnName, formatColumnNames } from '../fields.ts';
+import { foldColumnName } from '../column-names.ts';
+import { formatColumnNames } from '../fields.ts';
 import { ImportError } from '../import-error.ts';
 import { describeOtherFormat, MAX_FILE_BYTES, readFileStart, unreadableFileError } from '../text.ts';
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';

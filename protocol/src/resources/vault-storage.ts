@@ -196,6 +196,17 @@ export const Mapping = z.object({
           .describe(
             'Of dates written as text, in the terms of strptime: %d.%m.%Y. Of numbers: excel, unix-days, unix-seconds, unix-millis. Without it: YYYY-MM-DD.',
           ),
+        latestYear: z
+          .int()
+          .min(2000)
+          .max(2099)
+          .optional()
+          .describe('Latest year that two digits (%y) stand for. Without it: 2068.'),
+        missing: z
+          .array(z.string().max(254).describe('A marker.'))
+          .max(100)
+          .optional()
+          .describe('What else stands for a missing value in this column, such as -99.'),
         scale: z
           .int()
           .min(0)
@@ -215,7 +226,7 @@ export const Mapping = z.object({
           .min(1)
           .max(3)
           .optional()
-          .describe('Of amounts: the sign that they may have, such as $ or EUR. Those with another do not map.'),
+          .describe('Of amounts: the sign that they may have, such as $, EUR or %. Those with another do not map.'),
         hashed: z
           .enum([...normalizations, 'exact'])
           .optional()
@@ -235,9 +246,10 @@ export const Mapping = z.object({
           .max(200)
           .default([])
           .describe('What values stand for; with any given, others do not map.'),
+        keepOthers: z.boolean().optional().describe('Reads the cells that `values` does not name as they are.'),
       }),
     )
-    .max(100)
+    .max(508)
     .default([])
     .describe('Attributes whose column has another name, format or other values.'),
   others: z

@@ -2,8 +2,9 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
-import { foldColumnName, formatColumnNames, importAttributesOf, propose } from '@scs/ingest';
-import { firstRows } from '@scs/vault/staging';
+import { importAttributesOf, sqlNameOf } from '@scs/ingest';
+import { proposeMapping } from '@scs/vault/staging';
+import { layoutNotes } from '../infer/headings.ts';
 import type { MappedFile } from './import-file.ts';
 import { columnNamesOf, type DataFile } from './layout.ts';
 import { fileError, type Scratch } from './scratch.ts';
@@ -12,7 +13,7 @@ import { fileError, type Scratch } from './scratch.ts';
 const tableFor = (file: DataFile, tables: readonly Table[]): Table => {
   const named = tables.filter(({ name }) => name.split('.').at(-1) === file.name);
   const own = columnNamesOf(file);
-  const fit = ({ columns }: Table): number => columns.filter(({ name }) => own.has(foldColumnName(name))).length;
+  const fit = ({ columns }: Table): number => columns.filter(({ name }) => own.has(sqlNameOf(name))).length;
   const [best, second] = (named.length > 0 ? named : tables).toSorted((a, b) => fit(b) - fit(a));
   if (best && (!second || fit(best) > fit(second))) return best;
   throw new ScsError(
@@ -29,23 +30,26 @@ export const describedFile = async (
   subject: string | undefined,
 ): Promise<MappedFile & { readonly notes: readonly string[] }> => {
   const domain = tableFor(file, tablesOf(catalogue)).name;
-  const sample = await firstRows(scratch, file.table).catch((cause: unknown) => {
+  const settings = { ...(subject !== undefined && { subject }), ...file.settings };
+  const target = {
+    attributes: importAttributesOf(catalogue, domain),
+    catalogue,
+    domain,
+  };
+  const { mapping, questions, subjectQuestion } = await proposeMapping(
+    scratch.sql,
+    { ...file, settings },
+    target,
+  ).catch((cause: unknown) => {
     throw fileError(cause, file.path);
   });
-  const { mapping, questions } = propose(sample, importAttributesOf(catalogue, domain), {
-    preset: subject === undefined ? {} : { subject },
-  });
-  if (subject === undefined && !columnNamesOf(file).has(foldColumnName(mapping.subject)))
-    throw new ScsError(
-      'ColumnMissing',
-      `Which column of ${file.path} names the person? Give it with --subject. The file has ${formatColumnNames(sample.columns.map(({ name }) => name))}.`,
-    );
+  if (subjectQuestion) throw new ScsError('ColumnMissing', subjectQuestion + layoutNotes([file]));
   // A trial has one delivery, so it needs no key by which a later one could correct a record.
   const { key: _key, keyWith: _keyWith, ...reading } = mapping;
   return {
     file,
     domain,
-    mapping: reading,
+    mapping: settings.key === undefined ? reading : mapping,
     notes: questions
       .filter((question) => question.startsWith('Column '))
       .map((question) => `${file.path}: ${question}`),

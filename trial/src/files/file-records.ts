@@ -2,6 +2,7 @@
  * Turns files into the Vaults of a trial. The files are only read.
  *
  *   layout.ts        which files are one Vault, and which hold one table
+ *   settings.ts      each file gets its part of the user's mappings
  *   inferred.ts      the tables and mappings, from the files; or described.ts, from a catalogue
  *   import-file.ts   a Vault's staging checks every cell
  *   snapshot.ts      the executor gets the records
@@ -15,7 +16,9 @@ import { describedFile } from './described.ts';
 import { importFile, type MappedFile } from './import-file.ts';
 import { inferredFiles, type InferredFiles } from './inferred.ts';
 import { byTable, openData } from './layout.ts';
-import { Scratch, type ReadOptions } from './scratch.ts';
+import { nearSubjectNotes } from './near-subjects.ts';
+import { Scratch } from './scratch.ts';
+import type { ReadOptions } from './settings.ts';
 import {
   mergeTables,
   openSnapshot,
@@ -28,8 +31,6 @@ import {
 export interface FileOptions extends ReadOptions {
   /** Each is one Vault: a file, or a folder with a file for each table. */
   readonly data: readonly string[];
-  /** Without it, the tables are inferred. */
-  readonly catalogue?: Catalogue | undefined;
   /** The column that names the person. */
   readonly subject?: string | undefined;
   /** The column by which a join finds a person in several Vaults. */
@@ -61,7 +62,7 @@ export interface FileRecords extends TrialRecords {
 const mappedFiles = async (scratch: Scratch, options: FileOptions): Promise<InferredFiles> => {
   const { data, catalogue, subject, identifier, statement } = options;
   const opened = await openData(scratch, data, options);
-  if (!catalogue) return inferredFiles(scratch, byTable(opened, statement), { subject, identifier });
+  if (!catalogue) return inferredFiles(scratch, byTable(opened, statement), { subject, identifier, statement });
   const files = [];
   for (const file of opened) files.push(await describedFile(scratch, catalogue, file, subject));
   return { catalogue, files, notes: files.flatMap(({ notes }) => notes) };
@@ -114,6 +115,7 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
       notes.push(...imported.notes.map((note) => `${file.path}: ${note}`));
     }
     stored.push(...Object.entries(tables).map(([table, path]) => ({ vault, table, path })));
+    if (!only) notes.push(...(await nearSubjectNotes(scratch, tables)));
     const written = only ?? (await mergeTables(scratch, tables));
     snapshots.set(vault, await openSnapshot(scratch, written, closing));
     vaults.push({ vault, tables: Object.keys(tables), people: written.people });

@@ -3,13 +3,28 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import {
   assertLossesAllowed,
-  fieldsOf,
+  describeLoss,
   findingLine,
   importAttributesOf,
   ImportError,
   secondRowMessage,
+  sharedKeyMessage,
+  tableFieldsOf,
 } from '@scs/ingest';
-import { quoteIdentifier, secondRowIn, sqlType, stage, withFormatErrors, type FileTable } from '@scs/vault/staging';
+import {
+  countRows,
+  quoteIdentifier,
+  recordsSql,
+  repeatedKeys,
+  secondRowIn,
+  sqlType,
+  stage,
+  stagedRowsSql,
+  withFormatErrors,
+  type FileTable,
+  type StagedFile,
+  type StagingRules,
+} from '@scs/vault/staging';
 import type { DataFile } from './layout.ts';
 import { fileError, type Scratch } from './scratch.ts';
 import type { WrittenRecords } from './snapshot.ts';
@@ -38,6 +53,24 @@ interface Importing {
 /** Nobody is rewarded for the records of a trial. */
 const NO_PRODUCER = `0x${'0'.repeat(64)}`;
 
+/** Throws ImportError MappingInvalid. */
+export const stagingRules = (catalogue: Catalogue, domain: string, mapping: Mapping): StagingRules => ({
+  ...mapping,
+  expected: tableFieldsOf(catalogue, domain, importAttributesOf(catalogue, domain), mapping),
+  others: 'ignore',
+});
+
+/** Returns the SQL of the staged rows that a Vault would keep under the mapping's key. */
+const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mapping): Promise<string> => {
+  const { key, changed = 'refuse', unmatched } = mapping;
+  if (key === undefined) return 'staged';
+  const rows = stagedRowsSql(staged);
+  const { shared } = await repeatedKeys(sql, staged, rows, mapping);
+  if (shared !== undefined && changed === 'refuse' && unmatched === 'refuse')
+    throw new ImportError('KeyNotUnique', sharedKeyMessage(key, shared));
+  return recordsSql(rows, mapping);
+};
+
 const imported = async (
   scratch: Scratch,
   table: FileTable,
@@ -47,14 +80,12 @@ const imported = async (
   const { sql } = scratch;
   const { subject, unmatched } = mapping;
   const columns = importAttributesOf(catalogue, domain);
-  const expected = fieldsOf(domain, columns, { ...mapping, producer: NO_PRODUCER });
-  const { losses, fields, notes, findings, ...staged } = await stage(sql, table, {
-    expected,
-    others: 'ignore',
-    unmatched,
-  });
-  const rows = Number(staged.rows);
-  assertLossesAllowed(losses, rows, unmatched);
+  const rules = stagingRules(catalogue, domain, { ...mapping, producer: NO_PRODUCER });
+  const staged = await stage(sql, table, { ...rules, skipsFindings: isNoted });
+  const { losses, fields, notes, findings } = staged;
+  assertLossesAllowed(losses, Number(staged.rows), unmatched);
+  const records = await keptRecords(scratch, staged, mapping);
+  const rows = Number(records === 'staged' ? staged.rows : await countRows(sql, records));
   if (rows === 0)
     throw new ImportError('NothingMapped', 'it has headings and no rows; export it again, or leave it out');
   const values = columns.map((column) => {
@@ -62,19 +93,25 @@ const imported = async (
     return `${fields.some((field) => field.name === column.name) ? name : 'NULL'}::${sqlType(column)} AS ${name}`;
   });
   const written = await withFormatErrors(table, () =>
-    write(scratch, `SELECT subject, ${values.join(', ')} FROM staged`),
+    write(scratch, `SELECT subject, ${values.join(', ')} FROM ${records}`),
   );
-  const second = needsOneRow && written.people < rows ? await secondRowIn(sql, 'staged') : undefined;
+  const second = needsOneRow && written.people < rows ? await secondRowIn(sql, records) : undefined;
   if (second !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(subject, second));
   await sql.run(`DROP VIEW staged; DROP ${table.format === 'parquet' ? 'VIEW' : 'TABLE'} checked`);
-  return { ...written, rows, notes: isNoted ? notes : [...notes, ...findings.map(findingLine)] };
+  return {
+    ...written,
+    rows,
+    notes: [...notes, ...losses.map((loss) => `left out ${describeLoss(loss)}`), ...findings.map(findingLine)],
+  };
 };
 
 /** Throws ScsError with the code and the message with which a Vault would refuse the file. */
 export const importFile = async (scratch: Scratch, mapped: MappedFile, importing: Importing): Promise<ImportedFile> => {
   const { table, path, located, close } = mapped.file;
   try {
-    // Numbering the rows takes one thread, so it is done only to say where a fault lies.
+    const { key, unmatched } = mapped.mapping;
+    if (key !== undefined || unmatched === 'skip') return await imported(scratch, table, mapped, importing);
+    // Numbering the rows takes one thread, so here it is done only to say where a fault lies.
     return await imported(scratch, { ...table, number: '0::BIGINT' }, mapped, importing).catch((cause: unknown) => {
       if (!(cause instanceof ImportError)) throw cause;
       return imported(scratch, table, mapped, importing);

@@ -3,12 +3,12 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
-import { foldColumnName } from '@scs/ingest';
-import type { OpenTable } from '@scs/vault/staging';
-import type { ReadOptions, Scratch } from './scratch.ts';
+import { sqlNameOf } from '@scs/ingest';
+import { withSettings } from '@scs/vault/staging';
+import type { Scratch } from './scratch.ts';
+import { openFiles, type OpenFile, type ReadOptions } from './settings.ts';
 
-export interface DataFile extends OpenTable {
-  readonly path: string;
+export interface DataFile extends OpenFile {
   readonly vault: string;
   /** The file's name as SQL can write it. */
   readonly name: string;
@@ -65,7 +65,7 @@ export const openData = async (
   paths: readonly string[],
   options: ReadOptions,
 ): Promise<DataFile[]> => {
-  const files: DataFile[] = [];
+  const places: Pick<DataFile, 'path' | 'vault' | 'name' | 'isAlone'>[] = [];
   for (const [i, vault] of vaultNames(paths).entries()) {
     const given = paths[i]!;
     const inFolder = await stat(given)
@@ -73,14 +73,18 @@ export const openData = async (
       .catch((cause: unknown) => {
         throw fileReadError(cause, given, 'a file of records');
       });
-    for (const path of inFolder ?? [given])
-      files.push({ ...(await scratch.read(path, options)), path, vault, name: tableNameOf(path), isAlone: !inFolder });
+    for (const path of inFolder ?? [given]) places.push({ path, vault, name: tableNameOf(path), isAlone: !inFolder });
   }
-  return files;
+  const files = await openFiles(
+    scratch,
+    places.map(({ path }) => path),
+    options,
+  );
+  return files.map((file, i) => ({ ...file, ...places[i]! }));
 };
 
-export const columnNamesOf = ({ table }: DataFile): Set<string> =>
-  new Set(table.columns.map(({ name }) => foldColumnName(name)));
+export const columnNamesOf = (file: DataFile): Set<string> =>
+  new Set(withSettings(file).map(({ name, given }) => sqlNameOf(given?.attribute ?? name)));
 
 const isAlike = (a: DataFile, b: DataFile): boolean => {
   const [own, other] = [columnNamesOf(a), columnNamesOf(b)];

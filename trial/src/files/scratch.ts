@@ -4,7 +4,6 @@ import { stat } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
-import type { Mapping } from '@scs/protocol/resources';
 import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
 import { formatOfFile, ImportError, isEmptyFile } from '@scs/ingest';
@@ -16,14 +15,9 @@ import {
   type OpenTable,
   type Sql,
   type TableHost,
+  type TableRequest,
 } from '@scs/vault/staging';
 import { privateFolder, type PrivateFolder } from './private-folder.ts';
-
-export interface ReadOptions {
-  /** The encoding of a text file that is neither UTF-8 nor UTF-16. */
-  readonly encoding?: string | undefined;
-  readonly sheet?: Mapping['sheet'];
-}
 
 /** Each thread needs memory of its own. With four, ten million rows take more than 1 GiB. */
 export const THREADS = Math.min(2, availableParallelism());
@@ -92,27 +86,21 @@ export class Scratch implements TableHost, Disposable {
     return join(this.#folder.path, `${++this.#files}.${ending}`);
   }
 
-  /** Opens a file of any format that a Vault reads. Throws ScsError. */
-  async read(path: string, { encoding, sheet }: ReadOptions = {}): Promise<OpenTable> {
-    try {
-      // A pipe could be read only once.
-      if (!(await stat(path)).isFile())
-        throw new ScsError('FileUnreadable', `${path} is no plain file. Save it as one.`);
-      if (await isEmptyFile(path))
-        throw new ScsError('FormatInvalid', `${path} is empty. It needs a line of column names, and rows below it.`);
-      const file = { path: resolve(path), format: await formatOfFile(path), encoding };
-      const opened = await openTable(this, { file, name: '', rules: { sheet } }, () => undefined);
-      this.#widest = Math.max(this.#widest, opened.table.columns.length);
-      await this.sql.run(`SET memory_limit = '${memoryLimit(this.#widest)}'`);
-      return opened;
-    } catch (cause) {
-      throw fileError(cause, path);
-    }
+  async makeRoomFor({ columns }: FileTable): Promise<void> {
+    this.#widest = Math.max(this.#widest, columns.length);
+    await this.sql.run(`SET memory_limit = '${memoryLimit(this.#widest)}'`);
   }
 
-  /** The file as a table of `sql`, until the scratch is closed. Throws ScsError. */
-  async table(path: string, options?: ReadOptions): Promise<FileTable> {
-    return (await this.read(path, options)).table;
+  /** Opens a file of any format that a Vault reads. `fileError` explains what it throws. */
+  async read(path: string, request: Pick<TableRequest, 'rules' | 'onColumns'>): Promise<OpenTable> {
+    // A pipe could be read only once.
+    if (!(await stat(path)).isFile()) throw new ScsError('FileUnreadable', `${path} is no plain file. Save it as one.`);
+    if (await isEmptyFile(path))
+      throw new ScsError('FormatInvalid', `${path} is empty. It needs a line of column names, and rows below it.`);
+    const file = { path: resolve(path), format: await formatOfFile(path) };
+    const opened = await openTable(this, { ...request, file, name: '' }, () => undefined);
+    await this.makeRoomFor(opened.table);
+    return opened;
   }
 
   [Symbol.dispose](): void {

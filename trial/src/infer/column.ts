@@ -1,204 +1,89 @@
-/** Decides a column's type from its profile, and which of its values may become public. */
-import { DOUBTFUL_MARKERS, MARKERS, MAX_TEXT_LENGTH } from '@scs/ingest';
-import { MAX_LISTED_VALUES, type DerivationRule } from '@scs/protocol/catalogue';
-import { isKeyHeading } from './headings.ts';
-import type { InferredColumn } from './inferred-column.ts';
-import { mayBeListed, personalByContent, personalByHeading, type Personal } from './personal.ts';
-import { numberText, roundedRange } from './range.ts';
-import { dateReading, MAX_PLACES, numberReading, type NumberReading } from './readings.ts';
-import type { CountedValue, Profile, Sample, TableColumn } from './sample.ts';
-import { withSerialDates } from './serial-dates.ts';
+/** Decides a column's type from its profile. No type makes one value of two different codes. */
+import {
+  dateReading,
+  FALSE_WORDS,
+  isAmount,
+  isKeyHeading,
+  isPersonHeading,
+  isPresent,
+  markedReading,
+  MAX_TEXT_LENGTH,
+  serialReading,
+  SERIALS,
+  settingText,
+  TRUE_WORDS,
+  type DateReading,
+  type WrittenColumn,
+} from '@scs/ingest';
+import { readingsOf, typedColumn, type Evidence, type InferredColumn } from './inferred-column.ts';
+import { asNumber } from './numbers.ts';
+import { personalByContent, personalByHeading } from './personal.ts';
+import { asPersonal, asText } from './texts.ts';
 
-interface Evidence extends TableColumn, Profile {
-  readonly minimumPeople: number;
-}
+const DATE_HEADING = /(^|_)(date|datetime|timestamp|dob|born|birthday|birthdate)(_|$)|_(at|on)$/;
+const isFlag = (cell: string): boolean => [TRUE_WORDS, FALSE_WORDS].some((words) => words.includes(cell.toLowerCase()));
 
-const MAX_LISTED_NUMBERS = 12;
-/** A few codes, such as those of shops, are categories. Many only tell things apart. */
-const MAX_LISTED_KEYS = 500;
-/** A longer list is no set of categories, and a catalogue has room for 32 KiB a column. */
-const MAX_LIST_BYTES = 24_000;
-/** A list that leaves more of the rows without a value misleads more than it helps. */
-const MIN_LISTED_SHARE = 0.8;
-/** A number with more digits is a code, such as that of a card. */
-const MAX_DIGITS = 15;
-const MAX_STRETCH = 20;
-const FLAG = /^(true|false|yes|no|y|n|t|f|0|1)$/i;
-
-const isEmpty = (cell: string): boolean => cell === '' || MARKERS.includes(cell);
-const isMarker = (cell: string): boolean =>
-  DOUBTFUL_MARKERS.includes(cell) || /^([?.]|-+|n\.?\/?a\.?|none|null|unknown|missing)$/i.test(cell);
-const isPresent = (cell: string): boolean => !isEmpty(cell) && !isMarker(cell);
-const rowsOf = (counted: readonly { readonly rows: number }[]): number =>
-  counted.reduce((sum, { rows }) => sum + rows, 0);
-
-/** One person may have two spellings of a value, so their people are not added. */
-const merged = (values: readonly CountedValue[]): readonly CountedValue[] => {
-  const byValue = new Map<string, CountedValue>();
-  for (const counted of values) {
-    const { rows = 0, people = 0 } = byValue.get(counted.value) ?? {};
-    byValue.set(counted.value, { ...counted, rows: rows + counted.rows, people: Math.max(people, counted.people) });
-  }
-  return [...byValue.values()];
+/** Yes and no stay as written, unless sites spell them differently. */
+const asBoolean = (column: Evidence): InferredColumn | undefined => {
+  const cells = column.values.map(({ value }) => value).filter(isPresent);
+  const has = (pattern: RegExp): boolean => cells.some((cell) => pattern.test(cell));
+  // F without T is a sex.
+  if (!cells.every(isFlag) || !has(/\p{L}/u) || (has(/^f$/i) && !has(/^t$/i))) return undefined;
+  const hasSynonyms = (texts: readonly string[]): boolean =>
+    [TRUE_WORDS, FALSE_WORDS].some((words) => texts.filter((text) => words.includes(text.toLowerCase())).length > 1);
+  const sitesDiffer = hasSynonyms(cells) && !column.written.some((own) => hasSynonyms(own.cells));
+  if (!sitesDiffer && !has(/^(true|false)$/i)) return undefined;
+  const notes = hasSynonyms(cells) ? [`is read as true and false, from ${cells.toSorted().join(', ')}`] : [];
+  return typedColumn(column, { kind: 'nullableBoolean', from: column.name }, column.written.map(markedReading), notes);
 };
 
-const cellsByFile = ({ inFiles, shapes }: Evidence): readonly (readonly string[])[] =>
-  inFiles.map((_, i) => shapes.flatMap(({ file, examples }) => (file === i ? examples : [])).filter(isPresent));
-const markersIn = ({ shapes }: Evidence): readonly string[] =>
-  shapes.flatMap(({ examples }) => examples).filter(isMarker);
-const doubtsOf = (readings: readonly { readonly doubt?: string }[]): readonly string[] =>
-  readings.flatMap(({ doubt }) => (doubt === undefined ? [] : `can be read in two ways: ${doubt}`)).slice(0, 1);
-
-const asBoolean = (column: Evidence): InferredColumn | undefined =>
-  column.values.every(({ value }) => !isPresent(value) || /^(true|false)$/i.test(value))
-    ? { rule: { kind: 'nullableBoolean', from: column.name }, markers: markersIn(column), notes: [] }
-    : undefined;
-
+/** Numbers that could be a spreadsheet's days are dates only if the column's name says so. */
 const asDate = (column: Evidence): InferredColumn | undefined => {
   const from = column.name;
-  const readings = cellsByFile(column).flatMap((cells) => dateReading(cells) ?? []);
-  if (readings.length < column.inFiles.length) return undefined;
-  return {
-    rule: readings.some(({ hasTime }) => hasTime)
-      ? { kind: 'timestamp', from }
-      : { kind: 'aggregate', from, unit: 'day' },
-    spellings: readings.map(({ spelling }) => spelling),
-    markers: markersIn(column),
-    notes: doubtsOf(readings),
-  };
-};
-
-const numberRule = (column: Evidence, readings: readonly NumberReading[]): DerivationRule | undefined => {
-  const places = Math.max(...readings.map((reading) => reading.places));
-  const typed = { from: column.name, ...(places > 0 && { places }) };
-  const numbers = cellsByFile(column).flatMap((cells, file) =>
-    cells.flatMap((cell) => readings[file]?.read(cell) ?? []),
+  const read = (own: WrittenColumn): DateReading | undefined =>
+    dateReading(own) ?? (DATE_HEADING.test(from) && !isAmount(own.given) ? serialReading(own) : undefined);
+  const readings = readingsOf(column, read);
+  if (!readings) return undefined;
+  const hasTime = readings.some((reading) => reading.hasTime);
+  return typedColumn(
+    column,
+    hasTime ? { kind: 'timestamp', from } : { kind: 'aggregate', from, unit: 'day' },
+    readings,
   );
-  const least = Math.min(...numbers);
-  const most = Math.max(...numbers);
-  if (Math.max(-least, most) >= 10 ** Math.min(MAX_DIGITS, 17 - places)) return undefined;
-  const counted = merged(
-    column.values.flatMap((one) => {
-      const number = isPresent(one.value) ? readings[one.file]?.read(one.value) : undefined;
-      return number === undefined ? [] : { ...one, value: numberText(number, places) };
-    }),
-  );
-  const common = counted.filter(({ people }) => people >= column.minimumPeople).map(({ value }) => Number(value));
-  const isKey = places === 0 && isKeyHeading(column.heading);
-  // A list makes every other number NULL, which would bias a mean, so it must be complete.
-  if (common.length === counted.length && common.length <= (isKey ? MAX_LISTED_KEYS : MAX_LISTED_NUMBERS))
-    return {
-      kind: 'listedNumbers',
-      ...typed,
-      values: common.toSorted((a, b) => a - b).map((n) => numberText(n, places)),
-    };
-  if (isKey) return { kind: 'key', from: column.name };
-  return { kind: 'number', ...typed, range: roundedRange({ least, most, places }, (value) => common.includes(value)) };
 };
 
-/** A range that a few rows stretch tells of them, and makes for much noise. */
-const outlierNotes = (
-  { values, minimumPeople }: Evidence,
-  readings: readonly NumberReading[],
-  rule: DerivationRule,
-): readonly string[] => {
-  if (rule.kind !== 'number' || !rule.range) return [];
-  const numbers = values
-    .flatMap(({ value, file, rows }) =>
-      Array<number | undefined>(Math.min(rows, minimumPeople)).fill(readings[file]?.read(value)),
-    )
-    .filter((number) => number !== undefined)
-    .toSorted((a, b) => a - b);
-  const usualSpan = (numbers.at(-minimumPeople) ?? 0) - (numbers[minimumPeople - 1] ?? 0);
-  return usualSpan > 0 && Number(rule.range.high) - Number(rule.range.low) > MAX_STRETCH * usualSpan
-    ? ['has a few values far from the rest, and its range shows how far; check them, or narrow the range']
-    : [];
+const withSerialNote = (column: Evidence, inferred: InferredColumn | undefined): InferredColumn | undefined => {
+  if (
+    !inferred?.spellings ||
+    column.distinct < column.minimumPeople ||
+    !readingsOf(column, (own) => serialReading(own, SERIALS[1990]))
+  )
+    return inferred;
+  const note = `is read as numbers, but may hold Excel's dates; if so, give the mapping ${settingText(column.name, column.heading, { dateFormat: 'excel' })}`;
+  return { ...inferred, notes: [...inferred.notes, note] };
 };
 
-const asNumber = (column: Evidence): InferredColumn | undefined => {
-  const readings = cellsByFile(column).flatMap((cells) => numberReading(cells) ?? []);
-  const rule = readings.length === column.inFiles.length ? numberRule(column, readings) : undefined;
-  if (!rule) return undefined;
-  if (rule.kind === 'key') return { rule, notes: [] };
-  const isRounded = readings.some((reading) => reading.isRounded);
-  const inferred = {
-    rule,
-    spellings: readings.map(({ spelling }) => spelling),
-    markers: markersIn(column),
-    notes: [
-      ...doubtsOf(readings),
-      ...outlierNotes(column, readings, rule),
-      ...(isRounded ? [`is rounded to ${MAX_PLACES} places`] : []),
-    ],
-  };
-  return withSerialDates(inferred, column.name, cellsByFile(column));
-};
+/** A key belongs to one person, so SQL counts and joins it within each person. */
+const isKey = ({ heading, isShared, longest, values, written }: Evidence): boolean =>
+  isKeyHeading(heading) &&
+  !isShared &&
+  longest <= MAX_TEXT_LENGTH &&
+  !written.some(({ given }) => isAmount(given)) &&
+  !values.some(({ value }) => /^\d+\.\d*[1-9]$/.test(value)) &&
+  !personalByContent(values)?.isLeftOut;
 
-/** A few stray cells make a column of numbers or dates text, which its user won't expect. */
-const strayNotes = ({ shapes }: Evidence): readonly string[] => {
-  const present = shapes.filter(({ examples }) => examples.some(isPresent));
-  return Object.entries({ number: numberReading, date: dateReading }).flatMap(([type, reading]) => {
-    const strays = present.filter(({ examples }) => !reading(examples));
-    const example = strays[0]?.examples[0];
-    return example !== undefined && !/^0\d+$/.test(example) && rowsOf(strays) < 0.1 * rowsOf(present)
-      ? `is text, because ${JSON.stringify(example.slice(0, 40))} is no ${type}; mend or empty such cells`
-      : [];
-  });
-};
-
-const leftOut = ({ holds }: Personal): InferredColumn => ({ notes: [`is left out: it seems to hold ${holds}`] });
-const asPersonal = ({ name, longest }: Evidence, personal: Personal): InferredColumn =>
-  personal.isLeftOut || longest > MAX_TEXT_LENGTH
-    ? leftOut(personal)
-    : {
-        rule: { kind: 'text', from: name },
-        notes: [`is open text, without a list: it seems to hold ${personal.holds}`],
-      };
-
-const asText = (column: Evidence): InferredColumn => {
-  const { name: from, minimumPeople } = column;
-  if (column.longest > MAX_TEXT_LENGTH)
-    return { notes: [`is left out: it has texts of over ${MAX_TEXT_LENGTH} characters`] };
-  const values = merged(column.values.filter(({ value }) => !isEmpty(value)));
-  const personal = personalByContent(values);
-  if (personal) return asPersonal(column, personal);
-  const listed = values.filter(({ value, people }) => people >= minimumPeople && mayBeListed(value));
-  const unlisted = column.rows - rowsOf(column.values.filter(({ value }) => isEmpty(value))) - rowsOf(listed);
-  const isKey = isKeyHeading(column.heading);
-  if (isKey && (unlisted > 0 || listed.length > MAX_LISTED_KEYS)) return { rule: { kind: 'key', from }, notes: [] };
-  const notes = strayNotes(column);
-  const asOpen = (reason: string): InferredColumn => ({
-    rule: { kind: 'text', from },
-    notes: notes.length > 0 ? notes : [`is open text, without a list: ${reason}`],
-  });
-  const bytes = Buffer.byteLength(JSON.stringify(listed.map(({ value }) => value)));
-  if (listed.length > MAX_LISTED_VALUES || bytes > MAX_LIST_BYTES) return asOpen('it has too many values');
-  if (rowsOf(listed) < MIN_LISTED_SHARE * (rowsOf(listed) + unlisted))
-    return asOpen(`too many of its values have fewer than ${minimumPeople} people`);
-  const rare = `has values that are too rare or unfit to be listed, so it is NULL in ${unlisted} of ${column.rows} rows`;
-  return {
-    rule: { kind: 'values', from, values: listed.map(({ value }) => value).toSorted() },
-    notes: unlisted > 0 ? [...notes, rare] : notes,
-  };
-};
-
-/** A column `email` of yes and no says whether somebody gets mail, and holds no address. */
-const isFlag = (cells: readonly string[]): boolean => cells.every((cell) => !isPresent(cell) || FLAG.test(cell));
-
-/** `name` is the column's name in the description. */
-export const inferColumn = async (
-  sample: Sample,
-  of: TableColumn,
-  name: string,
-  minimumPeople: number,
-): Promise<InferredColumn> => {
-  const personal = personalByHeading(of.heading);
-  // Such a column has many values, which makes its profile slow.
-  if (personal?.isLeftOut && !isFlag(await sample.firstCells(of))) return leftOut(personal);
-  const column = { ...of, ...(await sample.profile(of)), name, minimumPeople };
+export const inferColumn = (column: Evidence): InferredColumn => {
+  const { name, heading } = column;
   const present = column.values.map(({ value }) => value).filter(isPresent);
   if (present.length === 0) return { notes: ['is left out: it is empty'] };
   if (name === 'producer' && present.every((value) => /^0x[0-9a-f]{64}$/.test(value))) return { notes: [] };
-  if (personal && !isFlag(present)) return asPersonal(column, personal);
-  return asBoolean(column) ?? asNumber(column) ?? asDate(column) ?? asText(column);
+  const personal = personalByHeading(heading);
+  // A column `email` of yes and no says whether somebody gets mail, and holds no address.
+  if (personal && !present.every(isFlag)) return asPersonal(column, personal);
+  const isText = column.inFiles.some((own) => own?.isText);
+  const typed = isText ? undefined : (asBoolean(column) ?? asDate(column));
+  if (typed) return typed;
+  if (isKey(column)) return { rule: { kind: 'key', from: name }, notes: ['is a key: no two people share a value'] };
+  if (isPersonHeading(heading)) return asPersonal(column, { holds: "people's ids", isLeftOut: false });
+  return (isText ? undefined : withSerialNote(column, asNumber(column))) ?? asText(column);
 };

@@ -1,7 +1,6 @@
 /** Tells from its cells which kind of identifier a column holds, and how a file spells it. */
-import { guessSubjectKind } from '@scs/ingest';
+import { guessSubjectKind, type Spelling } from '@scs/ingest';
 import type { IdentifierForm } from '@scs/protocol/catalogue';
-import type { Spelling } from './readings.ts';
 
 const mostly = (cells: readonly string[], kind: string): boolean =>
   2 * cells.filter((cell) => guessSubjectKind(cell) === kind).length > cells.length;

@@ -5,7 +5,10 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tableFileText, withTableFile } from '@scs/client/tables';
 import { matchColumns } from '@scs/ingest';
+import type { SourceFile } from '@scs/vault/staging';
 import { Scratch } from '../files/scratch.ts';
+import { openFiles } from '../files/settings.ts';
+import { tableColumns } from './headings.ts';
 import { inferTables, type InferenceOptions, type InferredTable } from './index.ts';
 import { roundedRange } from './range.ts';
 
@@ -27,12 +30,18 @@ const oneOf =
   (row: number) =>
     cells[row % cells.length] ?? '';
 
+const sourceOf = (source: string, columns: SourceFile['table']['columns']): SourceFile => ({
+  path: 'file',
+  settings: {},
+  table: { format: 'csv', number: '', shape: '', notes: [], source, columns },
+});
+
 let files = 0;
 const csv = async (cells: Cells, rows = 120) => {
   const path = join(folder, `${++files}.csv`);
   const lines = Array.from({ length: rows }, (_, row) => Object.values(cells).map((cell) => `"${cell(row)}"`));
   writeFileSync(path, [Object.keys(cells), ...lines].map((line) => `${line.join()}\n`).join(''));
-  return { path, table: await scratch.table(path) };
+  return (await openFiles(scratch, [path], {}))[0]!;
 };
 const infer = async (
   cells: Cells | readonly Cells[],
@@ -74,9 +83,21 @@ describe('a column gets the type that its cells have', () => {
     ['code', (row) => String(row).padStart(4, '0'), 'code: text'],
     ['Order ID', (row) => 5000 + row, 'order_id: key'],
     ['store_id', oneOf(3, 4), 'store_id: [3, 4]'],
+    ['l_orderkey', (row) => 5000 + row, 'l_orderkey: key'],
+    ['product_id', (row) => (row < 100 ? row % 2 : row), 'product_id: text'],
+    ['drug_id', (row) => `d${row < 119 ? row % 2 : row}`, 'drug_id: text'],
+    ['visit_no', (row) => 1 + (row % 15), 'visit_no: { type: integer, range: [0, 20] }'],
+    ['town', (row) => (row < 110 ? 'Ulm' : `Ys${row}`), 'town: text'],
+    ['cause', oneOf('250.1', '250.10'), 'cause: ["250.1", "250.10"]'],
+    ['icd9', oneOf('250.10', '401.9'), 'icd9: ["250.10", "401.9"]'],
+    ['price', oneOf('2.5', '2.50'), 'price: { values: [2.5], places: 2 }'],
+    ['ward', oneOf('1E5', '2E1'), 'ward: [1E5, 2E1]'],
+    ['share', oneOf('12%', '5 %'), 'share: [5, 12]', { currency: '%' }],
+    ['seen', oneOf('01MAR2024'), 'seen: date', { dateFormat: '%d%b%Y' }],
+    ['dob', oneOf('2/22/41'), 'dob: date', { dateFormat: '%m/%d/%y', latestYear: new Date().getUTCFullYear() }],
     ['product name', oneOf('Tea', 'Coffee'), 'product_name: [Coffee, Tea]'],
   ])('%s, case %#', async (heading, cell, line, spelling) => {
-    const table = await infer({ id, [heading]: cell });
+    const table = await infer({ id, [heading]: cell }, { subject: 'id' });
     expect(linesOf(table)).toEqual([line]);
     expect(table.mappings[0]?.attributes).toMatchObject(spelling ? [spelling] : []);
   });
@@ -97,11 +118,12 @@ describe('a column gets the type that its cells have', () => {
   test('a question mark is a missing number, and another stray cell is named', async () => {
     const table = await infer({ id, a: (row) => (row === 5 ? '?' : row), b: (row) => (row === 5 ? '<3' : row) });
     expect(linesOf(table)).toEqual(['a: { type: integer, range: [0, 150] }', 'b: text']);
-    expect(table.mappings[0]?.missing).toContain('?');
-    expect(table.notes).toContain('Column b is text, because "<3" is no number; mend or empty such cells.');
+    expect(table.mappings[0]?.attributes).toMatchObject([{ attribute: 'a', missing: ['?'] }]);
+    expect(table.mappings[0]?.missing).toBeUndefined();
+    expect(table.notes.join()).toContain('Column b is text, because "<3" is no number');
   });
 
-  test('values that are too long together for a catalogue are open text', async () => {
+  test('values that are too long together for a catalogue are free text', async () => {
     const title = (row: number): string => `Film${row % 600}`.padEnd(60, 'x');
     expect(linesOf(await infer({ playerID: id, title }, { minimumPeople: 1 }, 600))).toEqual(['title: text']);
   });
@@ -109,9 +131,7 @@ describe('a column gets the type that its cells have', () => {
   test('a long file is sampled from end to end', async () => {
     const source = `(SELECT i::VARCHAR AS id, ['a', 'b'][1 + i // 250000] AS part FROM range(260000) t(i))`;
     const columns = ['id', 'part'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
-    const [table] = await inferTables(scratch.sql, [
-      { name: 't', files: [{ path: 'long', table: { source, columns } }] },
-    ]);
+    const [table] = await inferTables(scratch.sql, [{ name: 't', files: [sourceOf(source, columns)] }]);
     expect(linesOf(table!)).toEqual(['part: [a, b]']);
     expect(table?.notes.at(-1)).toMatch(/a sample of 1\d{5} rows/);
   });
@@ -133,13 +153,72 @@ test('headings become names that an import finds without a mapping', async () =>
 
 test('a heading that gives no name of its own is mapped', async () => {
   const flag = oneOf(0, 1);
-  const { mappings } = await infer({ id, 年齢: flag, 'tax %': flag, 'tax $': flag, subject: oneOf('maths', 'art') });
+  const { mappings } = await infer({ id, 'tax %': flag, 'tax $': flag, subject: oneOf('maths', 'art') });
   expect(mappings[0]?.attributes.map(({ attribute, column }) => `${attribute} from ${column}`)).toEqual([
-    'column2 from 年齢',
-    'tax from tax %',
-    'tax_2 from tax $',
+    'tax_pct from tax %',
+    'tax_dollar from tax $',
     'subject_value from subject',
   ]);
+});
+
+test('sites are matched by heading in any order, and a Vault finds each column by its name', () => {
+  const HEADINGS = [
+    '年齢',
+    '血圧',
+    'Возраст',
+    'उम्र',
+    'CD4',
+    'CD4+',
+    'CD4-',
+    'a___9',
+    'a____9',
+    'tax %',
+    'Tax',
+    '?',
+    '!',
+    ...['あ', 'い'].map((end) => '長'.repeat(30) + end),
+  ];
+  const all = fc.shuffledSubarray(HEADINGS, { minLength: HEADINGS.length });
+  fc.assert(
+    fc.property(all, fc.shuffledSubarray(HEADINGS, { minLength: 1 }), (...sites) => {
+      const own = sites.map((names) => names.map((name) => ({ name, type: 'VARCHAR', sql: '' })));
+      const columns = tableColumns(own.map((some) => sourceOf('', some)));
+      const fields = columns.map(
+        ({ name }) => ({ name, from: name, kind: 'integer', markers: [], optional: 'unmapped' }) as const,
+      );
+      expect(new Set(columns.map(({ name }) => name)).size).toBe(HEADINGS.length);
+      for (const [i, site] of sites.entries()) {
+        const expected = columns.map(({ heading }) => site.find((name) => name === heading));
+        expect(columns.map(({ inFiles }) => inFiles[i]?.name)).toEqual(expected);
+        expect(matchColumns(fields, own[i]!).map((column) => column?.name)).toEqual(expected);
+      }
+    }),
+  );
+});
+
+const age = (row: number): number => 20 + (row % 60);
+test.each<[Cells[], RegExp]>([
+  [[{ a: (row) => (row % 10 ? age(row) : -99) }], /a has -99 in 12 rows/],
+  [[{ a: oneOf(1, 2, 3, 4, 5, 8, 9) }], /a has 8 and 9 in/],
+  [[{ a: (row) => row % 10, b: (row) => (row % 7) - 3, c: (row) => row % 100, 2019: age }], /^$/],
+  [[{ a: oneOf('2/22/41') }], /read as 2041-02-22.*latestYear/],
+  [[{ a: oneOf('01/12/2024'), b: oneOf('25/12/2024') }], /read as 2024-12-01/],
+  [[{ is_deleted: oneOf(0, 1) }], /seems to mark deleted rows/],
+  [[{ a: oneOf('F', 'M', 'other') }, { a: oneOf('female', 'male', 'other') }], /only .* has "F", "M", and only/],
+  [[{ a: oneOf(0, 1) }, { a: oneOf(1, 2) }], /has "0", and only .* has "2"/],
+  [[{ a: oneOf('Asthma', 'asthma') }], /"Asthma", "asthma" as two values/],
+  [[{ a: oneOf('yes', 'no') }, { a: oneOf(1, 0) }], /read as true and false/],
+  [[{ a: age }, { a: (row) => 1000 * age(row) }], /check the units/],
+  [
+    [{ a: oneOf('1,100') }, { a: oneOf('1.100'), b: oneOf('2,5') }],
+    /1,100 is read as 1100.*csv can be read in two ways: 1\.100 is read as 1100.*b is not in/,
+  ],
+])('a doubt gets a note, case %#', async (sites, note) => {
+  const { notes } = await infer(
+    sites.map((cells) => ({ id, ...cells })),
+    { subject: 'id' },
+  );
+  expect(notes.join()).toMatch(note);
 });
 
 describe('the description holds nothing of few people', () => {
@@ -155,30 +234,34 @@ describe('the description holds nothing of few people', () => {
     expect(linesOf(await infer(cells, { minimumPeople: 4 }))).toEqual(['drug: [common, rare]']);
   });
 
-  test.each<[string, Cells[string], 'left out' | 'open text']>([
+  test.each<[string, Cells[string], 'left out' | 'free text']>([
     ['First Name', oneOf('Xena', 'Yuri'), 'left out'],
     ['lastName', oneOf('Xu', 'Young'), 'left out'],
     ['home_address', oneOf('Elm House', 'The Mill'), 'left out'],
     ['a', oneOf('x@example.org', 'y@example.org'), 'left out'],
     ['a', oneOf('12 Elm Street', 'Hauptstraße 3'), 'left out'],
     ['a', oneOf('+6591234567', '(555) 123-4567'), 'left out'],
-    ['name', oneOf('Xena', 'Yuri'), 'open text'],
-    ['seen_by', oneOf('Dr. Okafor', 'Mary Quill', 'Xena Young'), 'open text'],
-    ['zip', oneOf(10115, 20095), 'open text'],
-    ['Comments', oneOf('fine', 'late'), 'open text'],
-    ['a', oneOf('She came in with her son.', 'He did not feel well today.'), 'open text'],
+    ['name', oneOf('Xena', 'Yuri'), 'free text'],
+    ['seen_by', oneOf('Dr. Okafor', 'Mary Quill', 'Xena Young'), 'free text'],
+    ['pat_id', oneOf('H1', 'H2'), 'free text'],
+    ['zip', oneOf(10115, 20095), 'free text'],
+    ['Comments', oneOf('fine', 'late'), 'free text'],
+    ['a', oneOf('She came in with her son.', 'He did not feel well today.'), 'free text'],
   ])('%s, case %#, is not listed although many share each value', async (heading, cell, fate) => {
-    const table = await infer({ id, sex: oneOf('F'), [heading]: cell });
+    const table = await infer({ id, sex: oneOf('F'), [heading]: cell }, { subject: 'id' });
     expect(linesOf(table).slice(1)).toEqual(fate === 'left out' ? [] : [expect.stringMatching(/: text$/)]);
     expect(table.notes.join()).toContain(`Column ${heading} is ${fate}`);
   });
 
-  test('an outlier that stretches a range is pointed out', async () => {
-    const { notes } = await infer(
-      { id, pay: (row) => (row === 3 ? 987_654 : row), age: (row) => row },
-      { subject: 'id' },
-    );
-    expect(notes).toEqual([expect.stringContaining('Column pay has a few values far from the rest')]);
+  test.each<[string, Cells[string]]>([
+    ['an outlier', (row) => (row === 3 ? 987_654 : row)],
+    ['one value among zeros', (row) => (row === 3 ? 48_213 : 0)],
+    ["one person's many outliers", (row) => (row < 20 ? 987_000 + row : row)],
+    ['nine people', (row) => (row < 28 ? row : '')],
+  ])('no range comes from %s', async (_, pay) => {
+    const table = await infer({ id: (row) => id(Math.max(row, 19)), pay });
+    expect(linesOf(table)).toEqual(['pay: integer']);
+    expect(table.notes.join()).toContain('Column pay has no range');
   });
 
   test('a range lies beyond the extremes, unless one is zero', () => {
@@ -201,7 +284,7 @@ test('tables join by their subjects, and across Vaults by the identifier', async
   const tables = await inferTables(
     scratch.sql,
     [
-      { name: 'patient', files: [await csv({ Id: id, email, sex: oneOf('F', 'M') })] },
+      { name: 'patient', files: [{ ...(await csv({ Id: id, email, sex: oneOf('F', 'M') })), path: 'patients.csv' }] },
       { name: 'visit', files: [await csv({ id, patient_id: (row) => id(row % 60), email })] },
     ],
     { identifier: 'Email' },
@@ -219,15 +302,23 @@ test.each<[string, Cells | Cells[], RegExp, InferenceOptions?, number?]>([
   ['NoSubjectColumn', { rownames: id, age: oneOf(1) }, /another person, give --subject rownames/],
   ['NoSubjectColumn', { age: oneOf(1, 2) }, /another person, add a column id/],
   ['NoSubjectColumn', { user_id: id, customer_id: id }, /user_id, customer_id\. Choose one/],
+  ['NoSubjectColumn', { id, pat_id: (row) => row % 5 }, /Give --subject pat_id if that is the person/],
+  ['NoSubjectColumn', { id, who: (row) => `H${7000 + (row % 30)}` }, /Give --subject who if/],
+  ['NoSubjectColumn', { id, mail: (row) => `p${row % 30}@example.org` }, /Give --subject mail if/],
+  ['NoSubjectColumn', { age: oneOf(1), ResponseId: id }, /If ResponseId does, give --subject responseid/],
+  ['FormatInvalid', { 1: (row) => row, HIV: oneOf('flu') }, /header seems to be missing(?!.*HIV)/, { subject: 'n1' }],
+  ['FormatInvalid', { p999: id, HIV: oneOf('flu') }, /header seems to be missing/],
+  ['FormatInvalid', { id, weight: (row) => row || 'kg' }, /second header.*column: weight, isNot: \[kg\]/],
+  ['FileTooLarge', Object.fromEntries(Array.from({ length: 502 }, (_, i) => [`c${i}`, id])), /at most 500/, {}, 1],
   ['NoSubjectColumn', { who: oneOf(''), age: oneOf(1) }, /Column who of .* is empty/, { subject: 'who' }],
   ['ColumnMissing', { id, age: oneOf(1) }, /--subject names who, but the columns are id, age/, { subject: 'who' }],
   [
     'ColumnsDiffer',
     [
       { id, age: id },
-      { id, years: id },
+      { who: id, age: id },
     ],
-    /csv has age\. Only .*csv has years\./,
+    /csv has no column id\. Name the person of each file/,
   ],
   ['NoRecords', { id, age: id }, /has headings and no rows/, {}, 0],
   ['NoRecords', { id, surname: id }, /no column to ask about.*surname is left out/],

@@ -2,18 +2,20 @@
  * Describes tables from their files, for `try` and `table new` (ADR 0118). The description becomes
  * public, so it holds no value of fewer than `minimumPeople` people.
  */
-import { ScsError } from '@scs/client/errors';
-import { DOUBTFUL_MARKERS, INSTANT_TYPE, MARKERS, sqlNameOf } from '@scs/ingest';
+import { parseWithSchema, ScsError } from '@scs/client/core';
+import { deletionNote, examplesOf, INSTANT_TYPE, isDeletionName, problemOf, settingText, sqlNameOf } from '@scs/ingest';
 import type { IdentifierDefinition, TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
+import { Sample, type Profiled, type SourceFile, type Sql } from '@scs/vault/staging';
 import { inferColumn } from './column.ts';
-import { columnCalled, guessSubject, headingsOf, problemOf, sharedColumns } from './headings.ts';
+import { columnCalled, headingsOf, layoutNotes, tableColumns, type TableColumn } from './headings.ts';
 import { identifierKind, identifierSpelling } from './identifier.ts';
-import type { InferredColumn } from './inferred-column.ts';
-import { Sample, type RowSource, type SourceFile, type TableColumn } from './sample.ts';
+import type { Evidence, InferredColumn } from './inferred-column.ts';
+import { peopleOf } from './subject.ts';
 
 const DEFAULT_MINIMUM_PEOPLE = 10;
 
+type RowSource = Pick<Sql, 'rows'>;
 export interface TableFiles {
   readonly name: string;
   /** Each file is that of one Vault. */
@@ -23,6 +25,8 @@ export interface InferenceOptions {
   /** With several tables, one that lacks this column has its subject guessed. */
   readonly subject?: string | undefined;
   readonly identifier?: string | undefined;
+  /** A column that this text names is not left out for holding names or addresses. */
+  readonly statement?: string | undefined;
   readonly minimumPeople?: number | undefined;
 }
 export interface InferredTable {
@@ -41,85 +45,110 @@ interface Described extends TableColumn, InferredColumn {
 /** PostgreSQL reserves these words, and people like them as headings. */
 const RESERVED = /^(group|order|user|end|from|to|table|column|default|desc|case|when|limit|offset|check|left|right)$/;
 
-const asIdentifier = async (sample: Sample, column: TableColumn): Promise<Described> => {
-  const cells: (readonly string[])[] = [];
-  for (const file of column.inFiles.keys()) cells.push(await sample.firstCells(column, file));
-  const kind = identifierKind(column.name, cells.flat());
-  const spellings = cells.map((own) => identifierSpelling(kind, own));
+const asIdentifier = ({ name, written }: Evidence): Omit<Described, keyof TableColumn> => {
+  const kind = identifierKind(
+    name,
+    written.flatMap(({ cells }) => cells),
+  );
+  const spellings = written.map(({ cells, given }) => (given.hashed ? {} : identifierSpelling(kind, cells)));
   const notes = spellings.some(({ hashed }) => hashed) ? ['is read as hashes by the rules of UID2'] : [];
-  return { ...column, identifier: { name: column.name, form: { kind } }, spellings, notes };
+  return { identifier: { name, form: { kind } }, spellings, notes };
 };
 
-const mappingOf = (file: number, subject: TableColumn, columns: readonly Described[]): Mapping => {
-  const attributes = columns.flatMap(({ name, inFiles, spellings }) => {
-    const { name: column = '', type } = inFiles[file] ?? {};
-    const { hashed, ...ofText } = spellings?.[file] ?? {};
-    const spelling = {
-      ...((type === 'VARCHAR' || ofText.dateFormat === 'excel') && ofText),
-      ...(hashed && { hashed }),
-    };
-    const isMatched = sqlNameOf(column) === name && !columns.some((other) => other.name === `${name}_2`);
-    return isMatched && Object.keys(spelling).length === 0 ? [] : { attribute: name, column, ...spelling };
+const evidenceOf = (
+  sample: Sample,
+  files: readonly SourceFile[],
+  columns: readonly Profiled<TableColumn>[],
+  { minimumPeople = DEFAULT_MINIMUM_PEOPLE, statement = '' }: InferenceOptions,
+): readonly Evidence[] => {
+  const habits = files.map((_, file) => sample.habitsOf(file, columns));
+  const asked = new Set(statement.toLowerCase().match(/[\p{L}\p{M}\d_]+/gu));
+  return columns.map(({ profile, ...column }) => {
+    // Every table has a column `subject`, so one with another meaning needs another name.
+    const name = column.name === 'subject' ? 'subject_value' : column.name;
+    const written = files.map(({ path }, file) => {
+      const { name: heading = column.heading, type = 'VARCHAR', given = {} } = column.inFiles[file] ?? {};
+      return { path, name, heading, type, given, cells: examplesOf(profile, file), habits: habits[file]! };
+    });
+    const isWanted = asked.has(name) || column.inFiles.some((own) => own?.given);
+    return { ...column, ...profile, name, written, minimumPeople, isWanted };
   });
-  const markers = [...new Set(columns.flatMap((column) => column.markers ?? []))];
+};
+
+const mappingOf = (
+  { settings }: SourceFile,
+  file: number,
+  subject: TableColumn,
+  columns: readonly Described[],
+): Mapping => {
+  const attributes = columns.flatMap(({ name, inFiles, spellings }) => {
+    const own = inFiles[file];
+    const entry = { ...own?.given, ...spellings?.[file] };
+    if (!own || (sqlNameOf(own.name) === name && Object.keys(entry).length === 0)) return [];
+    return { ...entry, attribute: name, column: own.name };
+  });
   const hasInstants = columns.some(({ inFiles }) => inFiles[file]?.type === INSTANT_TYPE || inFiles[file]?.isInt96);
-  return Mapping.parse({
+  const mapping = {
+    ...(hasInstants && { timeZone: 'UTC' }),
+    ...settings,
     subject: subject.inFiles[file]?.name,
     attributes,
-    ...(markers.some((marker) => !DOUBTFUL_MARKERS.includes(marker)) && {
-      missing: [...MARKERS, ...markers].slice(0, 20),
-    }),
-    ...(hasInstants && { timeZone: 'UTC' }),
-  });
+  };
+  return parseWithSchema(Mapping, mapping, 'The inferred mapping', 'MappingInvalid');
 };
 
-const notesOf = ({ name, heading, notes, rule }: Described): readonly string[] => [
-  ...notes.map((note) => `Column ${heading} ${note}.`),
-  ...(rule && sqlNameOf(heading) !== name ? [`Column ${heading} is called ${name}.`] : []),
-  ...(rule && RESERVED.test(name) ? [`SQL reserves the word ${name}, so write the column as "${name}".`] : []),
-];
+const notesOf = (
+  { name, heading, inFiles, notes, rule }: Described,
+  files: readonly SourceFile[],
+): readonly string[] => {
+  const isHandled = ({ settings: { deleted, where } }: SourceFile): boolean =>
+    deleted !== undefined || where?.some(({ column }) => isDeletionName(column)) === true;
+  const lacking = files.filter((_, file) => !inFiles[file]).map(({ path }) => path);
+  const absent = `is not in ${lacking.join(' or ')}, and is NULL there; if it has another heading, give the mapping ${settingText(name, 'HEADING', {})}`;
+  const own = [
+    ...(sqlNameOf(heading) === name ? [] : [`is called ${name}`]),
+    ...(lacking.length > 0 ? [absent] : []),
+    ...(isDeletionName(heading) && !files.every(isHandled) ? [deletionNote(heading)] : []),
+  ];
+  return [
+    ...[...notes, ...(rule ? own : [])].map((note) => `Column ${heading} ${note}.`),
+    ...(rule && RESERVED.test(name) ? [`SQL reserves the word ${name}, so write the column as "${name}".`] : []),
+  ];
+};
 
 const inferTable = async (
   sql: RowSource,
   { name, files }: TableFiles,
-  { subject: named, identifier, minimumPeople = DEFAULT_MINIMUM_PEOPLE }: InferenceOptions,
+  options: InferenceOptions,
 ): Promise<InferredTable> => {
   const paths = files.map(({ path }) => path).join(' and ');
-  const all = sharedColumns(files);
-  const problemIn = ({ inFiles }: TableColumn): string | undefined => inFiles.map(problemOf).find(Boolean);
+  const all = tableColumns(files);
+  const problemIn = ({ inFiles }: TableColumn): string | undefined =>
+    inFiles.map((own) => own && problemOf(own)).find(Boolean);
   const readable = all.filter((column) => !problemIn(column));
   if (readable.length === 0) throw new ScsError('NoRecords', `No column of ${paths} has a heading and can be read.`);
   await using sample = await Sample.of(sql, files, readable);
   const empty = files.find((_, i) => sample.rows[i] === 0);
   if (empty)
-    throw new ScsError('NoRecords', `${empty.path} has headings and no rows. Export it again, or leave it out.`);
-
-  const chosen = named === undefined ? undefined : columnCalled(readable, named);
-  const subject = chosen ?? (await guessSubject(sample, readable, paths));
-  const { people, hasOneRowEach } = await sample.countPeopleBy(subject);
-  if (people === 0)
     throw new ScsError(
-      'NoSubjectColumn',
-      `Column ${subject.heading} of ${paths} is empty. Name another with --subject.`,
+      'NoRecords',
+      `${empty.path} has headings and no rows. Export it again, or leave it out.${layoutNotes([empty])}`,
     );
-  const matched = identifier === undefined ? undefined : columnCalled(readable, identifier);
-  const described: Described[] = [];
-  for (const column of all) {
-    const problem = problemIn(column);
-    if (problem) described.push({ ...column, notes: [`is left out: it ${problem}`] });
-    else if (column === matched) described.push(await asIdentifier(sample, column));
-    else if (column !== subject) {
-      // Every table has a column `subject`, so one with another meaning needs another name.
-      const own = column.name === 'subject' ? 'subject_value' : column.name;
-      described.push({ ...column, name: own, ...(await inferColumn(sample, column, own, minimumPeople)) });
-    }
-  }
+
+  const { subject, columns, hasOneRowEach, notes: ofPeople } = await peopleOf(sample, files, readable, options.subject);
+  const matched = options.identifier === undefined ? undefined : columnCalled(columns, options.identifier);
+  const others = columns.filter((column) => column !== subject || column === matched);
+  const described = evidenceOf(sample, files, others, options).map((column, i): Described => ({
+    ...column,
+    ...(others[i] === matched ? asIdentifier(column) : inferColumn(column)),
+  }));
 
   const kept = described.filter((column) => column.rule ?? column.identifier);
   const identifiers = kept.flatMap((column) => column.identifier ?? []);
   const notes = [
-    ...(chosen ? [] : [`Column ${subject.heading} is taken to name the person; --subject chooses another.`]),
-    ...described.flatMap(notesOf),
+    ...ofPeople,
+    ...all.filter(problemIn).map((column) => `Column ${column.heading} is left out: it ${problemIn(column)}.`),
+    ...described.flatMap((column) => notesOf(column, files)),
     ...(sample.isWhole
       ? []
       : [`Types, lists and ranges follow a sample of ${sample.rows.reduce((a, b) => a + b)} rows.`]),
@@ -130,10 +159,11 @@ const inferTable = async (
     definition: {
       name,
       ...(hasOneRowEach && { rows: 'one-per-subject' }),
+      ...(subject.name !== 'subject' && subject !== matched && { subject: subject.name }),
       columns: kept.flatMap((column) => (column.rule ? { name: column.name, derivation: column.rule } : [])),
       ...(identifiers.length > 0 && { identifiers }),
     },
-    mappings: files.map((_, file) => mappingOf(file, subject, kept)),
+    mappings: files.map((file, i) => mappingOf(file, i, subject, kept)),
     notes,
     isWhole: sample.isWhole,
   };
@@ -164,11 +194,14 @@ export const inferTables = async (
   tables: readonly TableFiles[],
   options: InferenceOptions = {},
 ): Promise<readonly InferredTable[]> => {
-  const columns = tables.flatMap(({ files }) => sharedColumns(files));
+  const columns = tables.flatMap(({ files }) => tableColumns(files));
   for (const option of ['subject', 'identifier'] as const) {
     const wanted = options[option];
     if (wanted !== undefined && !columnCalled(columns, wanted))
-      throw new ScsError('ColumnMissing', `--${option} names ${wanted}, but the columns are ${headingsOf(columns)}.`);
+      throw new ScsError(
+        'ColumnMissing',
+        `--${option} names ${wanted}, but the columns are ${headingsOf(columns)}.${layoutNotes(tables.flatMap(({ files }) => files))}`,
+      );
   }
   const inferred: InferredTable[] = [];
   for (const table of tables) inferred.push(await inferTable(sql, table, options));

@@ -1,14 +1,45 @@
-/** The outcome of inferring one column. */
+/** The input and the outcome of inferring one column. */
+import type { Profile, Reading, Spelling, WrittenColumn } from '@scs/ingest';
 import type { DerivationRule } from '@scs/protocol/catalogue';
-import type { Spelling } from './readings.ts';
+import type { TableColumn } from './headings.ts';
 
+export interface Evidence extends TableColumn, Profile {
+  /** There is one for each file. It has no cells if the file lacks the column. */
+  readonly written: readonly (WrittenColumn & { readonly path: string })[];
+  readonly minimumPeople: number;
+  /** A statement or a mapping names the column, so it is kept whatever it seems to hold. */
+  readonly isWanted: boolean;
+}
 export interface InferredColumn {
   /** A column without a rule is left out. */
   readonly rule?: DerivationRule;
   /** There is one for each file. */
   readonly spellings?: readonly Spelling[];
-  /** These texts stand for a missing number or date. */
-  readonly markers?: readonly string[];
   /** Each continues the sentence "column x ...". */
   readonly notes: readonly string[];
 }
+
+/** Undefined unless `read` finds a reading in each file. */
+export const readingsOf = <R>(
+  { written }: Evidence,
+  read: (column: WrittenColumn) => R | undefined,
+): R[] | undefined => {
+  const readings = written.flatMap((column) => read(column) ?? []);
+  return readings.length === written.length ? readings : undefined;
+};
+
+export const typedColumn = (
+  { written }: Evidence,
+  rule: DerivationRule,
+  readings: readonly Reading[],
+  notes: readonly string[] = [],
+): InferredColumn => ({
+  rule,
+  spellings: readings.map(({ spelling }) => spelling),
+  notes: [
+    ...written.flatMap(({ path }, i) =>
+      readings[i]!.doubts.map((doubt) => (written.length > 1 ? `of ${path} ${doubt}` : doubt)),
+    ),
+    ...notes,
+  ],
+});

@@ -1,11 +1,10 @@
 /** Recognizes the columns whose values must never be listed: names, addresses and free text. */
-import { wordsOf } from '@scs/ingest';
-import type { CountedValue } from './sample.ts';
+import { wordsOf, type CountedValue } from '@scs/ingest';
 
 export interface Personal {
   /** It continues "the column seems to hold ...". */
   readonly holds: string;
-  /** A column that is not left out becomes open text, which makes no value public. */
+  /** A column that is not left out becomes free text, which makes no value public. */
   readonly isLeftOut: boolean;
 }
 const NAMES = 'names';

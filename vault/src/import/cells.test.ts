@@ -1,5 +1,5 @@
 /**
- * Cells as files have them. The Vault's SQL and the plugin's JavaScript must both give what the
+ * Cells as files have them. The Vault's SQL and the guesses' JavaScript must both give what the
  * table says.
  */
 import fc from 'fast-check';
@@ -162,6 +162,9 @@ test.each<[How, string, Record<string, string>]>([
   [date('%m/%d/%Y %I:%M %p %Z'), TEXT, { '03/02/2024 12:30 AM UTC': DAY, '03/02/2024 12:30 PM GMT': '2024-03-02' }],
   [date('%Y%m%dT%H%M%SZ'), TEXT, { '20240302T023000Z': DAY }],
   [date('%d.%m.%Y'), TEXT, { '1.3.2024': DAY, '1.3.24': RANGE, '31.02.2024': RANGE }],
+  [{ ...date('%d%b%y'), latestYear: 2026 }, TEXT, { '01MAR24': DAY, '01MAR26': '2026-03-01', '01MAR27': '1927-03-01' }],
+  [{ ...date('%d%b%y'), latestYear: 2080 }, TEXT, { '01MAR80': '2080-03-01', '01MAR81': '1981-03-01' }],
+  [decimal(1, { currency: '%' }), TEXT, { '12%': '120', '-0.5 %': '-5', $4: SHAPE }],
   [date('%B %d, %Y'), TEXT, { 'March 1, 2024': DAY }],
   [date('%d-%b-%y %I:%M %p'), TEXT, { '01-MAR-24 11:30 PM': DAY }],
   [date(), 'INTEGER', { 20240301: DAY, 2024111: SHAPE, 17000: SHAPE }],

@@ -44,7 +44,7 @@ import {
   movesEveryOffset,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '../store/database/database.ts';
-import { clockSql, offsetMicrosSql } from './times.ts';
+import { clockSql, offsetMicrosSql, strptimeSql } from './times.ts';
 
 export interface CellCheck extends CellProblem {
   /** An SQL condition that holds if the cell is invalid. */
@@ -172,7 +172,7 @@ const dateOf = (field: ImportField, cell: string, type: string): ParsedSql => {
   }
   const bare = withoutOffset(format);
   const local = bare === format ? text : `regexp_replace(${text}, ${quoteLiteral(OFFSET_AT_END)}, '')`;
-  const time = `try_strptime(${local}, ${quoteLiteral(bare)})`;
+  const time = strptimeSql(local, bare, field.latestYear);
   return [moved(`${time}::DATE`, time), format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false'];
 };
 const textOf = ({ kind }: ImportField, cell: string, type: string): FieldReader => {
@@ -251,11 +251,15 @@ const valueOf = (field: ImportField, cell: string, type: string): FieldReader =>
   return (field.kind === 'date' || field.kind === 'timestamp' ? dateReader : textOf)(field, cell, type);
 };
 
+/** Builds the SQL of what a text stands for. */
+export const meantSql = (text: string, values: NonNullable<ImportField['values']>, otherwise = 'NULL'): string =>
+  `(CASE ${text} ${values.map(({ from, to }) => `WHEN ${quoteLiteral(from)} THEN ${quoteLiteral(to)}`).join(' ')} ELSE ${otherwise} END)`;
+
 /** Builds the reader of a field from a column of `type`. */
 export const readField = (field: ImportField, type: string): FieldReader => {
   const cell = cellOf(field.name);
   if (!field.values?.length) return valueOf(field, cell, type);
-  const meant = `(CASE ${asText(cell, type)} ${field.values.map(({ from, to }) => `WHEN ${quoteLiteral(from)} THEN ${quoteLiteral(to)}`).join(' ')} END)`;
+  const meant = meantSql(asText(cell, type), field.values);
   const { value, checks } = valueOf(field, meant, 'VARCHAR');
   return { value, checks: [{ reason: 'ValueUnknown', wrong: `${cell} IS NOT NULL AND ${meant} IS NULL` }, ...checks] };
 };

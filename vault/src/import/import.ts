@@ -1,9 +1,8 @@
 /** The ways into a Vault for a file of records or consents (rules C4, K4). */
 import { hash } from 'node:crypto';
 import { domainNamed, isWithoutPeople, ownerLinkOf } from '@scs/protocol/catalogue';
-import { Mapping, type ConsentMapping, type Replaces, type Source } from '@scs/protocol/resources';
+import { Mapping, type Replaces, type Source } from '@scs/protocol/resources';
 import {
-  consentFieldsOf,
   hasOneRowPerSubject,
   importAttributesOf,
   ImportError,
@@ -14,14 +13,12 @@ import {
 } from '@scs/ingest';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { consentColumns } from './delivery/consent-columns.ts';
-import { stageConsents } from './delivery/consent-table.ts';
+import { consentStaging, type ConsentReading } from './delivery/consent-staging.ts';
 import { loadConsents } from './delivery/consents.ts';
 import { sourceNameOf, type Delivery, type ImportResult, type Origin, type Progress } from './delivery/delivery.ts';
 import { loadGrants, type Ground } from './delivery/grants.ts';
 import { importOnce, NOTHING, type ImportRequest } from './delivery/import-once.ts';
 import { loadRecords } from './delivery/records.ts';
-import { localOffsets } from './local-time.ts';
 import { stage, type StagingRules } from './staging.ts';
 import { namesPeople } from './delivery/staged-people.ts';
 import type { ImportFile } from './table.ts';
@@ -185,26 +182,9 @@ export const grantForFile = (
   return importOnce(store, request, () => undefined);
 };
 
-export interface ConsentOptions extends Delivery {
-  readonly mapping?: ConsentMapping | undefined;
+export interface ConsentOptions extends Delivery, ConsentReading {
   readonly origin?: Origin | undefined;
-  /** The zone of times without an offset, in place of the mapping's. */
-  readonly timeZone?: string | undefined;
 }
-/** Returns how a file of consents is staged. Throws ImportError. */
-export const consentStaging = (
-  now: number,
-  { mapping, timeZone = mapping?.timeZone }: ConsentOptions,
-): Pick<ImportRequest, 'rules' | 'stage'> => {
-  const offsets = timeZone === undefined ? undefined : localOffsets(timeZone, now);
-  const rules: StagingRules = mapping
-    ? { expected: consentFieldsOf(mapping), others: 'ignore', unmatched: mapping.unmatched, csv: mapping.csv }
-    : { expected: consentColumns(now, offsets), others: 'note', unmatched: 'refuse' };
-  return {
-    rules,
-    stage: (sql, table) => (mapping ? stageConsents(sql, table, { mapping, now, offsets }) : stage(sql, table, rules)),
-  };
-};
 const withAdvice = (error: unknown): never => {
   if (!(error instanceof ImportError) || error.code !== 'ColumnMissing') throw error;
   const [fault] = error.message.split('; import --check');

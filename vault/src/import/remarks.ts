@@ -1,7 +1,4 @@
-/**
- * Finds values that map but may not mean what is stored, in the pass that checks the cells. The
- * plugin finds the same ones (`ingest/src/remarks.ts`).
- */
+/** Finds values that map but may not mean what is stored, in the pass that checks the cells. */
 import {
   cellNote,
   currenciesNote,

@@ -4,17 +4,20 @@
  * The first pass takes cells as they are, and only a file with an unnormalized or invalid cell gets
  * a second, normalizing pass.
  */
-import type { Mapping } from '@scs/protocol/resources';
+import { Mapping } from '@scs/protocol/resources';
 import {
   absentNotes,
   cellNote,
   columnNotes,
   currencyColumns,
+  deletionNote,
   describeExpected,
+  fieldsOf,
   filteredNote,
   formatColumnNames,
   ImportError,
   INTEGER_AS_FLOAT,
+  isDeletionName,
   isFloat,
   lacksDecimalMark,
   matchColumns,
@@ -31,7 +34,7 @@ import {
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
 import { needsNormalizingSql, normalizeNameSql } from '../store/subjects/spellings.ts';
-import { asText, cellOf, inUtcSql, regexMatchSql, readField, type ExpectedField } from './columns.ts';
+import { asText, cellOf, inUtcSql, meantSql, regexMatchSql, readField, type ExpectedField } from './columns.ts';
 import { findingOf, tallyOf } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders, type DigestReader } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-attributes.ts';
@@ -46,6 +49,8 @@ export interface StagingRules {
   /** Whether unread columns are ignored, counted (S3) or named in a note. */
   readonly others: 'ignore' | 'report' | 'note';
   readonly unmatched: 'refuse' | 'skip';
+  /** The lists and ranges were made from this very file. */
+  readonly skipsFindings?: boolean | undefined;
   readonly csv?: Mapping['csv'];
   readonly sheet?: Mapping['sheet'];
 }
@@ -85,6 +90,10 @@ interface FieldInput {
 }
 const inputOf = (field: ExpectedField, column: TableColumn): FieldInput => {
   const [{ sql }, type] = [column, typeFor(field, column)];
+  if (field.replacements?.length) {
+    const text = asText(sql, column.type);
+    return { field, raw: meantSql(normalizeNameSql(text), field.replacements, text), type: 'VARCHAR' };
+  }
   if (type !== column.type) return { field, raw: inUtcSql(sql), type };
   if (type === '"NULL"') return { field, raw: 'NULL::VARCHAR', type: 'VARCHAR' };
   // A comparison would not work: the statistics that pandas writes omit NaN, and DuckDB trusts
@@ -135,6 +144,14 @@ const isKeptSql = (filters: readonly FieldInput[]): string =>
       return `${text} ${keeps ? 'IN' : 'NOT IN'} (${values.map(quoteLiteral).join(', ')})`;
     })
     .join(' AND ') || 'true';
+/** Returns the table of the rows that `mapping.where` keeps. Throws ImportError. */
+export const keptRows = (table: FileTable, { where, missing }: Partial<Mapping>): FileTable => {
+  if (!where?.length) return table;
+  const filters = fieldsOf('', [], Mapping.parse({ where, missing })).filter(({ filter }) => filter);
+  const inputs = matchColumns(filters, table.columns, table.shape).map((column, i) => inputOf(filters[i]!, column!));
+  const { rows: _, ...uncounted } = table;
+  return { ...uncounted, source: `(FROM ${table.source} WHERE ${isKeptSql(inputs)})` };
+};
 /** The value of `wrong` in the rows that `mapping.where` leaves out. */
 const FILTERED = -1;
 /** Those rows, with the columns of `staged`. Their cells are not checked. */
@@ -282,6 +299,11 @@ const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules
   return unread.length === 0 ? [] : [`columns that are not read: ${formatColumnNames(unread)}`];
 };
 
+const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly string[] =>
+  expected.some(({ of }) => of) && !expected.some(({ name }) => name === 'deleted')
+    ? unread.filter(({ name }) => isDeletionName(name)).map(({ name }) => `column ${name} ${deletionNote(name)}`)
+    : [];
+
 /**
  * Creates the temporary view `staged` of the rows that map, and counts the others. Throws
  * ImportError if the columns do not match.
@@ -306,6 +328,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       ...table.notes,
       ...absentNotes(expected, found),
       ...columnNotes(expected, found),
+      ...deletionNotes(unread, expected),
       ...(others === 'note' ? unreadNotes(unread, rules) : []),
     ];
     // A local attribute that this Vault keeps is still not canonical, so it is reported too (S3).
@@ -342,7 +365,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
       unread: unread.map(({ name }) => name),
       notes: [...notes, ...(tidied ? await cellNotes(sql, table, pass) : []), ...checked.notes],
-      findings: await findingsOf(sql, fields, checked.tooPrecise),
+      findings: rules.skipsFindings ? [] : await findingsOf(sql, fields, checked.tooPrecise),
       producer,
       local: others === 'report' ? await countLocal(sql, table.source, notCanonical) : [],
     };

@@ -21,7 +21,7 @@ import {
   type FileFormat,
   type FileRows,
   type ImportField,
-  type Sample,
+  type FirstRows,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql } from '../store/database/database.ts';
 import { storageFullError } from '../store/database/disk-space.ts';
@@ -47,6 +47,8 @@ export interface FileTable {
   readonly columns: readonly TableColumn[];
   /** A description of the file's layout, appended to messages about columns. */
   readonly shape: string;
+  /** The delimiter of a CSV file. */
+  readonly delimiter?: string | undefined;
   readonly notes: readonly string[];
 }
 
@@ -120,7 +122,7 @@ const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Pro
 };
 
 /** Without `wanted` names, all columns will be read. Throws ImportError. */
-export const parquetTable = async (store: TableHost, path: string, wanted?: readonly string[]): Promise<FileTable> => {
+const parquetTable = async (store: TableHost, path: string, wanted?: readonly string[]): Promise<FileTable> => {
   const [format, facts] = ['parquet', await inspectParquet(path)] as const;
   const source = `read_parquet(${fileSql(path)}, hive_partitioning = false)`;
   const ask: Ask = (select) => store.database.read((sql) => withFormatErrors({ format }, () => sql.rows(select)));
@@ -142,7 +144,15 @@ const csvTable = (path: string, delimiter: string, format: ImportFormat, rows: F
   const columns = rows.columns.map((column, i) => ({ ...column, sql: `c${i}` }));
   const source = `read_csv(${fileSql(path)}, header = true, auto_detect = false, columns = {${columns.map(({ sql, type }) => `${sql}: '${type}'`).join(', ')}},
     delim = ${quoteLiteral(delimiter)}, quote = '"', escape = '"', strict_mode = true, compression = 'none', hive_partitioning = false, max_line_size = ${MAX_ROW_LENGTH})`;
-  return { format, source, number: ROW_NUMBER_SQL, columns, shape: rows.shape, notes: rows.notes };
+  return {
+    format,
+    source,
+    number: ROW_NUMBER_SQL,
+    columns,
+    shape: rows.shape,
+    delimiter: rows.layout?.delimiter,
+    notes: rows.notes,
+  };
 };
 const partitioned = (table: FileTable, name: string): FileTable => {
   const more = partitionsOf(name).filter(
@@ -168,10 +178,12 @@ const withLine = async (error: unknown, file: FileRows): Promise<unknown> => {
   return error;
 };
 
-interface TableRequest {
+export interface TableRequest {
   readonly file: ImportFile;
   /** The file's display name, including its folders. */
   readonly name: string;
+  /** Sees a file's columns before its rows are read, and may refuse it. */
+  readonly onColumns?: (columns: readonly FileColumn[]) => void;
   /** Without `expected`, any column may be read. */
   readonly rules: { readonly expected?: readonly ImportField[] } & Pick<Mapping, 'csv' | 'sheet'>;
 }
@@ -185,16 +197,18 @@ const CHUNKS_PER_PROGRESS_LINE = 400;
 /** Throws ImportError, or StoreError if there is no space to rewrite the file as CSV. */
 export const openTable = async (
   store: TableHost,
-  { file, name, rules }: TableRequest,
+  { file, name, rules, onColumns }: TableRequest,
   progress: (line: string) => void,
 ): Promise<OpenTable> => {
   const { path, format, encoding = rules.csv?.encoding } = file;
   const wanted = rules.expected && wantedColumns(rules.expected);
   if (format === 'parquet') {
     const table = partitioned(await parquetTable(store, path, wanted), name);
+    onColumns?.(table.columns);
     return { table, located: (error) => Promise.resolve(error), close: () => Promise.resolve() };
   }
   const rows = await textRows({ path, format }, wanted ?? [], { csv: { ...rules.csv, encoding }, sheet: rules.sheet });
+  onColumns?.(rows.columns);
   const copy = join(store.folders.incoming, randomUUID());
   const opened = (csv: string, delimiter: string, count?: number): OpenTable => ({
     table: partitioned({ ...csvTable(csv, delimiter, format, rows), ...(count && { rows: BigInt(count) }) }, name),
@@ -240,8 +254,8 @@ const textOf = ({ sql, type, problem }: TableColumn): string => {
   return type === INSTANT_TYPE ? `timezone('UTC', ${sql}) || 'Z'` : `${sql}::VARCHAR`;
 };
 /** Returns the first rows as texts, from which a mapping is proposed. Throws ImportError. */
-export const firstRows = async (store: TableHost, table: FileTable): Promise<Sample> => {
-  const select = `SELECT [${table.columns.map(textOf).join(', ')}] AS cells FROM ${table.source} LIMIT ${SAMPLE_ROWS}`;
-  const rows = await store.database.read((sql) => withFormatErrors(table, () => sql.rows(select)));
-  return { columns: table.columns, rows: rows.map((row) => row['cells'] as Sample['rows'][number]) };
+export const firstRows = async (sql: Pick<Sql, 'rows'>, table: FileTable, count = SAMPLE_ROWS): Promise<FirstRows> => {
+  const select = `SELECT [${table.columns.map(textOf).join(', ')}] AS cells FROM ${table.source} LIMIT ${count}`;
+  const rows = await withFormatErrors(table, () => sql.rows(select));
+  return { columns: table.columns, rows: rows.map((row) => row['cells'] as FirstRows['rows'][number]) };
 };

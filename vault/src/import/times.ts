@@ -1,4 +1,4 @@
-/** SQL that parses a timestamp. The plugin reads the same (`ingest/src/times.ts`). */
+/** SQL that parses a timestamp. */
 import {
   COMPACT_DAY,
   COUNT,
@@ -21,12 +21,18 @@ export const offsetMicrosSql = (text: string): string => {
   return `(${part(1)} || '60000000')::BIGINT * (60 * ${part(2)}::BIGINT + ('0' || ${part(3)})::BIGINT)`;
 };
 
+/** DuckDB reads a year of two digits as 1969 to 2068. `latestYear` moves that window. */
+export const strptimeSql = (text: string, format: string, latestYear: number | undefined): string => {
+  const time = `try_strptime(${text}, ${quoteLiteral(format)})`;
+  return latestYear === undefined ? time : `(${time} - to_centuries(ceil((year(${time}) - ${latestYear}) / 100)::INT))`;
+};
+
 /**
  * Returns a TIMESTAMP on the clock of the mapping's time zone, and a condition that holds if the
  * cell is malformed. `text` is the cell as text.
  */
 export const clockSql = (
-  { dateFormat, timeZone }: ImportField,
+  { dateFormat, timeZone, latestYear }: ImportField,
   { cell, text, type }: Readonly<Record<'cell' | 'text' | 'type', string>>,
 ): readonly [value: string, misshapen: string] => {
   const there = (instant: string): string => `try(timezone(${quoteLiteral(timeZone ?? 'UTC')}, ${instant}))`;
@@ -59,7 +65,7 @@ export const clockSql = (
   const bare = withoutOffset(format);
   const local = bare === format ? text : `regexp_replace(${text}, ${quoteLiteral(OFFSET_AT_END)}, '')`;
   return [
-    moved(`try_strptime(${local}, ${quoteLiteral(bare)})::TIMESTAMP`),
+    moved(`${strptimeSql(local, bare, latestYear)}::TIMESTAMP`),
     format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false',
   ];
 };

@@ -17,7 +17,7 @@ const put = async (name: string, content: string | Buffer): Promise<string> => {
 const check = (path: string, more = ['--domain', 'retail.purchase']) =>
   symphony(['import', '--check', path, '--catalogue', CATALOGUE, ...more]);
 
-test('the proposal is an entry of spec.sources', async () => {
+test('the proposal is an entry of spec.sources', { timeout: 30_000 }, async () => {
   const text =
     'Kasse 3\nBeleg;Pos;Kunde;Datum;Ware;Preis;Notiz\n1;1;Jürgen ;01.03.2024;TEAS;1.012,50;x\n1;2;Jürgen;01.03.2024;NULL;4,99;\n';
   const path = await put('a.csv', Buffer.from(text, 'latin1'));
@@ -77,7 +77,7 @@ test('C4: the proposal for an export of consents is an entry of spec.sources', a
 
 test('what the rows leave open is asked, and a file that would be refused ends with 1', async () => {
   const { code, out, err } = await check(await put('b.csv', 'Customer ID,Date\nann,01/03/2024\n,02/03/2024\n'));
-  expect(out).toContain('Column Date can also be read with { dateFormat: "%d/%m/%Y" }');
+  expect(out).toMatch(/Column Date can be read in two ways.*dateFormat: "%d\/%m\/%Y"/);
   expect([code, err]).toEqual([1, expect.stringContaining('column Customer ID, row 2')]);
   expect((await check(join(folder, 'none.csv'))).err).toContain('FileMissing');
 });

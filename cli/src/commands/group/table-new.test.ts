@@ -17,6 +17,7 @@ test('it prints the description, and says what becomes public and what does not'
   expect(out.trimEnd().split('\n')).toEqual([
     'table: study.patient',
     'rows: one-per-subject',
+    'subject: nr',
     'columns:',
     '  diagnosis: [flu]',
     '  weight_kg: { type: decimal, places: 1, range: [20, 80] }',

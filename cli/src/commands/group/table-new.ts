@@ -1,10 +1,12 @@
 /** `table new` describes a table from its files, and says what of them would become public. */
 import { UsageError } from '@scs/client/errors';
 import { tableFileText, withTableFile } from '@scs/client/tables';
-import { sqlNameOf } from '@scs/ingest';
+import { asciiNameOf } from '@scs/ingest';
 import type { ColumnDefinition } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
+import { mappingAdvice, mappingsOption } from '../../import/mapping.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { MAPPING_HELP } from '../../sql/shared-options.ts';
 
 /** This is the default of `inferTables`, which the help can't import without DuckDB. */
 const MINIMUM_PEOPLE = 10;
@@ -14,7 +16,7 @@ const nameOf = ({ positionals: [name] }: Invocation): string => {
   if (name === undefined) throw new UsageError('Name the table, as in kubectl symphony table new patient --from FILE.');
   const fit = name
     .split('.')
-    .map((part) => sqlNameOf(part) || 'patient')
+    .map((part) => asciiNameOf(part) || 'patient')
     .join('.');
   if (fit !== name) throw new UsageError(`A table's name has lowercase letters, digits and _. Write ${fit}.`);
   return name;
@@ -34,9 +36,16 @@ const publicLines = ({ name, derivation: rule }: ColumnDefinition): readonly str
 };
 
 /** Empty if an import needs to be told nothing but the subject's column. */
-const mappingLines = (path: string, { subject, missing, timeZone, attributes }: Mapping): readonly string[] => {
-  if (attributes.length === 0 && !missing && !timeZone) return [];
-  const mapping = { subject, missing, timeZone, attributes: attributes.map((one) => ({ ...one, values: undefined })) };
+const mappingLines = (path: string, { producerColumn, unmatched, attributes, ...rest }: Mapping): readonly string[] => {
+  const mapping = {
+    ...rest,
+    ...(producerColumn !== 'producer' && { producerColumn }),
+    ...(unmatched === 'skip' && { unmatched }),
+    ...(attributes.length > 0 && {
+      attributes: attributes.map(({ values, ...one }) => ({ ...one, ...(values.length > 0 && { values }) })),
+    }),
+  };
+  if (Object.keys(mapping).length === 1) return [];
   return [
     '',
     `To import ${path}, save this line as a file, and give it to vault import --mapping:`,
@@ -51,12 +60,11 @@ Prints the description of a table, with the types, lists and ranges that its fil
 Every member of the group can read a description once you propose it, so read it first. It lists no value of fewer
 than --min-people people, and no names, addresses or free text. Its ranges are rounded outward.
 
-  --from FILE           the records, in any format that a Vault reads; repeat it for files with the same columns
+  --from FILE           the records, in any format that a Vault reads; repeat it for the files of other sites
   --subject COLUMN      the column that names the person; without it, one with a heading such as id or patient_id
   --identifier COLUMN   a column by which Vaults may match people, such as email
   --min-people N        list only the values that so many people have (default ${MINIMUM_PEOPLE})
-  --encoding NAME       the encoding of a text file that is not in Unicode, such as windows-1252
-  --sheet NAME          the sheet of a workbook
+${MAPPING_HELP}
 
   kubectl symphony table new study.patient --from north.csv --subject id > patient.yaml`,
   options: {
@@ -66,6 +74,7 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
     'min-people': { type: 'string' },
     encoding: { type: 'string' },
     sheet: { type: 'string' },
+    mapping: { type: 'string', multiple: true },
   },
   arguments: 1,
   run: async (invocation) => {
@@ -78,8 +87,8 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
     const tables = await inferFromFiles(name, paths, {
       subject: text('subject'),
       identifier: text('identifier'),
-      encoding: text('encoding'),
-      sheet: text('sheet'),
+      mappings: await mappingsOption(invocation),
+      signal: invocation.signal,
       minimumPeople,
     });
     for (const { definition, mappings, notes } of tables) {
@@ -89,6 +98,7 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
       const published = definition.columns.flatMap(publicLines);
       const lines = [
         ...notes,
+        ...mappingAdvice(notes),
         ...(notes.length > 0 ? [''] : []),
         `If you propose this file, the names of its columns become public${published.length > 0 ? ', and so do these:' : '.'}`,
         ...published,

@@ -58,7 +58,9 @@ const fitFiles = async (invocation: Invocation, { source, options, format }: Req
 };
 
 const fitInGroup = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
-  const ofFiles = ['subject', 'identifier', 'table', 'encoding'].find((name) => invocation.text(name) !== undefined);
+  const ofFiles = ['subject', 'identifier', 'table', 'encoding', 'sheet', 'mapping'].find(
+    (name) => invocation.text(name) ?? invocation.texts(name)[0],
+  );
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   if (invocation.flag('explain')) {
     const session = new Session(invocation, { offline: isOffline(invocation) });
@@ -110,6 +112,8 @@ ${LOOKUP_HELP}
   --identifier COLUMN   with --data: the column by which people are matched across Vaults
   --table FILE          with --data: a description of the tables, in place of the inferred one
   --encoding NAME       with --data: of a CSV file that is neither UTF-8 nor UTF-16
+  --sheet NAME          with --data: the sheet of a workbook
+  --mapping MAPPING     with --data: settings that replace a guess, as for try
 ${TODAY_HELP}
 ${TASK_HELP}
 ${GENESIS_HELP}

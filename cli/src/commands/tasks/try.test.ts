@@ -189,15 +189,6 @@ describe('files', { timeout: 30_000 }, () => {
 
   test.each([
     ['no subject', () => data(csv('a.csv', 'sex,age', 99, (i) => ['F', i % 9])), /--subject/],
-    [
-      'other columns',
-      () =>
-        data(
-          north,
-          csv('b.csv', 'id,email,sex,years', 99, (i) => [i, '', 'F', 9]),
-        ),
-      /b\.csv.*(age|years)/s,
-    ],
     ['an empty file', () => data(file('c.csv', '')), /c\.csv is empty/],
     ['no rows', () => data(file('d.csv', 'id,age\n')), /d\.csv.* no rows/],
     ['no file', () => data(join(folder, 'none.csv')), /There is no .*none\.csv/],

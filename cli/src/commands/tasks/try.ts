@@ -4,7 +4,7 @@ import type { CliCommand } from '../../shell/command.ts';
 import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP } from '../../sql/lookups.ts';
 import { accuracyOptions, BOUND_HELP, boundOptions, QUESTIONS_HELP } from '../../sql/options.ts';
-import { dataOptions, statementOptions } from '../../sql/shared-options.ts';
+import { dataOptions, MAPPING_HELP, statementOptions } from '../../sql/shared-options.ts';
 
 export const tryCommand: CliCommand = {
   help: `kubectl symphony try --data north.csv --data south.csv "SELECT ..." [--runs 200]
@@ -20,7 +20,7 @@ A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most 
   --subject COLUMN      the column that names the person (default: guessed)
   --identifier COLUMN   the column by which a join finds a person in several Vaults, such as email
   --table FILE          a description of the tables, in place of the inferred one
-  --encoding NAME       of a CSV file that is neither UTF-8 nor UTF-16, such as windows-1252
+${MAPPING_HELP}
   -f, --file FILE       statements, separated by semicolons; - reads standard input
 ${LOOKUP_HELP}
   --runs N              answer N times, and show each number's typical error and how often its interval held the truth

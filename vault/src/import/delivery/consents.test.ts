@@ -1,11 +1,11 @@
 /**
  * Exports in the shapes of Klaviyo, OneTrust, Mailchimp, Salesforce and Shopify load with the
- * mapping that is proposed for them, and the plugin's check agrees with the Vault (rule C4).
+ * mapping that is proposed for them (rule C4).
  */
 import { expect, test } from 'vitest';
 import type { z } from 'zod';
 import { ConsentMapping } from '@scs/protocol/resources';
-import { proposeConsents, tryConsents } from '@scs/ingest';
+import { proposeConsents } from '@scs/ingest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { parquetOf } from '../../testing/a-store.ts';
@@ -18,13 +18,6 @@ const quiet = (): void => undefined;
 const sampleOf = (lines: readonly string[]) => {
   const [names, ...rows] = lines.map((line) => line.split(';'));
   return { columns: names!.map((name) => ({ name, type: 'VARCHAR' })), rows };
-};
-const checked = (lines: readonly string[], mapping: ConsentMapping) => {
-  const { columns, rows } = sampleOf(lines);
-  const batches = async function* () {
-    yield await Promise.resolve(rows.map((cells, i) => ({ cells, row: i + 1, line: i + 2 })));
-  };
-  return tryConsents({ columns, shape: '', notes: [], batches }, mapping, NOW);
 };
 const load = async (lines: readonly string[], mapping?: ConsentMapping, now = NOW) =>
   importConsents(store, { path: await put('c.csv', lines.join('\n')), format: 'csv' }, now, quiet, { mapping });
@@ -118,13 +111,8 @@ test.each<[string, string[], string[]]>([
 ])('C4: %s', async (_, lines, expected) => {
   await forget();
   const mapping = ConsentMapping.parse(proposeConsents(sampleOf(lines)).mapping);
-  const [trial, { notes }] = [await checked(lines, mapping), await load(lines, mapping)];
+  await load(lines, mapping);
   expect(await decisions()).toEqual(expected);
-  const seen = trial.first.map(
-    ([who, usage, state]) => `${who!.split('@')[0]} ${usage} ${state === 'granted' ? 'yes' : 'no'}`,
-  );
-  expect(seen.toSorted()).toEqual(expected.map((line) => line.slice(0, -12)));
-  expect([trial.losses, trial.notes]).toEqual([[], notes.filter((note) => !note.includes('subjects'))]);
 });
 
 const given = (more: Partial<z.input<typeof ConsentMapping>> = {}): ConsentMapping =>
@@ -149,11 +137,9 @@ if (LONG_RUN)
     ['ann;yes;2026-01-05 10:00;', 'when or until', 'give the mapping a timeZone'],
     ['ann;yes;2026-01-05T10:00:00Z;soon', 'when or until', 'give the mapping a timeFormat'],
     [';no;2026-01-05T10:00:00Z;', 'who', 'a value'],
-  ])('C4: the row %s is refused by the Vault and by the check', async (row, column, says) => {
+  ])('C4: the row %s is refused', async (row, column, says) => {
     const lines = ['who;said;when;until', 'bob;;;', row];
-    const expected = expect.stringContaining(says) as unknown;
     await expect(load(lines, given())).rejects.toThrow(new RegExp(`^column ${column}, row 2: expected .*${says}`));
-    expect((await checked(lines, given())).losses).toMatchObject([{ column, firstRow: '2', expected }]);
   });
 
 test('C4: a grant from a time to come is counted, and holds when its row comes again', async () => {
@@ -168,7 +154,6 @@ test('C4: a grant from a time to come is counted, and holds when its row comes a
   expect(await decisions()).toEqual(['ann marketing yes 01-05 10:00']);
   const garbled = [head, 'cem;yes;2026-01-05T10:00:00Z;soon'];
   await expect(load(garbled, mapping)).rejects.toThrow('column when or from or until, row 1');
-  expect((await checked(garbled, mapping)).losses).toMatchObject([{ column: 'when or from or until' }]);
 });
 
 test('C4: "no end" has its usual spellings', async () => {
@@ -192,7 +177,6 @@ test('C4: "no end" has its usual spellings', async () => {
   const lines = ['who;said;when;until', ...ends.map((end, i) => `c${i};yes;2026-01-05T10:00:00Z;${end}`)];
   expect((await load(lines, given())).notes.join()).not.toContain('time to come');
   expect(await decisions()).toEqual(ends.map((_, i) => `c${i} marketing yes 01-05 10:00`).toSorted());
-  expect(await checked(lines, given())).toMatchObject({ counts: [{ state: 'granted', rows: ends.length }], notes: [] });
   expect(proposeConsents(sampleOf(['who;status;time;expiry_date', 'a;yes;1767607200;0'])).mapping.timeFormat).toBe(
     'unix-seconds',
   );
@@ -209,7 +193,6 @@ test('C4: "no end" has its usual spellings', async () => {
 test.each(['1772000000', '0'])('C4: the time %s under unix-millis is refused', async (time) => {
   const [lines, mapping] = [['who;said;when', `ann;no;${time}`], given({ timeFormat: 'unix-millis' })];
   await expect(load(lines, mapping)).rejects.toThrow(/row 1: .* before February 1970.* unix-millis/);
-  expect((await checked(lines, mapping)).losses).toMatchObject([{ reason: 'OutOfRange' }]);
 });
 
 if (LONG_RUN)
@@ -234,7 +217,6 @@ if (LONG_RUN)
     expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00']);
     await load(lines, dated);
     expect(await decisions()).toEqual(['ann marketing yes 03-01 09:00', 'bob marketing no 03-01 09:00']);
-    expect((await checked(lines, dated)).counts.map(({ state }) => state)).toEqual(['granted', 'revoked']);
 
     // Exports that recur have their day in the name of their folder.
     const file = { path: await put('d.csv', lines.join('\n')), format: 'csv' } as const;
@@ -280,7 +262,6 @@ test.each(['', 'NULL'])('C4: an empty state revokes if the mapping lists "%s" as
   const mapping = given({ revoked: [empty] });
   await load(lines, mapping);
   expect(await decisions()).toEqual(['ann marketing yes 01-05 10:00', 'bob marketing no 02-05 10:00']);
-  expect((await checked(lines, mapping)).first.map(([, , state]) => state)).toEqual(['granted', 'revoked']);
 });
 
 test("a source's Parquet has a column for each usage", async () => {

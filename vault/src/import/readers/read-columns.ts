@@ -1,5 +1,13 @@
 /** Chooses the columns to copy. The values of the others never leave their database or table. */
-import { consentFieldsOf, foldColumnName, isCurrencyName, sqlNameOf, wantedColumns } from '@scs/ingest';
+import {
+  asciiNameOf,
+  consentFieldsOf,
+  foldColumnName,
+  isCurrencyName,
+  isDeletionName,
+  NAMINGS,
+  wantedColumns,
+} from '@scs/ingest';
 import { rulesOf } from '../import.ts';
 import type { Reading } from './reader.ts';
 
@@ -9,7 +17,10 @@ export const columnsCalled = (name: string, names: readonly string[]): readonly 
   const exact = where((own) => own === name);
   // `customer.id` is a field of the structure `customer`.
   const alike = where((own) => `${foldColumnName(name)}.`.startsWith(`${foldColumnName(own)}.`));
-  return [exact, alike].find((found) => found.length > 0) ?? where((own) => sqlNameOf(own) === name);
+  return (
+    [exact, alike].find((found) => found.length > 0) ??
+    where((own) => [...NAMINGS, asciiNameOf].some((naming) => naming(own) === name))
+  );
 };
 
 const mappedNames = ({ store, source: { domain, mapping, consents } }: Reading): readonly string[] =>
@@ -21,6 +32,6 @@ export const usesOf = (reading: Reading, names: readonly string[]): readonly ('m
   const isAllSeen = reading.source.mapping?.others === 'report';
   return names.map((name, i) => {
     if (mapped.has(i)) return 'mapped';
-    return isAllSeen || isCurrencyName(name) ? 'seen' : 'unread';
+    return isAllSeen || isCurrencyName(name) || isDeletionName(name) ? 'seen' : 'unread';
   });
 };

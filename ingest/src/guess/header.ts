@@ -1,0 +1,59 @@
+/** Tells from the first rows whether a file has no header, or more than one. */
+import { normalizeName } from '../spelling.ts';
+import { isKeyHeading } from './person-column.ts';
+import { isPresent, type FirstRows } from './profile.ts';
+import { toYamlFlow, type MappingPreset } from './settings.ts';
+
+export const HEADER_ROWS = 100;
+const isNumeric = (text: string): boolean => /^[-$€£]?\d[\d.,/:TZ+ -]*$/.test(text);
+const beginsWithYear = (text: string): boolean => /^(19|20)\d\d\b/.test(text);
+const shapeOf = (text: string): string => text.replace(/^\S+@\S+$|^[\da-f-]{32,}$/i, '@9').replaceAll(/\d+/g, '9');
+const areNumeric = (cells: readonly string[]): boolean => cells.length > 0 && cells.every(isNumeric);
+
+/** Returns the cells of `top` that have a value, each with the values below it. */
+const stacked = (top: FirstRows['rows'][number], rows: FirstRows['rows']) =>
+  top
+    .map((cell, i) => ({
+      i,
+      top: normalizeName(cell ?? ''),
+      below: rows
+        .slice(0, HEADER_ROWS)
+        .map((row) => normalizeName(row[i] ?? ''))
+        .filter(isPresent),
+    }))
+    .filter((column) => isPresent(column.top));
+
+/** Whether the headings are somebody's record, which must not become the names of columns. */
+export const lacksHeader = ({ columns, rows }: FirstRows): boolean => {
+  const all = stacked(
+    columns.map(({ name }) => name),
+    rows,
+  );
+  // A data frame without names numbers its columns.
+  if (all.every(({ top }, i) => top === String(i))) return false;
+  const recurring = all.filter(({ top, below }) => below.some((cell) => shapeOf(cell) === shapeOf(top)));
+  const others = all.filter((column) => !recurring.includes(column));
+  if (others.some(({ top, below }) => isKeyHeading(top) || (/\p{L}/u.test(top) && areNumeric(below)))) return false;
+  // A wide table has a column for each year.
+  const isPeriod = ({ top, below }: (typeof all)[number]): boolean =>
+    beginsWithYear(top) && !below.every(beginsWithYear);
+  const values = all.filter((column) => !isPeriod(column) && (isNumeric(column.top) || recurring.includes(column)));
+  return values.some(({ top }) => shapeOf(top).includes('9')) || 2 * values.length >= all.length;
+};
+
+/** Says so if the first row has units or questions, where the other rows have numbers. */
+export const secondHeaderProblem = (
+  { columns, rows: [first = [], ...rows] }: FirstRows,
+  { attributes = [], missing = [] }: MappingPreset,
+): string | undefined => {
+  const numeric = stacked(first, rows).filter(({ below }) => below.length > 2 && areNumeric(below.slice(1)));
+  const [shown] = numeric;
+  if (!shown || !numeric.every(({ top }) => /^[\p{L}%([°]/u.test(top))) return undefined;
+  const known = [
+    ...missing,
+    ...attributes.flatMap((one) => [...(one.missing ?? []), ...one.values.map(({ from }) => from)]),
+  ];
+  if (known.includes(shown.top)) return undefined;
+  const where = toYamlFlow([{ column: columns[shown.i]?.name, isNot: [shown.top] }]);
+  return `row 1 seems to be a second header, since it has words where the other rows have numbers; remove it, or leave it out by the mapping where: ${where}`;
+};

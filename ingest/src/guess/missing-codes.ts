@@ -1,0 +1,39 @@
+/** Surveys and registers write a missing number as -99 or 999, which parses like any other. */
+import { rowsOf, type CountedValue } from './profile.ts';
+import { settingText } from './settings.ts';
+
+const CODE = /^(-\d|[789]|-?(9+[6-9]|7{2,}|8{2,}|9{2,}\.9+))$/;
+/** A code lies at least this many of the usual steps away from the other numbers. */
+const MIN_STEPS = 3;
+
+/** Names the numbers that look like codes and stand apart. It continues "column x ...". */
+export const missingCodeNotes = (
+  { name, heading }: { readonly name: string; readonly heading: string },
+  numbers: readonly (CountedValue & { readonly number: number })[],
+): readonly string[] => {
+  const { suspects = [], usual = [] } = Object.groupBy(numbers, ({ number }) =>
+    CODE.test(String(number)) ? 'suspects' : 'usual',
+  );
+  const all = new Set(usual.map(({ number }) => number));
+  if (all.size < 2) return [];
+  let most = Math.max(...all);
+  let least = Math.min(...all);
+  const step = (most - least) / (all.size - 1);
+  const codes = suspects
+    .toSorted((a, b) => Math.abs(a.number) - Math.abs(b.number))
+    .filter(({ number, rows }) => {
+      const gap = Math.max(least - number, number - most);
+      const frequency = rows / (rowsOf(usual) / all.size);
+      if (gap >= MIN_STEPS * step) return gap > most - least || (rows > 1 && frequency >= 0.1);
+      if (number < 0 && least >= 0 && frequency > 2) return true;
+      // A scale may run on to 9, or down to -3.
+      least = Math.min(least, number);
+      most = Math.max(most, number);
+      return false;
+    });
+  if (codes.length === 0) return [];
+  const missing = [...new Set(codes.map(({ value }) => value))];
+  return [
+    `has ${missing.join(' and ')} in ${rowsOf(codes)} rows, apart from its other numbers; if that means "missing", give the mapping ${settingText(name, heading, { missing })}`,
+  ];
+};

@@ -1,0 +1,114 @@
+/**
+ * Finds the column that names the person. Only a heading can say so, because an order's number is
+ * as distinct as a person's. A wrong choice protects the wrong unit, so a doubt is a question.
+ */
+import { basename } from 'node:path';
+import { sqlNameOf, wordsOf } from '../column-names.ts';
+import { formatColumnNames } from '../fields.ts';
+import { examplesOf, isPresent, type Profile } from './profile.ts';
+
+export interface ProfiledColumn {
+  readonly heading: string;
+  readonly profile: Profile;
+}
+/** `isDoubt` says that some columns may name the person. */
+export type SubjectGuess<C> = { readonly column: C } | { readonly question: string; readonly isDoubt: boolean };
+
+const PERSON =
+  'subject|person|patient|participant|respondent|individual|customer|cust|client|user|member|household|shopper|' +
+  'visitor|student|pupil|learner|employee|emp|worker|applicant|borrower|policyholder|subscriber|player|athlete|' +
+  'passenger|guest|donor|voter|kunden?|cliente';
+const NUMBER = 'id|uuid|guid|key|no|nr|num|number|nummer|code|ref|reference';
+const THING =
+  'order|visit|product|item|store|shop|claim|stay|event|transaction|account|concept|movie|encounter|session';
+/** These are matched against a heading without its spaces. */
+const PERSON_NUMBER = new RegExp(`^((${PERSON})(${NUMBER})|id(${PERSON})|u?subjid|pid|uid|mrn|seqn)$`);
+const ROW_OR_PERSON = /^(id|uuid)$/;
+/** An earlier pattern wins. */
+const SUBJECT_HEADINGS = [/^subject$/, PERSON_NUMBER, new RegExp(`^(${PERSON})$`), ROW_OR_PERSON, /^email(address)?$/];
+const PERSON_REFERENCE = new RegExp(
+  `(${PERSON}|patienten|beneficiary|loyalty|^(pat|pt|subj|bene|mbr|usr))(${NUMBER}|email|hash)$`,
+);
+/** REDCap and Qualtrics number their participants so. Other systems number rows so. */
+const SURVEY_RECORD = /^(record|response|study)id$/;
+const PLACE = /site|store|shop|branch|hospital|clinic|ward|school|class|region|country|city|department|concept|type/;
+const PEOPLE_FILE = new RegExp(`^(${PERSON}|people)s?[\\W\\d_]*\\.`, 'i');
+const KEY_WORD = new RegExp(
+  `^((${PERSON}|${THING})?id|uuid|guid|.*(?<!tur|hoc|whis)key|no|nr|ref|reference|basket|receipt|invoice|encounter|session)$|([^a-z]id|番号|编号|번호|номер)$`,
+);
+/** A column such as `member` or `subject` with so few values is a category, and not a person. */
+const MAX_CATEGORIES = 20;
+/** Some people share an address or a policy. With fewer distinct values, a column truly repeats. */
+const NEARLY_ALL = 0.9;
+
+const compact = (heading: string): string => sqlNameOf(heading).replaceAll('_', '');
+/** Whether the heading is that of a number or code which only tells things apart. */
+export const isKeyHeading = (heading: string): boolean =>
+  KEY_WORD.test(wordsOf(heading).at(-1) ?? '') || wordsOf(heading)[0] === 'id';
+/** Only such a column is ever guessed. */
+export const isSubjectHeading = (heading: string): boolean =>
+  SUBJECT_HEADINGS.some((pattern) => pattern.test(compact(heading)));
+/** Whether the heading says that each value stands for somebody. */
+export const isPersonHeading = (heading: string): boolean =>
+  PERSON_NUMBER.test(compact(heading)) || PERSON_REFERENCE.test(compact(heading));
+
+/** Addresses, hashes, links such as Patient/7, and serial numbers after one prefix such as H7001. */
+const hasReferences = (profile: Profile): boolean => {
+  const cells = examplesOf(profile).filter(isPresent);
+  const prefixes = new Set(cells.map((cell) => /^(\p{L}+[-_]?|0(?=\d{5}))\d+$/u.exec(cell)?.[1]));
+  if (prefixes.size === 1 && !prefixes.has(undefined)) return true;
+  return cells.length > 0 && cells.every((cell) => /\S@\S|[\da-f-]{24}|^\p{L}+\/\S*\d/iu.test(cell));
+};
+
+/** Returns the columns that seem to name who has several of the values of `subject`. */
+export const repeatedReferences = <C extends ProfiledColumn>(subject: C, columns: readonly C[]): readonly C[] => {
+  const isUnique = subject.profile.distinct >= NEARLY_ALL * subject.profile.rows;
+  return columns.filter(({ heading, profile }) => {
+    const { distinct, rows, values } = profile;
+    if (isPersonHeading(heading)) return distinct < Math.min(rows, subject.profile.distinct);
+    if (!isUnique || distinct >= NEARLY_ALL * rows || values.length <= MAX_CATEGORIES) return false;
+    return !PLACE.test(compact(heading)) && (isKeyHeading(heading) || hasReferences(profile));
+  });
+};
+
+const headingsOf = (columns: readonly ProfiledColumn[]): string =>
+  formatColumnNames(columns.map(({ heading }) => heading));
+const option = ({ heading }: ProfiledColumn): string => `--subject ${sqlNameOf(heading)}`;
+
+const adviceOn = (columns: readonly ProfiledColumn[], rows: number): string => {
+  const likely = columns.find(({ heading }) => isPersonHeading(heading) || SURVEY_RECORD.test(compact(heading)));
+  if (likely) return `If ${likely.heading} does, give ${option(likely)}`;
+  // An export puts the number of a row first.
+  const unique = columns.find(
+    ({ heading, profile }, i) => (i === 0 || isKeyHeading(heading)) && profile.distinct === rows,
+  );
+  const step = unique ? `give ${option(unique)}, which differs in each row` : 'add a column id that numbers the rows';
+  return `If each row is another person, ${step}`;
+};
+
+/** `path` names the file in a question. */
+export const guessSubject = <C extends ProfiledColumn>(columns: readonly C[], path: string): SubjectGuess<C> => {
+  const rows = Math.max(...columns.map(({ profile }) => profile.rows));
+  const varied = columns.filter(({ profile }) => profile.values.length > Math.min(MAX_CATEGORIES, rows / 10));
+  for (const pattern of SUBJECT_HEADINGS) {
+    const found = varied.filter(({ heading }) => pattern.test(compact(heading)));
+    const [column, second] = found;
+    if (!column) continue;
+    if (second) {
+      const question = `Several columns of ${path} could name the person: ${headingsOf(found)}. Choose one, as in ${option(column)}.`;
+      return { question, isDoubt: true };
+    }
+    const mayNameRows = pattern === ROW_OR_PERSON && !PEOPLE_FILE.test(basename(path));
+    const rivals = mayNameRows ? repeatedReferences(column, columns) : [];
+    const rival = rivals.find(({ heading }) => isPersonHeading(heading)) ?? rivals[0];
+    if (!rival) return { column };
+    const question =
+      `Which column of ${path} names the person? ${column.heading} may only number the rows, since the values of ${headingsOf(rivals)} repeat. ` +
+      `Give ${option(rival)} if that is the person, or ${option(column)} if each ${column.heading} is another person.`;
+    return { question, isDoubt: true };
+  }
+  const question =
+    `No column of ${path} seems to name the person whom a row is about. ${adviceOn(columns, rows)}. ` +
+    `Otherwise name the person with --subject COLUMN; the file has ${headingsOf(columns)}.`;
+  return { question, isDoubt: false };
+};

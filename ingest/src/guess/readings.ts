@@ -1,0 +1,220 @@
+/** Finds how one file spells a column's numbers or dates, by trying the import's own parser. */
+import { cellReader, fullMatchRegex } from '../cells.ts';
+import type { ImportField } from '../fields.ts';
+import { AMBIGUOUS, DOUBTFUL_MARKERS, isAmount, MARKERS } from '../spelling.ts';
+import { isMarker, isPresent } from './profile.ts';
+import { settingText, type MappingPreset, type Spelling } from './settings.ts';
+
+/** The evidence of a whole file, which settles what one column leaves open. */
+export interface Habits {
+  readonly hasDecimalComma: boolean;
+  readonly isDayFirst: boolean;
+  /** The file's mapping takes these for missing numbers and dates. */
+  readonly markers: readonly string[];
+}
+/** One file's column. */
+export interface WrittenColumn {
+  readonly name: string;
+  readonly heading: string;
+  readonly type: string;
+  /** They include one of each shape. */
+  readonly cells: readonly string[];
+  readonly habits: Habits;
+  /** A user's settings. The cells that they can't read are left to the import. */
+  readonly given: Spelling;
+}
+export interface Reading {
+  readonly spelling: Spelling;
+  /** They say what had to be guessed, and continue the sentence "column x ...". */
+  readonly doubts: readonly string[];
+}
+export interface NumberReading extends Reading {
+  readonly places: number;
+  readonly isRounded: boolean;
+  readonly read: (cell: string) => number | undefined;
+}
+export interface DateReading extends Reading {
+  readonly hasTime: boolean;
+}
+
+const DAYS = [
+  '%d.%m.%Y',
+  '%m/%d/%Y',
+  '%d/%m/%Y',
+  '%d-%m-%Y',
+  '%m-%d-%Y',
+  '%Y/%m/%d',
+  '%Y.%m.%d',
+  '%Y-%m-%d',
+  '%Y%m%d',
+  '%B %d, %Y',
+  '%b %d, %Y',
+  '%d %B %Y',
+  '%d %b %Y',
+  '%d-%b-%Y',
+  '%d-%b-%y',
+  '%d%b%Y',
+  '%d%b%y',
+  '%d.%m.%y',
+  '%m/%d/%y',
+  '%d/%m/%y',
+];
+const TIMES = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p', ' %H:%M:%S.%f', ' %H:%M:%S %z', ':%H:%M:%S'];
+/** The common ways to write a date that is not in ISO's form, most likely first. */
+export const DATE_FORMATS = TIMES.flatMap((time) => DAYS.map((day) => day + time));
+export const MAX_PLACES = 6;
+const ambiguous = fullMatchRegex(AMBIGUOUS);
+const PLAIN_NUMBER = /^[+-]?\d*\.?\d+([eE][+-]?\d+)?$/;
+/** These are codes, though they parse as numbers: 007, +6591234567, ICD10, 2ABC, 1E5. */
+const CODE = /^(0\d|\+\d{8}|[A-Z]{3}\d|\d+[A-Z]{3}$|\d[eE]\d+$)/;
+const BIRTH = /birth|born|dob|brth|bday|geb|naiss|nacim/i;
+
+type Parse = (cell: string) => string | undefined;
+/** A wide file would compile the same patterns for each column. */
+const parsers = new Map<string, Parse>();
+const parser = (field: Pick<ImportField, 'kind'> & Partial<ImportField>): Parse => {
+  const key = JSON.stringify(field);
+  const known = parsers.get(key);
+  if (known) return known;
+  const read = cellReader({ name: '', from: '', markers: [], ...field }, 'VARCHAR');
+  const parse: Parse = (cell) => {
+    const value = read(cell);
+    return typeof value === 'string' ? value : undefined;
+  };
+  parsers.set(key, parse);
+  return parse;
+};
+
+/** `cells` are those of the file's columns of text. Locales with a decimal comma delimit by ";". */
+export const habitsOf = (
+  cells: readonly string[],
+  delimiter: string | undefined,
+  { missing }: MappingPreset,
+): Habits => {
+  const has = (pattern: RegExp): boolean => cells.some((cell) => pattern.test(cell));
+  return {
+    hasDecimalComma: (delimiter === ';' || has(/^-?[\d.]+,\d\d?$/)) && !has(/^-?([\d,]+\.\d\d?|0\.\d+)$/),
+    isDayFirst: has(/^(1[3-9]|[23]\d)[-/.]\d\d?[-/.]\d\d/) && !has(/^\d\d?[-/.](1[3-9]|[23]\d)[-/.]\d\d/),
+    markers: missing ?? [...MARKERS, ...DOUBTFUL_MARKERS],
+  };
+};
+
+/** The reading of a column that is no text. Its markers don't apply to other columns. */
+export const markedReading = ({ cells, habits, given }: WrittenColumn): Reading => {
+  const found = cells.filter((cell) => isMarker(cell) && !habits.markers.includes(cell)).toSorted();
+  const missing = [...(given.missing ?? []), ...found];
+  return { spelling: found.length > 0 ? { missing } : {}, doubts: [] };
+};
+const otherWay = ({ name, heading }: WrittenColumn, cell: string, value: unknown, other: Spelling): string =>
+  `can be read in two ways: ${cell} is read as ${String(value)}; for the other, give the mapping ${settingText(name, heading, other)}`;
+
+/** The places that the cell needs. A float's last digits are an artefact, as in 0.1 + 0.2. */
+const placesOf = (cell: string, mark: string): number => {
+  const written = /^\d*/.exec(cell.split(mark)[1] ?? '')?.[0] ?? '';
+  if (written.length <= MAX_PLACES && !/\d[eE]/.test(cell)) return written === '0' ? 0 : written.length;
+  const number = Number(Number(cell.replace(mark, '.')).toPrecision(13));
+  const exact = Array.from({ length: MAX_PLACES + 1 }, (_, places) => Number(number.toFixed(places)) === number);
+  return exact.includes(true) ? exact.indexOf(true) : Infinity;
+};
+
+const readingWith = (column: WrittenColumn, decimal: 'point' | 'comma'): NumberReading | undefined => {
+  const { given } = column;
+  const cells = column.cells.filter(isPresent);
+  const needed = Math.max(0, ...cells.map((cell) => placesOf(cell, decimal === 'point' ? '.' : ',')));
+  const places = given.scale === undefined ? Math.min(needed, MAX_PLACES) : 0;
+  const scale = given.scale ?? places;
+  const round = needed > scale;
+  const isPercent = cells.length > 0 && cells.every((cell) => cell.endsWith('%'));
+  const { currency = isPercent ? '%' : undefined } = given;
+  const parse = parser({ kind: 'integer', scale, decimal, round, currency });
+  if (!(given.decimal ? cells.some(parse) : cells.every(parse))) return undefined;
+  const isPlain = decimal === 'point' && cells.every((cell) => PLAIN_NUMBER.test(cell));
+  return {
+    spelling: { ...(!isPlain && { decimal }), ...(currency && { currency }), ...markedReading(column).spelling },
+    doubts: [],
+    isRounded: round,
+    places,
+    read: (cell) => {
+      const scaled = parse(cell);
+      return scaled === undefined ? undefined : Number(scaled) / 10 ** places;
+    },
+  };
+};
+
+/** Undefined unless every cell is a number. */
+export const numberReading = (column: WrittenColumn): NumberReading | undefined => {
+  const { cells, type, given, habits } = column;
+  if (given.dateFormat !== undefined) return undefined;
+  if (given.decimal || type !== 'VARCHAR') return readingWith(column, given.decimal ?? 'point');
+  if (!isAmount(given) && cells.some((cell) => CODE.test(cell))) return undefined;
+  const point = readingWith(column, 'point');
+  const example = cells.find((cell) => ambiguous.test(cell));
+  if (point && example === undefined) return point;
+  const comma = readingWith(column, 'comma');
+  if (!point || !comma || example === undefined) return point ?? comma;
+  const best = habits.hasDecimalComma ? comma : point;
+  return {
+    ...best,
+    doubts: [otherWay(column, example, best.read(example), { decimal: best === comma ? 'point' : 'comma' })],
+  };
+};
+
+/** A year of two digits may lie in the future, but not that of a birth. */
+const centuryReading = (column: WrittenColumn, dateFormat: string): Reading => {
+  const latestYear = new Date().getUTCFullYear();
+  const parse = parser({ kind: 'date', dateFormat });
+  const isOpen = dateFormat.includes('%y') && column.given.latestYear === undefined;
+  if (isOpen && BIRTH.test(column.heading))
+    return {
+      spelling: { latestYear },
+      doubts: [`has years of two digits, which are read as ${latestYear - 99} to ${latestYear}`],
+    };
+  const future = isOpen && column.cells.find((cell) => Number(parse(cell)?.slice(0, 4)) > latestYear);
+  return { spelling: {}, doubts: future ? [otherWay(column, future, parse(future), { dateFormat, latestYear })] : [] };
+};
+
+/** Undefined unless every cell is a date in one format. Midnight counts as no time of day. */
+export const dateReading = (column: WrittenColumn): DateReading | undefined => {
+  const cells = column.cells.filter(isPresent);
+  const marked = markedReading(column);
+  const hasTime = cells.some((cell) => /[1-9]/.test(/\d+:[\d:.]+/.exec(cell)?.[0] ?? ''));
+  const { dateFormat: given } = column.given;
+  if (given !== undefined && !DATE_FORMATS.includes(given))
+    return {
+      ...marked,
+      hasTime: /%-?[HIT]|^unix-[sm]/.test(given) || (given === 'excel' && /\.0*[1-9]/.test(cells.join())),
+    };
+  if (given === undefined && !cells.every((cell) => /\d/.test(cell) && /\D/.test(cell))) return undefined;
+  if (given === undefined && cells.every(parser({ kind: 'date' }))) return { ...marked, hasTime };
+  const parse = (dateFormat: string): Parse => parser({ kind: 'date', dateFormat });
+  const fitting = given === undefined ? DATE_FORMATS.filter((format) => cells.every(parse(format))) : [given];
+  const dateFormat = fitting.find((format) => column.habits.isDayFirst && format.startsWith('%d')) ?? fitting[0];
+  if (dateFormat === undefined) return undefined;
+  const century = centuryReading(column, dateFormat);
+  const doubts = fitting.flatMap((other) => {
+    const example = cells.find((cell) => parse(other)(cell) !== parse(dateFormat)(cell));
+    const read = parser({ kind: 'date', dateFormat, ...century.spelling });
+    return example === undefined ? [] : otherWay(column, example, read(example), { dateFormat: other });
+  });
+  return {
+    spelling: { dateFormat, ...century.spelling, ...marked.spelling },
+    hasTime,
+    doubts: [...doubts, ...century.doubts],
+  };
+};
+
+/** A spreadsheet may export a date as its days since 1900, which look like any other number. */
+export const SERIALS = { 1910: 3654, 1970: 25_569, 1990: 32_874, 2050: 54_789 };
+/** Undefined unless all cells could be such days from `first` on. */
+export const serialReading = (column: WrittenColumn, first = SERIALS[1910]): DateReading | undefined => {
+  const days = column.cells
+    .filter(isPresent)
+    .map((cell) => (/^\d{4,5}(\.\d+)?$/.test(cell) ? Number(cell) : Number.NaN));
+  if (!days.every((day) => day >= first && day < SERIALS[2050]) || !days.some((day) => day >= SERIALS[1970]))
+    return undefined;
+  return {
+    spelling: { dateFormat: 'excel', ...markedReading(column).spelling },
+    hasTime: !days.every(Number.isInteger),
+    doubts: ["is read as Excel's dates, in which 45352 is 2024-03-01"],
+  };
+};

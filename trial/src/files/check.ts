@@ -1,0 +1,56 @@
+/** Runs a Vault's `import --check` on this machine. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { ConsentMapping } from '@scs/protocol/resources';
+import { formatOfFile, importAttributesOf } from '@scs/ingest';
+import { dryRunConsents, dryRunRecords, stagedRowsSql, type DryRun, type RecordCheck } from '@scs/vault/staging';
+import { stagingRules } from './import-file.ts';
+import { fileError, Scratch } from './scratch.ts';
+
+export interface LocalFile {
+  readonly path: string;
+  readonly encoding: string | undefined;
+  readonly say: DryRun['say'];
+  readonly signal: AbortSignal;
+}
+
+const inScratch = async (
+  { path, encoding, say, signal }: LocalFile,
+  check: (run: DryRun) => Promise<void>,
+): Promise<void> => {
+  using scratch = await Scratch.open(signal);
+  try {
+    await check({
+      host: scratch,
+      file: { path, format: await formatOfFile(path), encoding },
+      name: path,
+      say,
+      connected: async (work, table) => {
+        await scratch.makeRoomFor(table);
+        return work(scratch.sql);
+      },
+      // Only a Vault knows which kind of names its subjects have.
+      identify: (_, staged) => Promise.resolve({ staged, rows: stagedRowsSql(staged) }),
+    });
+  } catch (cause) {
+    throw fileError(cause, path);
+  }
+};
+
+/** Throws ScsError with the code and the message with which a Vault would refuse the file. */
+export const checkRecordFile = (
+  file: LocalFile,
+  catalogue: Catalogue,
+  check: Pick<RecordCheck, 'domain' | 'mapping' | 'preset' | 'onResult'>,
+): Promise<void> =>
+  inScratch(file, (run) =>
+    dryRunRecords(run, {
+      ...check,
+      attributes: importAttributesOf(catalogue, check.domain),
+      catalogue,
+      rulesOf: (mapping) => stagingRules(catalogue, check.domain, mapping),
+    }),
+  );
+
+/** Throws as `checkRecordFile` does. */
+export const checkConsentFile = (file: LocalFile, mapping: ConsentMapping | undefined): Promise<void> =>
+  inScratch(file, (run) => dryRunConsents(run, { mapping }));

@@ -1,0 +1,24 @@
+/** Finds subjects that the tables of one Vault spell differently, so that their rows don't join. */
+import { quoteLiteral } from '@scs/vault/staging';
+import type { Scratch } from './scratch.ts';
+
+/** `tables` has the Parquet file of each table, with the subjects' names. */
+export const nearSubjectNotes = async (
+  { sql }: Scratch,
+  tables: Readonly<Record<string, string>>,
+): Promise<string[]> => {
+  const names = Object.entries(tables).map(
+    ([table, path]) =>
+      `SELECT DISTINCT subject::VARCHAR AS name, ${quoteLiteral(table)} AS place FROM read_parquet(${quoteLiteral(path)})`,
+  );
+  const [found] = await sql.rows(
+    `SELECT count(*) OVER () AS people, min(name || ' in ' || place) AS one, max(name || ' in ' || place) AS other
+     FROM (${names.join(' UNION ALL ')}) GROUP BY regexp_replace(lower(name), '^(?:[a-z]+/)?(\\D*)0*(.*?)(?:\\.0)?$', '\\1\\2')
+     HAVING min(name) < max(name) ORDER BY one LIMIT 1`,
+  );
+  if (!found) return [];
+  const [people, one, other] = Object.values(found).map(String);
+  return [
+    `${people} subjects differ only in zeros, letter case or a prefix, as ${one} and ${other}. Each counts as two people, whose rows don't join; export them alike.`,
+  ];
+};

@@ -1,0 +1,110 @@
+/** Opens files, each with the settings that the user's mappings have for it. */
+import { basename, dirname, resolve } from 'node:path';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { ScsError } from '@scs/client/errors';
+import {
+  columnFinder,
+  HEADER_ROWS,
+  ImportError,
+  lacksHeader,
+  mergedSettings,
+  secondHeaderProblem,
+  type FileColumn,
+  type MappingPreset,
+} from '@scs/ingest';
+import { firstRows, keptRows, type OpenTable, type SourceFile } from '@scs/vault/staging';
+import { fileError, type Scratch } from './scratch.ts';
+
+export interface FileMapping {
+  /** The path of a file or of its folder, or a file's name. Without it, all files are meant. */
+  readonly file?: string | undefined;
+  readonly settings: MappingPreset;
+}
+export interface ReadOptions {
+  /** A later one wins. */
+  readonly mappings?: readonly FileMapping[] | undefined;
+  /** Without it, the tables are inferred. */
+  readonly catalogue?: Catalogue | undefined;
+}
+export interface OpenFile extends OpenTable, SourceFile {}
+
+/** A table has at most so many columns beside the person's. */
+const MAX_COLUMNS = 500;
+const NO_HEADER =
+  'its header seems to be missing, since the first row looks like a record; add a row of headings, or name the columns by the mapping csv: { columns: [id, age] }';
+
+const refuseWide = ({ length }: readonly FileColumn[]): void => {
+  if (length > MAX_COLUMNS + 1)
+    throw new ImportError(
+      'FileTooLarge',
+      `it has ${length} columns, and a table has at most ${MAX_COLUMNS} beside the person; export fewer, or write a table file with those that you need`,
+    );
+};
+
+const isFor = ({ file }: FileMapping, path: string): boolean =>
+  file === undefined || file === basename(path) || [path, dirname(path)].some((own) => resolve(own) === resolve(file));
+
+/** One mapping may serve several tables, so each file takes the settings of its own columns. */
+const settingsFor = (
+  columns: readonly FileColumn[],
+  { subject, where, attributes, ...rest }: MappingPreset,
+): MappingPreset => {
+  const find = columnFinder(columns);
+  const person = subject === undefined ? undefined : find(subject)?.columns[0];
+  return {
+    ...rest,
+    ...(person && { subject: person.name }),
+    ...(where && { where: where.filter(({ column }) => find(column)) }),
+    ...(attributes && { attributes: attributes.filter(({ column }) => find(column)) }),
+  };
+};
+
+const openFile = async (
+  scratch: Scratch,
+  path: string,
+  { mappings = [], catalogue }: ReadOptions,
+): Promise<OpenFile> => {
+  const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settings);
+  const opened = await scratch.read(path, {
+    rules: own.reduce(mergedSettings, {}),
+    ...(!catalogue && { onColumns: refuseWide }),
+  });
+  const { table } = opened;
+  const settings = own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {});
+  if (table.format === 'csv' || table.format === 'xlsx') {
+    const first = await firstRows(scratch.sql, keptRows(table, settings), HEADER_ROWS);
+    const problem = !settings.csv?.columns && lacksHeader(first) ? NO_HEADER : secondHeaderProblem(first, settings);
+    if (problem) throw new ImportError('FormatInvalid', [problem, ...table.notes].join('; '));
+  }
+  return { ...opened, path, settings };
+};
+
+const checkUsed = (mapping: FileMapping, files: readonly OpenFile[]): void => {
+  const own = files.filter(({ path }) => isFor(mapping, path));
+  const paths = (own.length > 0 ? own : files).map(({ path }) => path).join(', ');
+  if (own.length === 0)
+    throw new ScsError('MappingInvalid', `A mapping is for ${mapping.file}, but the files are ${paths}.`);
+  const find = columnFinder(own.flatMap(({ table }) => table.columns));
+  const { subject, where = [], attributes = [] } = mapping.settings;
+  const unknown = [subject, ...[...where, ...attributes].map(({ column }) => column)].find(
+    (name) => name && !find(name),
+  );
+  if (unknown) throw new ScsError('ColumnMissing', `A mapping names the column ${unknown}, which is not in ${paths}.`);
+};
+
+/** Throws ScsError, also for a setting that applies to no file. */
+export const openFiles = async (
+  scratch: Scratch,
+  paths: readonly string[],
+  options: ReadOptions,
+): Promise<OpenFile[]> => {
+  const files: OpenFile[] = [];
+  for (const path of paths)
+    files.push(
+      await openFile(scratch, path, options).catch((cause: unknown) => {
+        throw fileError(cause, path);
+      }),
+    );
+  for (const mapping of options.mappings ?? []) checkUsed(mapping, files);
+  return files;
+};

@@ -1,0 +1,143 @@
+/** Decides whether a column holds numbers, and which list or range of them may become public. */
+import {
+  isAmount,
+  isKeyHeading,
+  MAX_PLACES,
+  missingCodeNotes,
+  numberReading,
+  settingText,
+  wordsOf,
+  type CountedValue,
+  type NumberReading,
+} from '@scs/ingest';
+import { readingsOf, typedColumn, type Evidence, type InferredColumn } from './inferred-column.ts';
+import { numberText, roundedRange } from './range.ts';
+import { categoryNotes, scaleNotes } from './sites.ts';
+import { asText, MAX_LISTED_CODES } from './texts.ts';
+
+interface CountedNumber extends CountedValue {
+  readonly number: number;
+}
+
+const MAX_LISTED_NUMBERS = 12;
+/** A number with more digits is a code, such as that of a card. */
+const MAX_DIGITS = 15;
+const MAX_STRETCH = 10;
+const CODE_WORD = /^(code|cd|icd\d*|dx\d*|diag(nosis)?\d*|sku|ean|upc|cpt|ndc|drg|version)$/;
+/** If people share such a number, it may count a person's visits or an order's lines. */
+const ORDINAL_WORD = /^(no|nr|session|encounter|ref|reference)$/;
+const QUANTITY_WORD =
+  /^(price|amount|cost|total|fee|salary|income|weight|height|age|dose|score|rate|bmi|quantity|count|number|num|n|days|years|kg|cm|mg)$/;
+
+/** Each file's values, as that file spells numbers, in rising order. */
+const numbersOf = ({ values }: Evidence, readings: readonly NumberReading[]): CountedNumber[] =>
+  values
+    .flatMap((one) => {
+      const read = readings.map((reading, file) => (one.rowsByFile[file] ? reading.read(one.value) : undefined));
+      return [...new Set(read)]
+        .filter((number) => number !== undefined)
+        .map((number, _, meanings) => {
+          const rowsByFile = one.rowsByFile.map((rows, file) => (read[file] === number ? rows : 0));
+          const people = meanings.length > 1 ? 1 : one.people;
+          return { ...one, number, people, rowsByFile, rows: rowsByFile.reduce((sum, rows) => sum + rows) };
+        });
+    })
+    .toSorted((a, b) => a.number - b.number);
+
+/** Finds two cells of one file that would become one number, as the diagnoses 250.1 and 250.10. */
+const mergedCodes = ({ written }: Evidence, numbers: readonly CountedNumber[]): readonly string[] | undefined =>
+  written
+    .flatMap((_, file) => {
+      const plain = numbers.filter(({ value, rowsByFile }) => rowsByFile[file] && /^\+?\d*(\.\d{0,6})?$/.test(value));
+      return [...Map.groupBy(plain, ({ number }) => number).values()];
+    })
+    .find(({ length }) => length > 1)
+    ?.map(({ value }) => value)
+    .toSorted();
+
+/** The first number by which at least so many people have been met. */
+const numberReaching = (numbers: readonly CountedNumber[], wanted: number): number | undefined => {
+  const met = new Set<bigint>();
+  return numbers.find(({ people, persons }) => {
+    for (const person of persons) met.add(person);
+    return Math.max(people, met.size) >= wanted;
+  })?.number;
+};
+
+/** Says why a range would tell of few people. */
+const rangeProblem = (
+  column: Evidence,
+  numbers: readonly CountedNumber[],
+  span: number,
+  places: number,
+): string | undefined => {
+  const { minimumPeople } = column;
+  if (numberReaching(numbers, minimumPeople) === undefined) return `fewer than ${minimumPeople} people have a value`;
+  // A profile has only a part of the rare values.
+  const few = Math.ceil(minimumPeople * Math.min(1, (column.values.length * column.written.length) / column.distinct));
+  const [low = 0, high = 0] = [numbers, numbers.toReversed()].map((order) => numberReaching(order, few));
+  return span > MAX_STRETCH * Math.max(Math.abs(high - low), 10 ** -places)
+    ? 'a few values lie far from the rest, and a range would show how far'
+    : undefined;
+};
+
+/** Undefined if a cell is no number. Codes that look like numbers stay text. */
+export const asNumber = (column: Evidence): InferredColumn | undefined => {
+  const readings = readingsOf(column, numberReading);
+  if (!readings) return undefined;
+  const { name, heading, written, minimumPeople } = column;
+  const places = Math.max(...readings.map((reading) => reading.places));
+  const examples = written.flatMap(({ cells }, file) => cells.flatMap((cell) => readings[file]?.read(cell) ?? []));
+  const least = Math.min(...examples);
+  const most = Math.max(...examples);
+  if (Math.max(-least, most) >= 10 ** Math.min(MAX_DIGITS, 17 - places)) return undefined;
+
+  const numbers = numbersOf(column, readings);
+  const words = wordsOf(heading);
+  const last = words.at(-1) ?? '';
+  // A float or a decimal of Parquet has no spelling that text could keep.
+  const isMeasured = written.some(({ given, type }) => isAmount(given) || (places > 0 && type !== 'VARCHAR'));
+  const isQuantity = isMeasured || words.some((word) => QUANTITY_WORD.test(word));
+  const isCode =
+    (!isQuantity && CODE_WORD.test(last)) || (!isMeasured && isKeyHeading(heading) && !ORDINAL_WORD.test(last));
+  const asCodes = (why: string): InferredColumn =>
+    asText(
+      column,
+      `is text, because ${why}; for numbers, give the mapping ${settingText(name, heading, { decimal: 'point' })}`,
+    );
+  const merged = isQuantity ? undefined : mergedCodes(column, numbers);
+  if (merged) return asCodes(`${merged.join(' and ')} would become one number`);
+  if (isCode && places > 0) return asCodes('it seems to hold codes');
+
+  const typed = { from: name, ...(places > 0 && { places }) };
+  // One person may have two spellings of a number, so their people are not added.
+  const common = new Set(numbers.filter(({ people }) => people >= minimumPeople).map(({ number }) => number));
+  const notes = [
+    ...(isCode ? [] : missingCodeNotes(column, numbers)),
+    ...(readings.some(({ isRounded }) => isRounded) ? [`is rounded to ${MAX_PLACES} places`] : []),
+  ];
+  // A list makes every other number NULL, which would bias a mean, so it must be complete.
+  const isListable = common.size <= (isCode || isKeyHeading(heading) ? MAX_LISTED_CODES : MAX_LISTED_NUMBERS);
+  if (isListable && numbers.every(({ number }) => common.has(number))) {
+    const values = [...common].map((number) => numberText(number, places));
+    const respelled = numbers.map((one) => ({ ...one, value: numberText(one.number, places) }));
+    return typedColumn(column, { kind: 'listedNumbers', ...typed, values }, readings, [
+      ...notes,
+      ...categoryNotes(column, respelled),
+    ]);
+  }
+  if (isCode)
+    return {
+      rule: { kind: 'text', from: name },
+      notes: ['is free text: it holds codes, which are too many or too rare for a list'],
+    };
+  notes.push(...scaleNotes(column, numbers));
+  const problem = rangeProblem(column, numbers, most - least, places);
+  if (problem)
+    return typedColumn(column, { kind: 'number', ...typed }, readings, [
+      ...notes,
+      `has no range: ${problem}; write one into the table file`,
+    ]);
+  const range = roundedRange({ least, most, places }, (value) => common.has(value));
+  return typedColumn(column, { kind: 'number', ...typed, range }, readings, notes);
+};

@@ -1,0 +1,55 @@
+/** Settles which column names the person, and profiles the others by their people. */
+import { ScsError } from '@scs/client/errors';
+import { guessSubject, isSubjectHeading, repeatedReferences, isPersonHeading } from '@scs/ingest';
+import type { Profiled, Sample, SourceFile } from '@scs/vault/staging';
+import { columnCalled, layoutNotes, type TableColumn } from './headings.ts';
+
+export interface People {
+  readonly subject: Profiled<TableColumn>;
+  /** The subject is among them. */
+  readonly columns: readonly Profiled<TableColumn>[];
+  readonly hasOneRowEach: boolean;
+  readonly notes: readonly string[];
+}
+
+/** A file's settings come before `option`, and both before a guess. Throws ScsError. */
+export const peopleOf = async (
+  sample: Sample,
+  files: readonly SourceFile[],
+  readable: readonly TableColumn[],
+  option: string | undefined,
+): Promise<People> => {
+  const paths = files.map(({ path }) => path).join(' and ');
+  const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
+  const chosen = named === undefined ? undefined : columnCalled(readable, named);
+  // A profile counts people, so a first guess goes by the few columns that could be it.
+  const likely = chosen
+    ? { column: chosen }
+    : guessSubject(await sample.profiled(readable.filter(({ heading }) => isSubjectHeading(heading))), paths);
+  const counted = 'column' in likely ? await sample.countPeopleBy(likely.column) : undefined;
+  const columns = await sample.profiled(readable);
+  const guess = chosen ? { column: columns[readable.indexOf(chosen)]! } : guessSubject(columns, paths);
+  if ('question' in guess) throw new ScsError('NoSubjectColumn', guess.question + layoutNotes(files));
+  const { column: subject } = guess;
+  const lacking = files.find((_, i) => !subject.inFiles[i]);
+  if (lacking)
+    throw new ScsError(
+      'ColumnsDiffer',
+      `${lacking.path} has no column ${subject.heading}. Name the person of each file, as in --mapping '${lacking.path}=subject: COLUMN'. ` +
+        'If the files are different tables, put each into a folder of its own.',
+    );
+  if (!counted?.people)
+    throw new ScsError(
+      'NoSubjectColumn',
+      `Column ${subject.heading} of ${paths} is empty. Name another with --subject.`,
+    );
+  const rivals = repeatedReferences(subject, columns).filter(({ heading }) => isPersonHeading(heading));
+  const notes = [
+    ...(chosen ? [] : [`Column ${subject.heading} is taken to name the person; --subject chooses another.`]),
+    ...rivals.map(
+      ({ heading }) =>
+        `Column ${heading} seems to name people who have several values of ${subject.heading}; they are protected only if it is the --subject.`,
+    ),
+  ];
+  return { subject, columns, hasOneRowEach: counted.hasOneRowEach, notes };
+};

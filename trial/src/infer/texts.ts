@@ -1,0 +1,73 @@
+/** Decides whether a column of texts gets a public list of its values. */
+import { dateReading, isKeyHeading, isPresent, MAX_TEXT_LENGTH, numberReading, rowsOf, settingText } from '@scs/ingest';
+import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
+import type { Evidence, InferredColumn } from './inferred-column.ts';
+import { mayBeListed, personalByContent, type Personal } from './personal.ts';
+import { categoryNotes } from './sites.ts';
+
+/** A few codes, such as those of shops, are categories. Many only tell things apart. */
+export const MAX_LISTED_CODES = 500;
+/** A longer list is no set of categories, and a catalogue has room for 32 KiB a column. */
+const MAX_LIST_BYTES = 24_000;
+/** A list may leave out a few typing errors. More rare values are a long tail. */
+const MAX_UNLISTED_VALUES = 3;
+const MIN_LISTED_SHARE = 0.8;
+/** A laboratory writes so what lies beyond its instrument's limit, and a survey its top bracket. */
+const CENSORED = /^(?:[<>]=?|[≤≥]) ?(-?[\d.,]+)$|^(\d+)\+$/;
+
+/** Stray cells make a column of numbers or dates text, which its user won't expect. */
+const strayNote = ({ name, heading, shapes, written, inFiles }: Evidence): string | undefined => {
+  if (inFiles.some((column) => column?.isText)) return undefined;
+  const present = shapes.filter(({ examples }) => examples.some(isPresent));
+  for (const [type, reading] of Object.entries({ number: numberReading, date: dateReading })) {
+    const strays = present.filter(({ file, examples }) => !reading({ ...written[file]!, cells: examples }));
+    const cells = [...new Set(strays.flatMap(({ examples }) => examples))].filter(isPresent);
+    const [first] = cells;
+    const limits = cells.map((from) => ({ from, to: from.replace(CENSORED, '$1$2') }));
+    const areLimits = cells.every((cell) => CENSORED.test(cell)) && strays.length < present.length;
+    if (first === undefined) return `is text, because its ${type}s are too long, or written in several ways`;
+    if (/^0\d/.test(first) || (!areLimits && 2 * rowsOf(strays) > rowsOf(present))) continue;
+    const advice = areLimits
+      ? `to read such cells as their limit, give the mapping ${settingText(name, heading, { values: limits.slice(0, 5), keepOthers: true })}`
+      : `correct such cells, or give the mapping ${settingText(name, heading, { missing: cells.slice(0, 3).map((cell) => cell.slice(0, 40)) })}`;
+    return `is text, because ${JSON.stringify(first.slice(0, 40))} is no ${type}; ${advice}`;
+  }
+  return undefined;
+};
+
+export const asPersonal = ({ name, longest, isWanted }: Evidence, { holds, isLeftOut }: Personal): InferredColumn =>
+  (isLeftOut && !isWanted) || longest > MAX_TEXT_LENGTH
+    ? { notes: [`is left out: it seems to hold ${holds}`] }
+    : { rule: { kind: 'text', from: name }, notes: [`is free text, without a list: it seems to hold ${holds}`] };
+
+/** `reason` says why the column has no other type. */
+export const asText = (column: Evidence, reason?: string): InferredColumn => {
+  const { name: from, values, rows, minimumPeople } = column;
+  if (column.longest > MAX_TEXT_LENGTH)
+    return { notes: [`is left out: it has texts of over ${MAX_TEXT_LENGTH} characters`] };
+  const personal = personalByContent(values);
+  if (personal) return asPersonal(column, personal);
+  const why = reason ?? strayNote(column);
+  const ofSites = categoryNotes(column, values);
+  const asFree = (cause: string): InferredColumn => ({
+    rule: { kind: 'text', from },
+    notes: [why ?? `is free text, without a list: ${cause}`, ...ofSites],
+  });
+  const common = values.filter(({ people }) => people >= minimumPeople);
+  const listed = common.map(({ value }) => value).toSorted();
+  const isCode = isKeyHeading(column.heading);
+  if (
+    listed.length > (isCode ? MAX_LISTED_CODES : MAX_LISTED_VALUES) ||
+    Buffer.byteLength(JSON.stringify(listed)) > MAX_LIST_BYTES
+  )
+    return asFree('it has too many values');
+  if (!listed.every(mayBeListed)) return asFree('some of its values are too long or too personal for one');
+  if (values.length - listed.length > (isCode ? 0 : MAX_UNLISTED_VALUES) || rowsOf(common) < MIN_LISTED_SHARE * rows)
+    return asFree(`too many of its values have fewer than ${minimumPeople} people`);
+  const unlisted = rows - rowsOf(common);
+  const rare = `has values that are too rare to be listed, so it is NULL in ${unlisted} of ${rows} rows`;
+  return {
+    rule: { kind: 'values', from, values: listed },
+    notes: [...(why ? [why] : []), ...(unlisted > 0 ? [rare] : []), ...ofSites],
+  };
+};

@@ -1,0 +1,28 @@
+/** A file of consents is staged by its mapping, or else has the four plain columns. */
+import type { ConsentMapping } from '@scs/protocol/resources';
+import { consentFieldsOf } from '@scs/ingest';
+import { localOffsets } from '../local-time.ts';
+import { stage, type StagingRules } from '../staging.ts';
+import { consentColumns } from './consent-columns.ts';
+import { stageConsents } from './consent-table.ts';
+import type { ImportRequest } from './import-once.ts';
+
+export interface ConsentReading {
+  readonly mapping?: ConsentMapping | undefined;
+  /** The zone of times without an offset, in place of the mapping's. */
+  readonly timeZone?: string | undefined;
+}
+/** Throws ImportError. */
+export const consentStaging = (
+  now: number,
+  { mapping, timeZone = mapping?.timeZone }: ConsentReading,
+): Pick<ImportRequest, 'rules' | 'stage'> => {
+  const offsets = timeZone === undefined ? undefined : localOffsets(timeZone, now);
+  const rules: StagingRules = mapping
+    ? { expected: consentFieldsOf(mapping), others: 'ignore', unmatched: mapping.unmatched, csv: mapping.csv }
+    : { expected: consentColumns(now, offsets), others: 'note', unmatched: 'refuse' };
+  return {
+    rules,
+    stage: (sql, table) => (mapping ? stageConsents(sql, table, { mapping, now, offsets }) : stage(sql, table, rules)),
+  };
+};

@@ -1,0 +1,202 @@
+/** Copies a sample of a table's files into DuckDB, and summarizes each column of it. */
+import {
+  columnFinder,
+  examplesOf,
+  habitsOf,
+  INSTANT_TYPE,
+  MARKERS,
+  normalizeName,
+  type Habits,
+  type MappedAttribute,
+  type MappingPreset,
+  type Profile,
+} from '@scs/ingest';
+import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
+import { quoteLiteral, type Row, type Sql } from '../../store/database/database.ts';
+import { normalizeNameSql } from '../../store/subjects/spellings.ts';
+import { asText, meantSql } from '../columns.ts';
+import { keptRows } from '../staging.ts';
+import type { FileTable, TableColumn } from '../table.ts';
+
+export interface SourceFile {
+  readonly path: string;
+  readonly table: FileTable;
+  readonly settings: MappingPreset;
+}
+export interface SourceColumn extends TableColumn {
+  /** Its entry in the file's settings. */
+  readonly given?: MappedAttribute | undefined;
+}
+interface SampledColumn {
+  /** A file may lack the column. */
+  readonly inFiles: readonly (SourceColumn | undefined)[];
+}
+export type Profiled<C> = C & { readonly profile: Profile };
+
+const MAX_ROWS = 200_000;
+const MAX_CELLS = 5_000_000;
+const MAX_SHAPES = 300;
+/** Twenty dates all but surely include a day above 12, which tells days from months. */
+const EXAMPLES = 20;
+const SAMPLE = 'inference_sample';
+/** Every digit becomes a nine. DuckDB's `translate` takes several times as long. */
+const SHAPE = [0, 1, 2, 3, 4, 5, 6, 7, 8].reduce((text, digit) => `replace(${text}, '${digit}', '9')`, 'value');
+
+/** Returns the file's columns, each with its settings. */
+export const withSettings = ({ table, settings }: SourceFile): readonly SourceColumn[] => {
+  const find = columnFinder(table.columns);
+  const given = new Map(settings.attributes?.map((one) => [find(one.column)?.columns[0], one]));
+  return table.columns.map((column) => ({ ...column, given: given.get(column) }));
+};
+
+const textSql = ({ sql, type, given }: SourceColumn): string => {
+  const text = type === INSTANT_TYPE ? `(make_timestamp(epoch_us(${sql}))::VARCHAR || 'Z')` : asText(sql, type);
+  const values = [...(given?.values ?? []), ...(given?.missing ?? []).map((from) => ({ from, to: '' }))];
+  return values.length > 0 ? meantSql(normalizeNameSql(text), values, text) : text;
+};
+
+const profileOf = (values: readonly Row[] = [], shapes: readonly Row[] = []): Profile => ({
+  values: values.map(({ value, rows, by_file: byFile, people, one, other }) => ({
+    value: String(value),
+    rows: Number(rows),
+    rowsByFile: String(byFile).split(',').map(Number),
+    people: Number(people),
+    persons: [one as bigint, other as bigint],
+  })),
+  shapes: shapes.map(({ file, rows, examples }) => ({
+    file: Number(file),
+    rows: Number(rows),
+    examples: examples as readonly string[],
+  })),
+  rows: Number(shapes[0]?.['total'] ?? 0),
+  distinct: Number(shapes[0]?.['different'] ?? 0),
+  isShared: shapes[0]?.['shared'] === true,
+  longest: Number(shapes[0]?.['longest'] ?? 0),
+});
+
+export class Sample implements AsyncDisposable {
+  /** The number of sampled rows of each file. */
+  readonly rows: number[] = [];
+  isWhole = true;
+  readonly #sql: Pick<Sql, 'rows'>;
+  readonly #files: readonly SourceFile[];
+  readonly #columns: readonly SampledColumn[];
+  #people = 'count(*)';
+
+  private constructor(sql: Pick<Sql, 'rows'>, files: readonly SourceFile[], columns: readonly SampledColumn[]) {
+    this.#sql = sql;
+    this.#files = files;
+    this.#columns = columns;
+  }
+
+  /** The rows of a long file are chosen by their hashes, so its order does not matter. */
+  static async of(
+    sql: Pick<Sql, 'rows'>,
+    files: readonly SourceFile[],
+    columns: readonly SampledColumn[],
+  ): Promise<Sample> {
+    const sample = new Sample(sql, files, columns);
+    const limit = Math.min(MAX_ROWS, Math.ceil(MAX_CELLS / columns.length));
+    await sql.rows(
+      `CREATE OR REPLACE TEMP TABLE ${SAMPLE} (file INT, person UBIGINT, ${columns.map((_, i) => `v${i} VARCHAR`).join()})`,
+    );
+    for (const [file, { table, settings }] of files.entries()) {
+      const { source, rows: stated } = keptRows(table, settings);
+      const own = columns.map(({ inFiles }) => inFiles[file]);
+      const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, NULL, ${own.map((column) => (column ? textSql(column) : 'NULL')).join()} FROM ${source}`;
+      const all = Number(stated ?? (await sample.#count(`SELECT count(*) FROM ${source}`)));
+      const every = Math.ceil(all / limit);
+      const chosen = `WHERE hash(${own.map((column) => column?.sql ?? 'NULL').join()}) % ${every} = 0 LIMIT ${2 * limit}`;
+      const rows = every > 1 ? await sample.#count(`${insert} ${chosen}`) : await sample.#count(insert);
+      // A long file that repeats a few rows may have none among the chosen.
+      sample.rows.push(rows > 0 ? rows : await sample.#count(`${insert} LIMIT ${limit}`));
+      sample.isWhole &&= every <= 1;
+    }
+    return sample;
+  }
+
+  async #count(statement: string): Promise<number> {
+    const [row = {}] = await this.#sql.rows(statement);
+    return Number(Object.values(row)[0]);
+  }
+
+  #cell({ inFiles }: SampledColumn): string {
+    return `v${this.#columns.findIndex((column) => column.inFiles === inFiles)}`;
+  }
+
+  #isPresent(text: string): string {
+    const lists = this.#files.map(({ settings: { missing = MARKERS } }) =>
+      ['', ...missing].map(normalizeName).map(quoteLiteral),
+    );
+    return `CASE file ${lists.map((list, i) => `WHEN ${i} THEN NOT list_contains([${list.join()}], ${text})`).join(' ')} END`;
+  }
+
+  /**
+   * Profiles count people by this column from now on, in place of rows. Names that differ in case or
+   * padding, or lie in two files, are one person, so that no count is too high.
+   */
+  async countPeopleBy(subject: SampledColumn): Promise<{ readonly people: number; readonly hasOneRowEach: boolean }> {
+    const name = normalizeNameSql(this.#cell(subject));
+    await this.#sql.rows(`DELETE FROM ${SAMPLE} WHERE ${this.#isPresent(name)} IS NOT TRUE`);
+    const named = await this.#count(`UPDATE ${SAMPLE} SET person = hash(lower(${name}))`);
+    const people = await this.#count(`SELECT count(DISTINCT person) FROM ${SAMPLE}`);
+    if (people === named) return { people, hasOneRowEach: true };
+    this.#people = 'count(DISTINCT person)';
+    return {
+      people,
+      hasOneRowEach: named === (await this.#count(`SELECT count(DISTINCT (file, person)) FROM ${SAMPLE}`)),
+    };
+  }
+
+  /** The columns of a short file share their queries, each of which takes milliseconds to plan. */
+  async profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
+    const atOnce = Math.ceil(MAX_ROWS / this.rows.reduce((sum, rows) => sum + rows, 1));
+    const profiled: Profiled<C>[] = [];
+    for (let first = 0; first < columns.length; first += atOnce)
+      profiled.push(...(await this.#profiled(columns.slice(first, first + atOnce))));
+    return profiled;
+  }
+
+  async #profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
+    const cells = `FROM (SELECT *, ${normalizeNameSql('cell')} AS value FROM (
+      SELECT file, coalesce(person, rowid::UBIGINT) AS person, unnest(range(${columns.length})) AS place,
+        unnest([${columns.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE})) WHERE ${this.#isPresent('value')}`;
+    const byColumn = async (select: string, order: string, limit: number) =>
+      Map.groupBy(
+        await this.#sql.rows(
+          `FROM (${select}) QUALIFY row_number() OVER (PARTITION BY place ORDER BY ${order}) <= ${limit} ORDER BY ${order}`,
+        ),
+        ({ place }) => Number(place),
+      );
+    const values = await byColumn(
+      `SELECT place::INT AS place, value, count(*)::INT AS rows, ${this.#people}::INT AS people, min(person) AS one, max(person) AS other,
+         concat_ws(',', ${this.rows.map((_, i) => `count(*) FILTER (file = ${i})`).join()}) AS by_file ${cells} GROUP BY 1, 2`,
+      'people DESC, hash(value)',
+      MAX_LISTED_VALUES + 1,
+    );
+    const shapes = await byColumn(
+      `SELECT place, file, sum(n)::INT AS rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples,
+         sum(sum(n)) OVER own AS total, sum(count(*)) OVER own AS different, max(max(length(value))) OVER own AS longest,
+         bool_or(bool_or(is_shared)) OVER own AS shared
+       FROM (SELECT place, file, value, count(*) AS n, min(person) < max(person) AS is_shared ${cells} GROUP BY ALL)
+       GROUP BY place, file, ${SHAPE} WINDOW own AS (PARTITION BY place)`,
+      'rows DESC, examples[1]',
+      MAX_SHAPES,
+    );
+    return columns.map((column, i) => ({ ...column, profile: profileOf(values.get(i), shapes.get(i)) }));
+  }
+
+  habitsOf(file: number, columns: readonly Profiled<SampledColumn>[]): Habits {
+    const { table, settings } = this.#files[file]!;
+    const texts = columns.filter(({ inFiles }) => inFiles[file]?.type === 'VARCHAR');
+    return habitsOf(
+      texts.flatMap(({ profile }) => examplesOf(profile, file)),
+      table.delimiter,
+      settings,
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#sql.rows(`DROP TABLE IF EXISTS ${SAMPLE}`);
+  }
+}
