@@ -120,12 +120,14 @@ test.for([1, 2, 3, 4, 5, 6])(
   'B7, C2: in generated statements over the tables of seed %i, Ann adds just her own bounded numbers',
   { timeout: 120_000 },
   async (first) => {
-    const tables = generatedTables(first);
+    const tables = generatedTables(first, first);
     const genesis = aGenesis({ catalogue: catalogueOf(tables) });
     using without = await snapshotOfTables(tables);
-    using alone = await snapshotOfTables(tables.map((table) => ({ ...table, rows: rowsOfAnn(table).toReversed() })));
+    using alone = await snapshotOfTables(
+      tables.map((table) => (table.subject ? { ...table, rows: rowsOfAnn(table).toReversed() } : table)),
+    );
     using all = await snapshotOfTables(
-      tables.map((table) => ({ ...table, rows: [...rowsOfAnn(table), ...table.rows] })),
+      tables.map((table) => (table.subject ? { ...table, rows: [...rowsOfAnn(table), ...table.rows] } : table)),
     );
     const count = 20;
     let reached = 0;

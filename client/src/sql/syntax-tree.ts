@@ -65,6 +65,12 @@ export const conjuncts = (node: Node | undefined): Node[] => {
   return node ? [node] : [];
 };
 
+export const allOf = (args: readonly Node[]): Node => ({ BoolExpr: { boolop: 'AND_EXPR', args: [...args] } });
+
+/** The items of FROM, with joins taken apart. */
+export const fromItems = (nodes: readonly Node[] = []): Node[] =>
+  nodes.flatMap((node) => ('JoinExpr' in node ? fromItems([node.JoinExpr.larg!, node.JoinExpr.rarg!]) : [node]));
+
 /** The operator and operands of `left OPERATOR right`. */
 export const binaryOperation = (node: Node): { operator: string; left: Node; right: Node } | undefined => {
   const { kind, name, lexpr, rexpr } = as('A_Expr', node) ?? {};

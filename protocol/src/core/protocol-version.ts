@@ -122,6 +122,8 @@ export const INTRODUCED_IN = {
   recordCap: 6,
   /** Tables have keys and links, some have no people, and columns have any script (ADR 0133). */
   links: 6,
+  /** A product compares values of any type, and a row number can bound its pairs (ADR 0110). */
+  productsOnValues: 6,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

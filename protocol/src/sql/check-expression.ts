@@ -44,7 +44,13 @@ export interface Checked extends Traced {
 export interface Scope {
   readonly columns: ReadonlyMap<string, Checked>;
   /** Shared by the whole plan. */
-  readonly size: { nodes: number; steps: number; readonly hasTimestamps: boolean; readonly followsGaps: boolean };
+  readonly size: {
+    nodes: number;
+    steps: number;
+    readonly hasTimestamps: boolean;
+    readonly followsGaps: boolean;
+    readonly pairsValues: boolean;
+  };
 }
 
 export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: number): Scope['size'] => ({
@@ -52,6 +58,7 @@ export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: nu
   steps: 0,
   hasTimestamps: tables.some(({ columns }) => columns.some(({ type }) => type === 'timestamp')),
   followsGaps: versionHas(version, 'dayGaps'),
+  pairsValues: versionHas(version, 'productsOnValues'),
 });
 
 /** Cuts and traces can multiply with each operator, so the work of following them has a limit. */

@@ -1,11 +1,12 @@
 /** Checks the one operator that multiplies a person's rows (rules S2, B4, ADR 0110). */
-import { columnIn, countSteps, derived, type Checked } from './check-expression.ts';
+import { columnIn, countSteps, derived, malformed, type Checked } from './check-expression.ts';
 import {
   checkJoinKey,
   cutsWhere,
   MAX_JOINED_COLUMNS,
   named,
   originCopier,
+  tiesRows,
   withoutRanges,
   type CheckedRelation,
 } from './check-relation.ts';
@@ -23,23 +24,28 @@ export const checkProduct = (
     (pair, i) =>
       [columnIn(left, pair.left, [...path, 'on', i]), columnIn(right, pair.right, [...path, 'on', i])] as const,
   );
-  if (pairs.some(([a, b]) => ![a, b].every(({ type, isAttribute }) => type === 'key' && isAttribute))) {
+  const { pairsValues } = left.size;
+  if (pairsValues && pairs.some(([a, b]) => a.type !== b.type))
+    throw malformed('a product compares values of one type', path);
+  if (!pairsValues && pairs.some(([a, b]) => ![a, b].every(({ type, isAttribute }) => type === 'key' && isAttribute))) {
     const problem = 'this key comes out of another join; join on the key of the table that has the single rows';
     throw new PlanError('WorkDependsOnData', problem, path);
   }
-  if (limit === undefined && !left.uniqueBy?.every((key) => pairs.some(([a]) => a === key)))
+  const isOn = (key: Checked): boolean => pairs.some(([a]) => a === key);
+  const isLeftSingle = left.uniqueBy?.every(isOn) || (pairsValues && left.numberedBy?.every(isOn));
+  if (limit === undefined && !isLeftSingle)
     throw new PlanError('WorkDependsOnData', 'this product has no bound; give it a limit', path);
   if (left.columns.size + right.columns.size >= MAX_JOINED_COLUMNS)
     throw new PlanError('TooLarge', `the join has more than ${MAX_JOINED_COLUMNS} columns`, path);
   // Rows with one key may all be of one day, so their cuts meet as they do in a join.
   const copy = originCopier({});
-  const isTied = pairs.length > 0;
+  const isTied = pairs.flat().some(tiesRows);
   const brought = (cuts: readonly Cut[]): readonly Cut[] => [...cuts.map(copy), ...(isTied ? withoutRanges(cuts) : [])];
-  const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, [...path, 'on', i]));
+  const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, left, [...path, 'on', i]));
   const found: Checked = {
     ...derived('boolean', [...equalities, ...right.conditions]),
     perSubject: false,
-    cuts: new Set(brought(cutsWhere(right.conditions))),
+    cuts: new Set([...brought(cutsWhere(right.conditions)), ...(pairsValues ? cutsWhere(equalities) : [])]),
   };
   // No row is left where a condition of the right side fails, so its attributes stay attributes.
   const joined = [...right.columns].map(([name, value]): readonly [string, Checked] => {

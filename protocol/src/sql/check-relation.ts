@@ -26,6 +26,8 @@ export interface CheckedRelation extends Scope {
   readonly conditions: readonly Checked[];
   /** Set if the relation has one row for each subject and each combination of these values. */
   readonly uniqueBy?: readonly Checked[];
+  /** A window's partition and its row number, in which no two rows of a subject agree. */
+  readonly numberedBy?: readonly Checked[] | undefined;
   /** The columns of the scan that its rows come from. */
   readonly scanned?: readonly Checked[];
   /** Set in the joiner, whose work is the same whatever it groups by. */
@@ -141,7 +143,7 @@ export const cutsWhere = (conditions: readonly Checked[]): readonly Cut[] => [
  * Rows that agree in such a key may all be of one day, or of one value. Conditions on any of them
  * then cut the attribute together, as those on a single record do.
  */
-const tiesRows = ({ type, isAttribute, traces }: Checked): boolean =>
+export const tiesRows = ({ type, isAttribute, traces }: Checked): boolean =>
   type === 'key' || (isAttribute && traces.length > 0);
 export const withoutRanges = (cuts: Iterable<Cut>): readonly Cut[] =>
   [...cuts].filter(({ kind }) => kind !== 'range' && kind !== 'gap');
@@ -199,12 +201,13 @@ const isSameAttribute = (a: Checked, b: Checked): boolean =>
 const areKeysOfOneThing = ({ reads: [a] }: Checked, { reads: [b] }: Checked): boolean =>
   a === b || (a !== undefined && b !== undefined && scannedTables.get(a) !== scannedTables.get(b));
 
-export const checkJoinKey = (left: Checked, right: Checked, path: PlanPath): Checked => {
+export const checkJoinKey = (left: Checked, right: Checked, { size }: Scope, path: PlanPath): Checked => {
   if (left.type !== 'key' && right.type !== 'key') {
     if (!commonType([left.type, right.type])) throw malformed(`${left.type} can't be joined with ${right.type}`, path);
     return isSameAttribute(left, right) ? derived('boolean', [left, right]) : checkComparison('eq', left, right, path);
   }
-  if (left.type !== right.type || !areKeysOfOneThing(left, right))
+  // A table may link to itself, as in visit.id = visit.previous.
+  if (left.type !== right.type || !(size.pairsValues || areKeysOfOneThing(left, right)))
     throw new PlanError('KeyMisused', 'a key can only be joined with the same key', path);
   return derived('boolean', [left, right]);
 };
@@ -231,7 +234,7 @@ export const checkJoin = (
   if (left.columns.size + right.columns.size >= MAX_JOINED_COLUMNS)
     throw new PlanError('TooLarge', `the join has more than ${MAX_JOINED_COLUMNS} columns`, path);
   const copy = originCopier({});
-  const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, [...path, 'on', i]));
+  const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, left, [...path, 'on', i]));
   const isTied = pairs.some(([, key]) => tiesRows(key));
   const brought = (cuts: readonly Cut[]): readonly Cut[] => [...cuts.map(copy), ...(isTied ? withoutRanges(cuts) : [])];
   const isSameRecord = pairs.some(([a, b]) => tiesRows(b) && (b.type === 'key' || isSameAttribute(a, b)));

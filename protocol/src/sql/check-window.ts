@@ -90,5 +90,8 @@ export const checkWindow = (
     countSteps(input, result, path);
     return [of.name, result] as const;
   });
-  return { ...input, columns: named([...input.columns, ...results], path) };
+  const [, number] = results[functions.findIndex(({ fn }) => fn === 'rowNumber')] ?? [];
+  const parts = partition.map((value) => (value.op === 'column' ? input.columns.get(value.name) : undefined));
+  const numberedBy = number && parts.every((part) => part !== undefined) ? [...parts, number] : undefined;
+  return { ...input, numberedBy, columns: named([...input.columns, ...results], path) };
 };

@@ -3,7 +3,7 @@ import { conditionOf, quoted, statementOf } from '../generate.ts';
 import { seededRandom, type Random } from '../purchases.ts';
 import type { ColumnKind, GeneratedTable } from './schemas.ts';
 
-interface Column extends Pick<ColumnKind, 'type' | 'values' | 'isListed'> {
+interface Column extends Pick<ColumnKind, 'type' | 'values' | 'isListed' | 'isLink'> {
   readonly sql: string;
   /** It is a table's own column, by which a person's rows can be grouped. */
   readonly isStored?: boolean;
@@ -28,17 +28,20 @@ const computed = (sql: string, type: Column['type'] = 'bigint'): Column => ({ sq
 class Generator {
   readonly #random: Random;
   readonly #tables: readonly GeneratedTable[];
+  /** The table without people. */
+  readonly #items: GeneratedTable | undefined;
   #aliases = 0;
 
   constructor(random: Random, tables: readonly GeneratedTable[]) {
     this.#random = random;
-    this.#tables = tables;
+    this.#tables = tables.filter(({ subject }) => subject);
+    this.#items = tables.find(({ subject }) => !subject);
   }
 
   statement(): string {
     const { pick, chance } = this.#random;
-    const joined = this.#joined(pick([0, 1, 1, 1, 1, 2]), 1);
-    const nested = chance(0.35) ? this.#subquery(joined) : joined;
+    const joined = this.#withItems(this.#joined(pick([0, 1, 1, 1, 1, 2]), 1));
+    const nested = this.#withItems(chance(0.35) ? this.#subquery(joined) : joined);
     const rows = chance(0.15) ? this.#lookedUp(nested) : nested;
     const { columns, subject, visit } = rows;
     const own = (): string => this.#condition(columns);
@@ -52,14 +55,42 @@ class Generator {
   }
 
   #table(): Rows {
-    const { name, columns, isOnePerSubject } = this.#random.pick(this.#tables);
+    const { name, columns, isOnePerSubject, subject } = this.#random.pick(this.#tables);
     const alias = `r${this.#aliases++}`;
     return {
       from: `${name} ${alias}`,
-      subject: `${alias}.subject`,
+      subject: `${alias}.${subject}`,
       visit: isOnePerSubject ? undefined : `${alias}.visit`,
       columns: Array.from(columns, ([column, kind]) => ({ ...kind, sql: `${alias}.${column}`, isStored: true })),
     };
+  }
+
+  /** The table without people and a link to it, for some of the rows that have one. */
+  #itemsOf({ columns }: Rows) {
+    const links = columns.filter(({ isLink, isStored }) => isLink && isStored);
+    if (!this.#items || links.length === 0 || this.#random.chance(0.6)) return undefined;
+    const alias = `r${this.#aliases++}`;
+    const own = Array.from(this.#items.columns, ([column, kind]) => ({
+      ...kind,
+      sql: `${alias}.${column}`,
+      isStored: true,
+    }));
+    return {
+      from: `${this.#items.name} ${alias}`,
+      key: `${alias}.id`,
+      link: this.#random.pick(links).sql,
+      columns: own,
+    };
+  }
+
+  #withItems(rows: Rows): Rows {
+    const items = this.#itemsOf(rows);
+    if (!items) return rows;
+    const columns = [...rows.columns, ...items.columns];
+    const equal = `${items.key} = ${items.link}`;
+    const narrow = (): string => `${equal} AND ${this.#condition(columns)}`;
+    const on = this.#random.pick([equal, equal, narrow(), `${narrow()} OR ${narrow()}`]);
+    return { ...rows, from: `${rows.from} ${this.#random.pick(['', 'LEFT'])} JOIN ${items.from} ON ${on}`, columns };
   }
 
   #joined(joins: number, depth: number): Rows {
@@ -124,6 +155,15 @@ class Generator {
 
   #correlated(outer: Rows): string {
     const { pick, chance } = this.#random;
+    const items = this.#itemsOf(outer);
+    if (items) {
+      const rows = `FROM ${items.from} WHERE ${this.#condition(items.columns)}`;
+      return pick([
+        `(${items.link} IN (SELECT ${items.key} ${rows})) IS TRUE`,
+        `NOT EXISTS (SELECT * ${rows} AND ${items.key} = ${items.link})`,
+        `(SELECT ${pick(items.columns).sql} ${rows} AND ${items.link} = ${items.key}) IS NULL`,
+      ]);
+    }
     const inner = this.#joined(Number(chance(0.1)), 0);
     const not = pick(['', 'NOT ']);
     const matching = `FROM ${inner.from} WHERE ${this.#link(outer, inner)}`;

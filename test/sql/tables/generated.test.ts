@@ -14,7 +14,7 @@ import { expectSameResult } from '../same-result.ts';
 import { statementOver } from './generate.ts';
 import { catalogueOf, creationOf, generatedTables, snapshotOfTables } from './schemas.ts';
 
-const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 20, long: 600 }));
+const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 40, long: 600 }));
 const FOR_EACH_SCHEMA = 20;
 const FIRST = Number(process.env['SCS_SEED'] ?? 1) * 1_000_000;
 
@@ -40,12 +40,14 @@ test('generated statements over generated tables', { timeout: 60_000 + STATEMENT
       await database.exec(creationOf(table));
       const insert = `INSERT INTO ${table.name} SELECT * FROM json_populate_recordset(NULL::${table.name}, $1)`;
       await database.query(insert, [table.rows]);
+      if (table.subject !== 'subject')
+        await database.exec(`ALTER TABLE ${table.name} RENAME subject TO ${table.subject ?? 'unused'}`);
     }
   });
   let refused = 0;
   let withRows = 0;
-  for (const first of seeds) {
-    const tables = generatedTables(first);
+  for (const [index, first] of seeds.entries()) {
+    const tables = generatedTables(first, index);
     const catalogue = catalogueOf(tables);
     using snapshot = await snapshotOfTables(tables);
     const [domain = '', ...others] = tables.map(({ name }) => name);

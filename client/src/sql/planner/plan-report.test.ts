@@ -85,7 +85,7 @@ test.each([
   ['SqlTooFine', `SELECT »purchase_day, count(*) FROM purchase WHERE ${YEAR} GROUP BY 1`, 'at least 7 days'],
   ['SqlTooFine', "SELECT count(*) FROM purchase WHERE purchase_day »= '2017-12-24'", 'Widen the range'],
   ['SqlUnknownName', 'SELECT sum(»spent) FROM purchase', 'Did you mean spend?'],
-  ['SqlUnknownName', 'SELECT count(DISTINCT »playerid) FROM purchase', 'the person is always called subject'],
+  ['SqlUnknownName', 'SELECT count(DISTINCT »playerid) FROM purchase', 'the person is called subject'],
   ['SqlUnknownName', 'SELECT sum(»revenue) FROM purchase', 'The columns are subject, purchase_day'],
   ['SqlUnknownName', 'SELECT count(*) FROM »retail.purchases', 'Did you mean retail.purchase?'],
   ['SqlUnknownName', "SELECT 'é', count(*) FROM purchase WHERE category = »'Cofee'", "Did you mean 'COFFEE'?"],

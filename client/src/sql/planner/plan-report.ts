@@ -17,6 +17,7 @@ import { tablesOf, type Table } from '@scs/protocol/sql';
 import { relationsIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from '../postgres.ts';
 import { identifierIn, joinsOnSubject, reportJoin, tablesOfSides } from './bind/join-identifier.ts';
+import { tablesNamedIn } from './bind/links.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import type { Over } from './assemble/assemble.ts';
 import { aggregatesOf, distinctAggregates, furtherOf, overOf } from './assemble/sums-statements.ts';
@@ -68,6 +69,7 @@ export const contextOf = ({ choices, select }: ParsedStatement, base: Base, repo
   ...base,
   report,
   choices,
+  hasDeclaredKeys: tablesNamedIn(select, base.tables).some(({ subject, key, links }) => subject ?? key ?? links),
   outermost: select,
   blocks: [],
   selection: { measures: [], isAggregated: false },
@@ -143,7 +145,7 @@ export const refusalInJoin = (error: Refusal, { name }: Identifier): Refusal => 
 };
 
 const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) => {
-  const hasSubject = joinsOnSubject(parsed.select);
+  const hasSubject = joinsOnSubject(parsed.select, base.tables);
   const report: Context['report'] = { matching: { identifier, reads: [], namedVaults: new Set(), hasSubject } };
   try {
     // Sources are planned once for each node, so a second attempt needs a tree of its own.

@@ -18,7 +18,7 @@ import { targetsOf } from '../syntax-tree.ts';
 import { valuesOf } from './algebra/facts.ts';
 import { hasOneRowEach, isGroupedBySubject } from './algebra/one-row.ts';
 import { aggregate, filter, project, type PersonRelation } from './algebra/relation.ts';
-import { relationsIn } from './algebra/tables-read.ts';
+import { overflowsIn } from './algebra/product.ts';
 import type { ValueSet } from './algebra/value-set.ts';
 import { column, keyOf, misusedIdentity, TRUE, type Value } from './algebra/value.ts';
 import { assembleRows } from './assemble/assemble.ts';
@@ -105,10 +105,9 @@ const planPeople = (select: SelectStmt, context: Context) => {
 };
 
 const limitWarnings = (relation: PersonRelation): string[] =>
-  relationsIn([relation]).flatMap(({ operator }) =>
-    operator.op === 'product' && operator.limit !== undefined
-      ? `A join pairs at most ${operator.limit} rows of a person, the latest, and nothing counts who has more. Raise the limit with events => in FROM.`
-      : [],
+  overflowsIn(relation).map(
+    ({ limit }) =>
+      `A join pairs at most ${limit} rows of a person, the latest, and nothing counts who has more. Raise the limit with events => in FROM.`,
   );
 
 const rowsPlan = (tables: readonly Table[], relation: PersonRelation, integers: readonly Expression[]): RowsPlan => {
@@ -150,7 +149,14 @@ export const planRows = (
     start = parsed.tokens[0]!.start;
     const select = rewrite(parsed.select);
     const report: Context['report'] = matchedBy
-      ? { matching: { identifier: matchedBy, reads: [], namedVaults: new Set(), hasSubject: joinsOnSubject(select) } }
+      ? {
+          matching: {
+            identifier: matchedBy,
+            reads: [],
+            namedVaults: new Set(),
+            hasSubject: joinsOnSubject(select, tablesOf(catalogue)),
+          },
+        }
       : {};
     const context = contextOf({ ...parsed, select }, { postgres, tables: tablesOf(catalogue) }, report);
     const { relation, columns } = planPeople(select, context);

@@ -1,4 +1,5 @@
-/** Finds out whether a relation has one row for each person at most. */
+/** Finds out whether a relation has one row at most for each person, or for each key. */
+import type { Expression } from '@scs/protocol/sql';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import { pointsOf } from './value-set.ts';
@@ -12,14 +13,17 @@ interface PerPerson {
 
 const known = new WeakMap<PersonRelation, PerPerson>();
 
-const fixedColumns = ({ operator, inputs: [input], columns }: PersonRelation): readonly string[] => {
+const fixedColumns = ({ operator, inputs: [input, right], columns }: PersonRelation): readonly string[] => {
   if (!input) return [];
   const isFixed = (name: string): boolean => perPerson(input).fixed.includes(name);
   if (operator.op === 'aggregate') return operator.keys.filter(isFixed);
   if (operator.op === 'project')
     return operator.columns.filter(({ value }) => columnsIn(value).every(isFixed)).map(({ name }) => name);
   const joinsOneRow = operator.op === 'join' && operator.on.every(({ left }) => isFixed(left));
-  return columns.filter((name) => (input.columns.includes(name) ? isFixed(name) : joinsOneRow));
+  const paired = operator.op === 'product' && operator.paired === undefined ? perPerson(right!).fixed : [];
+  return columns.filter((name) =>
+    input.columns.includes(name) ? isFixed(name) : joinsOneRow || paired.includes(name),
+  );
 };
 
 const addsNoRows = ({ operator }: PersonRelation): boolean =>
@@ -63,4 +67,35 @@ export const isGroupedBySubject = (relation: PersonRelation): boolean => {
   const { operator, inputs } = relation;
   if (operator.op === 'aggregate') return operator.keys.length === 0;
   return operator.op === 'anybody' || (addsNoRows(relation) && isGroupedBySubject(inputs[0]!));
+};
+
+/**
+ * The columns in which no two rows of a person agree, unless one is NULL. That is a claim of the
+ * catalogue, so a plan that relies on it must also enforce it.
+ */
+const declaredKey = (relation: PersonRelation): readonly string[] | undefined => {
+  const {
+    operator,
+    inputs: [input, right],
+  } = relation;
+  if (!input) return relation.key;
+  if (operator.op === 'product' && operator.limit === undefined) {
+    const key = declaredKey(right!);
+    return key?.length ? key : undefined;
+  }
+  const names = declaredKey(input)?.map((key) => {
+    if (operator.op !== 'project') return relation.columns.find((name) => name === key);
+    return operator.columns.find(({ value }) => value.op === 'column' && value.name === key)?.name;
+  });
+  const multiplies = operator.op === 'pairing' || (operator.op === 'product' && operator.limit !== 1);
+  return !multiplies && names?.every((name) => name !== undefined) ? names : undefined;
+};
+
+export const areAmong = (names: readonly string[] | undefined, values: readonly Expression[]): boolean =>
+  names?.every((name) => values.some((value) => value.op === 'column' && value.name === name)) ?? false;
+
+/** The relation's declared key, if these values include it. A join on them meets one row. */
+export const keyAmong = (relation: PersonRelation, values: readonly Expression[]): readonly string[] | undefined => {
+  const key = declaredKey(relation);
+  return areAmong(key, values) ? key : undefined;
 };

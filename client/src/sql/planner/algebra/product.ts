@@ -1,6 +1,7 @@
 /** Pairs the rows of one subject in two relations, where several may match several (ADR 0110). */
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { valuesOf } from './facts.ts';
+import { areAmong, keyAmong } from './one-row.ts';
 import {
   aggregate,
   ANYBODY,
@@ -16,6 +17,7 @@ import {
 import { isSubjectKey, relationsIn } from './tables-read.ts';
 import { anyOf, pointsOf } from './value-set.ts';
 import { and, call, column, columnsIn, integer, isNotNull, isTrue, not, or, TRUE, withOrigin } from './value.ts';
+import { windowed } from './window.ts';
 
 /** Unless the table says otherwise, a row is paired with so many rows at most. */
 const DEFAULT_PAIRED_ROWS = 64;
@@ -24,35 +26,64 @@ const DEFAULT_PAIRED_ROWS = 64;
 export interface Factor {
   readonly relation: PersonRelation;
   readonly on: readonly { readonly left: string; readonly right: string }[];
+  /** Keys that each product computes anew, because its left rows can't be grouped by them. */
+  readonly computed: readonly { readonly left: Expression; readonly right: string }[];
   /** A byte offset in the text. */
   readonly location: number | undefined;
 }
 
+/** Expressions of both sides that must be equal. */
+export interface Equality {
+  readonly left: Expression;
+  readonly right: Expression;
+}
+
+/** Leaves out each of `further` without which one side still has a single row for each match. */
+const neededOf = (
+  left: PersonRelation,
+  right: PersonRelation,
+  keys: readonly Equality[],
+  further: readonly Equality[],
+) =>
+  further.reduce((needed, equality) => {
+    const others = needed.filter((other) => other !== equality);
+    const of = (side: keyof Equality): Expression[] => [...keys, ...others].map((one) => one[side]);
+    const isEnough = areAmong(left.uniqueBy, of('left')) || keyAmong(left, of('left')) || keyAmong(right, of('right'));
+    return isEnough ? others : needed;
+  }, further);
+
 /**
  * Prepares `right` for products with `left`, which gains a column for each key. The expressions
- * `values` of the right side become the columns `carried`.
+ * `values` of the right side become the columns `carried`. The equalities `further` apply before a
+ * limit, and the caller must still state them as conditions.
  */
 export const factorOf = (
   left: PersonRelation,
   right: PersonRelation,
-  keys: readonly { readonly left: Expression; readonly right: Expression }[],
+  { tying, further }: Readonly<Record<'tying' | 'further', readonly Equality[]>>,
   values: readonly Expression[],
   location: number | undefined,
 ) => {
+  const needed = neededOf(left, right, tying, further);
+  const keys = [...tying, ...needed.filter((one) => one.left.op === 'column')];
+  const all = [...new Set([...keys, ...needed])];
   const keyed = withColumns(
     left,
     keys.map((key) => key.left),
   );
   const depth = Math.max(keyed.relation.depth, right.depth) + 1;
-  const columns = [...keys.map((key) => key.right), ...values].map((value, i) => ({
+  const columns = [...all.map((key) => key.right), ...values].map((value, i) => ({
     name: `_pair${depth}_${i}`,
     value,
   }));
   const relation = project(right, columns);
   const on = keyed.names.map((name, i) => ({ left: name, right: columns[i]!.name }));
-  const factor: Factor = { relation, on, location };
-  return { left: keyed.relation, factor, carried: relation.columns.slice(keys.length).map(column) };
+  const computed = all.map((one, i) => ({ left: one.left, right: columns[i]!.name })).slice(keys.length);
+  const factor: Factor = { relation, on, computed, location };
+  return { left: keyed.relation, factor, carried: relation.columns.slice(all.length).map(column) };
 };
+
+const rightKeys = ({ on, computed }: Factor): Expression[] => [...on, ...computed].map((key) => column(key.right));
 
 /** The scan that a relation's rows come from. */
 const firstScan = (relation: PersonRelation): PersonRelation =>
@@ -83,25 +114,60 @@ interface Limited {
 }
 const limitedProducts = new WeakMap<object, Limited>();
 
+/** Adds a column that numbers or counts a person's rows with equal keys. */
+const overEqualKeys = (rows: PersonRelation, fn: 'rowNumber' | 'count', partition: readonly Expression[]) => {
+  const frame = { start: null, end: null, peers: false };
+  const { relation, columns } = windowed(rows, { partition, order: [] }, [{ fn, frame }], undefined);
+  return { relation, value: columns[0]! };
+};
+
+/** The sides and keys of a product, in a form whose pairs have a public bound. */
+const bounded = (rows: PersonRelation, factor: Factor) => {
+  const { relation: right, on, computed } = factor;
+  if (isUniqueOn(rows, factor)) return { left: leftSide(rows, factor), right, on };
+  const isToOne = keyAmong(right, rightKeys(factor)) !== undefined;
+  const key = keyAmong(
+    rows,
+    on.map(({ left }) => column(left)),
+  );
+  if (key && !isToOne) {
+    // Only the first row with a key finds partners, so no right row is paired twice.
+    const { relation: left, value } = overEqualKeys(rows, 'rowNumber', key.map(column));
+    const first = { name: `_first${left.depth}_${right.depth}`, value: integer(1) };
+    const columns = [...right.columns.map((name) => ({ name, value: column(name) })), first];
+    return { left, right: project(right, columns), on: [...on, { left: columnsIn(value)[0]!, right: first.name }] };
+  }
+  const { relation: left, names } = withColumns(
+    rows,
+    computed.map((one) => one.left),
+  );
+  const most = isToOne ? 1 : possibleRows(factor);
+  const limit = Math.min(most, firstScan(right).events ?? DEFAULT_PAIRED_ROWS);
+  return {
+    left,
+    right,
+    on: [...on, ...computed.map((one, i) => ({ ...one, left: names[i]! }))],
+    limit,
+    cuts: limit < most,
+  };
+};
+
 /** Every pair. With `paired`, each row of `rows` stands once more, beside NULLs. */
 export const product = (rows: PersonRelation, factor: Factor, paired?: string): PersonRelation => {
-  const { relation: right, on, location } = factor;
-  const isUnique = isUniqueOn(rows, factor);
-  const left = leftSide(rows, factor);
-  const limit = Math.min(possibleRows(factor), firstScan(right).events ?? DEFAULT_PAIRED_ROWS);
+  const { left, right, on, limit, cuts } = bounded(rows, factor);
   const operator = {
     op: 'product' as const,
     on: on.filter((key) => !isSubjectKey(left, key.left)),
-    ...(!isUnique && { limit }),
+    ...(limit !== undefined && { limit }),
     ...(paired !== undefined && { paired }),
   };
-  if (!isUnique && limit < possibleRows(factor)) limitedProducts.set(operator, { left, factor, limit });
+  if (cuts) limitedProducts.set(operator, { left, factor, limit });
   const flag = paired === undefined ? [] : [paired];
   const brought = [...right.facts].map(
     ([key, set]) => [key, { ...set, nullable: set.nullable || flag.length > 0 }] as const,
   );
   return {
-    operator: withOrigin(operator, location),
+    operator: withOrigin(operator, factor.location),
     inputs: [left, right],
     columns: [...left.columns, ...right.columns, ...flag],
     facts: new Map([...left.facts, ...brought, ...factsOf(flag.map((name) => [name, anyOf('boolean', false)]))]),
@@ -165,15 +231,21 @@ export interface Overflow {
   readonly limit: number;
 }
 
+/** A value that is no key may be computed, and an aggregate can't group by that. */
+const countedBy = (rows: PersonRelation, keys: readonly Expression[]) =>
+  keys.every((key) => valuesOf(key, rows.facts).type === 'key')
+    ? { ...aggregate(rows, keys, [{ name: '_rows', fn: 'count' }], undefined), value: column('_rows') }
+    : overEqualKeys(rows, 'count', keys);
+
 /** The overflow of each product under the relation. */
 export const overflowsIn = (relation: PersonRelation): Overflow[] => {
   const limited = relationsIn([relation]).flatMap(({ operator }) => limitedProducts.get(operator) ?? []);
   // A left join pairs one factor twice.
   return [...new Map(limited.map((one) => [one.factor, one])).values()].map(({ left, factor, limit }) => {
-    const keys = factor.on.map((key) => column(key.right));
-    const counted = aggregate(factor.relation, keys, [{ name: '_rows', fn: 'count' }], undefined).relation;
+    const keys = rightKeys(factor);
+    const { relation: counted, value } = countedBy(factor.relation, keys);
     const above = aggregate(
-      filter(counted, and(call('gt', column('_rows'), integer(limit)), ...keys.map(isNotNull))),
+      filter(counted, and(call('gt', value, integer(limit)), ...keys.map(isNotNull))),
       [],
       [],
       undefined,

@@ -65,6 +65,8 @@ export interface PersonRelation extends RelationTree {
   readonly use?: TableUse | undefined;
   /** Set for a scan that says how many of its rows a product pairs. */
   readonly events?: number | undefined;
+  /** Set for a scan: the columns of its table's declared key, beside the subject. */
+  readonly key?: readonly string[] | undefined;
   /** The number of operators on the longest way to a scan. New columns are named after it. */
   readonly depth: number;
 }
@@ -94,7 +96,7 @@ export const ANYBODY: PersonRelation = {
   depth: 0,
 };
 
-export const scan = ({ name: table, columns, onePerSubject }: Table, use?: TableUse): PersonRelation => {
+export const scan = ({ name: table, columns, onePerSubject, key }: Table, use?: TableUse): PersonRelation => {
   const subject = use?.hasSubject ? [SUBJECT] : [];
   const names = [...columns.map(({ name }) => name), ...(use ? [VAULT] : []), ...subject];
   const sets = columns.map((one) => [one.name, ofColumn(one)] as const);
@@ -107,6 +109,7 @@ export const scan = ({ name: table, columns, onePerSubject }: Table, use?: Table
     facts,
     // Several subjects may share an identifier.
     uniqueBy: onePerSubject && (!use || use.hasSubject) ? subject : undefined,
+    key: key?.filter((name) => name !== 'subject'),
     depth: 0,
     use,
     events: use?.events,
@@ -203,18 +206,20 @@ export const aggregate = (
 export const isGrouped = ({ operator, inputs: [input] }: PersonRelation): boolean =>
   operator.op === 'aggregate' || operator.op === 'anybody' || (input !== undefined && isGrouped(input));
 
-/**
- * The same rows from an aggregate. The catalogue only claims that a table has one row for each
- * subject, and a slice's work must not rest on a claim.
- */
-export const regrouped = (input: PersonRelation): PersonRelation => {
-  if (isGrouped(input)) return input;
-  const keys = input.uniqueBy ?? [];
+/** The same rows from an aggregate, if no two of a subject agree in the keys. */
+export const groupedBy = (input: PersonRelation, keys: readonly string[]): PersonRelation => {
   const aggregates = input.columns
     .filter((name) => !keys.includes(name))
     .map((name): Aggregate => ({ name, fn: 'max', value: column(name) }));
   return { ...aggregate(input, keys.map(column), aggregates, undefined).relation, facts: input.facts };
 };
+
+/**
+ * The same rows from an aggregate. The catalogue only claims that a table has one row for each
+ * subject, and a slice's work must not rest on a claim.
+ */
+export const regrouped = (input: PersonRelation): PersonRelation =>
+  isGrouped(input) ? input : groupedBy(input, input.uniqueBy ?? []);
 
 export interface Joined {
   readonly relation: PersonRelation;

@@ -47,6 +47,8 @@ export interface Value {
   readonly unit?: string | undefined;
   /** The table's column, while the value is one of that column's values. */
   readonly source?: TableColumn | undefined;
+  /** The name that a table gives its person. A column of that name also answers to `subject`. */
+  readonly personName?: string;
   /** Whether it is the name of a Vault of a join. */
   readonly isVault?: boolean;
 }

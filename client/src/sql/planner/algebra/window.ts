@@ -1,7 +1,7 @@
 /** The relation `window`, and what is known of its rows. */
 import type { Expression, WindowFunction } from '@scs/protocol/sql';
 import { valuesOf, type Facts } from './facts.ts';
-import { aggregate, type Ordering, type PersonRelation } from './relation.ts';
+import { groupedBy, type Ordering, type PersonRelation } from './relation.ts';
 import { anyOf, within, type ValueSet } from './value-set.ts';
 import { column, columnsIn, keyOf, withOrigin } from './value.ts';
 
@@ -69,9 +69,5 @@ const singledOutBy = (relation: PersonRelation): readonly string[] | undefined =
 export const asUnique = (relation: PersonRelation, keys: readonly string[] = []): PersonRelation => {
   // Across Vaults, a person has a first row in each.
   const partition = relation.fixed ? undefined : singledOutBy(relation);
-  if (!partition) return relation;
-  const grouped = [...partition, ...keys];
-  const others = relation.columns.filter((name) => !grouped.includes(name));
-  const aggregates = others.map((name) => ({ name, fn: 'max' as const, value: column(name) }));
-  return { ...aggregate(relation, grouped.map(column), aggregates, undefined).relation, facts: relation.facts };
+  return partition ? groupedBy(relation, [...partition, ...keys]) : relation;
 };

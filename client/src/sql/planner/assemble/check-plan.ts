@@ -16,6 +16,7 @@ import {
   resolveJoin,
   RowsPlan,
   SqlPlan,
+  withLinkedColumns,
   withSources,
   type PlanPath,
   type PlanProblemCode,
@@ -65,7 +66,8 @@ const MAX_OTHER_TERMS_BYTES = 2048;
 const noKey = (): string => '0'.repeat(64);
 
 /** The plan as the masters would resolve it, but for keys of hashes. Throws PlanError. */
-export const resolvedPlan = (plan: ReportPlan, tables: readonly Table[]): ResolvedSql | ResolvedJoin => {
+export const resolvedPlan = (plan: ReportPlan, known: readonly Table[]): ResolvedSql | ResolvedJoin => {
+  const tables = withLinkedColumns(known, isJoin(plan) ? plan.sides : [plan]);
   if (isJoin(plan)) return resolveJoin(plan, tables, noKey);
   checkPlan(plan, tables);
   return withSources(plan, tables, noKey);
@@ -112,7 +114,7 @@ const encodedAs = (schema: ZodType, plan: SignedPlan): string => {
 /** Throws Refusal. */
 export const checkRows = (plan: RowsPlan, tables: readonly Table[]): void => {
   try {
-    checkRowsPlan(plan, tables);
+    checkRowsPlan(plan, withLinkedColumns(tables, [plan]));
     encodedAs(RowsPlan, plan);
   } catch (error) {
     throw asRefusal(error, plan, tables);

@@ -4,11 +4,11 @@ import { unapprovedSides, type Catalogue, type Identifier } from '@scs/protocol/
 import { explain } from '@scs/protocol/core';
 import { vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
-import { findTable } from '../../find-table.ts';
-import { as, findAll, lastName, namesOf, tableName } from '../../syntax-tree.ts';
+import { as, findAll, lastName, namesOf } from '../../syntax-tree.ts';
 import { relationsIn, tablesUnder } from '../algebra/tables-read.ts';
 import type { Block, ReportJoin } from '../model.ts';
 import { Refusal } from '../refusal.ts';
+import { tablesNamedIn } from './links.ts';
 import type { Matching } from './scope.ts';
 import { identifiersText, tablesTogether } from './several-tables.ts';
 import { onlyNames } from '../parse/vault-choice.ts';
@@ -22,9 +22,8 @@ export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Iden
     ...findAll('ColumnRef', select).map(({ fields }) => lastName(fields)),
     ...findAll('JoinExpr', select).flatMap(({ usingClause }) => namesOf(usingClause)),
   ]);
-  const [first, ...others] = findAll('RangeVar', select)
-    .map((range) => findTable(tableName(range), tables))
-    .flatMap((table) => (typeof table === 'string' ? [] : (table.identifiers ?? [])))
+  const [first, ...others] = tablesNamedIn(select, tables)
+    .flatMap(({ identifiers = [] }) => identifiers)
     .filter(({ name }) => names.has(name));
   const second = others.find(({ name }) => name !== first!.name);
   if (!second) return first;
@@ -35,13 +34,20 @@ export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Iden
   );
 };
 
-const isSubject = (node: Node | undefined): boolean => lastName(as('ColumnRef', node)?.fields) === 'subject';
-
-/** Whether the text matches any rows by their subject. */
-export const joinsOnSubject = (select: SelectStmt): boolean =>
-  findAll('JoinExpr', select).some(({ usingClause }) => namesOf(usingClause).includes('subject')) ||
-  findAll('A_Expr', select).some(({ lexpr, rexpr }) => isSubject(lexpr) && isSubject(rexpr)) ||
-  findAll('SubLink', select).some(({ testexpr }) => isSubject(testexpr));
+/** Whether the text matches any rows by their subject, or by a link that leads to it. */
+export const joinsOnSubject = (select: SelectStmt, tables: readonly Table[]): boolean => {
+  const names = new Set(['subject', ...tables.flatMap(({ subject }) => subject ?? [])]);
+  for (const { owner, columns, key } of tables.flatMap(({ links = [] }) => links))
+    for (const name of owner ? [...columns, ...key] : []) names.add(name);
+  // One table's person may have the name of an identifier.
+  for (const { name } of tables.flatMap(({ identifiers = [] }) => identifiers)) names.delete(name);
+  const isSubject = (node: Node | undefined): boolean => names.has(lastName(as('ColumnRef', node)?.fields));
+  return (
+    findAll('JoinExpr', select).some(({ usingClause }) => namesOf(usingClause).some((name) => names.has(name))) ||
+    findAll('A_Expr', select).some(({ lexpr, rexpr }) => isSubject(lexpr) && isSubject(rexpr)) ||
+    findAll('SubLink', select).some(({ testexpr }) => isSubject(testexpr))
+  );
+};
 
 interface JoinedStatement {
   readonly matching: Matching;

@@ -49,6 +49,8 @@ export interface PublicSource {
 /** A query of WITH. It is planned on first use, so that an unused one costs nothing. */
 export interface NamedQuery {
   readonly definition: CommonTableExpr;
+  /** The context of its definition. */
+  readonly context: Context;
   readonly plan: () => Query;
   planned?: Query;
 }
@@ -88,6 +90,11 @@ export interface Context {
    */
   readonly report: { table?: Table; reads?: readonly TableRead[]; readonly matching?: Matching };
   readonly choices: TableChoices;
+  /**
+   * Whether a table of the statement has a declaration that needs version 6. Joins of other tables
+   * keep release 5's plans, which their group's masters and their Vaults' approvals may require.
+   */
+  readonly hasDeclaredKeys: boolean;
   /** The SELECT whose rows are shown. */
   readonly outermost: SelectStmt;
   /** Collects the statement's aggregations across people. */
@@ -124,15 +131,26 @@ const positionalNode = (ival: number, location: number | undefined): Node => ({
 const visible = (bindings: readonly Binding[], table: string | undefined): Binding[] =>
   bindings.filter((binding) => (table === undefined ? !binding.qualifiedOnly : binding.table === table));
 
+export const answersTo = ({ name, value }: Binding, wanted: string | undefined): boolean =>
+  name === wanted || (wanted === 'subject' && name === value.personName);
+
+/** After an inner join, it does not matter which table's person is meant. */
+const isSamePerson = ({ value: a }: Binding, { value: b }: Binding): boolean =>
+  a.type === 'subject' && b.type === 'subject' && keyOf(a.expression) === keyOf(b.expression);
+
 export const findBinding = (reference: ColumnRef, bindings: readonly Binding[]): Binding | undefined => {
   const position = as('Integer', reference.fields?.[0]);
   if (position) return bindings[position.ival!];
   const names = namesOf(reference.fields);
-  const [first, second] = visible(bindings, names.at(-2)).filter(({ name }) => name === names.at(-1));
+  const found = visible(bindings, names.at(-2)).filter((binding) => answersTo(binding, names.at(-1)));
+  // The column that USING (subject) has merged belongs to no table, and hides those of its sides.
+  const isMerged = found.some(({ name, table }) => name === 'subject' && table === undefined);
+  const [first, ...others] = found.filter(({ name }) => !isMerged || name === 'subject');
+  const second = others.find((other) => !isSamePerson(first!, other));
   if (second)
     throw new Refusal(
       'SqlInvalid',
-      `Several tables have a column ${second.name}. Write ${second.table}.${second.name}.`,
+      `Several tables have a column ${names.at(-1)}. Write ${second.table}.${second.name}.`,
       reference,
     );
   return first;
@@ -156,7 +174,7 @@ export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]
     throw new Refusal('SqlUnknownName', `FROM has no table ${table}. Add it, or use its alias.`, reference);
   const isValue = bindings.some(({ value }) => value.source?.values?.includes(name));
   const nearest = isValue ? `'${name}', in single quotes` : nearestName(name, known);
-  const person = known.includes('subject') ? ' The column that names the person is always called subject.' : '';
+  const person = known.includes('subject') ? ' The column that names the person is called subject.' : '';
   const hint = nearest === undefined ? `The columns are ${known.join(', ')}.${person}` : `Did you mean ${nearest}?`;
   throw new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference);
 };

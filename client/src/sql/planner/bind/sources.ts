@@ -24,9 +24,10 @@ import type { Alias, Node, RangeVar, SelectStmt } from 'libpg-query';
 import { vaultChoiceText } from '@scs/protocol/resources';
 import type { ColumnType, Table } from '@scs/protocol/sql';
 import { PostgresError, type Postgres, type Rows } from '../../postgres.ts';
-import { as, findAll, namesOf, rewrite, tableName } from '../../syntax-tree.ts';
+import { as, findAll, fromItems, namesOf, rewrite, tableName } from '../../syntax-tree.ts';
 import { findTable } from '../../find-table.ts';
 import { Refusal } from '../refusal.ts';
+import { withoutPeople } from './links.ts';
 import { identifiersText } from './several-tables.ts';
 import { scan, SUBJECT, VAULT } from '../algebra/relation.ts';
 import type { Binding, Context, Matching, NamedQuery, PrivateQuery, PublicQuery, Query } from './scope.ts';
@@ -57,7 +58,7 @@ export const enterWith = ({ withClause }: SelectStmt, outer: Context): Context =
       const measures = () => context.blocks.flatMap((block) => block.measures.map((measure) => ({ block, measure })));
       const query = context.planQuery(
         body,
-        naming({ definition, plan: () => ({ kind: 'public', select: body, columns: [] }) }),
+        naming({ definition, context, plan: () => ({ kind: 'public', select: body, columns: [] }) }),
       );
       if (query.kind === 'private')
         throw new Refusal('SqlUnsupported', 'Private rows allow no recursion. Leave out RECURSIVE.', definition);
@@ -73,6 +74,7 @@ export const enterWith = ({ withClause }: SelectStmt, outer: Context): Context =
       findAll('RangeVar', body).some((one) => !one.schemaname && one.relname === definition.ctename);
     const query: NamedQuery = {
       definition,
+      context,
       plan: () =>
         (query.planned ??= withNames(
           isRecursive ? planRecursive() : context.planQuery(body, context),
@@ -136,7 +138,7 @@ const SQL_TYPES: Readonly<Record<ColumnType, SqlType>> = {
   key: 'key',
 };
 
-const columnsOf = ({ columns }: Table): Binding[] =>
+export const columnsOf = ({ columns }: Table): Binding[] =>
   columns.map((source) => {
     const type = SQL_TYPES[source.type];
     return { name: source.name, value: { expression: column(source.name), type, unit: source.unit, source } };
@@ -144,6 +146,9 @@ const columnsOf = ({ columns }: Table): Binding[] =>
 
 /** It is no column of any table, so it can be joined with itself alone. */
 const SUBJECT_KEY: Value = { expression: column(SUBJECT), type: 'key' };
+
+const personColumn = ({ subject }: Table, value: Value): Binding =>
+  subject === undefined ? { name: 'subject', value } : { name: subject, value: { ...value, personName: subject } };
 
 const joinedTable = (
   table: Table,
@@ -165,7 +170,7 @@ const joinedTable = (
     kind: 'private',
     relation: scan(table, { domain: table.name, vaults: onlyNames(choice), events, ...(hasSubject && { hasSubject }) }),
     columns: [
-      ...(hasSubject ? [{ name: 'subject', value: SUBJECT_KEY }] : []),
+      ...(hasSubject ? [personColumn(table, SUBJECT_KEY)] : []),
       ...(hasIdentifier ? [{ name: identifier.name, value: PERSON }] : []),
       ...own,
       ...(own.some(({ name }) => name === 'vault') ? [] : [vault]),
@@ -181,7 +186,7 @@ const tableQuery = (range: RangeVar, { tables, report, choices }: Context): Priv
   if (report.matching) return joinedTable(table, range, report.matching, choice);
   report.reads = [...(report.reads ?? []), { table, location: range.location }];
   const relation = { ...scan(table), events: choice?.events };
-  return { kind: 'private', relation, columns: [{ name: 'subject', value: PERSON }, ...columnsOf(table)] };
+  return { kind: 'private', relation, columns: [personColumn(table, PERSON), ...columnsOf(table)] };
 };
 
 export interface Source {
@@ -197,8 +202,12 @@ const aliased = (query: Query, alias: Alias | undefined, name?: string): Source 
   query: withNames(query, alias?.colnames),
 });
 
-/** Undefined for a function in FROM. Each item is planned once, however often it is looked at. */
+/**
+ * Undefined for a function in FROM, and for tables without people. Each item is planned once,
+ * however often it is looked at.
+ */
 export const planSource = (node: Node, context: Context): Source | undefined => {
+  if (withoutPeople([node], context)) return undefined;
   const [range, subquery] = [as('RangeVar', node), as('RangeSubselect', node)];
   if (!plannedSources.has(node) && range) {
     const named = range.schemaname ? undefined : context.named.get(range.relname!);
@@ -208,10 +217,6 @@ export const planSource = (node: Node, context: Context): Source | undefined => 
     plannedSources.set(node, aliased(context.planQuery(as('SelectStmt', subquery.subquery)!, context), subquery.alias));
   return plannedSources.get(node);
 };
-
-/** The items of FROM, with joins taken apart. */
-export const fromItems = (nodes: readonly Node[] = []): Node[] =>
-  nodes.flatMap((node) => ('JoinExpr' in node ? fromItems([node.JoinExpr.larg!, node.JoinExpr.rarg!]) : [node]));
 
 export const isLateral = (node: Node): boolean => as('RangeSubselect', node)?.lateral === true;
 

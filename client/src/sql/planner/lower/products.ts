@@ -3,7 +3,7 @@ import type { Node, SelectStmt, SubLink } from 'libpg-query';
 import type { Expression, ValueType } from '@scs/protocol/sql';
 import { as, binaryOperation, findOwn, locationOf, targetsOf } from '../../syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
-import { factorOf, leftProduct, product, withMatches } from '../algebra/product.ts';
+import { factorOf, leftProduct, product, withMatches, type Equality } from '../algebra/product.ts';
 import { carriedValue, filter, type PersonRelation } from '../algebra/relation.ts';
 import {
   and,
@@ -18,8 +18,9 @@ import {
 } from '../algebra/value.ts';
 import { findBinding, translate, type Binding, type Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
+import { isOver } from './equalities.ts';
 import { besideOuter, refuseSubqueries } from './federated-joins.ts';
-import { compare, condition } from './operators.ts';
+import { compare, condition, unify } from './operators.ts';
 import { aggregateCalls, aggregatesOfCalls } from './per-person-aggregates.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
 
@@ -27,6 +28,16 @@ import { checkSamePerson, type Pair } from './same-person.ts';
 const isPresent = ({ type, expression, source }: Value, { facts }: PersonRelation): Expression => {
   if (type === 'subject') return expression;
   return !source && valuesOf(expression, facts).nullable ? isNotNull(expression) : TRUE;
+};
+
+/** A product compares values of one type. */
+const equalityOf = (pair: Pair, left: Scope, right: Scope, at: object): Equality => {
+  const sides = unify([pair.left, pair.right], left, at).map(({ expression }) => expression);
+  const types = [left, right].map(({ relation }, i) => valuesOf(sides[i]!, relation.facts).type);
+  const [first, second] = sides.map((one, i) =>
+    types[i] === 'integer' && types.includes('decimal') ? call('toDecimal', one) : one,
+  );
+  return { left: first!, right: second! };
 };
 
 /** The rows of `right` as a factor of products with `left`. */
@@ -42,7 +53,10 @@ const beside = (left: Scope, right: Scope, pairs: readonly Pair[], at: object) =
   } = factorOf(
     left.relation,
     filter(right.relation, and(...tying.map((pair) => isPresent(pair.right, right.relation)))),
-    keys.map((pair) => ({ left: pair.left.expression, right: pair.right.expression })),
+    {
+      tying: keys.map((pair) => ({ left: pair.left.expression, right: pair.right.expression })),
+      further: left.context.hasDeclaredKeys ? others.map((pair) => equalityOf(pair, left, right, at)) : [],
+    },
     values.map(({ expression }) => expression),
     locationOf(at),
   );
@@ -78,10 +92,10 @@ export const multiplyRows = (
   return { relation, matched, bindings: bindingsWhere(matched) };
 };
 
-/** Takes the equalities of subjects and of keys out of a subquery's conditions. */
+/** Takes the equalities that a product applies out of a subquery's conditions. */
 const tyingPairs = (conditions: readonly Node[], outer: Scope, inner: Scope) => {
-  const isInner = (node: Node): boolean =>
-    'ColumnRef' in node && findBinding(node.ColumnRef, inner.bindings) !== undefined;
+  const takesAny = outer.context.hasDeclaredKeys;
+  const isInner = (node: Node): boolean => (takesAny || 'ColumnRef' in node) && isOver(node, inner.bindings);
   const isOuter = (node: Node): boolean => {
     const references = findOwn('ColumnRef', node);
     return references.length > 0 && !references.some((one) => findBinding(one, inner.bindings));
@@ -90,7 +104,7 @@ const tyingPairs = (conditions: readonly Node[], outer: Scope, inner: Scope) => 
   const others = conditions.filter((node) => {
     const { operator, left = node, right = node } = binaryOperation(node) ?? {};
     const [own, other] = isInner(left) ? [left, right] : [right, left];
-    const ties = operator === '=' && isInner(own) && isOuter(other) && identifies(translate(own, inner));
+    const ties = operator === '=' && isInner(own) && isOuter(other) && (takesAny || identifies(translate(own, inner)));
     if (ties) pairs.push({ left: translate(other, outer), right: translate(own, inner) });
     return !ties;
   });

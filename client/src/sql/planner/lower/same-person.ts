@@ -1,5 +1,7 @@
 /** Checks that a join or a subquery ties its two sides to the same person. */
+import type { TableLink } from '@scs/protocol/sql';
 import { identifies, misusedIdentity, type Value } from '../algebra/value.ts';
+import { linksOfValue, tableOfValue } from '../bind/links.ts';
 import type { Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 import { unify } from './operators.ts';
@@ -12,21 +14,37 @@ export interface Pair {
 
 /** Two tables may name one thing differently, as in visit.id = result.visit. */
 const areKeysOfTwoTables = ({ left, right }: Pair, { context }: Scope): boolean => {
-  const [first, second] = [left, right].map(
-    ({ type, source }) => type === 'key' && context.tables.find(({ columns }) => source && columns.includes(source)),
-  );
+  const [first, second] = [left, right].map((value) => value.type === 'key' && tableOfValue(value, context));
   return Boolean(first && second) && first !== second;
+};
+
+/** Whether the pair is part of a whole key, by which both sides name one row of a person. */
+const isAlongLink = (pair: Pair, pairs: readonly Pair[], { context }: Scope): boolean => {
+  const isColumn = (other: Pair, side: keyof Pair, name: string | undefined): boolean =>
+    other[side].source?.name === name && tableOfValue(other[side], context) === tableOfValue(pair[side], context);
+  const meet = (first: TableLink, second: TableLink): boolean => {
+    const found = first.columns.map((name, i) =>
+      pairs.find((other) => isColumn(other, 'left', name) && isColumn(other, 'right', second.columns[i])),
+    );
+    const hasPeople = context.tables.some(({ name, withoutPeople }) => name === first.table && !withoutPeople);
+    return first.table === second.table && hasPeople && found.includes(pair) && !found.includes(undefined);
+  };
+  const others = linksOfValue(pair.right, context);
+  return linksOfValue(pair.left, context).some((first) => others.some((second) => meet(first, second)));
 };
 
 /** Throws unless the pairs are comparable, and one of them ties both sides to the same person. */
 export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object): void => {
+  const linked = pairs.filter((pair) => isAlongLink(pair, pairs, scope));
   for (const pair of pairs) {
     const { left, right } = pair;
+    const isOneThing = left.source === right.source || linked.includes(pair) || areKeysOfTwoTables(pair, scope);
     if (!identifies(left) && !identifies(right)) unify([left, right], scope, at);
-    else if ((left.type !== right.type || left.source !== right.source) && !areKeysOfTwoTables(pair, scope))
-      throw misusedIdentity(identifies(left) ? left : right, at);
+    else if (left.type !== right.type || !isOneThing) throw misusedIdentity(identifies(left) ? left : right, at);
   }
   if (pairs.some(({ left }) => identifies(left))) return;
+  // A link holds within one Vault, and a plain number would also match in another.
+  if (linked.length > 0 && !scope.context.report.matching) return;
   const message =
     'This would combine the rows of different people. Match both sides on subject, as in USING (subject) or b.subject = a.subject, or on a key.';
   throw new Refusal('SqlMixesPeople', message, at);

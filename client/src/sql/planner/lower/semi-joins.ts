@@ -7,21 +7,25 @@
  */
 import type { ColumnRef, JoinExpr, Node, SelectStmt } from 'libpg-query';
 import {
+  allOf,
   as,
   binaryOperation,
   columnNode,
   conjuncts,
   findAll,
   findOwn,
+  fromItems,
   functionName,
   lastName,
   nameNodes,
   namesOf,
 } from '../../syntax-tree.ts';
+import { fromScope } from './from-clause.ts';
 import { aggregateCalls } from './per-person-aggregates.ts';
 import { hasOneRowPerSubject } from '../algebra/relation.ts';
-import type { Context } from '../bind/scope.ts';
-import { fromItems, isLateral, planSource, type Source } from '../bind/sources.ts';
+import { overflowsIn } from '../algebra/product.ts';
+import { answersTo, type Context } from '../bind/scope.ts';
+import { isLateral, planSource, type Source } from '../bind/sources.ts';
 import { identifies } from '../algebra/value.ts';
 
 const ignoresDuplicates = (select: SelectStmt, { postgres }: Context): boolean => {
@@ -40,16 +44,13 @@ const joinsIn = (nodes: readonly Node[]): JoinExpr[] =>
 const isPlain = ({ jointype, isNatural, alias, rarg }: JoinExpr): boolean =>
   (jointype === 'JOIN_INNER' || jointype === 'JOIN_LEFT') && !isNatural && !alias && !as('JoinExpr', rarg);
 
+const columnNamed = (name: string | undefined, source: Source | undefined): string | undefined =>
+  source?.query.columns.find((one) => ('value' in one ? answersTo(one, name) : one.name === name))?.name;
+
 const mayName = ({ fields }: ColumnRef, source: Source | undefined): boolean => {
   const names = namesOf(fields);
-  return (
-    source?.query.columns.some(
-      ({ name }) => name === names.at(-1) && (names.at(-2) ?? source.table) === source.table,
-    ) ?? false
-  );
+  return columnNamed(names.at(-1), source) !== undefined && (names.at(-2) ?? source?.table) === source?.table;
 };
-
-const allOf = (args: readonly Node[]): Node => ({ BoolExpr: { boolop: 'AND_EXPR', args: [...args] } });
 
 /** A column that stands in one comparison and nowhere else, and the extreme that decides. */
 const comparedOnce = (conditions: readonly Node[], references: readonly ColumnRef[], source: Source) => {
@@ -91,14 +92,11 @@ const reduced = (select: SelectStmt, item: Node, context: Context, multiplies = 
   const { fromClause, withClause: _, ...clauses } = { ...select, whereClause: kept(select.whereClause) };
   const references = findAll('ColumnRef', [clauses, joins.map(({ quals }) => kept(quals))]);
   const using = joins.flatMap(({ usingClause }) => namesOf(usingClause));
-  const used = source.query.columns.filter(
-    ({ name }) =>
-      using.includes(name) ||
-      references.some((reference) => mayName(reference, source) && namesOf(reference.fields).at(-1) === name),
-  );
+  const written = references.filter((one) => mayName(one, source)).map(({ fields }) => lastName(fields));
+  const used = source.query.columns.filter((one) => [...using, ...written].some((name) => answersTo(one, name)));
   const hasStar = references.some(({ fields }) => as('A_Star', fields?.at(-1)));
   const fits = multiplies ? used.length <= MAX_KEYS : used.every(({ value }) => identifies(value));
-  if (hasStar || used.length === 0 || !fits) return select;
+  if (hasStar || !used.some(({ value }) => identifies(value)) || !fits) return select;
   const required = joins.every(({ jointype }) => jointype === 'JOIN_INNER')
     ? [select.whereClause, ...joins.map(({ quals }) => quals)].flatMap((node) => conjuncts(node))
     : [];
@@ -141,6 +139,8 @@ export const withSemiJoins = (select: SelectStmt, context: Context): SelectStmt 
     joinsIn(select.fromClause!).every(isPlain) &&
     ignoresDuplicates(select, context);
   if (!applies) return select;
+  const mayHaveKeys = context.hasDeclaredKeys && !context.report.matching;
+  if (mayHaveKeys && overflowsIn(fromScope(select, context).scope.relation).length === 0) return select;
   const first = items.reduce((current, item) => reduced(current, item, context), select);
   const tables = fromItems(first.fromClause).filter((item) => {
     const name = as('RangeVar', item)?.relname;

@@ -1,8 +1,9 @@
 /** Joins two relations of private rows. Every join stays within one person. */
 import type { Node } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
+import { isOver, sidesOf, usedColumn } from './equalities.ts';
 import { pairRows } from './federated-joins.ts';
-import { binaryOperation, findOwn, locationOf, nameNodes } from '../../syntax-tree.ts';
+import { findOwn, locationOf } from '../../syntax-tree.ts';
 import { compare, condition } from './operators.ts';
 import { multiplyRows } from './products.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
@@ -12,6 +13,7 @@ import {
   ANYBODY,
   carriedValue,
   filter,
+  groupedBy,
   hasOneRowPerSubject,
   isGrouped,
   join,
@@ -19,8 +21,9 @@ import {
   type Joined,
   type PersonRelation,
 } from '../algebra/relation.ts';
-import { findBinding, resolveColumn, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { findBinding, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { isAlwaysTrue } from '../algebra/facts.ts';
+import { keyAmong } from '../algebra/one-row.ts';
 import { asUnique } from '../algebra/window.ts';
 import { tablesUnder } from '../algebra/tables-read.ts';
 import { and, columnsIn, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
@@ -48,18 +51,30 @@ const keyPairs = (relation: PersonRelation, pairs: readonly Pair[]): Pair[] | un
   return found?.every((pair) => pair !== undefined) ? found : undefined;
 };
 
+const keyOfSide = (rows: PersonRelation, pairs: readonly Pair[], side: keyof Pair): readonly string[] | undefined =>
+  keyAmong(
+    rows,
+    pairs.map((pair) => pair[side].expression),
+  );
+
+const groupedByKey = (rows: PersonRelation, pairs: readonly Pair[]): PersonRelation => {
+  const key = keyOfSide(rows, pairs, 'right');
+  return key ? groupedBy(rows, key) : rows;
+};
+
 /**
- * Joins `right` to the scope's relation, and gives its `values` as they are there. `holds` is the
+ * Joins `rows` to the scope's relation, and gives its `values` as they are there. `holds` is the
  * part of the pairs' equality that the join itself doesn't check.
  */
 export const joinOnPairs = (
   kind: 'inner' | 'left',
   scope: Scope,
-  right: PersonRelation,
+  rows: PersonRelation,
   pairs: readonly Pair[],
   values: readonly Value[],
   at: object,
 ): { values: Value[]; holds: Expression } => {
+  const right = keyPairs(rows, pairs) ? rows : groupedByKey(rows, pairs);
   const keys = keyPairs(right, pairs);
   if (!keys) {
     const message =
@@ -114,25 +129,11 @@ const withValues = (bindings: readonly Binding[], values: readonly Value[]): Bin
   bindings.map((one, i) => ({ ...one, value: values[i]! }));
 const valuesIn = ({ bindings }: Scope): Value[] => bindings.map(({ value }) => value);
 
-const isOver = (node: Node, bindings: readonly Binding[]): boolean => {
-  const references = findOwn('ColumnRef', node);
-  return references.length > 0 && references.every((reference) => findBinding(reference, bindings));
-};
-
 /** Takes the equalities between both sides out of the conditions. */
 const splitConditions = (conditions: readonly Node[], left: Scope, right: Scope): { pairs: Pair[]; others: Node[] } => {
   const pairs: Pair[] = [];
   const others = conditions.filter((node) => {
-    const operation = binaryOperation(node);
-    if (operation?.operator !== '=') return true;
-    const orders = [[operation.left, operation.right] as const, [operation.right, operation.left] as const];
-    const sides = orders.find(
-      ([a, b]) =>
-        isOver(a, left.bindings) &&
-        !isOver(a, right.bindings) &&
-        isOver(b, right.bindings) &&
-        !isOver(b, left.bindings),
-    );
+    const sides = sidesOf(node, left.bindings, right.bindings);
     if (sides) pairs.push({ left: translate(sides[0], left), right: translate(sides[1], right) });
     return !sides;
   });
@@ -214,8 +215,7 @@ const joinMultiplying = (left: Scope, right: Scope, pairs: readonly Pair[], requ
 
 export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): JoinResult => {
   const { kind, using, conditions, at } = request;
-  const named = (scope: Scope, name: string): Value =>
-    resolveColumn({ fields: nameNodes(name), location: locationOf(at) ?? -1 }, scope.bindings).value;
+  const named = (scope: Scope, name: string): Value => usedColumn(name, scope.bindings, at).value;
   const { pairs: equalities, others } = splitConditions(conditions, first, second);
   const pairs = [...using.map((name) => ({ left: named(first, name), right: named(second, name) })), ...equalities];
   checkSamePerson(pairs, first, at);
@@ -247,7 +247,15 @@ export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): 
   }
   const mirrored = pairs.map((pair) => ({ left: pair.right, right: pair.left }));
   const multiplies = !keyPairs(right.relation, pairs) && (kind === 'left' || !keyPairs(left.relation, mirrored));
-  if (multiplies && !isAcrossVaults) return joinMultiplying(left, right, pairs, { ...request, conditions: others });
+  if (multiplies && !isAcrossVaults) {
+    const rest = { ...request, conditions: others };
+    // A product costs least with the single rows on its right.
+    const swaps =
+      kind === 'inner' && keyOfSide(left.relation, pairs, 'left') && !keyOfSide(right.relation, pairs, 'right');
+    if (!swaps) return joinMultiplying(left, right, pairs, rest);
+    const joined = joinMultiplying(right, left, mirrored, rest);
+    return { ...joined, left: joined.right, right: joined.left };
+  }
   if (multiplies) {
     // The conditions of an inner join come afterwards, where they may also hold subqueries.
     const { relation, bindings } = pairRows(kind, left, right, pairs, kind === 'left' ? others : [], at);

@@ -2,7 +2,9 @@
 import type { Node, SelectStmt, SubLink } from 'libpg-query';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
-import { as, binaryOperation, conjuncts, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
+import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
+import { conditionsOf } from './equalities.ts';
+import { selectedRows } from './linked-tables.ts';
 import { columnValues } from './evaluate.ts';
 import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
 import { overPairs } from './products.ts';
@@ -22,6 +24,7 @@ import {
   type Scope,
 } from '../bind/scope.ts';
 import { joinsOnSubject } from '../bind/join-identifier.ts';
+import { withoutPeople } from '../bind/links.ts';
 import { constantRows, enterWith, readsPrivateRows } from '../bind/sources.ts';
 import {
   and,
@@ -80,7 +83,7 @@ const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorr
         return { operator: MIRRORED[operator], inner: right, outer: left };
       throw tooCorrelated(node);
     });
-  const whereClause: Node = { BoolExpr: { boolop: 'AND_EXPR', args: conjuncts(select.whereClause).filter(isInner) } };
+  const whereClause = allOf(conditionsOf(select.whereClause, context).filter(isInner));
   return {
     rows: () => applyConditions(scope, conditions.filter(isInner)),
     select: { ...select, whereClause },
@@ -115,6 +118,28 @@ const ofPublicQuery = (link: SubLink, query: PublicQuery, scope: Scope): Value =
   if (values.length > 1)
     throw new Refusal('SqlInvalid', 'The subquery gives several rows where one value is needed. Use IN.', link);
   return values[0] ?? literal(null, 'unknown', link);
+};
+
+const ofLinkedTables = (link: SubLink, select: SelectStmt, scope: Scope, context: Context): Value => {
+  const table = selectedRows(select, context);
+  checkWidth(link, table.bindings.length);
+  const tested = testedNodes(link).map((node) => translate(node, scope));
+  // A subquery that finds its row by itself gives that row or none, and else IN names the key.
+  const correlated = table.follow(scope, []);
+  const followed =
+    correlated ??
+    table.follow(
+      scope,
+      tested.map((value, i) => ({ binding: table.bindings[i], value })),
+    );
+  if (!followed) throw table.refusal;
+  if (link.subLinkType === 'EXPR_SUBLINK') return onlyIf(followed.matched, followed.values[0]!);
+  const equalities =
+    followed.used.length === tested.length
+      ? []
+      : tested.map((value, i) => compare('=', value, followed.values[i]!, scope, link));
+  const found = booleanValue(and(call('same', followed.matched, TRUE), ...equalities));
+  return correlated ? found : onlyIf(and(...tested.map(({ expression }) => isNotNull(expression))), found);
 };
 
 const keyPairs = (pairs: readonly Pair[]): Pair[] => pairs.filter(({ right }) => right.type !== 'subject');
@@ -288,6 +313,7 @@ const byEqualities = (link: SubLink, scope: Scope): Value => {
     throw new Refusal('SqlUnsupported', 'Write this subquery with IN or EXISTS, or compare with its min or max.', link);
   const whole = simplified(link);
   const context = enterWith(whole, scope.context);
+  if (withoutPeople(whole.fromClause, context)) return ofLinkedTables(link, whole, scope, context);
   const parts = readsPrivateRows(whole, context) ? decorrelate(whole, scope, context) : undefined;
   const isExists = link.subLinkType === 'EXISTS_SUBLINK';
   const lookedUp = parts || link.testexpr ? undefined : lookUpInSubquery(whole, isExists, scope, context);
@@ -326,7 +352,7 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
   const select = simplified(link);
   const within = enterWith(select, context);
   if (link.testexpr || !readsPrivateRows(select, within)) return byEqualities(link, scope);
-  const isAcrossVaults = context.report.matching !== undefined && !joinsOnSubject(select);
+  const isAcrossVaults = context.report.matching !== undefined && !joinsOnSubject(select, context.tables);
   if (isAcrossVaults && link.subLinkType === 'EXPR_SUBLINK' && takesOneRow(select) && isPlainSelect(select, context)) {
     const { columns } = joinFirstRow(select, scope, fromScope);
     checkWidth(link, columns.length);

@@ -51,7 +51,7 @@ export const withLookups = (
     const lookup = lookups.get(written);
     if (lookup) return lookup.columns.map(({ name }) => name);
     const table = findTable(written, tablesOf(catalogue));
-    return typeof table === 'string' ? [] : ['subject', ...table.columns.map(({ name }) => name)];
+    return typeof table === 'string' ? [] : [table.subject ?? 'subject', ...table.columns.map(({ name }) => name)];
   };
   let length = given.length;
   const edits = trees.flatMap(({ stmt, stmt_location: start = 0 }): Edit[] => {

@@ -8,6 +8,7 @@ import {
   binaryOperation,
   findAll,
   findOwn,
+  fromItems,
   functionName,
   integerNode,
   nameNodes,
@@ -20,7 +21,8 @@ import type { MeasureReference, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
 import type { Context, PublicQuery, PublicSource, Query } from '../bind/scope.ts';
-import { fromItems, planSource, renamed } from '../bind/sources.ts';
+import { notAlongLink, withoutPeople } from '../bind/links.ts';
+import { planSource, renamed } from '../bind/sources.ts';
 
 export const requirePublic = (query: Query, at: object | undefined): PublicQuery => {
   if (query.kind === 'public') return query;
@@ -192,6 +194,8 @@ export const finishPublic = (select: SelectStmt, own: readonly PublicSource[], c
 export const planPublic = (select: SelectStmt, context: Context): PublicQuery => {
   const own: PublicSource[] = [];
   for (const node of fromItems(select.fromClause)) {
+    const unlinked = withoutPeople([node], context);
+    if (unlinked) throw notAlongLink(unlinked, context, node);
     const outer = [...own, ...context.outer];
     const source = planSource(node, { ...context, outer });
     if (source) own.push({ table: source.table, columns: requirePublic(source.query, node).columns });
