@@ -163,9 +163,29 @@ module.exports = {
     },
     {
       name: 'programs-share-libraries-only',
+      comment: 'A Vault also asks the executor what a plan needs, so that the two can never differ.',
       severity: 'error',
       from: { path: `^(${programs})/` },
-      to: { path: `^(${programs}|contracts|charts|test)/`, pathNot: '^$1/' },
+      to: { path: `^(${programs}|contracts|charts|test)/`, pathNot: '^$1/|^executor/src/demands\\.ts$' },
+    },
+    {
+      name: 'the-kernel-imports-no-operator',
+      severity: 'error',
+      from: { path: '^executor/src/kernel/', pathNot: tests },
+      to: { pathNot: '^(executor/src/kernel|protocol)/' },
+    },
+    {
+      name: 'the-scan-imports-no-operator',
+      severity: 'error',
+      from: { path: '^executor/src/scan/', pathNot: tests },
+      to: { path: '^executor/src/sql/' },
+    },
+    {
+      name: 'operators-reach-one-person',
+      comment: 'They get no file, no database and no memory but through the kernel (docs/internals/kernel.md).',
+      severity: 'error',
+      from: { path: '^executor/src/sql/', pathNot: tests },
+      to: { pathNot: '^(executor/src/(sql/|kernel/for-operators\\.ts$)|protocol/|proto/)' },
     },
     {
       name: 'the-client-imports-no-program',

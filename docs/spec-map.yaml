@@ -163,7 +163,7 @@ T1:
     - protocol/src/rules/resolution/compute-plan.ts#resolveCompute
     - vault/src/receipts/receipts.ts#Receipts
     - vault/src/store/snapshots/features.ts#addFeatureValues
-    - executor/src/sql/query.ts#compileAudience
+    - executor/src/jobs.ts#jobOf
     - vault/src/store/audiences.ts#addMembers
     - vault/src/activation/activate.ts#activate
   test:
@@ -327,12 +327,12 @@ S2:
   code:
     - protocol/src/rules/resolution/derivation.ts#predicateOf
     - protocol/src/catalogue/semantic-hash.ts#hashGroup
-    - executor/src/hash-groups.ts#groupFunction
+    - executor/src/scan/hash-groups.ts#groupFunction
     - protocol/src/sql/granularity.ts#checkCuts
   test:
     - protocol/src/rules/resolution/derivation.test.ts
     - protocol/src/rules/resolution/query-plan.test.ts
-    - executor/src/hash-groups.test.ts
+    - executor/src/scan/hash-groups.test.ts
     - protocol/src/sql/check.test.ts
 S3:
   says: >-
@@ -422,7 +422,7 @@ S8:
     A SQL report lists its cells in its plan, and a subject may enter all of them.
   code:
     - protocol/src/rules/resolution/derivation.ts#groupOf
-    - executor/src/sql/query.ts#compile
+    - executor/src/kernel/query-cells.ts#addQuery
     - protocol/src/sql/check.ts#checkPlan
   test:
     - protocol/src/rules/resolution/query-plan.test.ts
@@ -583,9 +583,9 @@ B4:
     - protocol/src/core/size-class.ts#encodePadded
     - vault/src/tasks/reply-timing.ts#ReplyDelay
     - vault/src/store/suspensions.ts#Suspensions
-    - executor/src/subject-ranges.ts#forEachRange
+    - executor/src/scan/capacity.ts#capacityOf
     - executor/src/release-time.ts#beginHold
-    - executor/src/sql/relations.ts#Compiler
+    - executor/src/kernel/person.ts#forOnePerson
   test:
     - protocol/src/rules/resolution/vault-selection.test.ts
     - protocol/src/rules/properties.test.ts
@@ -599,7 +599,9 @@ B4:
     - executor/src/same-work.test.ts
     - executor/src/release-time.test.ts
     - test/privacy/neighbours.test.ts
-    - executor/src/sql/report.test.ts
+    - executor/src/kernel/wrong-operators.test.ts
+    - test/privacy/random-plans.test.ts
+    - test/privacy/text-channels.test.ts
 B5:
   says: >-
     A subject's reserved and spent budget together never exceed the limit, in whatever order tasks,
@@ -640,12 +642,12 @@ B7:
     - protocol/src/privacy/fast-gaussian.ts#fastGaussian
     - protocol/src/plan/programs/clipped-sum.ts#ClippedSum
     - protocol/src/privacy/histogram-quantile.ts#quantileOfHistogram
-    - executor/src/sql/query.ts#compile
+    - executor/src/kernel/query-cells.ts#addQuery
     - protocol/src/plan/output-noise.ts#noiseOutput
     - protocol/src/rules/resolution/measures.ts#measureOf
     - protocol/src/privacy/accounting.ts#epsilonOfRho
     - protocol/src/core/amounts.ts#rhoOfEpsilon
-    - executor/src/sql/scaling.ts#boundedOutput
+    - executor/src/kernel/statements.ts#addStatement
     - protocol/src/sql/mechanism.ts#addSqlNoise
   test:
     - protocol/src/privacy/laplace.test.ts
@@ -1361,10 +1363,10 @@ X3:
     A slice computes with whole numbers, in a fixed order and on a pinned runtime. So the same input
     always gives the same bytes.
   code:
-    - executor/src/sql/query.ts#compile
+    - executor/src/kernel/query-cells.ts#addQuery
     - protocol/src/plan/programs/meter.ts#meter
     - protocol/src/plan/models/training.ts#trainingStep
-    - executor/src/sql/report.ts#runReport
+    - executor/src/jobs.ts#reportJob
   test:
     - protocol/src/plan/models/training.test.ts
     - protocol/src/plan/programs/sandbox.test.ts

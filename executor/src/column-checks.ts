@@ -9,7 +9,6 @@ import {
 } from '@scs/protocol/plan';
 import { isJoin, TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
 import { failed, type ExecutorOutcome } from './fault.ts';
-import { isStoredNumber } from './sql/stored-numbers.ts';
 import type { Columns } from './statement.ts';
 
 const INTEGERS = new Set([
@@ -94,9 +93,11 @@ const planFault = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undef
     : failed('ColumnTypeUnfit', `Column ${column} is ${type}; only text, integers and dates are grouped.`);
 };
 
+const STORED_NUMBERS = new Set(['number', 'listedNumbers', 'nullableBoolean', 'timestamp']);
+
 const sourceFault = ({ derivation }: ColumnSource, columns: Columns): ExecutorOutcome<never> | undefined => {
   const column = derivation.from;
-  if (isStoredNumber(derivation)) return measureFault({ column }, columns);
+  if (STORED_NUMBERS.has(derivation.kind)) return measureFault({ column }, columns);
   if (derivation.kind === 'threshold') return predicateFault({ op: 'range', column }, columns);
   if (derivation.kind !== 'aggregate') return predicateFault({ op: 'in', column, values: [] }, columns);
   return derivation.unit === 'day' ? dateFault(column, columns) : measureFault({ column }, columns);

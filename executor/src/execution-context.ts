@@ -1,12 +1,12 @@
 /** The inputs and the result of running a plan. */
 import type { Plan } from '@scs/protocol/plan';
-import type { PublicSizes } from '@scs/protocol/sql';
+import type { Program } from './kernel/program.ts';
 import type { LockedDatabase } from './locked-database.ts';
-import type { Input } from './sql/records.ts';
+import type { Input, RangeSizes } from './scan/files.ts';
 import type { Columns } from './statement.ts';
 
 /** The inputs that the sidecar provides with the plan. */
-export interface PlanInputs extends Omit<Input, 'subjects'> {
+export interface PlanInputs extends Input {
   /** The WebAssembly module that the plan names. */
   readonly module?: Uint8Array;
   /** The model parameters that a round of training starts from. */
@@ -15,8 +15,6 @@ export interface PlanInputs extends Omit<Input, 'subjects'> {
   readonly bandSubjects?: number;
   /** The part of `bandSubjects` that falls to these files, if they are not the whole snapshot. */
   readonly shareSubjects?: number;
-  /** The days of the period that the Vault has declared, unless it is 0. */
-  readonly days?: number;
 }
 export interface PlanResult {
   /**
@@ -43,6 +41,26 @@ export interface ExecutionContext {
   readonly columns: Columns;
   readonly memoryBytes: number;
   readonly timeoutMs: number;
-  /** Learns into how many ranges a statement is split, for any numbers of records and subjects. */
-  readonly onSplit?: ((ranges: (sizes: Pick<PublicSizes, 'records' | 'subjects'>) => number) => void) | undefined;
+  readonly sizes: RangeSizes;
+}
+
+/** Reads what the program leaves in its memory. */
+export interface Collector<Result> {
+  /**
+   * It is called for each eligible subject in ascending order, right after the program ran for
+   * them. The program does not run for a capped person, so its last row is not theirs.
+   */
+  readonly afterPerson?: (place: number, isCapped: boolean) => void;
+  /** It is told how many people had more records than the cap. */
+  readonly result: (capped: number) => Result;
+}
+
+/** A compiled plan. It follows from the plan alone. */
+export interface Job<Result = PlanResult> {
+  readonly program: Program;
+  /** The longest that `afterPerson` takes on the reference machine, a module aside. */
+  readonly nsPerPerson?: number;
+  /** The most instructions that a module runs for one person. */
+  readonly fuel?: number;
+  readonly collect: (memory: ArrayBuffer, execution: ExecutionContext) => Collector<Result>;
 }

@@ -1,7 +1,5 @@
 export { PlanRunner, type PlanInputs, type PlanResult } from './run-plan.ts';
 export { allRowsSql, LocalSnapshot } from './local-snapshot.ts';
 export { isSafePath } from './locked-database.ts';
-export { compile } from './sql/query.ts';
-export type { Columns, SqlStatement } from './statement.ts';
 export type { QueryLimits, Timer } from './locked-database.ts';
 export type { ExecutorFault, ExecutorOutcome } from './fault.ts';

@@ -9,17 +9,19 @@ import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { reportOf, type Plan } from '@scs/protocol/plan';
 import { isJoin, TABLE_COLUMN, type ResolvedSql } from '@scs/protocol/sql';
-import type { ExecutionContext, PlanResult } from './execution-context.ts';
+import type { PlanResult } from './execution-context.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
+import { reportJob, type ReportResult } from './jobs.ts';
+import { contributionsOf } from './kernel/statements.ts';
 import { StartedDatabase, type LockedDatabase, type QueryLimits } from './locked-database.ts';
-import { evaluate, executionOf, readFault } from './run-plan.ts';
-import { contributionsOf } from './sql/contributions.ts';
-import type { Input } from './sql/records.ts';
-import { runReportWithSums, type ReportWithSums } from './sql/report.ts';
-import { peopleByKey } from './sql/true-keys.ts';
+import { runJob, type Given } from './prepare.ts';
+import { evaluate, readFault } from './run-plan.ts';
+import { SLICE_MEMORY_BYTES } from './scan/capacity.ts';
+import type { Input } from './scan/files.ts';
+import { peopleByKeyJob } from './true-keys.ts';
 
+/** These are DuckDB's. The kernel has a slice's memory, so it refuses the same plans. */
 type Limits = Omit<QueryLimits, 'timeoutMs'>;
-type Given = Omit<ExecutionContext, 'columns'>;
 
 const DEFAULT_LIMITS: Limits = { memoryBytes: 2 ** 30, threads: 1 };
 
@@ -53,22 +55,13 @@ export const allRowsSql = (files: Readonly<Record<string, string>>): string =>
 export class LocalSnapshot implements Disposable {
   readonly database: LockedDatabase;
   readonly input: Input;
-  readonly #memoryBytes: number;
   readonly #closing: DisposableStack;
-  readonly #lastSubject: number | undefined;
   readonly #sums = new Map<string, number[][]>();
   #last: Promise<unknown> = Promise.resolve();
 
-  private constructor(
-    database: LockedDatabase,
-    { lastSubject, ...input }: Input,
-    memoryBytes: number,
-    closing: DisposableStack,
-  ) {
+  private constructor(database: LockedDatabase, input: Input, closing: DisposableStack) {
     this.database = database;
     this.input = input;
-    this.#lastSubject = lastSubject;
-    this.#memoryBytes = memoryBytes;
     this.#closing = closing;
   }
 
@@ -91,11 +84,11 @@ export class LocalSnapshot implements Disposable {
   }
 
   /** Like `open` for a snapshot and a file of its subjects, which the caller owns. */
-  static async of(input: Pick<Input, 'snapshot' | 'eligible' | 'lastSubject'>, limits: Limits): Promise<LocalSnapshot> {
+  static async of(input: Pick<Input, 'snapshot' | 'eligible'>, limits: Limits): Promise<LocalSnapshot> {
     const started = await StartedDatabase.start();
     const closing = new DisposableStack();
     const database = closing.use(await started.lock([input.snapshot, input.eligible], limits));
-    return new LocalSnapshot(database, input, limits.memoryBytes, closing);
+    return new LocalSnapshot(database, input, closing);
   }
 
   /**
@@ -107,7 +100,7 @@ export class LocalSnapshot implements Disposable {
       const sql = reportOf(plan);
       if (!sql || isJoin(sql)) return evaluate({ ...given, files: { ...given.files, parameters } });
       const report = await this.#report(given, sql);
-      return report.ok ? done(report.value.result) : report;
+      return report.ok ? done({ cells: report.value.cells, audience: report.value.audience }) : report;
     });
   }
 
@@ -122,7 +115,7 @@ export class LocalSnapshot implements Disposable {
       const kept = keysOf(sql).map((key) => this.#sums.get(key));
       if (kept.every((sums) => sums !== undefined)) return done(kept);
       const report = await this.#report(given, sql);
-      return report.ok ? done(report.value.sums) : report;
+      return report.ok ? done(report.value.unclipped!) : report;
     });
   }
 
@@ -131,24 +124,27 @@ export class LocalSnapshot implements Disposable {
     return this.#inTurn(plan, async (given) => {
       const sql = reportOf(plan);
       if (!sql || isJoin(sql)) return failed('PlanUnfit', 'Only a report that matches nobody has keys.');
-      const execution = await executionOf(given);
-      return execution.ok ? done(await peopleByKey(execution.value, sql)) : execution;
+      const found: Map<string, number>[] = [];
+      for (const statement of sql.statements) {
+        const people = await runJob(given, () => peopleByKeyJob(sql, statement));
+        if (!people.ok) return people;
+        found.push(await people.value);
+      }
+      return done(found);
     });
   }
 
-  async #report(given: Given, sql: ResolvedSql): Promise<ExecutorOutcome<ReportWithSums>> {
-    const files = { ...given.files, ...(this.#lastSubject && { lastSubject: this.#lastSubject }) };
-    const execution = await executionOf({ ...given, files });
-    if (!execution.ok) return execution;
-    const report = await runReportWithSums(execution.value, sql);
+  async #report(given: Given, sql: ResolvedSql): Promise<ExecutorOutcome<ReportResult>> {
+    const report = await runJob(given, () => reportJob(sql, { keepsUnclipped: true }));
+    if (!report.ok) return report;
     if (this.#sums.size >= KEPT_SUMS) this.#sums.clear();
-    for (const [i, key] of keysOf(sql).entries()) this.#sums.set(key, report.sums[i]!);
-    return done(report);
+    for (const [i, key] of keysOf(sql).entries()) this.#sums.set(key, report.value.unclipped![i]!);
+    return report;
   }
 
-  /** Plans share one connection and its temporary tables, so they take turns. */
+  /** Plans share one connection, so they take turns. */
   #inTurn<T>(plan: Plan, work: (given: Given) => Promise<ExecutorOutcome<T>>): Promise<ExecutorOutcome<T>> {
-    const limits = { memoryBytes: this.#memoryBytes, timeoutMs: 2 ** 31 - 1 };
+    const limits = { memoryBytes: SLICE_MEMORY_BYTES, timeoutMs: 2 ** 31 - 1 };
     const given = { ...limits, database: this.database, files: this.input, plan };
     const outcome = this.#last.then(() => work(given)).catch(readFault);
     this.#last = outcome;

@@ -3,19 +3,20 @@
  * spilling to disk, and its configuration is locked. Starting takes longer than most queries, so it
  * starts before the files are known and is locked to them before the first query.
  */
-import { setImmediate } from 'node:timers/promises';
 import {
+  ANY,
   DuckDBInstance,
+  DuckDBScalarFunction,
   INTEGER,
   LIST,
   VARCHAR,
   type DuckDBConnection,
+  type DuckDBDataChunk,
   type DuckDBMaterializedResult,
   type DuckDBPreparedStatement,
   type DuckDBVector,
 } from '@duckdb/node-api';
-import { collectResults } from './collect-garbage.ts';
-import { groupFunction } from './hash-groups.ts';
+import { groupFunction } from './scan/hash-groups.ts';
 import type { Columns, SqlParameter, SqlStatement } from './statement.ts';
 
 export interface QueryLimits {
@@ -44,8 +45,9 @@ const CONFIGURATION = {
   disabled_optimizers: [
     // In DuckDB 1.5.5 it gives wrong rows when the arms of a UNION ALL share a join.
     'common_subplan',
-    // It skips rows by the values of a join's keys, which a condition may decide (rule B4).
-    'join_filter_pushdown',
+    // It could put the records into a hash table, and not the list that they are joined with.
+    'build_side_probe_side',
+    'join_order',
     // It makes a constant of a condition that no record of a file satisfies (rule B4).
     'statistics_propagation',
   ].join(),
@@ -85,19 +87,39 @@ export class StartedDatabase {
   }
 }
 
-const MAX_UNCOLLECTED_BYTES = 8 * 1024 * 1024;
+/** The parts of `SELECT selected FROM from`. */
+export interface ScanQuery extends Pick<SqlStatement, 'parameters'> {
+  readonly selected: readonly string[];
+  readonly from: string;
+}
+/** The vectors are valid only during the call. */
+type TakeChunk = (vectors: readonly DuckDBVector[]) => void;
+const TAKE_CHUNK = 'take_chunk';
+
+const vectorsOf = (chunk: DuckDBDataChunk): DuckDBVector[] =>
+  Array.from({ length: chunk.columnCount }, (_, i) => chunk.getColumnVector(i));
 
 export class LockedDatabase implements Disposable {
   readonly #instance: DuckDBInstance;
   readonly #connection: DuckDBConnection;
   #interrupted = false;
-  #uncollectedBytes = 0;
+  #take: TakeChunk | undefined;
   #hashedValues = 0;
   /** The instance must already be locked. */
   constructor(instance: DuckDBInstance, connection: DuckDBConnection) {
     this.#instance = instance;
     this.#connection = connection;
     connection.registerScalarFunction(groupFunction((values) => void (this.#hashedValues += values)));
+    connection.registerScalarFunction(
+      DuckDBScalarFunction.create({
+        name: TAKE_CHUNK,
+        returnType: INTEGER,
+        varArgsType: ANY,
+        specialHandling: true,
+        volatile: true,
+        mainFunction: (_, chunk) => this.#take?.(vectorsOf(chunk)),
+      }),
+    );
   }
 
   get hashedValues(): number {
@@ -115,45 +137,34 @@ export class LockedDatabase implements Disposable {
   async #result({ sql, parameters }: SqlStatement): Promise<DuckDBMaterializedResult> {
     const prepared = await this.#connection.prepare(sql);
     parameters.forEach((parameter, i) => bind(prepared, i + 1, parameter));
-    if (this.#interrupted) throw new Error('the query was interrupted');
-    // A prepared statement would keep the memory of a table that is dropped.
+    this.throwIfInterrupted();
     return prepared.run().finally(() => prepared.destroySync());
-  }
-
-  /** For large results of whole numbers. The memory of earlier ones is freed first. */
-  async result(statement: SqlStatement): Promise<DuckDBMaterializedResult> {
-    if (this.#uncollectedBytes > MAX_UNCOLLECTED_BYTES) {
-      this.#uncollectedBytes = 0;
-      await collectResults();
-    }
-    const result = await this.#result(statement);
-    this.#uncollectedBytes += Int32Array.BYTES_PER_ELEMENT * result.columnCount * result.rowCount;
-    return result;
   }
 
   async rows(statement: SqlStatement): Promise<readonly (readonly unknown[])[]> {
     return (await this.#result(statement)).getRows();
   }
 
+  /** Passes the rows to `take` in chunks, in any order. They stay in memory until V8 collects. */
+  async scan({ selected, from, parameters }: ScanQuery, take: TakeChunk): Promise<void> {
+    const result = await this.#result({ sql: `SELECT ${selected.join()} FROM ${from}`, parameters });
+    for (let index = 0; index < result.chunkCount; index++) take(vectorsOf(result.getChunk(index)));
+  }
+
   /**
-   * Passes non-null INTEGER columns to `take` in batches, and lets timers run between batches. The
-   * statement finishes before the first batch is passed.
+   * Like `scan`, but it keeps no row, and is slower by a change of threads for each chunk. A SQL
+   * function takes the chunks, because DuckDB's own streams end without telling of an error.
    */
-  async integers(
-    statement: SqlStatement,
-    take: (columns: readonly Int32Array[]) => void,
-    maxRows = Infinity,
-  ): Promise<void> {
-    const result = await this.result(statement);
-    for (let index = 0; index < result.chunkCount; index++) {
-      const chunk = result.getChunk(index);
-      const columns = Array.from({ length: chunk.columnCount }, (_, i) => integersOf(chunk.getColumnVector(i)));
-      for (let from = 0; from < chunk.rowCount; from += maxRows) {
-        take(columns.map((column) => column.subarray(from, from + maxRows)));
-        await setImmediate();
-        if (this.#interrupted) throw new Error('the query was interrupted');
-      }
-    }
+  async stream({ selected, from, parameters }: ScanQuery, take: TakeChunk): Promise<void> {
+    if (this.#take) throw new Error('another stream is running');
+    const names = selected.map((_, i) => `c${i}`).join();
+    const sql = `SELECT count(${TAKE_CHUNK}(${names})) FROM (SELECT ${selected.join()} FROM ${from}) scanned(${names})`;
+    this.#take = take;
+    await this.rows({ sql, parameters }).finally(() => (this.#take = undefined));
+  }
+
+  throwIfInterrupted(): void {
+    if (this.#interrupted) throw new Error('the query was interrupted');
   }
 
   /** Runs any SQL. Only tests of the lock use it. */
@@ -173,21 +184,7 @@ export class LockedDatabase implements Disposable {
   }
 }
 
-/** Returns the vector's backing array, because reading item by item is many times slower. */
-const integersOf = (vector: DuckDBVector): Int32Array => {
-  if ('items' in vector && vector.items instanceof Int32Array) return vector.items;
-  throw new TypeError('not a column of INTEGER');
-};
-
-const bind = (prepared: DuckDBPreparedStatement, place: number, parameter: SqlParameter): void => {
-  switch (parameter.type) {
-    case 'text':
-      return prepared.bindVarchar(place, parameter.value);
-    case 'integer':
-      return prepared.bindBigInt(place, parameter.value);
-    case 'texts':
-      return prepared.bindList(place, [...parameter.values], LIST(VARCHAR));
-    case 'integers':
-      return prepared.bindList(place, [...parameter.values], LIST(INTEGER));
-  }
-};
+const bind = (prepared: DuckDBPreparedStatement, place: number, parameter: SqlParameter): void =>
+  parameter.type === 'text'
+    ? prepared.bindVarchar(place, parameter.value)
+    : prepared.bindList(place, [...parameter.values], LIST(VARCHAR));

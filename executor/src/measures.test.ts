@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { outputLength, outputParts, type Plan, type PlanMeasure } from '@scs/protocol/plan';
-import { compile } from './sql/query.ts';
+import { scanSqlOf } from './testing/work-of.ts';
 import { runPlan } from './run-plan.ts';
 import { temporaryFolder, writeParquet, writeQuery, type Row } from './testing/parquet.ts';
 
@@ -178,17 +178,11 @@ test('X3: one subject, added or removed, moves each part by no more than its bou
 
 describe('hostile input', () => {
   test('X3: nothing of a measure is in the statement but its quoted column', () => {
-    const types = new Map([
-      ['subject', 'VARCHAR'],
-      [HOSTILE, 'BIGINT'],
-    ]);
     const measures = [sum(-123_456, 654_321, HOSTILE), quantile([111_111, 222_222], HOSTILE)];
-    const statement = compile(plan({ measures }), types, { snapshot: '/s', eligible: '/e' });
-    expect(statement.sql).not.toMatch(/123.?456|654.?321|222.?222/);
-    expect(statement.sql.split('"a""; DROP TABLE t; --"')).toHaveLength(2);
-    expect(statement.sql.replaceAll('"a""; DROP TABLE t; --"', '')).not.toMatch(
-      /DROP|now\(|random|approx|quantile|median|avg/i,
-    );
+    const sql = scanSqlOf(plan({ measures }));
+    expect(sql).not.toMatch(/123.?456|654.?321|222.?222/);
+    expect(sql.split('"a""; DROP TABLE t; --"')).toHaveLength(2);
+    expect(sql.replaceAll('"a""; DROP TABLE t; --"', '')).not.toMatch(/DROP|now\(|random|approx|quantile|median|avg/i);
   });
 
   test.each([

@@ -2,7 +2,9 @@
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import { jobOf } from './jobs.ts';
 import { StartedDatabase } from './locked-database.ts';
+import { prepare } from './prepare.ts';
 import { beginHold } from './release-time.ts';
 import { resolvedPlan } from './sql/testing/run-on-rows.ts';
 import { aReportPlan } from './testing/join-plans.ts';
@@ -28,7 +30,10 @@ test.each`
   const machine = { now: () => now, cpuMs: () => cpuMs, slowness: async () => 1 };
   const told: string[] = [];
   const given = { ...LIMITS, database, plan, files: { snapshot: path, eligible: path } };
-  using hold = await beginHold(given, machine, (cause) => told.push(cause));
+  const prepared = await prepare(given, jobOf);
+  using hold = await beginHold(prepared.ok ? prepared.value : expect.unreachable(), machine, (cause) =>
+    told.push(cause),
+  );
   now += hold.publicMs + lateMs;
   cpuMs += hold.publicMs + extraCpuMs;
   vi.advanceTimersByTime(1_000);

@@ -3,18 +3,20 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { programMs, type Plan } from '@scs/protocol/plan';
-import type { Expression, ResolvedSql } from '@scs/protocol/sql';
+import type { Expression } from '@scs/protocol/sql';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { EMAIL, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
 import { call, column, constant, DOMAIN, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
-import { StartedDatabase, type Timer } from './locked-database.ts';
-import { paddedSizes, releaseMs } from './release-time.ts';
+import { boundOverPeople } from './cost.ts';
+import type { Timer } from './locked-database.ts';
+import { releaseMs } from './release-time.ts';
 import { PlanRunner, type PlanInputs } from './run-plan.ts';
-import { compileReport, groupBytes } from './sql/report.ts';
+import { paddedSizes } from './scan/capacity.ts';
 import { resolvedPlan } from './sql/testing/run-on-rows.ts';
 import { aComputePlan, aFeature, aProgram } from './testing/compute-plans.ts';
 import { aJoinPlan, aReportPlan } from './testing/join-plans.ts';
 import { temporaryFolder, writeQuery } from './testing/parquet.ts';
+import { scanSqlOf } from './testing/work-of.ts';
 
 const folder = temporaryFolder();
 afterAll(() => folder[Symbol.dispose]());
@@ -72,22 +74,8 @@ const { compute: _, ...QUERY } = {
   where: [[{ op: 'range', column: 'purchase.cents', atLeast: 300 }]],
 } satisfies Plan;
 
-const explained = async (cents: number, files: PlanInputs): Promise<string> => {
-  using database = await (await StartedDatabase.start()).lock([files.snapshot, files.eligible], LIMITS);
-  const { statements } = compileReport(hostile(cents), await database.columns(files.snapshot), files);
-  const { sql, parameters } = statements[0]!.statement;
-  return String((await database.rows({ sql: `EXPLAIN (FORMAT json) ${sql}`, parameters }))[0]!.at(-1));
-};
-
-test('B4: DuckDB plans the same steps, whether or not a record that nobody may read exceeds a limit', async () => {
-  const steps = async (cents: number) => (await explained(cents, withAnn)).replaceAll(`${cents}`, 'LIMIT');
-  const exceeded = await steps(SECRET - 1);
-  expect(exceeded).toContain('> LIMIT');
-  expect(await steps(SECRET)).toBe(exceeded);
-});
-
-test('B4: DuckDB divides no number of 128 bits, which is slow unless it is zero', async () => {
-  expect(await explained(1, plain)).not.toMatch(/ (\/\/|%) /);
+test('B4: no condition and no arithmetic of a plan reaches DuckDB', () => {
+  expect(scanSqlOf(aReportPlan(hostile(SECRET)))).toBe('CAST(r."purchase.cents" AS BIGINT)');
 });
 
 test("B4: a search by the clock finds neither Ann's largest purchase nor how many records match", async () => {
@@ -101,27 +89,25 @@ test("B4: a search by the clock finds neither Ann's largest purchase nor how man
     expect(await released(aReportPlan(hostile(cents)), withAnn, { busyMs: share * due.atMs })).toEqual(due);
 });
 
-test.each<[string, Plan, string]>([
-  ['a query', QUERY, 'done'],
-  ['a report over groups', distinct('basket'), 'done'],
-  ['a hashed attribute', distinct('store'), 'done'],
-  ['a program', DAYS, 'done'],
-  ['a side of a join', aJoinPlan(resolvedJoin(liftPlan()), DOMAIN), 'done'],
-  ['a failure', distinct('quantity'), 'ColumnMissing'],
-])('B4: %s leaves at one time, whatever the records hold and the work takes', async (_name, plan, code) => {
+test.each<[string, Plan]>([
+  ['a query', QUERY],
+  ['a report over groups', distinct('basket')],
+  ['a hashed attribute', distinct('store')],
+  ['a program', DAYS],
+  ['a side of a join', aJoinPlan(resolvedJoin(liftPlan()), DOMAIN)],
+])('B4: %s leaves at one time, whatever the records hold and the work takes', async (_name, plan) => {
   const due = await released(plan, plain);
-  expect(due).toMatchObject({ code, overruns: 0 });
+  expect(due).toMatchObject({ code: 'done', overruns: 0 });
   expect(await released(plan, withAnn, { busyMs: due.atMs - 1 })).toEqual(due);
 });
 
-test('B4: the time grows with the cost, the padded size, the period and the slowness', async () => {
+test('B4: the time grows with the cost, the padded size and the slowness', async () => {
   const large = await written('large', 20_000);
   const atMs = async (...given: Parameters<typeof released>) => (await released(...given)).atMs;
   const usual = await atMs(aReportPlan(hostile(1)), plain);
   expect(await atMs(aReportPlan(hostile(1, 6)), plain)).toBeGreaterThan(usual);
   expect(await atMs(aReportPlan(hostile(1)), large)).toBeGreaterThan(usual);
   expect((await atMs(aReportPlan(hostile(1)), plain, { slowness: 3 })) / usual).toBeCloseTo(3, 1);
-  expect(await atMs(DAYS, { ...large, days: 2 })).toBeLessThan(await atMs(DAYS, large));
 });
 
 test("B4: a module is held for its size band's time besides", async () => {
@@ -156,23 +142,32 @@ test('B4: work of any length ends in one of a few classes, and none is before it
 });
 
 test('B4: a plan that memory splits is held for each reading of the files, whatever its groups', async () => {
-  const [few, many] = [await written('few', 140_000), await written('many', 140_000, { spread: 140_000 })];
-  const [whole, memoryBytes] = [await released(distinct('basket'), few), 24 * 2 ** 20];
-  const split = await released(distinct('basket'), few, { memoryBytes });
-  expect(split.atMs).toBeGreaterThan(1.25 * whole.atMs);
-  expect(await released(distinct('basket'), many, { memoryBytes, busyMs: split.atMs - 1 })).toEqual(split);
+  const [few, many] = [await written('few', 400_000), await written('many', 400_000, { spread: 400_000 })];
+  const plan = { ...distinct('basket'), recordCap: 100 };
+  const memoryBytes = 6 * 2 ** 20;
+  const split = await released(plan, few, { memoryBytes });
+  expect(split.code).toBe('done');
+  expect(split.atMs).toBeGreaterThan((await released(plan, few)).atMs);
+  expect(await released(plan, many, { memoryBytes, busyMs: split.atMs - 1 })).toEqual(split);
 });
 
-test('B4: memory is planned for as many keys as records, so that their number halves no range', async () => {
-  using database = await (await StartedDatabase.start()).lock([plain.snapshot], LIMITS);
-  const report = distinct('basket').sql as ResolvedSql;
-  const [statement] = compileReport(report, await database.columns(plain.snapshot), plain).statements;
-  const { memory } = statement!.compiler.groupings[0]!;
-  expect(groupBytes(statement!, 1_000, 1e6)).toBeGreaterThanOrEqual(1e6 * memory.bytes);
+test('B4: the cost holds however the records are spread among the people', () => {
+  const costs = fc.constantFrom<(records: number) => number>(
+    (n) => 50 + n * Math.ceil(Math.log2(n + 1)),
+    (n) => Math.min(n * Math.min(n, 64), 9_000),
+    (n) => 3 * n + 40 * Math.min(n, 12),
+  );
+  fc.assert(
+    fc.property(costs, fc.array(fc.oneof(fc.nat(3), fc.nat(500)), { minLength: 1 }), (costAt, people) => {
+      const sizes = { subjects: people.length, records: people.reduce((a, b) => a + b) };
+      const total = people.map(costAt).reduce((a, b) => a + b);
+      expect(boundOverPeople(costAt, sizes, 500) + 1e-6).toBeGreaterThanOrEqual(total);
+    }),
+  );
 });
 
 test('B4: a plan whose public time is beyond the window fails whatever its work would take', async () => {
-  expect(await released(aReportPlan(hostile(SECRET)), plain, { timeoutMs: 40 })).toMatchObject({
+  expect(await released(aReportPlan(hostile(SECRET)), plain, { timeoutMs: 20 })).toMatchObject({
     code: 'ExecutorTimeout',
   });
 });
@@ -194,7 +189,7 @@ test.each([
   [8_193, 1_025, 16_384, 2_048],
   [490_770, 100_000, 491_520, 106_496],
 ])('B4: %i records of %i subjects count as %i of %i', (records, subjects, ...padded) => {
-  expect(paddedSizes(records, subjects)).toMatchObject({ records: padded[0], subjects: padded[1] });
+  expect(paddedSizes({ records, subjects })).toMatchObject({ records: padded[0], subjects: padded[1] });
 });
 
 test("B4: a text's length changes no time, until the column's bytes double", async () => {

@@ -3,60 +3,41 @@
  * plan's worst-case cost, the padded sizes of the files, and the machine's speed.
  */
 import { paddedCount } from '@scs/protocol/core';
-import { programMs, reportOf, type Plan } from '@scs/protocol/plan';
-import { ALL_DAYS, vaultCost, type PublicSizes } from '@scs/protocol/sql';
+import { programMs, type Plan } from '@scs/protocol/plan';
 import { sourcesOf } from './column-checks.ts';
-import { builtInCost } from './compute/built-in.ts';
+import { worstCaseMs } from './cost.ts';
 import type { ExecutionContext, PlanInputs } from './execution-context.ts';
 import type { Machine } from './machine.ts';
-import { recordsCost } from './sql/programs.ts';
-import { queryCost } from './sql/query.ts';
-import { countParquetRows, segmentPaths } from './subject-ranges.ts';
-
-export const paddedSizes = (records: number, subjects: number, days = 0): PublicSizes => ({
-  records: paddedCount(records, 8_192),
-  subjects: paddedCount(subjects, 1_024),
-  days: days || ALL_DAYS,
-});
-
-const costOf = (plan: Plan, sizes: PublicSizes): number => {
-  const { compute } = plan;
-  const report = reportOf(plan);
-  if (report) return vaultCost(report, plan.domain, sizes);
-  if (!compute) return queryCost(plan, sizes);
-  const { program } = compute;
-  return program.kind === 'module' ? recordsCost(plan, program.inputs, sizes) : builtInCost(plan, program, sizes);
-};
+import type { Prepared } from './prepare.ts';
+import { paddedSizes } from './scan/capacity.ts';
+import { segmentPaths } from './scan/files.ts';
 
 /** Opening the files and finding the eligible subjects, in a process that has not done so yet. */
 const OPENING_MS = 30;
 /** The time of one value of a hashed attribute, and the step to which their number is padded. */
 const [HASH_MS, HASH_STEP] = [0.012, 2_048];
 
-/** The time to read a byte of open text, and the bytes that count for a record at least. */
-const [TEXT_BYTE_MS, TEXT_BYTES] = [4e-6, 128];
+/** The time to read or digest a byte, and the bytes that count for a record at least. */
+const BYTE_MS = 4e-6;
+const LEAST_BYTES = 128;
 
 /**
- * A plan cuts each text, but reads all of it. Up to an average that few tables reach, no length
+ * A plan cuts each text and digests each key, but reads all of it.
+ * Up to an average that few tables reach, no length
  * changes this time. Beyond it, the time doubles when the bytes of all records together do.
  */
-const readingTextsMs = async (
-  { database, plan, files }: Pick<ExecutionContext, 'database' | 'plan' | 'files'>,
-  records: number,
-) => {
-  const columns = sourcesOf(plan).flatMap(({ derivation }) => (derivation.kind === 'text' ? [derivation.from] : []));
+const readingTextsMs = async ({ database, plan, files, columns: types }: ExecutionContext, records: number) => {
+  const columns = sourcesOf(plan).flatMap(({ derivation: { kind, from } }) =>
+    kind === 'text' || (kind === 'key' && types.get(from) !== 'BIGINT') ? [from] : [],
+  );
   if (columns.length === 0) return 0;
   const sql = `SELECT CAST(coalesce(sum(total_uncompressed_size), 0) AS VARCHAR) FROM parquet_metadata($1)
     WHERE list_contains($2, path_in_schema)`;
   const parameters = [segmentPaths(files), columns].map((values) => ({ type: 'texts' as const, values }));
   const [[bytes] = ['0']] = await database.rows({ sql, parameters });
-  const least = TEXT_BYTES * records * columns.length;
-  return TEXT_BYTE_MS * least * 2 ** Math.max(0, Math.ceil(Math.log2(Number(bytes) / least)));
+  const least = LEAST_BYTES * records * columns.length;
+  return BYTE_MS * least * 2 ** Math.max(0, Math.ceil(Math.log2(Number(bytes) / least)));
 };
-
-/** The longest that the plan takes on one core of the reference machine, a module aside. */
-const referenceMs = (plan: Plan, sizes: PublicSizes): number =>
-  (sizes.passes ?? 1) * OPENING_MS + costOf(plan, sizes) / 1e6;
 
 /** A module's limits allow for slow machines already. */
 const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
@@ -89,36 +70,29 @@ const overrunCause = (publicMs: number, busyMs: number, cpuMs: number): OverrunC
 };
 
 export interface Hold extends Disposable {
-  /** The public time if the files are read once. */
   readonly publicMs: number;
-  readonly onSplit: ExecutionContext['onSplit'];
   /** Call it when the work is done or stopped. Returns how long its answer must still wait. */
   readonly end: () => number;
 }
 
 /** Call it before any record is read. `onOverrun` is called once at most. */
 export const beginHold = async (
-  { database, plan, files, timeoutMs }: Omit<ExecutionContext, 'columns'>,
+  { execution, job, capacity }: Prepared<unknown>,
   machine: Machine,
   onOverrun?: OnOverrun,
 ): Promise<Hold> => {
+  const { database, plan, files, timeoutMs } = execution;
+  const sizes = paddedSizes(execution.sizes);
+  const referenceMs = OPENING_MS + worstCaseMs(job, sizes, capacity) + (await readingTextsMs(execution, sizes.records));
   const slowness = await machine.slowness(database);
-  const [began, cpuBegan] = [machine.now(), machine.cpuMs?.() ?? 0];
-  const sizes = paddedSizes(
-    await countParquetRows(database, ...segmentPaths(files)),
-    await countParquetRows(database, files.eligible),
-    files.days,
-  );
-  const textsMs = await readingTextsMs({ database, plan, files }, sizes.records);
-  let passes = 1;
-  const onSplit: Hold['onSplit'] = (ranges) => void (passes = Math.max(passes, ranges(sizes)));
-  const publicMs = (): number =>
-    slowness * (referenceMs(plan, { ...sizes, passes }) + passes * textsMs) + moduleMs(plan, files);
+  const publicMs = slowness * referenceMs + moduleMs(plan, files);
+  const began = machine.now();
+  const cpuBegan = machine.cpuMs?.() ?? 0;
   let told: OverrunCause | undefined;
   const measure = () => {
     // A file's dictionary decides how many values are hashed. No condition of a plan does.
     const hashingMs = database.hashedValues && slowness * HASH_MS * paddedCount(database.hashedValues, HASH_STEP);
-    const [allowedMs, busyMs] = [publicMs() + hashingMs, machine.now() - began];
+    const [allowedMs, busyMs] = [publicMs + hashingMs, machine.now() - began];
     const cpuMs = machine.cpuMs ? machine.cpuMs() - cpuBegan : busyMs;
     return { allowedMs, busyMs, cause: overrunCause(allowedMs, busyMs, cpuMs) };
   };
@@ -134,5 +108,5 @@ export const beginHold = async (
     tell(cause);
     return releaseMs(allowedMs, busyMs, timeoutMs) - busyMs;
   };
-  return { publicMs: publicMs(), onSplit, end, [Symbol.dispose]: () => clearInterval(watch) };
+  return { publicMs, end, [Symbol.dispose]: () => clearInterval(watch) };
 };

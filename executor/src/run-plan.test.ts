@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { hashGroup, semanticHashKey } from '@scs/protocol/catalogue';
 import { MAX_CELLS, type Plan, type PlanPredicate } from '@scs/protocol/plan';
-import { compile } from './sql/query.ts';
+import { scanSqlOf } from './testing/work-of.ts';
 import { isSafePath, StartedDatabase, type QueryLimits } from './locked-database.ts';
 import { PlanRunner, runPlan } from './run-plan.ts';
 import { temporaryFolder, writeParquet, writeQuery, type Row } from './testing/parquet.ts';
@@ -233,17 +233,9 @@ describe('hostile input', () => {
       column: COMMODITY,
       cells: [{ label: 'secret-label', values: ['secret-group'] }, { label: 'o' }],
     };
-    const statement = compile(
-      plan({ where, group }),
-      new Map([
-        ['subject', 'VARCHAR'],
-        [COMMODITY, 'VARCHAR'],
-      ]),
-      { snapshot: '/s', eligible: '/e' },
-    );
-    expect(statement.sql).not.toMatch(/secret|\/s|\/e'/);
-    expect(statement.sql).not.toMatch(/now\(|random|current_|approx|hash|limit/i);
-    expect(statement.sql).toMatch(/ORDER BY place$/);
+    const sql = scanSqlOf(plan({ where, group }));
+    expect(sql).toContain(`"${COMMODITY}"`);
+    expect(sql).not.toMatch(/secret|now\(|random|current_|approx|hash|limit/i);
   });
 
   const faults: readonly [what: string, changes: Partial<Plan>, code: string][] = [

@@ -3,102 +3,26 @@
  * or features for the Vault to keep (S8, B4, B7, T1, X3).
  */
 import { stat } from 'node:fs/promises';
-import { outputLength, reportOf, type Plan } from '@scs/protocol/plan';
-import { isJoin } from '@scs/protocol/sql';
-import { runBuiltIn } from './compute/built-in.ts';
-import { runModule } from './compute/module.ts';
-import { outputOf } from './compute/outputs.ts';
-import { unfitness } from './column-checks.ts';
-import { eligibleMask } from './eligible-mask.ts';
-import { done, failed, type ExecutorOutcome } from './fault.ts';
+import type { Plan } from '@scs/protocol/plan';
+import type { PlanInputs, PlanResult } from './execution-context.ts';
+import { failed, type ExecutorOutcome } from './fault.ts';
+import { jobOf } from './jobs.ts';
 import { realTimer, StartedDatabase, type QueryLimits, type LockedDatabase, type Timer } from './locked-database.ts';
-import type { PlanInputs, PlanResult, ExecutionContext } from './execution-context.ts';
 import { thisMachine, type Machine } from './machine.ts';
+import { prepare, runJob, type Given } from './prepare.ts';
 import { beginHold, type OnOverrun } from './release-time.ts';
-import { runJoinSide } from './sql/join-side.ts';
-import { AUDIENCE_WORD, compile, compileAudience } from './sql/query.ts';
-import { runReport } from './sql/report.ts';
-import { countParquetRows, forEachRange, isOutOfMemory, segmentPaths } from './subject-ranges.ts';
+import { segmentPaths } from './scan/files.ts';
 
 export type { PlanInputs, PlanResult };
 
 /** DuckDB's messages may quote values, so only the kind of error is passed on. */
 export const readFault = (thrown: unknown): ExecutorOutcome<never> =>
-  isOutOfMemory(thrown)
+  thrown instanceof Error && /Out of Memory/i.test(thrown.message)
     ? failed('MemoryExceeded', "The slice's memory limit is too small to read this Vault's snapshots.")
     : failed('SnapshotUnreadable', 'The snapshot or the list of eligible subjects is not a readable Parquet file.');
 
-type Rows = readonly (readonly unknown[])[];
-
-/** Runs a statement for each range of subjects in turn, and passes its rows to `take`. */
-const overRanges = (
-  execution: ExecutionContext,
-  compiled: typeof compile,
-  take: (rows: Rows) => void,
-): Promise<void> => {
-  const { database, plan, files, columns } = execution;
-  return forEachRange(execution, async (subjects) =>
-    take(await database.rows(compiled(plan, columns, { ...files, subjects }))),
-  );
-};
-const cellsOf = async (execution: ExecutionContext): Promise<readonly bigint[]> => {
-  const numbers = Array.from({ length: outputLength(execution.plan) }, () => 0n);
-  await overRanges(execution, compile, (rows) => {
-    for (const [place, number] of rows) numbers[Number(place)]! += BigInt(String(number));
-  });
-  return numbers;
-};
-const audienceOf = async (execution: ExecutionContext): Promise<Uint8Array> => {
-  if (!execution.plan.audience) return new Uint8Array();
-  const bitmap = new Uint8Array(Math.ceil((await countParquetRows(execution.database, execution.files.eligible)) / 8));
-  await overRanges(execution, compileAudience, (rows) => {
-    for (const [word, bits] of rows)
-      for (let byte = 0; byte < AUDIENCE_WORD / 8; byte++) {
-        const at = (Number(word) * AUDIENCE_WORD) / 8 + byte;
-        if (at < bitmap.length) bitmap[at]! |= Number(bits) >>> (8 * byte);
-      }
-  });
-  return bitmap;
-};
-const computed = async (
-  execution: ExecutionContext,
-  compute: NonNullable<Plan['compute']>,
-): Promise<ExecutorOutcome<PlanResult>> => {
-  const { program } = compute;
-  const { eligible, parameters = [] } = execution.files;
-  const output = outputOf(compute, await countParquetRows(execution.database, eligible), parameters);
-  return program.kind === 'module'
-    ? runModule(execution, compute, program, output)
-    : runBuiltIn(execution, program, output);
-};
-
-/** Fails unless the files have the columns that the plan reads. */
-export const executionOf = async (
-  given: Omit<ExecutionContext, 'columns'>,
-): Promise<ExecutorOutcome<ExecutionContext>> => {
-  const { database, plan, files } = given;
-  const columns = await database.columns(files.snapshot);
-  const eligible = await database.columns(files.eligible);
-  // Both files must use the same type, because a conversion could merge two subjects.
-  if (eligible.get('subject') !== columns.get('subject'))
-    return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
-  const unfit = unfitness(plan, columns);
-  if (unfit) return unfit;
-  const mask = files.lastSubject === undefined ? await eligibleMask(database, files.eligible, columns) : undefined;
-  return done({ ...given, columns, files: { ...files, ...(mask && { mask }) } });
-};
-
 /** Runs the plan in a database that is locked already. Throws DuckDB's errors. */
-export const evaluate = async (given: Omit<ExecutionContext, 'columns'>): Promise<ExecutorOutcome<PlanResult>> => {
-  const checked = await executionOf(given);
-  if (!checked.ok) return checked;
-  const execution = checked.value;
-  const { plan } = execution;
-  const report = reportOf(plan);
-  if (report) return done(await (isJoin(report) ? runJoinSide(execution, report) : runReport(execution, report)));
-  if (plan.compute) return computed(execution, plan.compute);
-  return done({ cells: await cellsOf(execution), audience: await audienceOf(execution) });
-};
+export const evaluate = (given: Given): Promise<ExecutorOutcome<PlanResult>> => runJob(given, jobOf);
 
 /** With less data than this, a thread costs more than it saves. */
 const BYTES_PER_THREAD = 1024 * 1024;
@@ -148,10 +72,11 @@ export const runPlan = async (
     const threads = await threadsFor(files, limits.threads);
     database = await (await started).lock([...segmentPaths(files), files.eligible], { ...limits, threads });
     if (expired) return tooSlow();
-    const given = { ...limits, database, plan, files };
-    using hold = pace && (await beginHold(given, pace.machine, pace.onOverrun));
+    const prepared = await prepare({ ...limits, database, plan, files }, jobOf);
+    if (!prepared.ok) return prepared;
+    using hold = pace && (await beginHold(prepared.value, pace.machine, pace.onOverrun));
     if (hold && hold.publicMs >= limits.timeoutMs) return tooLong(hold.publicMs, limits.timeoutMs);
-    const outcome = await evaluate({ ...given, onSplit: hold?.onSplit }).catch(readFault);
+    const outcome = await prepared.value.finish().catch(readFault);
     if (hold) {
       // The time of closing follows from the memory that was used, so it is held too.
       close();

@@ -7,9 +7,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { compile, compileAudience } from './sql/query.ts';
-import { runPlan, type PlanInputs, type PlanResult } from './run-plan.ts';
-import { rangesFor } from './subject-ranges.ts';
+import { LocalSnapshot } from './local-snapshot.ts';
+import { evaluate, runPlan, type PlanInputs, type PlanResult } from './run-plan.ts';
 import { temporaryFolder, writeQuery } from './testing/parquet.ts';
 import { workOf } from './testing/work-of.ts';
 
@@ -79,13 +78,13 @@ if (LONG_RUN)
     expect(cells).toEqual([2n]);
   });
 
-test('T1: an audience is the same from many ranges of subjects', async () => {
+test('T1: an audience is the same from many batches of subjects', async () => {
   const subjects = 30_000;
   const on = await shoppers(subjects);
   const { audience } = await found(
     plan({ where: ranked(12_345), measures, audience: { expiresSeconds: 60 } }),
     on,
-    64 * MIB,
+    16 * MIB,
   );
   const members = Array.from({ length: subjects }, (_, i) => (audience[i >> 3]! >> (i & 7)) & 1);
   expect(members.findIndex((bit) => bit === 0)).toBe(12_345);
@@ -96,37 +95,50 @@ describe('work', () => {
   test.each([
     ['counts', plan()],
     ['sums', plan({ measures })],
-  ])('B4: %s take as many rows through as many steps, whoever satisfies the plan', async (_, of) => {
+  ])('B4: %s take as many steps and bytes, whoever satisfies the plan', async (_, of) => {
     const subjects = 500;
     const on = await shoppers(subjects);
-    const nobody = await workOf({ ...of, where: ranked(0) }, on);
-    expect(nobody).toContainEqual({ name: expect.stringContaining('GROUP_BY') as unknown, rows: subjects });
+    const nobody = await workOf({ ...of, where: ranked(-1) }, on);
+    expect(nobody.steps).toBeGreaterThan(subjects * CELLS);
     for (const matching of [1, 250, subjects])
       expect(await workOf({ ...of, where: ranked(matching) }, on)).toEqual(nobody);
   });
 });
 
-test.each([1, 2, CELLS])(
-  'B4: a statement for %i cells a subject has no step that is known to take longer for some values',
-  (cellsPerSubject) => {
-    const median = {
-      kind: 'quantile' as const,
-      column: 'cents',
-      rank: { numerator: 1, denominator: 2 },
-      grid: [0, 5, 10],
-    };
-    const asked = plan({ where: ranked(1), cellsPerSubject, measures: [measures[0]!, median] });
-    for (const compiled of [compile, compileAudience])
-      expect(compiled(asked, new Map([['subject', 'BIGINT']]), { snapshot: 's', eligible: 'e' }).sql).not.toMatch(
-        /CASE|FILTER|bit_count/,
-      );
-  },
-);
+describe('the cap on records', () => {
+  const CAP = 1_000;
+  /**
+   * Subject 3 has just the cap, subject 4 one more, and subject 600 more than a small batch holds.
+   */
+  const withHeavyPeople = async (type: string): Promise<PlanInputs> => ({
+    snapshot: await written(`SELECT (1000 + s)::${type} AS subject, '0' AS shelf, 5::BIGINT AS cents FROM (
+      SELECT s, unnest(range(CASE s WHEN 3 THEN ${CAP} WHEN 4 THEN ${CAP + 1} WHEN 600 THEN 70000 ELSE 100 END))
+      FROM range(1000) t(s))`),
+    eligible: await written(`SELECT (1000 + i)::${type} AS subject FROM range(1000) t(i) WHERE i <> 900`),
+  });
+  /** The kernel's memory is apart from DuckDB's here. */
+  const run = async (of: Plan, on: PlanInputs, memoryBytes: number) => {
+    using opened = await LocalSnapshot.of(on, { memoryBytes: 256 * MIB, threads: 1 });
+    return await evaluate({ database: opened.database, plan: of, files: on, memoryBytes, timeoutMs: Infinity });
+  };
 
-test('B4: how many ranges of subjects there are follows from size bands', () => {
-  const sized = (subjects: number) =>
-    rangesFor(plan({ measures }), { subjects, records: 40 * subjects, memoryBytes: 256 * MIB });
-  expect(sized(70_000)).toBeGreaterThan(1);
-  for (const subjects of [65_537, 100_000, 131_072]) expect(sized(subjects)).toBe(sized(70_000));
-  expect(sized(100)).toBe(1);
+  test.each([
+    ['BIGINT', 64],
+    ['BIGINT', 1],
+    ['VARCHAR', 1],
+  ])('B4: a person above it adds nothing, with subjects of %s in %i MiB', async (type, mib) => {
+    const capped = plan({ measures, recordCap: CAP, audience: { expiresSeconds: 60 } });
+    const outcome = await run(capped, await withHeavyPeople(type), mib * MIB);
+    const { cells, audience } = outcome.ok ? outcome.value : expect.unreachable(outcome.fault.code);
+    expect(cells[0]).toBe(997n);
+    expect([...Array.from({ length: 999 }).keys()].filter((i) => !((audience[i >> 3]! >> (i & 7)) & 1))).toEqual([
+      4, 600,
+    ]);
+  });
+
+  test('X4: without it, everybody counts, or there is no answer', async () => {
+    const on = await withHeavyPeople('BIGINT');
+    expect(await run(plan({ measures }), on, 3 * MIB)).toHaveProperty('value.cells.0', 999n);
+    expect(await run(plan({ measures }), on, MIB)).toHaveProperty('fault.code', 'MemoryExceeded');
+  });
 });

@@ -6,9 +6,7 @@
 export type Columns = ReadonlyMap<string, string>;
 export type SqlParameter =
   | { readonly type: 'text'; readonly value: string }
-  | { readonly type: 'integer'; readonly value: bigint }
-  | { readonly type: 'texts'; readonly values: readonly string[] }
-  | { readonly type: 'integers'; readonly values: readonly number[] };
+  | { readonly type: 'texts'; readonly values: readonly string[] };
 export interface SqlStatement {
   readonly sql: string;
   readonly parameters: readonly SqlParameter[];
@@ -24,6 +22,3 @@ export class SqlParameters {
     return `$${this.list.length}`;
   }
 }
-
-export const integer = (value: number, parameters: SqlParameters): string =>
-  parameters.add({ type: 'integer', value: BigInt(value) });

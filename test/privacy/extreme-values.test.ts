@@ -23,10 +23,13 @@ import {
   sqlCatalogue,
   sum,
 } from '@scs/protocol/testing/sql.ts';
-import { runStatements } from '@scs/executor/internal/sql/report.ts';
-import { boundedOutput } from '@scs/executor/internal/sql/scaling.ts';
 import { generatedRecords } from '@scs/executor/internal/sql/testing/records.ts';
-import { resolvedPlan, snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import {
+  reportOn,
+  resolvedPlan,
+  snapshotOfRows,
+  type TestSnapshot,
+} from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { ANN } from './people.ts';
 
 const catalogue = sqlCatalogue();
@@ -41,18 +44,9 @@ afterAll(() => ann[Symbol.dispose]());
 
 /** The square of each vector's norm, over that of its bound. Throws if that is above 1. */
 const sharesOfBounds = async (plan: SqlPlan): Promise<number[]> => {
-  const statements = await runStatements(
-    ann.database,
-    resolvedPlan(catalogue, plan),
-    ann.columns,
-    ann.input,
-    boundedOutput,
-  );
+  const { cells } = await reportOn(ann, resolvedPlan(catalogue, plan));
   return outputVectors(plan).map(({ offset, size, length }) => {
-    const square = statements
-      .flat()
-      .slice(offset, offset + size)
-      .reduce((total, number) => total + number ** 2n, 0n);
+    const square = cells.slice(offset, offset + size).reduce((total, number) => total + number ** 2n, 0n);
     const limit = unitsOf(length).bound ** 2n;
     expect(square, `the numbers from ${offset} on`).toBeLessThanOrEqual(limit);
     return Number(square) / Number(limit);

@@ -154,7 +154,6 @@ if (LONG_RUN)
 if (LONG_RUN)
   test('B4: generated SQL reports do the same work, whichever records satisfy their conditions', async () => {
     const pair = pairOf('other values');
-    // Work may follow from how many groups Ann's attributes form, so her values change one for one.
     const swapped: Record<string, string> = { COFFEE: 'TEAS', TEAS: 'SOAP', SOAP: 'COFFEE' };
     const other = pair.sides[0].map((record) =>
       record.subject === ANN

@@ -5,15 +5,7 @@
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { signStatement } from '@scs/protocol/core';
-import {
-  hasThreshold,
-  outputLength,
-  trainingOf,
-  trainingStep,
-  vectorOf,
-  type ModelState,
-  type Plan,
-} from '@scs/protocol/plan';
+import { hasThreshold, trainingOf, trainingStep, vectorOf, type ModelState, type Plan } from '@scs/protocol/plan';
 import { decodeSliceOutput, type SnapshotInput } from '@scs/protocol/task';
 import type { Candidates } from '@scs/protocol/privacy';
 import { nextRound } from '@scs/protocol/rules';
@@ -78,10 +70,7 @@ export const realParts: ReplaceableParts = {
   brought: (records) => records,
   count: async (plan, files, work) => {
     const outcome = await runPlan(plan, files, LIMITS);
-    // A histogram has one row per bin that a total falls into, so at most as many rows as the
-    // output has numbers.
-    const ofOutput = outputLength(plan) * (1 + (plan.measures?.length ?? 0));
-    if (work) for (const { rows } of await workOf(plan, files)) work.add(Math.max(rows, ofOutput));
+    if (work) for (const amount of Object.values(await workOf(plan, files))) work.add(amount);
     return outcome.ok ? outcome.value : undefined;
   },
   opened: () => undefined,

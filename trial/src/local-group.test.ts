@@ -87,26 +87,21 @@ describe('the truth', () => {
   });
 });
 
-test('numbered subjects give the same answer over several ranges, and its truth is not read again', async () => {
-  const people = 70_001;
+test('the truth of an answer is not read again', async () => {
   using folder = privateFolder();
-  const records = `SELECT 1 + i % ${people} AS subject, ['COFFEE', 'TEA'][1 + i % 2] AS "purchase.commodity",
-    i % 900 AS "purchase.cents" FROM range(150000) t(i)`;
+  const records = `SELECT 1 + i % 701 AS subject, ['COFFEE', 'TEA'][1 + i % 2] AS "purchase.commodity",
+    i % 900 AS "purchase.cents" FROM range(1500) t(i)`;
   const snapshot = await writeQuery(join(folder.path, 'records.parquet'), records);
-  const eligible = await writeQuery(join(folder.path, 'people.parquet'), `FROM range(1, ${people + 1}) t(subject)`);
-  const limits = { memoryBytes: 48 * 1024 ** 2, threads: 1 };
-  using listed = await LocalSnapshot.of({ snapshot, eligible }, limits);
-  using numbered = await LocalSnapshot.of({ snapshot, eligible, lastSubject: people }, limits);
+  using fresh = await LocalSnapshot.open(snapshot);
+  using used = await LocalSnapshot.open(snapshot);
   const groupWith = (one: LocalSnapshot): LocalGroup => groupOf([{ vault: 'a/main', domain: DOMAIN, snapshot: one }]);
   const truthWith = async (one: LocalSnapshot) => (await groupWith(one).truth(reportOf(SALES), postgres)).map(textsOf);
-  const answerWith = async (one: LocalSnapshot) => textsOf(await asked(groupWith(one), SALES, { noise: false }));
-  const truth = await truthWith(listed);
-  const reads = vi.spyOn(numbered.database, 'result');
+  const reads = vi.spyOn(used.database, 'columns');
 
-  expect(await answerWith(numbered)).toEqual(await answerWith(listed));
-  expect(reads.mock.calls.length).toBeGreaterThan(1);
+  await asked(groupWith(used), SALES, { noise: false });
+  expect(reads).toHaveBeenCalled();
   reads.mockClear();
-  expect(await truthWith(numbered)).toEqual(truth);
+  expect(await truthWith(used)).toEqual(await truthWith(fresh));
   expect(reads).not.toHaveBeenCalled();
 });
 

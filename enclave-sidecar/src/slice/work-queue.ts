@@ -17,7 +17,6 @@ export interface WorkItem {
   readonly parameters?: number[];
   readonly bandSubjects?: number;
   readonly shareSubjects?: number;
-  readonly days?: number;
 }
 /** A work item as the executor receives it. */
 export interface GivenWork extends WorkItem {

@@ -1,12 +1,20 @@
-/** The built-in programs: SQL computes each subject's features, and a function makes its row. */
-import { featuresOf, roundOf, scorer, type BuiltInProgram, type Plan } from '@scs/protocol/plan';
-import { rowsCost, type PublicSizes } from '@scs/protocol/sql';
-import { featureFault } from '../column-checks.ts';
-import { done, type ExecutorOutcome } from '../fault.ts';
-import type { PlanResult, ExecutionContext } from '../execution-context.ts';
-import type { RowCollector } from './outputs.ts';
-import { featureRows } from '../sql/programs.ts';
-import { readRows } from '../sql/rows.ts';
+/**
+ * The built-in programs: the kernel gives each subject's features, and a function makes its row.
+ */
+import {
+  featuresOf,
+  roundOf,
+  scorer,
+  tablesRead,
+  type BuiltInProgram,
+  type Plan,
+  type PlanCompute,
+} from '@scs/protocol/plan';
+import type { Job } from '../execution-context.ts';
+import { Program } from '../kernel/program.ts';
+import { addRow } from '../kernel/rows.ts';
+import { featureRow } from '../sql/programs.ts';
+import { outputOf } from './outputs.ts';
 
 /** Returns the function that scores a subject, or undefined if the features are the output. */
 const subjectScorerOf = (program: BuiltInProgram): ((features: Int32Array) => number) | undefined => {
@@ -20,7 +28,7 @@ const subjectScorerOf = (program: BuiltInProgram): ((features: Int32Array) => nu
     );
 };
 
-/** The worst-case cost of one subject's row, outside of the database. */
+/** The worst-case cost of one subject's row, outside of the kernel. */
 const rowCost = ({ compute }: Plan, program: BuiltInProgram): number => {
   const { length: features } = featuresOf(program);
   if (program.kind === 'score') return 200 * features + 3 * program.model.parameters.length;
@@ -29,27 +37,26 @@ const rowCost = ({ compute }: Plan, program: BuiltInProgram): number => {
   return 5_000 + 40 * roundOf(program.training, compute?.round?.index ?? 0).length + 20 * pairs;
 };
 
-export const builtInCost = (plan: Plan, program: BuiltInProgram, sizes: PublicSizes): number =>
-  rowsCost(featureRows(plan, featuresOf(program)), sizes) + sizes.subjects * rowCost(plan, program);
-
-export const runBuiltIn = async (
-  execution: ExecutionContext,
-  program: BuiltInProgram,
-  output: RowCollector,
-): Promise<ExecutorOutcome<PlanResult>> => {
-  const { plan, columns } = execution;
-  const features = featuresOf(program);
-  const unfit = features.map((feature) => featureFault(feature, columns)).find(Boolean);
-  if (unfit) return unfit;
-  const verdict = subjectScorerOf(program);
-  const values = new Int32Array(features.length);
-  const row = { values: verdict ? new Int32Array(1) : values };
-  const take = ([parts, ...found]: readonly Int32Array[]): void =>
-    parts!.forEach((part, subject) => {
-      for (let i = 0; i < values.length; i++) values[i] = found[i]![subject]!;
-      if (verdict) row.values[0] = verdict(values);
-      output.take(part, row);
-    });
-  await readRows(execution, featureRows(plan, features), take);
-  return done(output.found());
+export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInProgram): Job => {
+  const features = featuresOf(builtIn);
+  const program = new Program(tablesRead(plan));
+  const ranges = [1, ...features.map(({ most }) => most)].map((high) => ({ low: 0, high }));
+  const rowIn = addRow(program, ranges, (person) => featureRow(person, plan, features));
+  const collect: Job['collect'] = (memory, { sizes, files }) => {
+    const found = rowIn(memory);
+    const output = outputOf(compute, sizes.subjects, files.parameters ?? []);
+    const verdict = subjectScorerOf(builtIn);
+    const values = new Int32Array(features.length);
+    const row = { values: verdict ? new Int32Array(1) : values };
+    return {
+      afterPerson: (_, isCapped) => {
+        if (isCapped) found.fill(0);
+        for (let i = 0; i < values.length; i++) values[i] = found[1 + i]!;
+        if (verdict) row.values[0] = verdict(values);
+        output.take(found[0]! | 0, row);
+      },
+      result: output.found,
+    };
+  };
+  return { program, nsPerPerson: rowCost(plan, builtIn), collect };
 };

@@ -222,9 +222,11 @@ describe('a module', () => {
     const snapshot = await written('SELECT least(i, 4) AS subject, 2000000 - i AS cents FROM range(2000000) t(i)');
     const program = aProgram(ECHO, [{ ...CENTS, high: 9 }], { mostRecords: 2 });
     const of = aComputePlan({ program, output: keeping(2) }, [[{ op: 'range', column: 'cents', atLeast: 3 }]]);
-    expect((await found(of, { ...echoing, snapshot }, { memoryBytes: 32 * MIB })).rows).toEqual([
-      9, 0, 9, 0, 9, 0, 3, 4, 0, 0,
-    ]);
+    const capped = await found({ ...of, recordCap: 100_000 }, { ...echoing, snapshot }, { memoryBytes: 32 * MIB });
+    expect(capped.rows).toEqual([9, 0, 9, 0, 9, 0, 0, 0, 0, 0]);
+    // Without a cap, the Vault has made sure that a slice's memory holds all records.
+    const whole = await found(of, { ...echoing, snapshot }, { memoryBytes: 512 * MIB });
+    expect(whole.rows).toEqual([9, 0, 9, 0, 9, 0, 3, 4, 0, 0]);
   });
 });
 

@@ -3,74 +3,43 @@
  * time, which `release-time.ts` hides.
  */
 import { hash } from 'node:crypto';
-import { moduleProblem, programMs, rowLength, Sandbox, type PlanCompute, type PlanProgram } from '@scs/protocol/plan';
+import {
+  moduleProblem,
+  programMs,
+  rowLength,
+  Sandbox,
+  tablesRead,
+  type Plan,
+  type PlanCompute,
+  type PlanProgram,
+} from '@scs/protocol/plan';
 import { inputFault } from '../column-checks.ts';
-import { done, failed, type ExecutorOutcome } from '../fault.ts';
-import type { PlanResult, ExecutionContext } from '../execution-context.ts';
-import { forEachRange } from '../subject-ranges.ts';
-import type { RowCollector } from './outputs.ts';
-import { recordsStatement } from '../sql/programs.ts';
+import type { ExecutionContext, Job } from '../execution-context.ts';
+import { failed, type ExecutorOutcome } from '../fault.ts';
+import { Program } from '../kernel/program.ts';
+import { addRows } from '../kernel/rows.ts';
+import { recordOperators } from '../sql/programs.ts';
+import { outputOf } from './outputs.ts';
 
-type Program = Extract<PlanProgram, { kind: 'module' }>;
+type ModuleProgram = Extract<PlanProgram, { kind: 'module' }>;
 
-/** The amount of fuel between two checks for cancellation. */
-const FUEL_PER_BATCH = 200_000_000;
 const NOTHING = { values: new Int32Array() };
+const INT32 = { low: -(2 ** 31), high: 2 ** 31 - 1 };
 
-/** Gathers the rows of `recordsStatement` into subjects. `end` finishes the last one of a range. */
-const subjectGatherer = ({ inputs, mostRecords }: Program, sandbox: Sandbox, output: RowCollector) => {
-  const width = inputs.length;
-  const numbers = new Int32Array(mostRecords * width);
-  let [current, records] = [0, 0];
-  const end = (): void => {
-    if (records > 0) output.take(1, sandbox.run(numbers.subarray(0, records * width), records));
-    else if (current > 0) output.take(0, NOTHING);
-    current = records = 0;
-  };
-  const take = ([places, matches, ...values]: readonly Int32Array[]): void => {
-    for (let row = 0; row < places!.length; row++) {
-      if (places![row] !== current) end();
-      current = places![row]!;
-      if (records === mostRecords) continue;
-      for (let i = 0; i < width; i++) numbers[records * width + i] = values[i]![row]!;
-      records += matches![row]!;
-    }
-  };
-  return { take, end };
+const setUp = ({ files }: ExecutionContext, compute: PlanCompute, program: ModuleProgram) => {
+  const parameters = compute.round ? [compute.round.index, ...(files.parameters ?? [])] : program.parameters;
+  const sizes = { columns: program.inputs.length, outputs: rowLength(compute), parameters: parameters.length };
+  return { module: files.module ?? new Uint8Array(), shape: { ...program, ...sizes }, parameters };
 };
 
-const runOverSubjects = async (
-  execution: ExecutionContext,
-  program: Program,
-  sandbox: Sandbox,
-  output: RowCollector,
-): Promise<void> => {
-  const { database, plan, columns, files } = execution;
-  const { take, end } = subjectGatherer(program, sandbox, output);
-  await forEachRange(
-    execution,
-    async (subjects, alone) => {
-      const statement = recordsStatement(
-        plan,
-        program.inputs,
-        columns,
-        { ...files, subjects },
-        alone ? program.mostRecords : undefined,
-      );
-      await database.integers(statement, take, Math.ceil(FUEL_PER_BATCH / program.fuel));
-      end();
-    },
-    { subject: 0, record: 30 + 10 * program.inputs.length },
-  );
-};
-
-export const runModule = async (
+/** Returns undefined if the module may run. */
+export const moduleFault = (
   execution: ExecutionContext,
   compute: PlanCompute,
-  program: Program,
-  output: RowCollector,
-): Promise<ExecutorOutcome<PlanResult>> => {
-  const { module = new Uint8Array(), parameters: ofRound = [], bandSubjects = 0 } = execution.files;
+  program: ModuleProgram,
+): ExecutorOutcome<never> | undefined => {
+  const { module, shape, parameters } = setUp(execution, compute, program);
+  const { bandSubjects = 0 } = execution.files;
   const unfit = program.inputs.map((input) => inputFault(input, execution.columns)).find(Boolean);
   if (unfit) return unfit;
   if (hash('sha256', module, 'hex') !== program.digest)
@@ -81,16 +50,36 @@ export const runModule = async (
       'ProgramRefused',
       `At this Vault's size band the program is held for ${allowedMs} ms, and a slice has ${execution.timeoutMs}. Declare less fuel or fewer pages.`,
     );
-  const parameters = compute.round ? [compute.round.index, ...ofRound] : program.parameters;
-  const shape = {
-    ...program,
-    columns: program.inputs.length,
-    outputs: rowLength(compute),
-    parameters: parameters.length,
-  };
   // A round's parameters are private, so a refusal must not depend on their values.
   const problem = moduleProblem(module, shape, compute.round ? [] : parameters);
-  if (problem !== undefined) return failed('ProgramRefused', problem);
-  await runOverSubjects(execution, program, new Sandbox(module, shape, parameters), output);
-  return done(output.found());
+  return problem === undefined ? undefined : failed('ProgramRefused', problem);
+};
+
+export const moduleJob = (plan: Plan, compute: PlanCompute, given: ModuleProgram): Job => {
+  const { inputs, mostRecords, fuel } = given;
+  const width = inputs.length;
+  const program = new Program(tablesRead(plan));
+  const ranges = [{ low: 0, high: 1 }, ...inputs.map(() => INT32)];
+  const rowsIn = addRows(program, ranges, mostRecords, recordOperators(plan, inputs));
+  const collect: Job['collect'] = (memory, execution) => {
+    const { module, shape, parameters } = setUp(execution, compute, given);
+    const sandbox = new Sandbox(module, shape, parameters);
+    const output = outputOf(compute, execution.sizes.subjects, execution.files.parameters ?? []);
+    const rows = rowsIn(memory);
+    const numbers = new Int32Array(mostRecords * width);
+    return {
+      afterPerson: (_, isCapped) => {
+        let records = 0;
+        for (let row = 0; row < (isCapped ? 0 : rows[0]!); row++) {
+          const at = 1 + row * ranges.length;
+          for (let i = 0; i < width; i++) numbers[records * width + i] = rows[at + 1 + i]!;
+          records += rows[at]! | 0;
+        }
+        if (records > 0) output.take(1, sandbox.run(numbers.subarray(0, records * width), records));
+        else output.take(0, NOTHING);
+      },
+      result: output.found,
+    };
+  };
+  return { program, fuel, collect };
 };

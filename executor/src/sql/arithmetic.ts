@@ -1,86 +1,71 @@
 /** Arithmetic on integers and decimals that saturates, and gives NULL for a division by zero. */
 import { DECIMAL_ONE, MAX_MAGNITUDE } from '@scs/protocol/sql';
+import { double, resized, toDouble, word } from '../kernel/for-operators.ts';
 import { quotient, remainder, roundedQuotient } from './division.ts';
-import type { Terms } from './terms.ts';
+import { saturated, type Value } from './values.ts';
 import {
   all,
-  compute,
+  choose,
   flag,
-  holds,
+  isEqual,
+  isLess,
   literal,
   magnitude,
   minus,
+  multiplyIntegers,
+  negatedIf,
   not,
   plus,
-  saturated,
   times,
-  type Value,
+  whole,
+  ZERO,
   type Whole,
-} from './values.ts';
+} from './whole.ts';
 
 const ONE = literal(DECIMAL_ONE);
 const MAX_PRODUCT = 2n ** 126n;
 
-export const toDecimal = (terms: Terms, value: Value): Value => {
-  if (value.type === 'decimal') return value;
-  return saturated(
-    terms,
-    'decimal',
-    value.low === value.high ? literal(value.low * DECIMAL_ONE) : times(terms, value, ONE),
-    value.known,
-  );
+export const toDecimal = (value: Value): Value =>
+  value.type === 'decimal' ? value : saturated('decimal', times(value, ONE), value.known);
+
+/** A product that is exact up to `limit`, and at least that large wherever the exact one is. */
+const productUpTo = (a: Whole, b: Whole, limit: bigint): Whole => {
+  if (magnitude(a) * magnitude(b) <= MAX_PRODUCT) return times(a, b);
+  const estimate = double.multiply(toDouble(a.words), toDouble(b.words));
+  const isBeyond = double.isLess(double.of(Number(2n * limit)), double.abs(estimate));
+  const exact = whole(multiplyIntegers(resized(a.words, 2), resized(b.words, 2)), {
+    low: -3n * limit,
+    high: 3n * limit,
+  });
+  return choose(isBeyond, negatedIf(word.isLess(estimate, 0), literal(limit)), exact);
 };
 
-/** A product that is exact up to `limit`, and beyond it wherever the exact one is. */
-const productUpTo = (terms: Terms, a: Whole, b: Whole, limit: bigint): Whole => {
-  if (magnitude(a) * magnitude(b) <= MAX_PRODUCT) return times(terms, a, b);
-  const size = compute(terms, 1n, magnitude(a), [a], (x) => `greatest(abs(${x}), 1)`);
-  const most = plus(terms, quotient(terms, literal(limit), size), literal(1n));
-  const reach = limit + magnitude(a);
-  return compute(
-    terms,
-    -reach,
-    reach,
-    [a, b, most],
-    (x, y, bound) => `${x} * least(greatest(${y}, -${bound}), ${bound})`,
-  );
-};
-
-export const multiply = (terms: Terms, a: Value, b: Value): Value => {
+export const multiply = (a: Value, b: Value): Value => {
   const decimals = [a, b].filter(({ type }) => type === 'decimal').length;
-  const product = productUpTo(terms, a, b, MAX_MAGNITUDE * DECIMAL_ONE ** BigInt(decimals));
-  const result = decimals === 2 ? roundedQuotient(terms, product, ONE) : product;
-  return saturated(terms, decimals === 0 ? 'integer' : 'decimal', result, all(terms, [a.known, b.known]));
+  const product = productUpTo(a, b, MAX_MAGNITUDE * DECIMAL_ONE ** BigInt(decimals));
+  const result = decimals === 2 ? roundedQuotient(product, ONE) : product;
+  return saturated(decimals === 0 ? 'integer' : 'decimal', result, all(a.known, b.known));
 };
 
 /** Both operands have one type. */
-export const divide = (terms: Terms, op: 'divide' | 'modulo', a: Value, b: Value): Value => {
-  const isZero = b.low > 0n || b.high < 0n ? '0' : holds(terms, `${b.sql} = 0`);
-  const divisor = isZero === '0' ? b : plus(terms, b, flag(isZero));
-  const known = all(terms, [a.known, b.known, not(terms, isZero)]);
-  if (op === 'modulo') return saturated(terms, a.type, remainder(terms, a, divisor), known);
-  const result =
-    a.type === 'decimal' ? roundedQuotient(terms, times(terms, a, ONE), divisor) : quotient(terms, a, divisor);
-  return saturated(terms, a.type, result, known);
-};
-
-export const absolute = (terms: Terms, value: Value): Value =>
-  saturated(
-    terms,
-    value.type,
-    compute(terms, 0n, magnitude(value), [value], (x) => `abs(${x})`),
-    value.known,
+export const divide = (op: 'divide' | 'modulo', a: Value, b: Value): Value => {
+  const isZero = b.low > 0n || b.high < 0n ? 0 : isEqual(b, ZERO);
+  const divisor = choose(isZero, literal(1n), b);
+  const known = all(a.known, b.known, not(isZero));
+  if (op === 'modulo') return saturated(a.type, remainder(a, divisor), known);
+  return saturated(
+    a.type,
+    a.type === 'decimal' ? roundedQuotient(times(a, ONE), divisor) : quotient(a, divisor),
+    known,
   );
-
-/** Moves a truncated number by one, where what it left over has the rounding's direction. */
-const BEYOND = {
-  floor: (terms: Terms, whole: Whole, rest: Whole) => minus(terms, whole, flag(holds(terms, `${rest.sql} < 0`))),
-  ceil: (terms: Terms, whole: Whole, rest: Whole) => plus(terms, whole, flag(holds(terms, `${rest.sql} > 0`))),
 };
 
-export const toInteger = (terms: Terms, op: 'round' | 'trunc' | 'floor' | 'ceil', value: Value): Value => {
-  if (value.type === 'integer') return value;
-  const whole = (op === 'round' ? roundedQuotient : quotient)(terms, value, ONE);
-  const rounded = op === 'floor' || op === 'ceil' ? BEYOND[op](terms, whole, remainder(terms, value, ONE)) : whole;
-  return saturated(terms, 'integer', rounded, value.known);
+const ROUNDINGS = {
+  round: (value: Whole) => roundedQuotient(value, ONE),
+  trunc: (value: Whole) => quotient(value, ONE),
+  floor: (value: Whole) => minus(quotient(value, ONE), flag(isLess(remainder(value, ONE), ZERO))),
+  ceil: (value: Whole) => plus(quotient(value, ONE), flag(isLess(ZERO, remainder(value, ONE)))),
 };
+
+export const toInteger = (op: keyof typeof ROUNDINGS, value: Value): Value =>
+  value.type === 'integer' ? value : saturated('integer', ROUNDINGS[op](value), value.known);

@@ -1,93 +1,98 @@
-/** The calendar. A period of an attribute is an attribute too, which rows may be grouped by. */
-import { MAX_DAY, MIN_DAY, type DatePart, type Period } from '@scs/protocol/sql';
-import type { Terms } from './terms.ts';
-import { all, clamp, holds, plus, type Value } from './values.ts';
+/** The Gregorian calendar without branches. A month is numbered 12 * year + month - 1. */
+import { MIN_DAY, type ColumnType, type DatePart, type Period } from '@scs/protocol/sql';
+import { word, type Word } from '../kernel/for-operators.ts';
+import { quotient } from './division.ts';
+import { DAYS, type Value } from './values.ts';
+import { all, clamp, literal, masked, plus, whole, wordOf, type Range } from './whole.ts';
 
-const EPOCH = "DATE '1970-01-01'";
-/** It is a Monday. */
-export const FIRST_DAY = "DATE '0001-01-01'";
-const DAYS = { type: 'date', low: BigInt(MIN_DAY), high: BigInt(MAX_DAY) } as const;
+const { add, subtract, multiply, divide } = word;
+
 const MONTHS = { low: 12n, high: 9999n * 12n + 11n };
-/** A subject's records are assumed to span about so many days, for the plan of memory alone. */
-export const TYPICAL_DAYS = 730;
+/**
+ * The days from 1 March of the year 0 to 1970. A year that begins in March ends with its leap day.
+ */
+const MARCH_TO_EPOCH = 719_468;
 
-const asDate = (terms: Terms, value: Value): string =>
-  value.date ?? terms.operand(`${EPOCH} + CAST(${value.sql} AS INTEGER)`);
-const monthNumber = (date: string): string => `year(${date}) * 12 + month(${date}) - 1`;
-const firstOfMonth = (month: string): string => `make_date(${month} // 12, ${month} % 12 + 1, 1)`;
-const daysOf = (terms: Terms, date: string): string =>
-  terms.operand(`CAST(date_diff('day', ${EPOCH}, ${date}) AS INTEGER)`);
+const roundedDown = (number: Word, step: Word): Word => multiply(divide(number, step), step);
+export const modulo = (number: Word, step: Word): Word => subtract(number, roundedDown(number, step));
 
-/** `date` is a DATE that follows from the column `attribute`, and is NULL where that is. */
-export const dateAttribute = (terms: Terms, attribute: string, date: string): Value => ({
-  ...DAYS,
-  sql: terms.define(`coalesce(${daysOf(terms, date)}, 0)`),
-  known: holds(terms, `${attribute} IS NOT NULL`),
-  attribute,
-  date,
+const monthOf = (day: Word): Word => {
+  const quarterDays = add(multiply(day, 4), 4 * MARCH_TO_EPOCH + 3);
+  const inCentury = word.or(modulo(quarterDays, 146_097), 3);
+  const year = add(multiply(divide(quarterDays, 146_097), 100), divide(inCentury, 1461));
+  const inYear = word.shiftRight(modulo(inCentury, 1461), 2);
+  return add(multiply(year, 12), add(divide(add(multiply(inYear, 5), 2), 153), 2));
+};
+
+const firstDayOf = (month: Word): Word => {
+  const sinceMarch = subtract(month, 2);
+  const year = divide(sinceMarch, 12);
+  const centuries = divide(year, 100);
+  const leapDays = add(subtract(word.shiftRight(year, 2), centuries), word.shiftRight(centuries, 2));
+  const inYear = divide(add(multiply(modulo(sinceMarch, 12), 153), 2), 5);
+  return add(add(multiply(year, 365), leapDays), subtract(inYear, MARCH_TO_EPOCH));
+};
+
+/** The calendar's first day is a Monday. */
+const sinceMonday = (day: Word): Word => modulo(subtract(day, MIN_DAY), 7);
+
+const STARTS: Readonly<Record<Period, (day: Word) => Word>> = {
+  week: (day) => subtract(day, sinceMonday(day)),
+  month: (day) => firstDayOf(monthOf(day)),
+  quarter: (day) => firstDayOf(roundedDown(monthOf(day), 3)),
+  year: (day) => firstDayOf(roundedDown(monthOf(day), 12)),
+};
+
+const since = (period: Period, day: Word): Word => subtract(day, STARTS[period](day));
+/** A week belongs to the year of its Thursday. */
+const thursdayOf = (day: Word): Word => add(STARTS.week(day), 3);
+
+const PARTS: Readonly<Record<DatePart, (day: Word) => Word>> = {
+  year: (day) => divide(monthOf(day), 12),
+  isoyear: (day) => PARTS.year(thursdayOf(day)),
+  quarter: (day) => add(divide(modulo(monthOf(day), 12), 3), 1),
+  month: (day) => add(modulo(monthOf(day), 12), 1),
+  week: (day) => add(divide(since('year', thursdayOf(day)), 7), 1),
+  day: (day) => add(since('month', day), 1),
+  dow: (day) => sinceMonday(add(day, 1)),
+  isodow: (day) => add(sinceMonday(day), 1),
+  doy: (day) => add(since('year', day), 1),
+};
+
+/** A period of an attribute is an attribute too. */
+export const periodOf = ({ known, isAttribute }: Value, type: ColumnType, number: Word, range: Range): Value => ({
+  type,
+  ...masked(whole([number], range), isAttribute ? known : 1),
+  known,
+  isAttribute,
 });
 
-const MONTHS_IN = { month: 1, quarter: 3, year: 12 };
+export const dateTrunc = (period: Period, value: Value): Value =>
+  periodOf(value, 'date', STARTS[period](wordOf(value)), DAYS);
 
-export const dateTrunc = (terms: Terms, period: Period, value: Value): Value => {
-  const date = asDate(terms, value);
-  const months = period === 'week' ? undefined : MONTHS_IN[period];
-  const numbered = `CAST((${months ? monthNumber(date) : `${daysOf(terms, date)} + ${-MIN_DAY}`}) // ${months ?? 7} AS INTEGER)`;
-  const number = value.attribute
-    ? terms.markAttribute(terms.define(numbered), TYPICAL_DAYS / (months ? 30 * months : 7))
-    : terms.operand(numbered);
-  const first = terms.operand(months ? firstOfMonth(`(${number} * ${months})`) : `${FIRST_DAY} + ${number} * 7`);
-  return value.attribute
-    ? dateAttribute(terms, number, first)
-    : { ...DAYS, sql: daysOf(terms, first), known: value.known };
-};
+export const datePart = (part: DatePart, value: Value): Value =>
+  periodOf(value, 'integer', PARTS[part](wordOf(value)), { low: 0n, high: 10_000n });
 
-const PARTS: Readonly<Record<DatePart, readonly [name: string, values: number]>> = {
-  year: ['year', 3],
-  isoyear: ['isoyear', 3],
-  quarter: ['quarter', 4],
-  month: ['month', 12],
-  week: ['week', 53],
-  day: ['day', 31],
-  dow: ['dayofweek', 7],
-  isodow: ['isodow', 7],
-  doy: ['dayofyear', 366],
-};
-
-export const datePart = (terms: Terms, part: DatePart, value: Value): Value => {
-  const [name, values] = PARTS[part];
-  const sql = `CAST(${name}(${asDate(terms, value)}) AS INTEGER)`;
-  const range = { type: 'integer', low: 0n, high: 10_000n } as const;
-  if (!value.attribute) return { ...range, sql: terms.operand(sql), known: value.known };
-  const attribute = terms.markAttribute(terms.define(sql), values);
-  return { ...range, sql: `coalesce(${attribute}, 0)`, known: holds(terms, `${attribute} IS NOT NULL`), attribute };
-};
+/** A month has 32 places here, so that the days of a month never add up to another. */
+const placeInCalendar = (day: Word): Word[] => [add(multiply(monthOf(day), 32), since('month', day))];
 
 /** The whole spans of so many months in PostgreSQL's age(later, earlier). */
-export const spansBetween = (terms: Terms, later: Value, earlier: Value, months: number): Value => {
-  // A month has 32 places here, so that the days of a month never add up to another.
-  const placeOf = ({ sql }: Value): string => {
-    const date = terms.define(`${EPOCH} + CAST(${sql} AS INTEGER)`);
-    return `((${monthNumber(date)}) * 32 + day(${date}))`;
-  };
-  const sql = terms.operand(`CAST((${placeOf(later)} - ${placeOf(earlier)}) // ${32 * months} AS INTEGER)`);
-  return {
-    type: 'integer',
-    sql,
-    low: -MONTHS.high,
-    high: MONTHS.high,
-    known: all(terms, [later.known, earlier.known]),
-  };
+export const spansBetween = (later: Value, earlier: Value, months: bigint): Value => {
+  const places = subtract(word.call(placeInCalendar, later.words), word.call(placeInCalendar, earlier.words));
+  const { words } = quotient(
+    whole([places], { low: -32n * MONTHS.high, high: 32n * MONTHS.high }),
+    literal(32n * months),
+  );
+  return { type: 'integer', words, low: -MONTHS.high, high: MONTHS.high, known: all(later.known, earlier.known) };
 };
 
 /** As in PostgreSQL, a day that the new month lacks becomes its last day. */
-export const addMonths = (terms: Terms, value: Value, months: Value): Value => {
-  const date = terms.operand(`${EPOCH} + CAST(${value.sql} AS INTEGER)`);
-  const current = { ...MONTHS, sql: terms.operand(monthNumber(date)) };
-  const month = clamp(terms, plus(terms, current, months), MONTHS.low, MONTHS.high);
-  const first = terms.operand(firstOfMonth(month.sql));
-  const sql = terms.operand(
-    `CAST(${daysOf(terms, first)} + least(day(${date}), day(last_day(${first}))) - 1 AS INTEGER)`,
-  );
-  return { ...DAYS, sql, known: all(terms, [value.known, months.known]) };
+const sameDayIn = (month: Word, day: Word): Word[] => [
+  word.least(add(firstDayOf(month), since('month', day)), subtract(firstDayOf(add(month, 1)), 1)),
+];
+
+export const addMonths = (value: Value, months: Value): Value => {
+  const month = clamp(plus(whole([monthOf(wordOf(value))], MONTHS), months), MONTHS);
+  const day = word.call(sameDayIn, [wordOf(month), wordOf(value)]);
+  return { type: 'date', ...whole([day], DAYS), known: all(value.known, months.known) };
 };

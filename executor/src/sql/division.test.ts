@@ -1,9 +1,8 @@
-import { DuckDBInstance } from '@duckdb/node-api';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { quotient, remainder, roundedQuotient } from './division.ts';
-import { Terms } from './terms.ts';
-import { widthOf, type Whole } from './values.ts';
+import { lookUp } from './search.ts';
+import { evaluated } from './testing/evaluate.ts';
 
 const abs = (number: bigint): bigint => (number < 0n ? -number : number);
 const signed = (magnitudes: fc.Arbitrary<bigint>) =>
@@ -27,25 +26,24 @@ test.each([
   [63, 63],
   [90, 30],
   [126, 90],
-])('X3: division of %i bits by %i is exact', async (dividendBits, divisorBits) => {
-  const [a, b] = [dividendBits, divisorBits].map((bits, i): Whole => {
+])('X3: division of %i bits by %i is exact', (dividendBits, divisorBits) => {
+  const [a, b] = [dividendBits, divisorBits].map((bits) => {
     const high = 2n ** BigInt(bits);
-    return { sql: `c${i}`, low: -high, high: high - 1n };
+    return { low: -high, high: high - 1n };
   });
   const pairs = [
     ...fc.sample(pairsOf(dividendBits, divisorBits - 1), { numRuns: 2_000, seed: 1 }),
     ...[a!.low, 0n, a!.high].flatMap((x) => [b!.low, -1n, 1n, 3n, b!.high].map((y) => [x, y] as const)),
   ];
-  const terms = new Terms();
-  const results = [quotient, remainder, roundedQuotient].map((divide) => divide(terms, a!, b!).sql);
-  const columns = [a!, b!].map((operand, i) => {
-    const list = pairs.map((pair) => pair[i]).join();
-    return `CAST(unnest(string_split('${list}', ',')) AS ${widthOf(operand)}) AS c${i}`;
+  const found = evaluated(pairs.length, (turn) => {
+    const [x, y] = [0, 1].map((i) =>
+      lookUp(
+        turn,
+        pairs.map((pair) => pair[i]!),
+      ),
+    );
+    return [quotient, remainder, roundedQuotient].map((divide) => divide(x!, y!));
   });
-  const sql = terms.select({ from: `(SELECT ${columns.join()})`, defined: new Set() }, results);
-  const instance = await DuckDBInstance.create(':memory:', { threads: '1' });
-  const found = (await (await instance.connect()).runAndReadAll(sql)).getRows();
-  instance.closeSync();
   const half = (x: bigint, y: bigint): bigint => (x < 0n ? -1n : 1n) * (abs(y) / 2n);
   expect(found.map(String)).toEqual(pairs.map(([x, y]) => String([x / y, x % y, (x + half(x, y)) / y])));
 });

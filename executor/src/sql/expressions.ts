@@ -3,50 +3,41 @@ import {
   caseParts,
   commonType,
   constantNumber,
-  isTextFunction,
-  MAX_COMPARED_NUMBERS,
   resultType,
   type Constant,
   type Expression,
   type FunctionName,
-  type TextFunction,
   type ValueType,
 } from '@scs/protocol/sql';
-import { absolute, divide, multiply, toDecimal, toInteger } from './arithmetic.ts';
+import { word, type Word } from '../kernel/for-operators.ts';
+import { divide, multiply, toDecimal, toInteger } from './arithmetic.ts';
 import { datePart, dateTrunc, spansBetween } from './dates.ts';
+import { identityOf, named, orderOf, TEXT_FUNCTIONS, viewOf, withSameOrigins } from './open-text.ts';
 import { exp, ln, log, power, sqrt } from './real-functions.ts';
-import { placeAmong } from './search.ts';
-import { named, opened, TEXT_FUNCTIONS } from './open-text.ts';
-import type { Terms } from './terms.ts';
+import { lookUp, mapped } from './search.ts';
 import { monthsLater, timeOfDay, toDate, toTimestamp } from './timestamps.ts';
+import { boolean, codesOf, sameKind, saturated, sortedTexts, type Value } from './values.ts';
 import {
+  absolute,
   all,
   any,
   choose,
-  codesOf,
-  compute,
-  flag,
   foldBalanced,
-  holds,
-  isOpen,
+  isEqual,
+  isLess,
   literal,
-  lookUp,
-  maxOf,
-  minOf,
   minus,
   not,
   plus,
-  sameKind,
-  saturated,
-  sortedTexts,
-  type Value,
-} from './values.ts';
-
-/** `isTrue` must be 0 where the value is NULL. */
-export const boolean = (isTrue: string, known = '1'): Value => ({ type: 'boolean', ...flag(isTrue), known });
+  spanning,
+  whole,
+  wordOf,
+  ZERO,
+  type Whole,
+} from './whole.ts';
 
 const constant = (type: ValueType, value: Constant): Value => {
-  const known = value === null ? '0' : '1';
+  const known = Number(value !== null);
   if (type === 'text') return { type, ...literal(BigInt(known)), known, texts: value === null ? [] : [String(value)] };
   return { type, ...literal(value === null ? 0n : constantNumber(type, value)!), known };
 };
@@ -57,248 +48,181 @@ const textsByCode = ({ texts = [] }: Value): readonly (string | null)[] => [null
 /**
  * Converts values to their common type. Texts get one list, so that their codes compare as they do.
  */
-export const unify = (terms: Terms, values: readonly Value[]): readonly Value[] => {
+export const unify = (values: readonly Value[]): readonly Value[] => {
   const type = commonType(values.map((value) => value.type));
-  if (type === 'decimal') return values.map((value) => toDecimal(terms, value));
+  if (type === 'decimal') return values.map(toDecimal);
   if (type !== 'text') return values;
-  if (values.some(isOpen)) return values.map((value) => opened(terms, value));
-  const longest = values.map(({ texts = [] }) => texts).reduce((a, b) => (b.length > a.length ? b : a));
-  const present = new Set(values.flatMap(({ texts = [] }) => texts));
-  const texts = present.size === longest.length ? longest : sortedTexts(present);
+  const texts = sortedTexts(values.flatMap((value) => value.texts ?? []));
   const codes = codesOf(texts);
-  return values.map((value) => {
+  const recoded = values.map((value): Value => {
+    if (value.open) return value;
     const table = textsByCode(value).map((text) => BigInt(text === null ? 0 : codes.get(text)!));
-    const code = value.low === value.high ? literal(table[Number(value.low)]!) : lookUp(terms, value.sql, table);
+    const code = value.low === value.high ? literal(table[Number(value.low)]!) : lookUp(wordOf(value), table);
     return { type, ...code, known: value.known, texts };
   });
+  return values.some(({ open }) => open) ? withSameOrigins(recoded) : recoded;
 };
 
-const OPERATORS = { eq: '=', ne: '<>', lt: '<', le: '<=', gt: '>', ge: '>=' };
+const COMPARISONS = {
+  eq: isEqual,
+  ne: (a, b) => not(isEqual(a, b)),
+  lt: isLess,
+  le: (a, b) => not(isLess(b, a)),
+  gt: (a, b) => isLess(b, a),
+  ge: (a, b) => not(isLess(a, b)),
+} satisfies Record<string, (a: Whole, b: Whole) => Word>;
+type Comparison = keyof typeof COMPARISONS;
 
-export const compare = (terms: Terms, op: keyof typeof OPERATORS, args: readonly Value[]): Value => {
-  const [a, b] = unify(terms, args);
-  const known = all(terms, [a!.known, b!.known]);
-  const isTrue = holds(terms, `${a!.sql} ${OPERATORS[op]} ${b!.sql}`);
-  // A text that equals a known one is known too.
-  const impliesKnown = op === 'eq' && a!.texts !== undefined && (a!.known === '1' || b!.known === '1');
-  return boolean(impliesKnown ? isTrue : all(terms, [isTrue, known]), known);
+/** Two numbers that compare as the values do. The scan compares a free text with a constant. */
+const comparable = (op: Comparison, args: readonly Value[]): readonly Whole[] => {
+  const text = args.find(({ texts }) => texts?.length === 1)?.texts![0];
+  if (text !== undefined && args.some(({ open }) => open))
+    return args.map((arg) => (arg.open ? viewOf(arg, { kind: 'compare', text }) : ZERO));
+  const listed = args.find(({ texts = [] }) => texts.length > 1);
+  if (text !== undefined && listed && (op === 'eq' || op === 'ne'))
+    return [listed, literal(BigInt(listed.texts!.indexOf(text) + 1))];
+  return unify(args).map(op === 'eq' || op === 'ne' ? identityOf : orderOf);
 };
 
-const isFalse = (terms: Terms, { sql, known }: Value): string => all(terms, [known, not(terms, sql)]);
+const knowns = (values: readonly Value[]): readonly Word[] => values.map(({ known }) => known);
 
-const logical = (terms: Terms, op: 'and' | 'or', args: readonly Value[]): Value => {
-  const isTrue = (op === 'and' ? all : any)(
-    terms,
-    args.map(({ sql }) => sql),
-  );
-  const decided = op === 'and' ? args.map((arg) => isFalse(terms, arg)) : [isTrue];
-  return boolean(
-    isTrue,
-    any(terms, [
-      all(
-        terms,
-        args.map(({ known }) => known),
-      ),
-      ...decided,
-    ]),
-  );
+const compare = (op: Comparison, args: readonly Value[]): Value => {
+  const [a, b] = comparable(op, args);
+  const known = all(...knowns(args));
+  return boolean(all(COMPARISONS[op](a!, b!), known), known);
 };
+
+const isFalse = (value: Value): Word => all(value.known, not(wordOf(value)));
+
+const logical = (op: 'and' | 'or', args: readonly Value[]): Value => {
+  const isTrue = (op === 'and' ? all : any)(...args.map(wordOf));
+  return boolean(isTrue, any(all(...knowns(args)), ...(op === 'and' ? args.map(isFalse) : [isTrue])));
+};
+
+/** `a` where the flag is 1, and else `b`. They have one type. */
+export const either = (isFirst: Word, a: Value, b: Value): Value => ({
+  ...a,
+  ...choose(isFirst, a, b),
+  known: word.select(isFirst, a.known, b.known),
+});
 
 /** The result of the first branch whose flag is 1. The last branch's flag is not read. */
-const firstOf = (terms: Terms, flags: readonly string[], results: readonly Value[]): Value => {
-  const branches = unify(terms, results).map((value, i) => ({ taken: flags[i] ?? '1', value }));
-  return foldBalanced(branches, (a, b) => {
-    const known = choose(terms, a.taken, flag(a.value.known), flag(b.value.known)).sql;
-    const { sql, low, high } = choose(terms, a.taken, a.value, b.value);
-    const { type, texts } = a.value;
-    return { taken: any(terms, [a.taken, b.taken]), value: { type, sql, low, high, known, ...(texts && { texts }) } };
-  }).value;
+const firstOf = (flags: readonly Word[], results: readonly Value[]): Value => {
+  const branches = unify(results).map((value, i) => ({ taken: flags[i] ?? 1, value }));
+  return foldBalanced(branches, (a, b) => ({ taken: any(a.taken, b.taken), value: either(a.taken, a.value, b.value) }))
+    .value;
 };
 
-const extreme = (terms: Terms, op: 'least' | 'greatest', args: readonly Value[]): Value => {
-  const values = unify(terms, args);
-  const [low, high] = [minOf(...values.map((value) => value.low)), maxOf(...values.map((value) => value.high))];
-  const candidates = values.map((value) => choose(terms, value.known, value, literal(op === 'least' ? high : low)));
-  const result = compute(terms, low, high, candidates, (...sql) => `${op}(${sql.join(', ')})`);
-  return sameKind(
-    terms,
-    values[0]!,
-    result,
-    any(
-      terms,
-      values.map(({ known }) => known),
-    ),
-  );
+/** The least or the greatest of values that have one type. NULLs are skipped. */
+export const extreme = (fn: 'min' | 'max', values: readonly Value[]): Value => {
+  const range = spanning(...values);
+  const best = foldBalanced(values, (a, b) => {
+    const isBetter = fn === 'min' ? isLess(orderOf(a), orderOf(b)) : isLess(orderOf(b), orderOf(a));
+    return { ...either(all(a.known, any(isBetter, not(b.known))), a, b), known: any(a.known, b.known) };
+  });
+  const { words } = choose(best.known, best, literal(fn === 'min' ? range.high : range.low));
+  return sameKind(best, whole(words, range), best.known);
 };
 
-type Compile = (terms: Terms, args: readonly Value[]) => Value;
+type Compile = (args: readonly Value[]) => Value;
 
 const sumOrDifference =
   (op: 'add' | 'subtract'): Compile =>
-  (terms, args) => {
-    const type = resultType(
-      op,
-      args.map((arg) => arg.type),
-    )!;
-    const [a, b] = type === 'decimal' ? unify(terms, args) : args;
-    return saturated(terms, type, (op === 'add' ? plus : minus)(terms, a!, b!), all(terms, [a!.known, b!.known]));
+  (args) => {
+    const types = args.map((arg) => arg.type);
+    const [a, b] = unify(args);
+    return saturated(resultType(op, types)!, (op === 'add' ? plus : minus)(a!, b!), all(...knowns(args)));
   };
 const division =
   (op: 'divide' | 'modulo'): Compile =>
-  (terms, args) => {
-    const [a, b] = unify(terms, args);
-    return divide(terms, op, a!, b!);
+  (args) => {
+    const [a, b] = unify(args);
+    return divide(op, a!, b!);
   };
 
-const FUNCTIONS: Readonly<Record<Exclude<FunctionName, TextFunction>, Compile>> = {
-  and: (terms, args) => logical(terms, 'and', args),
-  or: (terms, args) => logical(terms, 'or', args),
-  not: (terms, [value]) => boolean(isFalse(terms, value!), value!.known),
-  isNull: (terms, [value]) => boolean(not(terms, value!.known)),
-  eq: (terms, args) => compare(terms, 'eq', args),
-  ne: (terms, args) => compare(terms, 'ne', args),
-  lt: (terms, args) => compare(terms, 'lt', args),
-  le: (terms, args) => compare(terms, 'le', args),
-  gt: (terms, args) => compare(terms, 'gt', args),
-  ge: (terms, args) => compare(terms, 'ge', args),
-  same: (terms, args) =>
-    boolean(
-      any(terms, [
-        compare(terms, 'eq', args).sql,
-        not(
-          terms,
-          any(
-            terms,
-            args.map(({ known }) => known),
-          ),
-        ),
-      ]),
-    ),
+const FUNCTIONS: Readonly<Record<FunctionName, Compile>> = {
+  and: (args) => logical('and', args),
+  or: (args) => logical('or', args),
+  not: ([value]) => boolean(isFalse(value!), value!.known),
+  isNull: ([value]) => boolean(not(value!.known)),
+  eq: (args) => compare('eq', args),
+  ne: (args) => compare('ne', args),
+  lt: (args) => compare('lt', args),
+  le: (args) => compare('le', args),
+  gt: (args) => compare('gt', args),
+  ge: (args) => compare('ge', args),
+  same: (args) => boolean(any(wordOf(compare('eq', args)), not(any(...knowns(args))))),
   add: sumOrDifference('add'),
   subtract: sumOrDifference('subtract'),
-  multiply: (terms, [a, b]) => multiply(terms, a!, b!),
+  multiply: ([a, b]) => multiply(a!, b!),
   divide: division('divide'),
   modulo: division('modulo'),
-  negate: (terms, [value]) => saturated(terms, value!.type, minus(terms, literal(0n), value!), value!.known),
-  abs: (terms, [value]) => absolute(terms, value!),
-  toDecimal: (terms, [value]) => toDecimal(terms, value!),
-  round: (terms, [value]) => toInteger(terms, 'round', value!),
-  floor: (terms, [value]) => toInteger(terms, 'floor', value!),
-  ceil: (terms, [value]) => toInteger(terms, 'ceil', value!),
-  trunc: (terms, [value]) => toInteger(terms, 'trunc', value!),
-  toTimestamp: (terms, [date]) => toTimestamp(terms, date!),
-  toDate: (terms, [timestamp]) => toDate(terms, timestamp!),
-  timeOfDay: (terms, [timestamp]) => timeOfDay(terms, timestamp!),
-  addMonths: (terms, [time, months]) => monthsLater(terms, time!, months!),
-  monthsBetween: (terms, [later, earlier]) => spansBetween(terms, later!, earlier!, 1),
-  yearsBetween: (terms, [later, earlier]) => spansBetween(terms, later!, earlier!, 12),
-  exp: (terms, [value]) => exp(terms, value!),
-  ln: (terms, [value]) => ln(terms, value!),
-  log: (terms, [base, value]) => log(terms, base!, value!),
-  sqrt: (terms, [value]) => sqrt(terms, value!),
-  power: (terms, [base, exponent]) => power(terms, base!, exponent!),
-  least: (terms, args) => extreme(terms, 'least', args),
-  greatest: (terms, args) => extreme(terms, 'greatest', args),
-  coalesce: (terms, args) =>
-    firstOf(
-      terms,
-      args.map(({ known }) => known),
-      args,
-    ),
-  case: (terms, args) => {
+  negate: ([value]) => saturated(value!.type, minus(ZERO, value!), value!.known),
+  abs: ([value]) => saturated(value!.type, absolute(value!), value!.known),
+  toDecimal: ([value]) => toDecimal(value!),
+  round: ([value]) => toInteger('round', value!),
+  floor: ([value]) => toInteger('floor', value!),
+  ceil: ([value]) => toInteger('ceil', value!),
+  trunc: ([value]) => toInteger('trunc', value!),
+  toTimestamp: ([date]) => toTimestamp(date!),
+  toDate: ([timestamp]) => toDate(timestamp!),
+  timeOfDay: ([timestamp]) => timeOfDay(timestamp!),
+  addMonths: ([time, months]) => monthsLater(time!, months!),
+  monthsBetween: ([later, earlier]) => spansBetween(later!, earlier!, 1n),
+  yearsBetween: ([later, earlier]) => spansBetween(later!, earlier!, 12n),
+  exp: ([value]) => exp(value!),
+  ln: ([value]) => ln(value!),
+  log: ([base, value]) => log(base!, value!),
+  sqrt: ([value]) => sqrt(value!),
+  power: ([base, exponent]) => power(base!, exponent!),
+  least: (args) => extreme('min', unify(args)),
+  greatest: (args) => extreme('max', unify(args)),
+  coalesce: (args) => firstOf(knowns(args), args),
+  case: (args) => {
     const { conditions, results } = caseParts(args);
-    return firstOf(
-      terms,
-      conditions.map(({ sql }) => sql),
-      results,
-    );
+    return firstOf(conditions.map(wordOf), results);
   },
+  ...TEXT_FUNCTIONS,
 };
 
-/** So many comparisons take less time than a look into a table. */
-const MAX_COMPARED_CODES = 4;
-
-const isIn = (terms: Terms, value: Value, list: readonly Constant[]): Value => {
-  if (value.type === 'text') {
-    const wanted = new Set(list);
-    const codes = textsByCode(value).flatMap((text, code) => (wanted.has(text) ? [code] : []));
-    if (codes.length <= MAX_COMPARED_CODES)
-      return boolean(
-        any(
-          terms,
-          codes.map((code) => holds(terms, `${value.sql} = ${code}`)),
-        ),
-        value.known,
-      );
-    return boolean(
-      lookUp(
-        terms,
-        value.sql,
-        textsByCode(value).map((text) => BigInt(wanted.has(text))),
-      ).sql,
-      value.known,
-    );
-  }
-  if (list.length > MAX_COMPARED_NUMBERS) {
-    const numbers = list.map((item) => constant(commonType([value.type])!, item).low).toSorted((a, b) => Number(a - b));
-    return boolean(holds(terms, `${placeAmong(terms, value, numbers)} > 0`), value.known);
-  }
-  // DuckDB would search a list only up to its first match, and turn a long one into a join.
-  const matches = list.map((item) => holds(terms, `${value.sql} = ${constant(commonType([value.type])!, item).sql}`));
-  return boolean(all(terms, [any(terms, matches), value.known]), value.known);
+/** The value's index among the constants, which may hold NULL. It is their count if it is none. */
+export const indexAmong = (given: Value, constants: readonly Constant[]): Word => {
+  const value = named(given, constants);
+  const indices = new Map(constants.map((one, index) => [one, index]));
+  const indexOf = (one: Constant): number => indices.get(one) ?? constants.length;
+  if (value.texts) return wordOf(lookUp(wordOf(value), textsByCode(value).map(indexOf).map(BigInt)));
+  const type = commonType([value.type])!;
+  const numbers = constants.flatMap((one, i) => (one === null ? [] : [[constantNumber(type, one)!, i] as const]));
+  return word.select(value.known, mapped(value, new Map(numbers), constants.length), indexOf(null));
 };
-
-type Lookup = Extract<Expression, { op: 'lookup' }>;
 
 /** `results[index]` as a value. */
-const resultAt = (terms: Terms, index: string, results: readonly Constant[], type: ValueType): Value => {
+const resultAt = (index: Word, results: readonly Constant[], type: ValueType): Value => {
   const texts = type === 'text' ? sortedTexts(results.filter((result) => typeof result === 'string')) : undefined;
   const codes = codesOf(texts ?? []);
   const numberOf = (result: Constant): bigint =>
     texts ? BigInt(result === null ? 0 : codes.get(String(result))!) : constant(type, result).low;
   const isKnown = results.map((result) => BigInt(result !== null));
-  const known = lookUp(terms, index, isKnown).sql;
-  return { type, known, ...(texts && { texts }), ...lookUp(terms, index, results.map(numberOf)) };
+  return { type, known: wordOf(lookUp(index, isKnown)), texts, ...lookUp(index, results.map(numberOf)) };
 };
 
-const lookUpText = (terms: Terms, value: Value, { from, to, type }: Lookup): Value => {
-  const mapping = new Map(from.map((text, i) => [text, to[i] ?? null]));
-  const results = textsByCode(value).map((text) => mapping.get(text) ?? null);
-  return resultAt(terms, value.sql, results, type);
-};
-
-const lookUpNumber = (terms: Terms, value: Value, { from, to, type }: Lookup, keys: ValueType): Value => {
-  const entries = from
-    .map((key, i) => ({ key: constant(keys, key).low, result: to[i] ?? null }))
-    .toSorted((a, b) => Number(a.key - b.key));
-  const place = placeAmong(
-    terms,
-    value,
-    entries.map(({ key }) => key),
-  );
-  return resultAt(terms, place, [null, ...entries.map(({ result }) => result)], type);
-};
-
-export const compileExpression = (terms: Terms, columns: ReadonlyMap<string, Value>, expression: Expression): Value => {
+export const compileExpression = (columns: ReadonlyMap<string, Value>, expression: Expression): Value => {
   if (expression.op === 'column') return columns.get(expression.name)!;
   if (expression.op === 'constant') return constant(expression.type, expression.value);
   if ('args' in expression) {
-    const args = expression.args.map((arg) => compileExpression(terms, columns, arg));
-    if (isTextFunction(expression.op)) return TEXT_FUNCTIONS[expression.op](terms, args);
-    if (expression.op === 'toDate') return FUNCTIONS.toDate(terms, args);
-    // A function may hand back an argument as it is, but the checker takes no other function's
-    // result for an attribute.
-    const { attribute: _attribute, date: _date, ...value } = FUNCTIONS[expression.op](terms, args);
-    return value;
+    const result = FUNCTIONS[expression.op](expression.args.map((arg) => compileExpression(columns, arg)));
+    // A function may hand back an argument as it is, but its result is no attribute.
+    return expression.op === 'toDate' ? result : { ...result, isAttribute: false };
   }
-  const names = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
-  const value = named(terms, compileExpression(terms, columns, expression.value), names);
-  if (expression.op === 'in') return isIn(terms, value, expression.list);
-  if (expression.op === 'lookup')
-    return expression.keys
-      ? lookUpNumber(terms, value, expression, expression.keys)
-      : lookUpText(terms, value, expression);
-  return expression.op === 'dateTrunc'
-    ? dateTrunc(terms, expression.period, value)
-    : datePart(terms, expression.part, value);
+  const value = compileExpression(columns, expression.value);
+  switch (expression.op) {
+    case 'in':
+      return boolean(word.isLess(indexAmong(value, expression.list), expression.list.length), value.known);
+    case 'lookup':
+      return resultAt(indexAmong(value, expression.from), [...expression.to, null], expression.type);
+    case 'dateTrunc':
+      return dateTrunc(expression.period, value);
+    case 'datePart':
+      return datePart(expression.part, value);
+  }
 };

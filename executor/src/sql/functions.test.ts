@@ -2,11 +2,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MAX_EXPRESSION_DEPTH, type Expression, type RealFunction, type Relation } from '@scs/protocol/sql';
 import { call, column, constant, filter, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import { aReportPlan } from '../testing/join-plans.ts';
+import { measured } from '../testing/work-of.ts';
 import { compileExpression } from './expressions.ts';
-import { compileReport } from './report.ts';
-import { Terms } from './terms.ts';
+import { evaluated } from './testing/evaluate.ts';
 import { generatedRecords } from './testing/records.ts';
 import { answerOnRows, resolvedPlan, snapshotOfRows, type TestSnapshot } from './testing/run-on-rows.ts';
+import { flag } from './whole.ts';
 
 const catalogue = sqlCatalogue();
 const records = generatedRecords(1, 40);
@@ -16,13 +18,10 @@ beforeAll(async () => {
 });
 afterAll(() => snapshot[Symbol.dispose]());
 
-const ONE_ROW = { from: 'range(1)', defined: new Set<string>() };
-const billionths = async (op: RealFunction, args: readonly string[]): Promise<bigint | null> => {
-  const terms = new Terms();
+const billionths = (op: RealFunction, args: readonly string[]): bigint | null | undefined => {
   const expression = call(op, ...args.map((text) => constant(text.includes('.') ? 'decimal' : 'integer', text)));
-  const { sql, known, low, high } = compileExpression(terms, new Map(), expression);
-  const [[value, isKnown] = []] = await snapshot.database.rows(terms.statement(terms.select(ONE_ROW, [sql, known])));
-  if (typeof value !== 'bigint' || value < low || value > high) throw new Error(`${String(value)} is out of range`);
+  const result = compileExpression(new Map(), expression);
+  const [[value, isKnown] = []] = evaluated(1, () => [result, flag(result.known)]);
   return isKnown ? value : null;
 };
 
@@ -49,8 +48,8 @@ test.each([
   ['power', ['0', '0.1'], 0n],
   ['power', ['0', '-1'], null],
   ['power', [`-${HUGE}`, HUGE], 10n ** 27n],
-] as const)('X3: %s of %j is %s billionths on every machine', async (op, args, expected) => {
-  expect(await billionths(op, args)).toBe(expected);
+] as const)('X3: %s of %j is %s billionths on every machine', (op, args, expected) => {
+  expect(billionths(op, args)).toBe(expected);
 });
 
 test('the deepest plans of powers and of lookups are answered', async () => {
@@ -122,14 +121,9 @@ test('X3: the order of the records decides no tie, so a person adds the same in 
   expect(answers).toEqual([expected, expected]);
 });
 
-test('B4: windows take as many rows through each step, whoever passes the filter', async () => {
-  const rowsOfSteps = async (least: number): Promise<readonly string[]> => {
-    const plan = resolvedPlan(catalogue, windowsAbove(least));
-    const { statement } = compileReport(plan, snapshot.columns, snapshot.input).statements[0]!;
-    const rows = await snapshot.database.rows({ ...statement, sql: `EXPLAIN (ANALYZE, FORMAT json) ${statement.sql}` });
-    return String(rows[0]?.at(-1)).match(/"operator_(name|cardinality)": [^,\n]+/g) ?? [];
-  };
-  const ofEverybody = await rowsOfSteps(-1_000_000);
-  expect(ofEverybody).toContain('"operator_name": "WINDOW"');
-  for (const least of [200, 1_000_000]) expect(await rowsOfSteps(least)).toEqual(ofEverybody);
+test('B4: windows take as many steps, whoever passes the filter', async () => {
+  const workAbove = async (least: number) =>
+    (await measured(aReportPlan(resolvedPlan(catalogue, windowsAbove(least))), snapshot)).work;
+  const ofEverybody = await workAbove(-1_000_000);
+  for (const least of [200, 1_000_000]) expect(await workAbove(least)).toEqual(ofEverybody);
 });

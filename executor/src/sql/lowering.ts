@@ -1,7 +1,7 @@
 /** Turns the conditions of `spec.query` and `spec.compute` into the operators of a SQL plan. */
 import type { Plan, PlanPredicate } from '@scs/protocol/plan';
 import type { ColumnSource, Constant, Expression, FunctionName, Relation, ValueType } from '@scs/protocol/sql';
-import { Compiler, type PersonPart } from './relations.ts';
+import type { PersonPart } from './relations.ts';
 
 export const constant = (type: ValueType, value: Constant): Expression => ({ op: 'constant', type, value });
 export const integer = (value: number): Expression => constant('integer', String(value));
@@ -90,9 +90,5 @@ export class Lowering {
       sources: [...this.#sources.values()],
       relations: [{ op: 'scan', columns: [...this.#sources.keys()] }, ...this.#relations],
     };
-  }
-
-  compiler(): Compiler {
-    return new Compiler(this.part);
   }
 }

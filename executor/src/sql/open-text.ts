@@ -1,124 +1,96 @@
 /**
- * Compiles open text (ADR 0115). It stays a VARCHAR, and the hold hides how long each step takes
- * (rule B4). Wherever a plan names texts, the value becomes a listed one, with a code for the rest.
+ * Free text and keys (rule B4, ADR 0115). No operator ever holds a text. A value only points to
+ * one, by the index of its origin and a row there. The scan computes each number that the plan
+ * needs of a text, for every record and before any condition.
+ *
+ * So for `lower(CASE WHEN c THEN a ELSE b END) LIKE 'x%'`, the scan matches both `lower(a)` and
+ * `lower(b)`, and the condition chooses between two flags.
  */
-import {
-  MAX_TEXT_CHARACTERS,
-  patternParts,
-  prefixOf,
-  UNNAMED_TEXT,
-  type Constant,
-  type PatternPart,
-  type TextFunction,
-} from '@scs/protocol/sql';
-import type { Terms } from './terms.ts';
-import { all, ANY_TEXT, flag, holds, isOpen, sortedTexts, type Value } from './values.ts';
+import { MAX_TEXT_CHARACTERS, PlanError, UNNAMED_TEXT, type Constant, type TextFunction } from '@scs/protocol/sql';
+import { word, type TextStep, type TextView, type Word } from '../kernel/for-operators.ts';
+import { lookUp } from './search.ts';
+import { boolean, sortedTexts, type TextOrigin, type Value } from './values.ts';
+import { masked, ONE_WORD, whole, wordOf, type Range, type Whole } from './whole.ts';
 
-export const cutText = (sql: string): string => `left(${sql}, ${MAX_TEXT_CHARACTERS})`;
+const ROW_BITS = 31;
+/** A function after each of several choices doubles the origins each time. */
+const MAX_ORIGINS = 256;
 
-/** The attribute `name` holds the text, or SQL's own NULL. */
-export const textAttribute = (terms: Terms, name: string): Value => ({
-  type: 'text',
-  ...ANY_TEXT,
-  sql: `coalesce(${name}, '')`,
-  known: holds(terms, `${name} IS NOT NULL`),
-  attribute: terms.markText(name),
-});
+export const pointerRange = (origins: number): Range => ({ low: 0n, high: (BigInt(origins) << BigInt(ROW_BITS)) - 1n });
+const originOf = (text: Value): Word => word.shiftRight(wordOf(text), ROW_BITS);
+const rowOf = (text: Value): Word => word.and(wordOf(text), 2 ** ROW_BITS - 1);
 
-const textSql = (terms: Terms, value: string): string =>
-  `CAST(${terms.parameters.add({ type: 'text', value })} AS VARCHAR)`;
-const listSql = (terms: Terms, values: readonly string[]): string =>
-  `(${terms.parameters.add({ type: 'texts', values })}::VARCHAR[])`;
-
-/** A listed text as an open one. */
-export const opened = (terms: Terms, value: Value): Value => {
-  if (!value.texts) return value;
-  const texts = ['', ...value.texts];
-  const sql =
-    value.low === value.high
-      ? textSql(terms, texts[Number(value.low)]!)
-      : terms.operand(`${listSql(terms, texts)}[${value.sql} + 1]`);
-  return { type: 'text', ...ANY_TEXT, sql, known: value.known };
+/** A number of the text, or 0 where it is NULL. */
+export const viewOf = (text: Value, view: TextView, range: Range = ONE_WORD): Whole => {
+  const { person, origins } = text.open!;
+  const row = origins.length === 1 ? wordOf(text) : rowOf(text);
+  const number = origins
+    .map(({ of, steps }) =>
+      'texts' in of
+        ? person.publicColumn({ ...of, steps, view }, row)
+        : person.column({ ...of, steps, view }, row).number,
+    )
+    .reduce((others, own, index) => word.select(word.isEqual(originOf(text), index), own, others));
+  return masked(whole([number], range), text.known);
 };
 
-/** So many comparisons take less time than a search. */
-const MAX_COMPARED_TEXTS = 4;
+/** A number that orders values as SQL does. */
+export const orderOf = (value: Value): Whole =>
+  value.open ? viewOf(value, { kind: 'rank' }, { low: 0n, high: 2n ** 53n }) : value;
 
-/** The text's place among the ascending texts, counted from 1. It is 0 if none equals it. */
-const placeOf = (terms: Terms, text: string, texts: readonly string[]): string => {
-  if (texts.length <= MAX_COMPARED_TEXTS)
-    return ['0', ...texts.map((one, i) => `${i + 1} * ${holds(terms, `${text} = ${textSql(terms, one)}`)}`)].join(
-      ' + ',
-    );
-  const halvings = texts.length.toString(2).length;
-  const steps = Array.from({ length: halvings }, (_, i) => 2 ** (halvings - 1 - i));
-  const at = (place: string): string => `${list}[least(greatest(${place}, 1), ${texts.length})]`;
-  const list = listSql(terms, texts);
-  const place = steps.reduce(
-    (found, step) => terms.define(`${found} + ${step} * CAST(${text} >= ${at(`${found} + ${step}`)} AS INTEGER)`),
-    '0',
-  );
-  return `least(${place}, ${texts.length}) * ${holds(terms, `${text} = ${at(place)}`)}`;
+/** A number that is equal for equal values. The scan computes it faster than an order. */
+export const identityOf = (value: Value): Whole => (value.open ? viewOf(value, { kind: 'digest' }) : value);
+
+/** Gives texts the same origins. One of them at least is free, and the others share one list. */
+export const withSameOrigins = (values: readonly Value[]): readonly Value[] => {
+  const { person } = values.find(({ open }) => open)!.open!;
+  const originsOf = ({ open, texts = [] }: Value): readonly TextOrigin[] =>
+    open?.origins ?? [{ of: { texts: ['', ...texts] }, steps: [] }];
+  const byName = new Map(values.flatMap(originsOf).map((origin) => [JSON.stringify(origin), origin]));
+  if (byName.size > MAX_ORIGINS)
+    throw new PlanError('TooLarge', `a text has more than ${MAX_ORIGINS} possible sources`);
+  const names = [...byName.keys()];
+  const open = { person, origins: [...byName.values()] };
+  return values.map((value) => {
+    const indices = originsOf(value).map((origin) => BigInt(names.indexOf(JSON.stringify(origin))));
+    const pointer = word.or(word.shiftLeft(wordOf(lookUp(originOf(value), indices)), ROW_BITS), rowOf(value));
+    return { type: value.type, ...whole([pointer], pointerRange(names.length)), known: value.known, open };
+  });
 };
 
-/** An open text as a listed one, which is `UNNAMED_TEXT` unless it is one of the names. */
-export const named = (terms: Terms, value: Value, names: readonly Constant[]): Value => {
-  if (!isOpen(value)) return value;
+/** A free text as a listed one, which is `UNNAMED_TEXT` unless it is one of the names. */
+export const named = (value: Value, names: readonly Constant[]): Value => {
+  if (!value.open) return value;
   const texts = sortedTexts(names.flatMap((name) => (typeof name === 'string' && name !== UNNAMED_TEXT ? [name] : [])));
-  const place = terms.define(placeOf(terms, terms.define(value.sql), texts));
-  const code = `(${place} + ${texts.length + 1} * ${holds(terms, `${place} = 0`)}) * ${value.known}`;
-  return {
-    type: 'text',
-    sql: terms.define(code),
+  const place = wordOf(viewOf(value, { kind: 'place', texts }));
+  const code = whole([word.select(word.isEqual(place, 0), texts.length + 1, place)], {
     low: 0n,
     high: BigInt(texts.length + 1),
-    known: value.known,
-    texts: [...texts, UNNAMED_TEXT],
-  };
+  });
+  return { type: 'text', ...masked(code, value.known), known: value.known, texts: [...texts, UNNAMED_TEXT] };
 };
 
-/** Every character is written as its number, so nothing of a plan reaches the SQL as it is. */
-const regexOf = (part: PatternPart): string => {
-  if (typeof part === 'string') return part === '%' ? '.*' : '.';
-  return `\\x{${part.character.codePointAt(0)!.toString(16).toUpperCase()}}`;
-};
+type Compile = (args: readonly Value[]) => Value;
 
-/** DuckDB's own LIKE backtracks, and takes very long for some texts. RE2 never does. */
-const like = (terms: Terms, { sql, known }: Value, pattern: string): Value => {
-  const parts = patternParts(pattern)!;
-  const prefix = prefixOf(parts);
-  const matches =
-    prefix === undefined
-      ? `regexp_full_match(${sql}, '(?s)${parts.map(regexOf).join('')}')`
-      : `starts_with(${sql}, ${textSql(terms, prefix)})`;
-  return { type: 'boolean', ...flag(all(terms, [terms.define(holds(terms, matches)), known])), known };
-};
-
-type Compile = (terms: Terms, args: readonly Value[]) => Value;
-
-/** `write` must keep both NULL and the empty text. */
 const ofText =
-  (write: (text: string, ...counts: bigint[]) => string): Compile =>
-  (terms, [text, ...constants]) => {
-    const counts = constants.map(({ low }) => low);
-    const { attribute, sql, known } = opened(terms, text!);
-    if (attribute)
-      return textAttribute(terms, terms.markAttribute(terms.define(write(attribute, ...counts)), Infinity));
-    return { type: 'text', ...ANY_TEXT, sql: terms.define(write(sql, ...counts)), known };
+  (name: TextStep[0]): Compile =>
+  ([text, ...constants]) => {
+    const step: TextStep = [name, ...constants.map(({ low }) => Number(low))];
+    const { person, origins } = text!.open!;
+    return { ...text!, open: { person, origins: origins.map(({ of, steps }) => ({ of, steps: [...steps, step] })) } };
   };
 
 export const TEXT_FUNCTIONS: Readonly<Record<TextFunction, Compile>> = {
-  lower: ofText((text) => `lower(${text})`),
-  upper: ofText((text) => `upper(${text})`),
-  trim: ofText((text) => `trim(${text}, ' ')`),
-  substring: ofText((text, from, count) => `substring(${text}, ${from}, ${count})`),
-  right: ofText((text, count) => `right(${text}, ${count})`),
-  length: (terms, [text]) => ({
+  lower: ofText('lower'),
+  upper: ofText('upper'),
+  trim: ofText('trim'),
+  substring: ofText('substring'),
+  right: ofText('right'),
+  length: ([text]) => ({
     type: 'integer',
-    sql: terms.define(`CAST(length(${opened(terms, text!).sql}) AS INTEGER)`),
-    low: 0n,
-    high: BigInt(MAX_TEXT_CHARACTERS),
+    ...viewOf(text!, { kind: 'length' }, { low: 0n, high: BigInt(MAX_TEXT_CHARACTERS) }),
     known: text!.known,
   }),
-  like: (terms, [text, pattern]) => like(terms, opened(terms, text!), pattern!.texts![0]!),
+  like: ([text, pattern]) =>
+    boolean(wordOf(viewOf(text!, { kind: 'like', pattern: pattern!.texts![0]! })), text!.known),
 };

@@ -65,11 +65,15 @@ const pairing = (condition: Expression): Plan => {
   };
 };
 const run = (condition: Expression, files: typeof heavy, mib: number) =>
-  runPlan(pairing(condition), files, { memoryBytes: mib * 2 ** 20, threads: 1, timeoutMs: 60_000 });
+  runPlan({ ...pairing(condition), recordCap: 200_000 }, files, {
+    memoryBytes: mib * 2 ** 20,
+    threads: 1,
+    timeoutMs: 60_000,
+  });
 
 test.each([
   [256, 'ok'],
-  [32, 'MemoryExceeded'],
+  [8, 'PlanUnfit'],
 ])("B4: no condition decides whether one person's pairs fit into %i MiB", async (mib, expected) => {
   const outcomes = [await run(ALIKE, heavy, mib), await run(DIFFERENT, heavy, mib)];
   expect(outcomes.map((outcome) => (outcome.ok ? 'ok' : outcome.fault.code))).toEqual([expected, expected]);

@@ -3,12 +3,16 @@
  * takes a row of each subject, and a module its records. Both are 32-bit integers, none missing.
  */
 import { MISSING, type Plan, type PlanFeature, type PlanInput, type PlanPredicate } from '@scs/protocol/plan';
-import { fetchCost, givesRows, type Aggregate, type Expression, type PublicSizes } from '@scs/protocol/sql';
-import type { Columns, SqlStatement } from '../statement.ts';
+import { givesRows, type Aggregate, type Expression, type RowsPlan } from '@scs/protocol/sql';
+import type { Person, RowOperators, Word } from '../kernel/for-operators.ts';
+import { compileExpression } from './expressions.ts';
+import { onlyRow } from './frames.ts';
 import { call, column, date, integer, Lowering } from './lowering.ts';
-import type { Input } from './records.ts';
-import type { RowsPart } from './rows.ts';
+import { compileRelation, type PersonPart } from './relations.ts';
+import { flagKey, sortRows } from './sorting.ts';
+import { clamp, masked, not, wordOf, type Whole } from './whole.ts';
 
+type RowsPart = PersonPart & Pick<RowsPlan, 'rows'>;
 type Where = Pick<Plan, 'where'>;
 
 const clamped = (value: Expression, low: number, high: number): Expression =>
@@ -26,17 +30,7 @@ const loweredFeatures = ({ where }: Where, features: readonly PlanFeature[]): Ro
   const lowering = new Lowering();
   const matching = lowering.matching(where);
   const aggregates = features.map((feature, i) => aggregateOf(feature, `f${i}`, lowering));
-  const grouped = (some: Aggregate[]): number =>
-    lowering.add({ op: 'aggregate', input: matching, keys: [], aggregates: some });
-  // Distinct days need a group for each day, which the other features should not be carried
-  // through.
-  const { days = [], others = [] } = Object.groupBy(aggregates, ({ fn }) =>
-    fn === 'countDistinct' ? 'days' : 'others',
-  );
-  const subjects = [...Map.groupBy(days, ({ value }) => JSON.stringify(value)).values()].reduce(
-    (left, some, i) => lowering.add({ op: 'join', left, right: grouped(some), on: [], matched: `matched${i}` }),
-    grouped(others),
-  );
+  const subjects = lowering.add({ op: 'aggregate', input: matching, keys: [], aggregates });
   const columns = features.map(({ kind, until, most }, i) =>
     kind === 'recency'
       ? call('coalesce', call('subtract', date(until!), column(`f${i}`)), integer(most))
@@ -45,11 +39,17 @@ const loweredFeatures = ({ where }: Where, features: readonly PlanFeature[]): Ro
   return { ...lowering.part, rows: { input: subjects, columns } };
 };
 
-/** The noise rests on each feature's bound, so no plan's SQL is trusted to keep it (rule B7). */
-export const featureRows = (plan: Pick<Plan, 'where' | 'sql'>, features: readonly PlanFeature[]): RowsPart => {
+/** 1 if the person takes part, and then each feature, with 0 for NULL. */
+export const featureRow = (
+  person: Person,
+  plan: Pick<Plan, 'where' | 'sql'>,
+  features: readonly PlanFeature[],
+): Word[] => {
   const part = plan.sql && givesRows(plan.sql) ? plan.sql : loweredFeatures(plan, features);
-  const columns = features.map(({ most }, i) => clamped(call('coalesce', part.rows.columns[i]!, integer(0)), 0, most));
-  return { ...part, rows: { ...part.rows, columns } };
+  const readers = part.rows.columns.map((value) => ({ value }));
+  const { live, columns } = onlyRow(person, compileRelation(person, part, part.rows.input, readers));
+  const values = part.rows.columns.map((expression) => compileExpression(columns, expression));
+  return [live, ...values.map((value) => wordOf(masked(value, value.known)))];
 };
 
 type Listing = Extract<PlanPredicate, { op: 'in' | 'notIn' }>;
@@ -95,36 +95,22 @@ const inputOf = (input: PlanInput, lowering: Lowering): Expression => {
   return call('greatest', input.step === 1 ? day : call('subtract', day, intoStep), integer(MISSING));
 };
 
-const recordOperators = ({ where }: Where, inputs: readonly PlanInput[]) => {
-  const lowering = new Lowering();
-  return { lowering, matching: lowering.matching(where), expressions: inputs.map((of) => inputOf(of, lowering)) };
-};
-
-export const recordsCost = (plan: Where, inputs: readonly PlanInput[], sizes: PublicSizes): number => {
-  const { lowering, matching, expressions } = recordOperators(plan, inputs);
-  return fetchCost(lowering.part, [{ input: matching, counts: expressions }], sizes);
-};
-
-/**
- * A row for each record: its subject's number in the range, 1 if it matches, and the inputs, by
- * which a subject's records are sorted. A subject without records has one row that does not match.
- * With `most`, the range is one subject, and only so many of its records take memory.
- */
-export const recordsStatement = (
-  plan: Where,
-  inputs: readonly PlanInput[],
-  columns: Columns,
-  input: Input,
-  most?: number,
-): SqlStatement => {
-  const { lowering, matching, expressions } = recordOperators(plan, inputs);
-  const compiler = lowering.compiler();
-  const frame = compiler.relation(matching);
-  const values = expressions.map((expression, i) => `${compiler.value(frame, expression).sql} AS v${i}`);
-  const rows = compiler.terms.select(frame, ['subject', `${frame.live} AS holds`, ...values]);
-  const filled = inputs.map((_, i) => `CAST(coalesce(v${i}, ${MISSING}) AS INTEGER) AS i${i}`).join(', ');
-  const names = inputs.map((_, i) => `i${i}`).join(', ');
-  const query = `SELECT place + 1 AS number, coalesce(holds, 0) AS matches, ${filled} FROM (${rows}) RIGHT JOIN people USING (subject)
-ORDER BY ${most === undefined ? `number, ${names}` : `matches DESC, ${names} LIMIT ${most}`}`;
-  return compiler.statement(query, columns, input);
-};
+/** A row for each record: 1 if it matches, and its inputs. The matching ones come first, sorted. */
+export const recordOperators =
+  ({ where }: Where, inputs: readonly PlanInput[]): RowOperators =>
+  (person) => {
+    const lowering = new Lowering();
+    const matching = lowering.matching(where);
+    const readers = inputs.map((input) => ({ value: inputOf(input, lowering) }));
+    const { rows, at } = compileRelation(person, lowering.part, matching, readers);
+    const inputsAt = (index: Word): Whole[] =>
+      readers.map(({ value }) =>
+        clamp(compileExpression(at(index).columns, value), { low: -(2n ** 31n), high: 2n ** 31n - 1n }),
+      );
+    const sorted = sortRows(person, rows, (index) => [flagKey(not(at(index).live)), ...inputsAt(index)]);
+    const valuesAt = (position: Word): Word[] => {
+      const index = sorted.rowAt(position);
+      return [at(index).live, ...inputsAt(index).map(wordOf)];
+    };
+    return { rows, valuesAt };
+  };

@@ -6,7 +6,6 @@ import {
   outputVectors,
   tableOf,
   unitsOf,
-  type Expression,
   type Relation,
   type ResolvedSql,
   type SqlPlan,
@@ -20,27 +19,26 @@ import {
   filter,
   integer,
   planOf,
-  project,
   scan,
   sqlCatalogue,
   sum,
 } from '@scs/protocol/testing/sql.ts';
-import { isOutOfMemory } from '../subject-ranges.ts';
-import { compileReport, runStatements } from './report.ts';
-import { boundedOutput } from './scaling.ts';
 import { generatedRecords } from './testing/records.ts';
 import { referenceVectors } from './testing/reference.ts';
-import { answerOnRows, resolvedPlan, snapshotOfRows, type TestSnapshot } from './testing/run-on-rows.ts';
+import { answerOnRows, reportOn, resolvedPlan, snapshotOfRows, type TestSnapshot } from './testing/run-on-rows.ts';
 
 const PLANS = Number(process.env['SCS_TEST_SQL_PLANS'] ?? soak({ short: 20, long: 40 }));
 const catalogue = sqlCatalogue();
 const table = tableOf(catalogue, DOMAIN)!;
 const records = generatedRecords(1, 80);
 let snapshot: TestSnapshot;
+const alone: TestSnapshot[] = [];
 beforeAll(async () => {
   snapshot = await snapshotOfRows(catalogue, records);
+  for (const own of Map.groupBy(records, ({ subject }) => subject).values())
+    alone.push(await snapshotOfRows(catalogue, own));
 });
-afterAll(() => snapshot[Symbol.dispose]());
+afterAll(() => [snapshot, ...alone].forEach((one) => one[Symbol.dispose]()));
 
 /** Each person's vectors as text, in an order of their own. */
 const compared = (people: readonly number[][][]) =>
@@ -48,23 +46,14 @@ const compared = (people: readonly number[][][]) =>
     .map((vectors) => JSON.stringify(vectors, (_, n) => (typeof n === 'number' ? n.toPrecision(13) : n)))
     .toSorted();
 
-const vectorsOf = (plan: ResolvedSql, on = snapshot) =>
-  runStatements(on.database, plan, on.columns, on.input, (_, { vectors, each }) => {
-    const people: number[][][] = [];
-    each((first, count) =>
-      people.push(
-        vectors.map(({ size, slots, entries, unit }) => {
-          const dense = Array.from({ length: size + 1 }, () => 0);
-          for (let i = 0; i < count; i++) dense[slots[first + i]!]! += entries[i]! / unit;
-          return dense.slice(0, size);
-        }),
-      ),
-    );
-    return people;
-  });
+/** For each statement, the vectors of each person. */
+const vectorsOf = async (plan: ResolvedSql) => {
+  const people: number[][][][] = [];
+  for (const own of alone) people.push((await reportOn(own, plan)).unclipped!);
+  return plan.statements.map((_, i) => people.map((statements) => statements[i]!));
+};
 
-const outputOf = async (plan: ResolvedSql, on: TestSnapshot) =>
-  (await runStatements(on.database, plan, on.columns, on.input, boundedOutput)).flat();
+const outputOf = async (plan: ResolvedSql, on: TestSnapshot) => (await reportOn(on, plan)).cells;
 
 test(
   "X3: generated plans give each person's vectors as the plain reading does, and never fail",
@@ -162,102 +151,6 @@ describe('B7: scaling', () => {
     expect(squares).toBeLessThanOrEqual(bound ** 2);
     expect(squares).toBeGreaterThan((bound - 1) ** 2);
   });
-});
-
-interface Operator {
-  readonly operator_name: string;
-  readonly operator_cardinality: number;
-  readonly children: readonly Operator[];
-}
-
-describe('B4: work', () => {
-  const stepsOf = ({ operator_name: name, operator_cardinality: rows, children }: Operator): string[] => [
-    `${name} ${rows}`,
-    ...children.flatMap(stepsOf),
-  ];
-  const workOf = async (plan: ResolvedSql) => {
-    const { statement } = compileReport(plan, snapshot.columns, snapshot.input).statements[0]!;
-    const result = await snapshot.database.result({
-      ...statement,
-      sql: `EXPLAIN (ANALYZE, FORMAT json) ${statement.sql}`,
-    });
-    return stepsOf(JSON.parse(String((await result.getRows())[0]?.at(-1)))).filter(
-      (step) => !step.startsWith('PROJECTION'),
-    );
-  };
-
-  test('generated plans take as many rows through each step, whatever their constants are', async () => {
-    const constants = (integers: string[], day: string) => ({
-      integer: integers,
-      decimal: integers.map((value) => `${value}.5`),
-      date: [day],
-    });
-    const variants = [constants(['2', '250'], '2017-01-02'), constants(['7', '3'], '2016-03-01')];
-    for (let seed = 0; seed < PLANS / 2; seed++) {
-      const [first, second] = variants
-        .map((of) => generatedPlan(seed, table, of))
-        .map((plan) => resolvedPlan(catalogue, plan));
-      if (first!.statements.length > 1) continue;
-      expect(await workOf(second!), `seed ${seed}`).toEqual(await workOf(first!));
-    }
-  });
-
-  const joinedOn = (key: Expression, right: string) =>
-    planOf(
-      [
-        scan('spend', 'category'),
-        project(0, { key }),
-        { op: 'aggregate', input: 0, keys: [right], aggregates: [] },
-        { op: 'join', left: 1, right: 2, on: [{ left: 'key', right }], matched: 'matched' },
-      ],
-      [{ value: column('matched'), cells: [true] }],
-    );
-
-  test.each([
-    ['spend', integer(250), integer(251)],
-    ['category', constant('text', 'COFFEE'), constant('text', 'SHELF 14')],
-  ])('a join of %s with a constant drops no row early', async (name, common, rare) => {
-    const [first, second] = [common, rare].map((key) => resolvedPlan(catalogue, joinedOn(key, name)));
-    const groupings = async (plan: ResolvedSql) => (await workOf(plan)).filter((step) => /GROUP_BY|PARQUET/.test(step));
-    expect(await groupings(second!)).toEqual(await groupings(first!));
-  });
-
-  test('a subquery by subject shares one pass over the records with its statement', async () => {
-    const plan = planOf(
-      [
-        scan('spend', 'category'),
-        filter(0, call('gt', column('spend'), integer(100))),
-        { op: 'aggregate', input: 1, keys: [], aggregates: [] },
-        { op: 'join', left: 0, right: 2, on: [], matched: 'matched' },
-        filter(3, column('matched')),
-      ],
-      [{ value: column('category'), cells: ['TEA'] }],
-      [sum({ fn: 'sum', value: column('spend') })],
-    );
-    const steps = await workOf(resolvedPlan(catalogue, plan));
-    expect(steps.filter((step) => step.endsWith(`PARQUET ${records.length}`))).toHaveLength(1);
-  });
-
-  test('a cell that follows from a condition adds no group', async () => {
-    const plan = (limit: number) =>
-      planOf([scan('spend')], [{ value: call('lt', column('spend'), integer(limit)), cells: [true, false] }]);
-    expect(await workOf(resolvedPlan(catalogue, plan(-1000)))).toEqual(await workOf(resolvedPlan(catalogue, plan(5))));
-  });
-
-  test('many groups in few cells leave DuckDB as one row for each person and possible cell', async () => {
-    const plan = planOf([scan('spend')], [{ value: call('lt', column('spend'), integer(5)), cells: [true] }]);
-    const { statement } = compileReport(resolvedPlan(catalogue, plan), snapshot.columns, snapshot.input).statements[0]!;
-    const people = new Set(records.map(({ subject }) => subject)).size;
-    expect((await snapshot.database.result(statement)).rowCount).toBe(people * ['true', 'false', 'NULL'].length);
-  });
-});
-
-test('a result that would not fit counts as a lack of memory, so that its range is halved', async () => {
-  const plan = resolvedPlan(catalogue, planOf([scan('spend')], [{ value: column('spend'), cells: ['1'] }]));
-  const { database, columns, input } = snapshot;
-  const run = (maxBytes: number) => runStatements(database, plan, columns, input, boundedOutput, maxBytes);
-  await expect(run(500)).rejects.toSatisfy(isOutOfMemory);
-  expect(await run(50_000)).toEqual(await run(Infinity));
 });
 
 test('the deepest and widest plans that the checker passes are answered', async () => {

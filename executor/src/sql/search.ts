@@ -1,23 +1,52 @@
-/** Finds a number in a public list, in the same steps wherever it stands there (rule B4). */
-import type { Terms } from './terms.ts';
-import { all, compute, holds, widthOf, type Value } from './values.ts';
+/** Looks into public lists, in the same steps wherever a number stands there (rule B4). */
+import { word, type Word } from '../kernel/for-operators.ts';
+import { clamp, isEqual, isLess, literal, maxOf, minOf, minus, whole, wordOf, type Whole } from './whole.ts';
 
-/** The value's place among the ascending keys, counted from 1. It is 0 if no key equals it. */
-export const placeAmong = (terms: Terms, value: Value, keys: readonly bigint[]): string => {
+/** Returns the function that gives `table[index]`, or the last entry for an index beyond it. */
+const tableOf = (table: readonly bigint[]): ((index: Word) => Whole) => {
+  const range = { low: table.reduce((a, b) => minOf(a, b)), high: table.reduce((a, b) => maxOf(a, b)) };
+  if (range.low === range.high) return () => literal(range.low);
+  const upper = (): bigint[] => table.map((number) => number >> 64n);
+  return (index) => whole([word.lookup(table, index), word.deferred(() => word.lookup(upper(), index))], range);
+};
+
+/** `table[index]`, for an index from 0 to the table's last. */
+export const lookUp = (index: Word, table: readonly bigint[]): Whole =>
+  table.every((number, i) => number === BigInt(i))
+    ? whole([index], { low: 0n, high: BigInt(table.length - 1) })
+    : tableOf(table)(index);
+
+export const ascending = (a: bigint, b: bigint): number => Number(a - b);
+
+/** The number of ascending edges that are at most this number. */
+export const rankAmong = (number: Whole, edges: readonly bigint[]): Word => {
+  const edgeAt = tableOf(edges);
+  let rank: Word = 0;
+  for (let step = 2 ** (31 - Math.clz32(edges.length)); step >= 1; step /= 2)
+    rank = word.select(isLess(number, edgeAt(word.add(rank, step - 1))), rank, word.add(rank, step));
+  return word.least(rank, edges.length);
+};
+
+/** Keys that lie so far apart on average get a table with a place for each number between them. */
+const MAX_GAP = 32n;
+
+/** The result that belongs to the number, or `otherwise` if it is none of the keys. */
+export const mapped = (number: Whole, results: ReadonlyMap<bigint, number>, otherwise: number): Word => {
+  const keys = [...results.keys()].toSorted(ascending);
   const [first] = keys;
-  if (first === undefined) return '0';
-  const halvings = keys.length.toString(2).length;
-  const steps = Array.from({ length: halvings }, (_, i) => 2 ** (halvings - 1 - i));
-  // The list is filled up with a number that no value reaches.
-  const beyond = [value.high, keys.at(-1) ?? first].reduce((a, b) => (a > b ? a : b)) + 1n;
-  const range = { low: first < value.low ? first : value.low, high: beyond };
-  const values = Array.from({ length: 2 ** halvings }, (_, i) => String(keys[i] ?? beyond));
-  const list = `(${terms.parameters.add({ type: 'texts', values })}::${widthOf(range)}[])`;
-  const sought = terms.define(compute(terms, range.low, range.high, [value], String).sql);
-  const place = steps.reduce(
-    (found, step) => terms.define(`${found} + ${step} * CAST(${sought} >= ${list}[${found} + ${step}] AS INTEGER)`),
-    '0',
-  );
-  const isFound = all(terms, [value.known, holds(terms, `${sought} = ${list}[greatest(${place}, 1)]`)]);
-  return terms.define(`${place} * ${isFound}`);
+  if (first === undefined) return otherwise;
+  const resultOf = (key: bigint): bigint => BigInt(results.get(key) ?? otherwise);
+  if (keys.length === 1) return word.select(isEqual(number, literal(first)), resultOf(first), otherwise);
+
+  const beyond = keys.at(-1)! + 1n;
+  if (beyond - first <= MAX_GAP * BigInt(keys.length)) {
+    const table = Array.from({ length: Number(beyond - first) + 1 }, (_, i) => resultOf(first + BigInt(i)));
+    const near = number.words.length === 1 && literal(beyond).words.length === 1 && literal(first).words.length === 1;
+    return word.lookup(
+      table,
+      wordOf(minus(near ? number : clamp(number, { low: first - 1n, high: beyond }), literal(first))),
+    );
+  }
+  const index = word.subtract(rankAmong(number, keys), 1);
+  return word.select(isEqual(number, tableOf(keys)(index)), word.lookup(keys.map(resultOf), index), otherwise);
 };

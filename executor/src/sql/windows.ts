@@ -1,132 +1,199 @@
 /**
- * Compiles a window (rules B4, X3, ADR 0111). Rows that are not live are sorted too, in a partition
+ * Compiles a window (rules B4, X3, ADR 0111). Rows that are not live are sorted too, in partitions
  * of their own. The order is total but for rows that nothing tells apart, so no result depends on
- * the order of the files.
+ * the order of the files. Each function takes the same steps for a frame of any width.
  */
-import type { Expression, Relation, WindowFunction } from '@scs/protocol/sql';
-import { compileExpression } from './expressions.ts';
-import { totalOf, type Frame, type Grouping } from './grouping.ts';
-import type { Table } from './tables.ts';
-import type { Terms } from './terms.ts';
-import { all, choose, flag, literal, sameKind, saturated, times, type Value } from './values.ts';
+import type { Relation, WindowFunction } from '@scs/protocol/sql';
+import { word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
+import { accumulator, counting } from './aggregate.ts';
+import { compileExpression, extreme } from './expressions.ts';
+import { argumentIn, stored, valueArray, type Frame, type Row } from './frames.ts';
+import { flagKey, groupKeys, orderKeys, sortRows } from './sorting.ts';
+import { sameKind, saturated, type Value } from './values.ts';
+import { all, choose, isLess, literal, minus, not, totalRange, whole, wordOf, ZERO, type Whole } from './whole.ts';
 
 type Window = Extract<Relation, { op: 'window' }>;
+/** Gives something of the row at a position of the sorted order. */
+type At<T> = (position: Word) => T;
 
-type SortKey = readonly [column: string, direction: string];
+/** The positions from `start` up to, but without, `end`. */
+interface Span {
+  readonly start: Word;
+  readonly end: Word;
+}
 
-/** All NULLs become the same number, so that they tie. */
-const sortKeys = (terms: Terms, value: Value, descending: boolean, nullsFirst: boolean): readonly SortKey[] => {
-  const direction = descending ? 'DESC' : 'ASC';
-  if (value.type === 'key') return [[value.sql, `${direction} NULLS ${nullsFirst ? 'FIRST' : 'LAST'}`]];
-  const number: SortKey = [terms.define(times(terms, value, flag(value.known)).sql), direction];
-  return value.known === '1' ? [number] : [[terms.define(`${value.known} = 1`), nullsFirst ? 'ASC' : 'DESC'], number];
-};
+interface SortedRows {
+  readonly person: Person;
+  readonly rows: Size;
+  readonly rowAt: At<Row>;
+  readonly partitionAt: At<Span>;
+  /** The rows that tie in the window's order. */
+  readonly peersAt: At<Span>;
+}
 
-const boundText = (offset: number | null, side: 'PRECEDING' | 'FOLLOWING'): string => {
-  if (offset === null) return `UNBOUNDED ${side}`;
-  return offset === 0 ? 'CURRENT ROW' : `${Math.abs(offset)} ${offset < 0 ? 'PRECEDING' : 'FOLLOWING'}`;
-};
-const frameText = ({ start, end, peers }: WindowFunction['frame']): string =>
-  `${peers ? 'RANGE' : 'ROWS'} BETWEEN ${boundText(start, 'PRECEDING')} AND ${boundText(end, 'FOLLOWING')}`;
+const before = (position: Word): Word => word.subtract(position, 1);
+const after = (position: Word): Word => word.add(position, 1);
+const fromEnd = (rows: Size, turn: Word): Word => word.subtract(before(rows.word), turn);
 
-/** Gives the name of a call over the window. With `peers`, rows that tie stay tied. */
-type Over = (call: string, peers: boolean, frame?: string) => string;
-
-const RANKINGS: Readonly<Partial<Record<WindowFunction['fn'], string>>> = {
-  rowNumber: 'row_number()',
-  rank: 'rank()',
-  denseRank: 'dense_rank()',
-};
-
-const resultOf = (
-  terms: Terms,
-  { fn, frame }: WindowFunction,
-  value: Value | undefined,
-  passes: string,
-  over: Over,
-): Value => {
-  const ranking = RANKINGS[fn];
-  if (ranking) return saturated(terms, 'integer', totalOf(terms, over(ranking, fn !== 'rowNumber'), literal(1n)), '1');
-  // A frame may be empty, and DuckDB then gives NULL.
-  const framed = (name: string, argument: string, otherwise = 0n): string =>
-    `coalesce(${over(`${name}(${argument})`, frame.peers, frameText(frame))}, ${literal(otherwise).sql})`;
-  const counts = all(terms, [passes, value?.known ?? '1']);
-  if (fn === 'count' || !value)
-    return saturated(terms, 'integer', totalOf(terms, framed('sum', counts), literal(1n)), '1');
-  if (fn === 'first' || fn === 'last') {
-    const sql = framed(`${fn}_value`, value.sql, value.low);
-    return sameKind(terms, value, { ...value, sql }, framed(`${fn}_value`, value.known));
-  }
-  const known = framed('max', counts);
-  if (fn === 'sum')
-    return saturated(
-      terms,
-      value.type,
-      totalOf(terms, framed('sum', times(terms, value, flag(counts)).sql), value),
-      known,
-    );
-  const candidate = choose(terms, counts, value, literal(fn === 'min' ? value.high : value.low));
-  return sameKind(terms, value, { ...candidate, sql: framed(fn, candidate.sql, candidate.low) }, known);
-};
-
-/** About how many bytes DuckDB takes for a row, for each key of its sort, and for each call. */
-const BYTES = { row: 96, key: 48, call: 48 };
-
-export const sortedRowBytes = (keys: number, calls: number): number =>
-  BYTES.row + BYTES.key * keys + BYTES.call * calls;
-
-/** `name` is that of the new table. */
-export const compileWindow = (
-  terms: Terms,
-  { partition, order, functions }: Window,
-  input: Frame,
-  name: string,
-): { readonly frame: Frame; readonly table: Table; readonly memory: Grouping['memory'] } => {
-  const valueOf = (expression: Expression): Value => compileExpression(terms, input.columns, expression);
-  const { factor = 1 } = input;
-  // Each record is its own group in what follows, so no condition decides the number of groups.
-  const rowNumber = input.uniqueBy ? undefined : terms.markAttribute(terms.newName(), Infinity, { factor });
-  const uniqueBy = input.uniqueBy ?? [
-    { type: 'key', sql: rowNumber!, low: 0n, high: 0n, known: '1', attribute: rowNumber! },
-  ];
-  const attributes = uniqueBy.flatMap(({ attribute }) => attribute ?? []);
-
-  const parts = partition.map(valueOf).flatMap((value) => sortKeys(terms, value, false, true));
-  const partitionKeys = ['subject', terms.define(`${input.live} = 1`), ...parts.map(([column]) => column)];
-  const orderKeys = order
-    .flatMap(({ value, descending, nullsFirst }) => sortKeys(terms, valueOf(value), descending, nullsFirst))
-    .map((key) => key.join(' '));
-  const ties = input.ties ?? attributes;
-  const allKeys = [...orderKeys, ...ties.map((column) => `${column} ASC NULLS FIRST`)];
-
-  const windows = new Map<string, string>();
-  const over: Over = (call, peers, frame = '') => {
-    const keys = peers ? orderKeys : allKeys;
-    const ordering = keys.length > 0 ? `ORDER BY ${keys.join(', ')}` : '';
-    const sql = `${call} OVER (PARTITION BY ${partitionKeys.join(', ')} ${ordering} ${frame})`;
-    return windows.get(sql) ?? windows.set(sql, terms.newGroupingColumn(attributes)).get(sql)!;
-  };
-  const results = functions.map((of) => {
-    const passes = of.filter ? valueOf(of.filter).sql : '1';
-    return [of.name, resultOf(terms, of, of.value && valueOf(of.value), passes, over)] as const;
+/** The run of rows around each position. */
+const runsOf = (person: Person, rows: Size, startsRun: At<Word>): At<Span> => {
+  const starts = person.array(rows, 4);
+  const ends = person.array(rows, 4);
+  const start = person.variable(0);
+  const end = person.variable(rows.word);
+  person.loop(rows, (position) => {
+    start.set(word.select(startsRun(position), position, start.get()));
+    starts.set(position, start.get());
   });
-  // Equal records differ from here on, and a later window tells them apart by their places here.
-  const later = rowNumber ? { ties: [...ties, over('row_number()', false)] } : {};
-  const source = terms.providing(input, [...windows.keys()]);
+  person.loop(rows, (turn) => {
+    const position = fromEnd(rows, turn);
+    ends.set(position, end.get());
+    end.set(word.select(word.isEqual(starts.at(position), position), position, end.get()));
+  });
+  return (position) => ({ start: starts.at(position), end: ends.at(position) });
+};
+
+const frameAt = (sorted: SortedRows, { start, end, peers }: WindowFunction['frame'], position: Word): Span => {
+  const partition = sorted.partitionAt(position);
+  const current = peers ? sorted.peersAt(position) : { start: position, end: after(position) };
+  const within = (place: Word): Word => word.greatest(partition.start, word.least(partition.end, place));
   return {
-    frame: {
-      ...input,
-      ...later,
-      from: name,
-      defined: source.defined,
-      uniqueBy,
-      columns: new Map([...input.columns, ...results]),
-    },
-    table: { name, input: source, windows, rowNumber },
-    memory: {
-      groups: terms.groupsPerSubject(attributes),
-      perRecord: factor,
-      bytes: sortedRowBytes(parts.length + allKeys.length, windows.size + input.columns.size),
+    start: start === null ? partition.start : within(word.add(current.start, start)),
+    end: end === null ? partition.end : within(word.add(current.end, end)),
+  };
+};
+
+/** The sum over a span is the difference of two running totals. */
+const sumsOf = ({ person, rows }: SortedRows, valueAt: At<Value>): ((span: Span) => Whole) => {
+  const running = accumulator(person, 'sum', valueAt(0));
+  const totals = valueArray(person, rows.plus(1), { ...running.result(), known: 1 });
+  person.loop(rows, (position) => {
+    running.add(valueAt(position), 1);
+    totals.set(after(position), running.result());
+  });
+  return ({ start, end }) => whole(minus(totals.at(end), totals.at(start)).words, totals.at(0));
+};
+
+/**
+ * The rows are cut into blocks as wide as a frame. A frame is then the tail of one block and the
+ * head of the next, and running extremes from both ends of each block give its own.
+ */
+const extremesOf = (sorted: SortedRows, fn: 'min' | 'max', frame: WindowFunction['frame'], valueAt: At<Value>) => {
+  const { person, rows, partitionAt, peersAt } = sorted;
+  const blockStart = (position: Word): Word => {
+    const { start } = partitionAt(position);
+    if (frame.start === null || frame.end === null) return start;
+    if (frame.peers) return peersAt(position).start;
+    const width = frame.end - frame.start + 1;
+    return word.add(start, word.multiply(word.divide(word.subtract(position, start), width), width));
+  };
+  const runningFrom = (side: 'head' | 'tail'): At<Value> => {
+    const running = accumulator(person, fn, valueAt(0));
+    const results = valueArray(person, rows, running.result());
+    person.loop(rows, (turn) => {
+      const position = side === 'head' ? turn : fromEnd(rows, turn);
+      const border = side === 'head' ? position : after(position);
+      running.add(valueAt(position), not(word.isEqual(blockStart(border), border)));
+      results.set(position, running.result());
+    });
+    return results.at;
+  };
+  const headTo = runningFrom('head');
+  const tailFrom = runningFrom('tail');
+  return ({ start, end }: Span): Value => {
+    const lastBlock = blockStart(before(end));
+    const unless = (isLeftOut: Word, value: Value): Value => ({
+      ...value,
+      known: all(value.known, word.isLess(start, end), not(isLeftOut)),
+    });
+    const head = unless(word.isLess(lastBlock, start), headTo(before(end)));
+    return extreme(fn, [head, unless(word.isEqual(lastBlock, start), tailFrom(start))]);
+  };
+};
+
+const count = (number: Word): Value => saturated('integer', whole([number], totalRange(literal(1n))), 1);
+const rowNumberAt = ({ partitionAt }: SortedRows, position: Word): Value =>
+  count(word.subtract(after(position), partitionAt(position).start));
+
+const compileFunction = (sorted: SortedRows, call: WindowFunction): At<Value> => {
+  const { fn, frame } = call;
+  const { rowAt, partitionAt, peersAt } = sorted;
+  const valueAt: At<Value> = (position) => argumentIn({ ...rowAt(position), live: 1 }, call);
+  const overFrame =
+    (resultOf: (span: Span) => Value): At<Value> =>
+    (position) =>
+      resultOf(frameAt(sorted, frame, position));
+  const counted = () => sumsOf(sorted, (position) => counting(valueAt(position).known));
+  switch (fn) {
+    case 'rowNumber':
+      // A product may rely on one row for each number, so the rows that are not live get none.
+      return (position) => ({ ...rowNumberAt(sorted, position), known: rowAt(position).live });
+    case 'rank':
+      return (position) => rowNumberAt(sorted, peersAt(position).start);
+    case 'denseRank': {
+      const runsIn = sumsOf(sorted, (position) => counting(word.isEqual(peersAt(position).start, position)));
+      return (position) => count(wordOf(runsIn({ start: partitionAt(position).start, end: after(position) })));
+    }
+    case 'first':
+    case 'last':
+      return overFrame(({ start, end }) => {
+        const value = valueAt(fn === 'first' ? start : before(end));
+        const hasRows = word.isLess(start, end);
+        return sameKind(value, choose(hasRows, value, literal(value.low)), all(hasRows, value.known));
+      });
+    case 'count': {
+      const countOf = counted();
+      return overFrame((span) => count(wordOf(countOf(span))));
+    }
+    case 'sum': {
+      const countOf = counted();
+      const sumOf = sumsOf(sorted, valueAt);
+      return overFrame((span) => saturated(valueAt(0).type, sumOf(span), isLess(ZERO, countOf(span))));
+    }
+    case 'min':
+    case 'max':
+      return overFrame(extremesOf(sorted, fn, frame, valueAt));
+  }
+};
+
+export const compileWindow = (person: Person, { partition, order, functions }: Window, given: Frame): Frame => {
+  if (functions.length === 0) return given;
+  const input = stored(person, given);
+  const { rows } = input;
+  const partitionKeys = ({ columns, exists, live }: Row): Whole[] => [
+    flagKey(not(exists)),
+    flagKey(live),
+    ...partition.flatMap((value) => groupKeys(compileExpression(columns, value))),
+  ];
+  const peerKeys = (row: Row): Whole[] => [
+    ...partitionKeys(row),
+    ...order.flatMap((key) => orderKeys(compileExpression(row.columns, key.value), key)),
+  ];
+  const { rowAt, startsRun } = sortRows(person, rows, (index) => {
+    const row = input.at(index);
+    return [...peerKeys(row), ...row.ties.flatMap((tie) => orderKeys(tie))];
+  });
+  const runsBy = (keysOf: typeof peerKeys): At<Span> =>
+    runsOf(person, rows, (position) => startsRun(position, keysOf(input.at(0)).length));
+  const sorted: SortedRows = {
+    person,
+    rows,
+    rowAt: (position) => input.at(rowAt(position)),
+    partitionAt: runsBy(partitionKeys),
+    peersAt: runsBy(peerKeys),
+  };
+  const results = functions.map((call) => ({ name: call.name, resultAt: compileFunction(sorted, call) }));
+  return {
+    rows,
+    at: (position) => {
+      const row = sorted.rowAt(position);
+      const added = results.map(({ name, resultAt }) => [name, resultAt(position)] as const);
+      // Equal records differ from here on, and a later window tells them apart by their places.
+      return {
+        ...row,
+        columns: new Map([...row.columns, ...added]),
+        ties: [...row.ties, rowNumberAt(sorted, position)],
+      };
     },
   };
 };

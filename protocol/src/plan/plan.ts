@@ -109,6 +109,8 @@ export const Plan = z.strictObject({
       whole: z.array(z.string().max(128)).min(1).max(1000).exactOptional(),
     })
     .exactOptional(),
+  /** A person with more records than this, in all tables that are read, adds nothing (B4). */
+  recordCap: z.int().min(1).exactOptional(),
   /** The masters set it for a dear SQL plan, which pays the Vaults' fees so many times (K1). */
   priceFactor: z.int().min(2).exactOptional(),
 });

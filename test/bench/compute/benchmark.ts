@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
 import { runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
+import { numbersOf } from '@scs/executor/internal/scan/vectors.ts';
 import { aComputePlan, aFeature, aProgram } from '@scs/executor/testing/compute-plans.ts';
 import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
 import { programMs, Sandbox, type PlanProgram } from '@scs/protocol/plan';
@@ -69,12 +70,10 @@ const bare = async ({ snapshot }: PlanInputs, subjects: number): Promise<readonl
   const rule = await measured(async () => Number((await database.rows({ sql: SQL, parameters }))[0]![0]));
   const numbers = new Int32Array(subjects * RECORDS * COLUMNS.length);
   let at = 0;
-  await database.integers(
-    { sql: `SELECT ${COLUMNS.join()} FROM read_parquet($1) ORDER BY subject`, parameters },
-    (columns) => {
-      for (let row = 0; row < columns[0]!.length; row++) for (const column of columns) numbers[at++] = column[row]!;
-    },
-  );
+  await database.scan({ selected: COLUMNS, from: 'read_parquet($1) ORDER BY subject', parameters }, (vectors) => {
+    const columns = vectors.map((vector) => numbersOf(vector, 1));
+    for (let row = 0; row < columns[0]!.length; row++) for (const column of columns) numbers[at++] = column[row]!;
+  });
   return [rule, numbers];
 };
 

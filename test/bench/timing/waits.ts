@@ -14,8 +14,6 @@ import { GROUPINGS } from '../sql/groupings.ts';
 import { planOf } from '../sql/speed.ts';
 
 const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
-/** The period that the demo's Vaults declare. */
-const DAYS = 366;
 
 const elapsed = async (work: () => ReturnType<typeof runPlan>): Promise<number> => {
   const began = performance.now();
@@ -31,7 +29,7 @@ const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promi
   await runner.prepare();
   return [
     await elapsed(() => runPlan(plan, files, SLICE, undefined, started)),
-    await elapsed(() => runner.run(plan, { ...files, days: DAYS }, SLICE)),
+    await elapsed(() => runner.run(plan, files, SLICE)),
   ];
 };
 
@@ -55,7 +53,7 @@ export const recipeWaits = async (records: number, runs: number): Promise<{ work
   }
   rows.push(rows.reduce(([, a, b], [, work, held]) => ['all together', a + work, b + held]));
   return {
-    work: `The recipes read ${records.toLocaleString('en')} purchases of a declared year, as one range on one thread.`,
+    work: `The recipes read ${records.toLocaleString('en')} purchases, as one range on one thread.`,
     table: {
       head: ['question', 'work', 'held until', 'times'],
       rows: rows.map(([label, work, held]) => [label, milliseconds(work), milliseconds(held), times(held, work)]),

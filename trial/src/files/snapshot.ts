@@ -54,7 +54,7 @@ export const openSnapshot = async (
   closing: DisposableStack,
 ): Promise<LocalSnapshot> => {
   const eligible = await write(scratch, `SELECT range AS subject FROM range(1, ${people + 1})`);
-  const snapshot = closing.use(await LocalSnapshot.of({ snapshot: path, eligible, lastSubject: people }, LIMITS));
+  const snapshot = closing.use(await LocalSnapshot.of({ snapshot: path, eligible }, LIMITS));
   closing.use(addAbortListener(scratch.signal, () => snapshot.database.interrupt()));
   return snapshot;
 };

@@ -1,6 +1,6 @@
 /**
  * Turns a join's circuit into the steps that the joiner runs on every batch of rows. The steps also
- * bound each person's part and add the parts up, as `executor/src/sql/scaling.ts` does for a report
+ * bound each person's part and add the parts up, as the executor's kernel does for a report
  * within one Vault (rule B7). Totals are whole numbers below 2^53, so no order of rows changes
  * them.
  */

@@ -13,7 +13,6 @@ import { EnclaveFault } from '../../fault.ts';
 import { fieldCount } from '../../join/side.ts';
 import { parametersOf } from '../../round.ts';
 import { taskPolicy } from '../../session.ts';
-import { declaredDays } from '../declared-days.ts';
 import { fetchModule } from '../module.ts';
 import { orScratchFull, subfolder, type ScratchFolder } from '../scratch.ts';
 import type { OpenedSnapshot } from '../sealed-input.ts';
@@ -46,7 +45,6 @@ export class RangeCounter {
   readonly opened: OpenedSnapshot;
   readonly #folder: ScratchFolder;
   readonly #fetcher: RangeFetcher;
-  readonly #days: Promise<number>;
   #program: Pick<WorkItem, 'module' | 'parameters'> | undefined;
 
   constructor(vault: VaultLink, opened: OpenedSnapshot, folder: ScratchFolder) {
@@ -54,8 +52,6 @@ export class RangeCounter {
     this.opened = opened;
     this.#folder = folder;
     this.#fetcher = new RangeFetcher(vault, opened.snapshot);
-    const { sql, compute } = vault.expected.plan;
-    this.#days = sql || compute ? declaredDays(vault.session) : Promise.resolve(0);
   }
 
   /** Counts the ranges that `claim` gives until it gives none, and fetches each during the last. */
@@ -145,7 +141,6 @@ export class RangeCounter {
       memoryLimitBytes: session.executorMemoryBytes,
       // A review has two periods, so work that only just fitted into one does not fail its replay.
       timeoutMs: taskPolicy(session).windows.executionMs * (session.role === 'review' ? 2 : 1),
-      days: await this.#days,
       ...(this.#program && {
         ...this.#program,
         bandSubjects: this.#bandSubjects(),

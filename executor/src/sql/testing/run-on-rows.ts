@@ -17,12 +17,12 @@ import {
   type Statement,
   type StatementAnswer,
 } from '@scs/protocol/sql';
+import { reportJob, type ReportResult } from '../../jobs.ts';
 import { LocalSnapshot } from '../../local-snapshot.ts';
-import type { Columns } from '../../statement.ts';
+import { runJob } from '../../prepare.ts';
+import { SLICE_MEMORY_BYTES } from '../../scan/capacity.ts';
+import { aReportPlan } from '../../testing/join-plans.ts';
 import { temporaryFolder, writeParquet } from '../../testing/parquet.ts';
-import { runStatements } from '../report.ts';
-import { boundedOutput, unboundedSums } from '../scaling.ts';
-import type { People } from '../vectors.ts';
 
 /**
  * A record by the names of canonical attributes, with `subject`. Dates are written as 2017-01-31.
@@ -39,19 +39,22 @@ export const resolvedPlan = (catalogue: Catalogue, plan: SqlPlan): ResolvedSql =
   return withSources(decoded, tables, (attribute) => semanticHashKey('test', 0, attribute));
 };
 
-const unboundedAnswer = (statement: Statement, people: People): StatementAnswer => {
-  const sums = unboundedSums(people).map((values) => ({ values, deviation: 0 }));
+const unboundedAnswer = (statement: Statement, unclipped: readonly number[][]): StatementAnswer => {
+  const sums = unclipped.map((values) => ({ values, deviation: 0 }));
   const scaledDown = statement.kind === 'sums' ? statement.scaledDown.map(() => ({ values: [0], deviation: 0 })) : [];
   return { sums, scaledDown, histograms: [] };
 };
 
-const boundedAnswer = (statement: Statement, people: People): StatementAnswer => {
-  const numbers = boundedOutput(statement, people);
-  return readAnswers({ statements: [statement] }, { epsilon: 1_000_000n, vaults: 0, numbers })[0]!;
+/** The report's output, and its sums with nobody clipped. */
+export const reportOn = async ({ database, input }: LocalSnapshot, report: ResolvedSql): Promise<ReportResult> => {
+  const limits = { memoryBytes: SLICE_MEMORY_BYTES, timeoutMs: Infinity };
+  const given = { ...limits, database, files: input, plan: aReportPlan(report, report.domain) };
+  const outcome = await runJob(given, () => reportJob(report, { keepsUnclipped: true }));
+  if (!outcome.ok) throw new Error(outcome.fault.message);
+  return outcome.value;
 };
 
 export interface TestSnapshot extends LocalSnapshot {
-  readonly columns: Columns;
   /** No cell is suppressed. Without `bounded`, nobody is scaled down either. */
   readonly answer: (plan: SqlPlan, options?: { readonly bounded?: boolean }) => Promise<readonly StatementAnswer[]>;
 }
@@ -63,15 +66,15 @@ export const openSnapshot = async (
 ): Promise<TestSnapshot> => {
   const folder = temporaryFolder();
   const snapshot = await LocalSnapshot.open(await write(folder.path), { memoryBytes: 2 ** 32, threads: 1 });
-  const { database, input } = snapshot;
-  const columns = await database.columns(input.snapshot);
   const close = snapshot[Symbol.dispose].bind(snapshot);
-  const answer: TestSnapshot['answer'] = async (plan, { bounded = false } = {}) =>
-    runStatements(database, resolvedPlan(catalogue, plan), columns, input, (statement, people) =>
-      (bounded || statement.kind === 'lengths' ? boundedAnswer : unboundedAnswer)(statement, people),
+  const answer: TestSnapshot['answer'] = async (plan, { bounded = false } = {}) => {
+    const { cells, unclipped = [] } = await reportOn(snapshot, resolvedPlan(catalogue, plan));
+    const answers = readAnswers(plan, { epsilon: 1_000_000n, vaults: 0, numbers: cells });
+    return plan.statements.map((statement, i) =>
+      bounded || statement.kind === 'lengths' ? answers[i]! : unboundedAnswer(statement, unclipped[i]!),
     );
+  };
   return Object.assign(snapshot, {
-    columns,
     answer,
     [Symbol.dispose]: () => {
       close();

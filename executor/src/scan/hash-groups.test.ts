@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { hashGroup, semanticHashKey } from '@scs/protocol/catalogue';
 import type { Plan } from '@scs/protocol/plan';
-import { runPlan } from './run-plan.ts';
-import { temporaryFolder, writeParquet } from './testing/parquet.ts';
+import { runPlan } from '../run-plan.ts';
+import { temporaryFolder, writeParquet } from '../testing/parquet.ts';
 
 const folder = temporaryFolder();
 afterAll(() => folder[Symbol.dispose]());

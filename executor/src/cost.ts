@@ -1,0 +1,154 @@
+/**
+ * The longest that a job takes on one core of the reference machine (rule B4, ADR 0100). The
+ * kernel's steps are counted. The time of a step and the times of DuckDB's decoding are measured,
+ * on the values that take longest. All are nanoseconds.
+ */
+import { floatingPlaces, patternParts, prefixOf } from '@scs/protocol/sql';
+import type { Job } from './execution-context.ts';
+import type { ScanColumn, TextStep, TextView } from './kernel/columns.ts';
+import type { Program } from './kernel/program.ts';
+import { mostBatches, type RunCapacity } from './scan/capacity.ts';
+import { isSearched, RANKED_BYTES } from './scan/column-sql.ts';
+import type { RangeSizes } from './scan/files.ts';
+
+const NS = {
+  step: 0.2,
+  /** To wipe a byte of the workspace, and to touch a byte for the first time. */
+  wipedByte: 0.1,
+  freshByte: 1.5,
+  /** To find a record's person, to pass a record of another table, and to call one routine. */
+  record: 50,
+  otherTable: 5,
+  person: 100,
+  routine: 40,
+  /** Once for each query, and for each of its columns and listed texts. */
+  query: 5e6,
+  column: 1e6,
+  listedText: 2_500,
+  /** To read one byte of the kernel's totals, or to fill one of its tables. */
+  regionByte: 30,
+};
+
+const COLUMN_NS = { integer: 40, day: 25, identifier: 70, hashGroup: 35, listed: 35, text: 35, key: 35 };
+const JOINED_NS = 70;
+
+/** These are for texts that all differ, share a long prefix, and have 128 characters of 4 bytes. */
+const CUT_NS = 700;
+const STEP_NS: Readonly<Record<TextStep[0], number>> = {
+  lower: 3_000,
+  upper: 3_000,
+  trim: 1_500,
+  substring: 1_700,
+  right: 1_200,
+};
+const VIEW_NS: Readonly<Record<TextView['kind'], number>> = {
+  isPresent: 0,
+  compare: 100,
+  length: 200,
+  place: 500,
+  like: 1_500,
+  digest: 2_000,
+  hash: 2_000,
+  fingerprint: 2_500,
+  bytes: 500,
+  rank: 3_000,
+};
+/** For each `_` behind a `%`. */
+const FLOATING_PLACE_NS = 1_000;
+/** release-time.ts adds the time of each byte, for keys that are texts. */
+const KEY_DIGEST_NS = 20;
+/** To compare two texts, and for each of their bytes. */
+const COMPARISON_NS = { once: 60, byte: 0.5 };
+
+/** DuckDB skips whole row groups of so many records, so a batch reads up to two more. */
+const ROW_GROUP = 122_880;
+
+const sumOf = (numbers: Iterable<number>): number => [...numbers].reduce((sum, number) => sum + number, 0);
+
+const viewNs = (kind: 'text' | 'key', view: TextView, comparisons: number): number => {
+  if (view.kind === 'rank')
+    return VIEW_NS.rank + comparisons * (COMPARISON_NS.once + COMPARISON_NS.byte * RANKED_BYTES[kind]);
+  if (view.kind === 'digest' && kind === 'key') return KEY_DIGEST_NS;
+  if (view.kind !== 'like') return VIEW_NS[view.kind];
+  const parts = patternParts(view.pattern)!;
+  return prefixOf(parts) === undefined ? VIEW_NS.like + FLOATING_PLACE_NS * floatingPlaces(parts) : VIEW_NS.compare;
+};
+
+/** The time to decode one record of a table. `comparisons` are those that rank one text. */
+const decodingNs = (columns: readonly ScanColumn[], comparisons: number): number => {
+  const texts = new Map<string, number>();
+  let ns = 0;
+  for (const column of columns) {
+    ns += column.kind === 'listed' && !isSearched(column) ? JOINED_NS : COLUMN_NS[column.kind];
+    if (!('view' in column)) continue;
+    const { kind, from, steps, view } = column;
+    ns += viewNs(kind, view, comparisons);
+    if (kind === 'text' && view.kind !== 'isPresent')
+      texts.set(JSON.stringify([from, steps]), CUT_NS + sumOf(steps.map(([name]) => STEP_NS[name])));
+  }
+  return ns + sumOf(texts.values());
+};
+
+const listedIn = (column: ScanColumn): number => {
+  const of = 'view' in column ? column.view : column;
+  return 'texts' in of ? of.texts.length : 0;
+};
+
+const scanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
+  const columns = Array.from(program.columns.values(), ({ column }) => column);
+  const publicTexts = sumOf(program.publicColumns.values().map(({ region }) => region.length));
+  const comparisons = Math.log2(capacity.recordsPerPerson * (1 + columns.length) * (1 + publicTexts));
+  const tables = program.tables.map((_, index) =>
+    decodingNs(
+      columns.filter(({ table }) => table === index),
+      comparisons,
+    ),
+  );
+  const batches = mostBatches(records, capacity);
+  const eachBatch =
+    NS.query * tables.length + sumOf(columns.map((column) => NS.column + NS.listedText * listedIn(column)));
+  const readAgain = Math.min(records, 2 * ROW_GROUP) * sumOf(columns.map(({ kind }) => COLUMN_NS[kind]));
+  const splitting = batches === 1 ? 0 : records * NS.record + batches * readAgain;
+  return (
+    records * (NS.record + NS.otherTable * (tables.length - 1) + Math.max(...tables)) + batches * eachBatch + splitting
+  );
+};
+
+/**
+ * Bounds the sum of a rising cost over all people, however the records are spread among them. Any
+ * line that lies above the cost gives a bound, and this takes the best of several.
+ */
+export const boundOverPeople = (
+  costAt: (records: number) => number,
+  { records, subjects }: RangeSizes,
+  most: number,
+): number => {
+  const points: { readonly from: number; readonly cost: number }[] = [];
+  for (let from = 0; from <= most;) {
+    const to = Math.min(most, Math.floor(from * 1.05));
+    points.push({ from, cost: costAt(to) });
+    from = to + 1;
+  }
+  const bounds = points.map(({ cost: perPerson }) => {
+    const perRecord = Math.max(0, ...points.slice(1).map(({ from, cost }) => (cost - perPerson) / from));
+    return subjects * perPerson + records * perRecord;
+  });
+  return Math.min(...bounds);
+};
+
+export const worstCaseMs = (
+  { program, nsPerPerson = 0 }: Job<unknown>,
+  sizes: RangeSizes,
+  capacity: RunCapacity,
+): number => {
+  const personNs = (records: number): number =>
+    NS.person +
+    nsPerPerson +
+    NS.step * program.steps(records) +
+    sumOf(program.workspaces(records).map((bytes) => NS.routine + NS.wipedByte * bytes));
+  const memoryNs =
+    NS.freshByte * Math.max(...program.workspaces(capacity.recordsPerPerson)) + NS.regionByte * program.regionBytes;
+  return (
+    (scanNs(program, sizes, capacity) + boundOverPeople(personNs, sizes, capacity.recordsPerPerson) + memoryNs) / 1e6
+  );
+};

@@ -1,0 +1,20 @@
+/**
+ * The time and the memory that a plan needs for a range of some size (rule B4). A Vault asks before
+ * it reserves budget, so a refusal is free. Nothing here reads a file.
+ */
+import type { Plan } from '@scs/protocol/plan';
+import { worstCaseMs } from './cost.ts';
+import { jobOf } from './jobs.ts';
+import { capacityOf, paddedSizes, SLICE_MEMORY_BYTES } from './scan/capacity.ts';
+import type { RangeSizes } from './scan/files.ts';
+
+/**
+ * The milliseconds on the reference machine, or undefined if one person's rows might not fit into
+ * a slice. Throws a PlanError if the plan is too large to be compiled.
+ */
+export const demandedMs = (plan: Plan, sizes: RangeSizes): number | undefined => {
+  const job = jobOf(plan);
+  const padded = paddedSizes(sizes);
+  const capacity = capacityOf(job.program, padded, SLICE_MEMORY_BYTES, plan.recordCap);
+  return capacity && worstCaseMs(job, padded, capacity);
+};

@@ -1,0 +1,141 @@
+/**
+ * A running program, with room for the decoded records of many people (rules A2, B4). Its memory is
+ * allocated once, from public sizes. The scan fills it with whole people, batch after batch.
+ *
+ * Records stay where the scan put them, from place 1 on. Record 0 is NULL in every column.
+ * `order` lists the records by person and table, and `starts` says where each such group begins.
+ */
+import type { ScanColumn } from './columns.ts';
+import type { Width } from './memory.ts';
+import type { Program } from './program.ts';
+
+export interface Capacity {
+  readonly records: number;
+  readonly people: number;
+  /** A person with more records than this is not run, and so adds nothing to any total. */
+  readonly recordsPerPerson: number;
+}
+
+export interface BatchColumn {
+  readonly column: ScanColumn;
+  readonly width: Width;
+  /** One or two of these for each record. */
+  readonly numbers: Int32Array;
+  /** 0 where the record has NULL, and else 1. */
+  readonly known: Uint8Array;
+}
+
+export interface Memory {
+  readonly buffer: ArrayBuffer;
+}
+type Compiled = (person: number) => number;
+declare const WebAssembly: {
+  readonly Memory: new (pages: { initial: number; maximum: number }) => Memory;
+  readonly Module: new (code: Uint8Array) => object;
+  readonly Instance: new (module: object, imports: object) => { readonly exports: Record<string, Compiled> };
+};
+
+const PAGE_BYTES = 65_536;
+
+export const newMemory = (bytes: number): Memory => {
+  const pages = Math.ceil(bytes / PAGE_BYTES);
+  return new WebAssembly.Memory({ initial: pages, maximum: pages });
+};
+
+const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capacity) => {
+  let end = program.regionBytes;
+  const reserve = (bytes: number): number => {
+    const start = end;
+    end += 8 * Math.ceil(bytes / 8);
+    return start;
+  };
+  return {
+    workspace: reserve(Math.max(0, ...program.workspaces(recordsPerPerson))),
+    starts: reserve(4 * (people * program.tables.length + 1)),
+    order: reserve(4 * (records + 1)),
+    groups: reserve(4 * (records + 1)),
+    columns: Array.from(program.columns.values(), (place) => ({
+      ...place,
+      numbers: reserve(place.width * (records + 1)),
+      known: reserve(records + 1),
+    })),
+    bytes: end,
+  };
+};
+
+export const batchBytes = (program: Program, capacity: Capacity): number => layoutOf(program, capacity).bytes;
+
+const countRecords = (groups: Int32Array, counts: Int32Array): void => {
+  for (let record = 1; record < groups.length; record++) counts[groups[record]!]!++;
+};
+/** It turns the end of each group into its start. */
+const listRecords = (groups: Int32Array, ends: Int32Array, order: Int32Array): void => {
+  for (let record = groups.length - 1; record > 0; record--) order[--ends[groups[record]!]!] = record;
+};
+
+export class Batch {
+  readonly memory: ArrayBuffer;
+  readonly columns: readonly BatchColumn[];
+  /** For each record: its person's number in the batch times the tables, plus its table. */
+  readonly groups: Int32Array;
+  /** The steps that the routines have counted so far. */
+  steps = 0;
+  readonly #starts: Int32Array;
+  readonly #order: Int32Array;
+  readonly #tables: number;
+  readonly #recordsPerPerson: number;
+  readonly #routines: readonly Compiled[];
+
+  /** The memory has `batchBytes` at least, and may hold anything. */
+  constructor(program: Program, capacity: Capacity, memory: Memory) {
+    const { workspace, starts, order, groups, columns } = layoutOf(program, capacity);
+    const { exports } = new WebAssembly.Instance(new WebAssembly.Module(program.code), { kernel: { memory } });
+    const records = capacity.records + 1;
+    this.memory = memory.buffer;
+    this.#routines = Object.values(exports);
+    this.#tables = program.tables.length;
+    this.#recordsPerPerson = capacity.recordsPerPerson;
+    this.#starts = new Int32Array(this.memory, starts, capacity.people * this.#tables + 1);
+    this.#order = new Int32Array(this.memory, order, records).fill(0, 0, 1);
+    this.groups = new Int32Array(this.memory, groups, records);
+    this.columns = columns.map(({ column, width, numbers, known }) => ({
+      column,
+      width,
+      numbers: new Int32Array(this.memory, numbers, (records * width) / 4),
+      known: new Uint8Array(this.memory, known, records).fill(0, 0, 1),
+    }));
+
+    new Uint8Array(this.memory).fill(0, 0, program.regionBytes);
+    program.index.words(this.memory).set([starts, order, workspace].map(BigInt));
+    for (const { addresses, numbers, known } of columns) addresses.words(this.memory).set([numbers, known].map(BigInt));
+    for (const { region, entries } of program.constants.values()) region.words(this.memory).set(entries);
+  }
+
+  /** Orders the first so many records by a counting sort, so the files may have any order. */
+  arrange(records: number, people: number): void {
+    const groups = this.groups.subarray(0, records + 1);
+    const starts = this.#starts.subarray(0, people * this.#tables + 1).fill(0);
+    countRecords(groups, starts);
+    let end = 1;
+    for (let group = 0; group < starts.length - 1; group++) starts[group] = end += starts[group]!;
+    if (end !== records + 1) throw new RangeError('a record belongs to nobody of its batch');
+    starts[starts.length - 1] = end;
+    listRecords(groups, starts, this.#order);
+  }
+
+  /** The places of a person's records of one table. */
+  recordsOf(person: number, table: number): Int32Array {
+    const group = person * this.#tables + table;
+    return this.#order.subarray(this.#starts[group], this.#starts[group + 1]);
+  }
+
+  isCapped(person: number): boolean {
+    const group = person * this.#tables;
+    return this.#starts[group + this.#tables]! - this.#starts[group]! > this.#recordsPerPerson;
+  }
+
+  run(person: number): void {
+    if (this.isCapped(person)) throw new RangeError('the workspace has no room for this person');
+    for (const routine of this.#routines) this.steps += routine(person);
+  }
+}

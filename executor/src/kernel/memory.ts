@@ -1,0 +1,71 @@
+/**
+ * Loads and stores. Only the kernel has them, and it checks each index that an operator computed.
+ *
+ *   regions     public tables, totals and the kernel's own scratch, at fixed addresses
+ *   workspace   the arrays of one person's operators (person.ts)
+ *   batch       the decoded records of many people (batch.ts)
+ */
+import { unsigned } from '@scs/protocol/plan';
+import { multiply, TO_32_BITS, type Instruction, type Word } from './words.ts';
+
+/** One byte is unsigned, and more are signed. */
+export type Width = 1 | 4 | 8;
+
+const LOADS = { 1: 0x31, 4: 0x34, 8: 0x29 };
+const STORES = { 1: 0x3c, 4: 0x3e, 8: 0x37 };
+
+export type Access = Extract<Word, { kind: 'apply' }>;
+
+/** Addresses that count from one base. */
+export class Addresses {
+  readonly #base: () => number;
+  readonly #instructions = new Map<number, Instruction>();
+
+  constructor(base: () => number) {
+    this.#base = base;
+  }
+
+  load(address: Word, width: Width): Access {
+    return this.#access(LOADS[width], [address]);
+  }
+
+  store(address: Word, width: Width, value: Word): Access {
+    return this.#access(STORES[width], [address, value]);
+  }
+
+  #access(opcode: number, args: readonly Word[]): Access {
+    const code = (): number[] => [opcode, 0, ...unsigned(this.#base())];
+    const instruction = this.#instructions.get(opcode) ?? { code, conversions: [TO_32_BITS], steps: 3 };
+    this.#instructions.set(opcode, instruction);
+    return { kind: 'apply', instruction, args };
+  }
+}
+
+/** Words at a fixed address. They are zeros until they are written. */
+export class Region {
+  readonly length: number;
+  readonly #base: number;
+  readonly #addresses: Addresses;
+
+  constructor(base: number, length: number) {
+    this.length = length;
+    this.#base = base;
+    this.#addresses = new Addresses(() => base);
+  }
+
+  load(index: Word): Access {
+    return this.#addresses.load(multiply(index, 8), 8);
+  }
+
+  store(index: Word, value: Word): Access {
+    return this.#addresses.store(multiply(index, 8), 8, value);
+  }
+
+  words(memory: ArrayBuffer): BigInt64Array {
+    return new BigInt64Array(memory, this.#base, this.length);
+  }
+
+  doubles(memory: ArrayBuffer): Float64Array {
+    return new Float64Array(memory, this.#base, this.length);
+  }
+}

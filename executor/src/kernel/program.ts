@@ -1,0 +1,101 @@
+/**
+ * A compiled plan: routines that each run once for every person. It is built from the plan alone,
+ * and tells its steps and its memory before any record is read (rule B4).
+ */
+import { unsigned } from '@scs/protocol/plan';
+import { widthOf, type PublicColumn, type ScanColumn } from './columns.ts';
+import { encodeModule, type Finished } from './encode.ts';
+import { Region, type Width } from './memory.ts';
+import { forOnePerson, type Layout, type Person } from './person.ts';
+import { Routine, stepsOf, type Linker } from './routine.ts';
+import type { Subroutine } from './words.ts';
+
+const CALL = 0x10;
+const CALL_STEPS = 30;
+
+const remembered = <Key, Value>(known: Map<Key, Value>, key: Key, make: () => Value): Value =>
+  known.get(key) ?? known.set(key, make()).get(key)!;
+
+export class Program implements Layout, Linker {
+  /** The names of the tables that it reads. */
+  readonly tables: readonly string[];
+  readonly index: Region;
+  readonly columns = new Map<string, { column: ScanColumn; addresses: Region; width: Width }>();
+  readonly publicColumns = new Map<string, { column: PublicColumn; region: Region }>();
+  readonly constants = new Map<string, { entries: readonly bigint[]; region: Region }>();
+  readonly #functions: Finished[] = [];
+  readonly #calls = new Map<Subroutine, ReturnType<Linker['callOf']>>();
+  readonly #workspaces: ((records: number) => number)[] = [];
+  #regionBytes = 0;
+
+  constructor(tables: readonly string[]) {
+    this.tables = tables;
+    this.index = this.region(3);
+  }
+
+  get regionBytes(): number {
+    return this.#regionBytes;
+  }
+
+  /** The steps for a person who has so many records in each table. */
+  steps(records: number): number {
+    return this.#functions.reduce(
+      (sum, { routine, results }) => sum + (results ? 0 : stepsOf(routine.block, records)),
+      0,
+    );
+  }
+
+  /** The bytes of each routine's workspace for that person. The routines share one place. */
+  workspaces(records: number): readonly number[] {
+    return this.#workspaces.map((bytesAt) => bytesAt(records));
+  }
+
+  get code(): Uint8Array {
+    return encodeModule(this.#functions);
+  }
+
+  /** Adds a routine. The kernel keeps `routine` to itself, and hands operators only `person`. */
+  add(build: (person: Person, routine: Routine) => void): void {
+    const routine = new Routine(this, 1);
+    this.#workspaces.push(forOnePerson(routine, this, (person) => build(person, routine)));
+    this.#functions.push({ routine });
+  }
+
+  /** A region has one word at least. */
+  region(words: number): Region {
+    const region = new Region(this.#regionBytes, Math.max(1, words));
+    this.#regionBytes += 8 * region.length;
+    return region;
+  }
+
+  placeOf(column: ScanColumn): ReturnType<Layout['placeOf']> {
+    const make = () => ({ column, addresses: this.region(2), width: widthOf(column) });
+    return remembered(
+      this.columns,
+      JSON.stringify(Object.entries(column).toSorted(([a], [b]) => (a < b ? -1 : 1))),
+      make,
+    );
+  }
+
+  publicPlaceOf(column: PublicColumn): Region {
+    const make = () => ({ column, region: this.region(column.texts.length) });
+    return remembered(this.publicColumns, JSON.stringify(column), make).region;
+  }
+
+  table(entries: readonly bigint[]): Region {
+    return remembered(this.constants, entries.join(), () => ({ entries, region: this.region(entries.length) })).region;
+  }
+
+  callOf(subroutine: Subroutine, args: number): ReturnType<Linker['callOf']> {
+    return remembered(this.#calls, subroutine, () => {
+      const routine = new Routine(this, args);
+      const results = subroutine(...routine.parameters).map((result) => routine.operand(result));
+      const index = this.#functions.push({ routine, results }) - 1;
+      const steps = CALL_STEPS + stepsOf(routine.block, 0);
+      return {
+        instruction: { code: () => [CALL, ...unsigned(index)], conversions: [], steps },
+        results: results.length,
+      };
+    });
+  }
+}

@@ -1,0 +1,103 @@
+/** All that happens before a record is read. Each refusal here follows from public things (B4). */
+import { featuresOf, type Plan } from '@scs/protocol/plan';
+import { PlanError } from '@scs/protocol/sql';
+import { featureFault, unfitness } from './column-checks.ts';
+import { moduleFault } from './compute/module.ts';
+import type { ExecutionContext, Job } from './execution-context.ts';
+import { done, failed, type ExecutorOutcome } from './fault.ts';
+import { batchBytes } from './kernel/batch.ts';
+import { returnMemory, takeMemory } from './run-memory.ts';
+import { bytesOf, capacityOf, paddedSizes, type RunCapacity } from './scan/capacity.ts';
+import { sizesOf } from './scan/files.ts';
+import { Run } from './scan/run.ts';
+
+export type Given = Omit<ExecutionContext, 'columns' | 'sizes'>;
+
+export interface Prepared<Result> {
+  readonly execution: ExecutionContext;
+  readonly job: Job<Result>;
+  readonly capacity: RunCapacity;
+  readonly run: Run;
+  /** Reads the records. Call it once. Throws DuckDB's errors. */
+  readonly finish: () => Promise<ExecutorOutcome<Result>>;
+}
+
+const programFault = (execution: ExecutionContext): ExecutorOutcome<never> | undefined => {
+  const { compute } = execution.plan;
+  if (!compute) return undefined;
+  if (compute.program.kind === 'module') return moduleFault(execution, compute, compute.program);
+  return featuresOf(compute.program)
+    .map((feature) => featureFault(feature, execution.columns))
+    .find(Boolean);
+};
+
+/**
+ * A Vault refuses a plan without a cap unless all its records could be one person's. But a task
+ * that an earlier release accepted must still be reviewed, so it gets all the room that there is.
+ */
+const roomFor = (
+  { program }: Job<unknown>,
+  { plan, sizes, memoryBytes }: ExecutionContext,
+): RunCapacity | undefined => {
+  const padded = paddedSizes(sizes);
+  if (plan.recordCap !== undefined) return capacityOf(program, padded, memoryBytes, plan.recordCap);
+  for (let most = padded.records; most > 0; most >>= 1) {
+    const capacity = capacityOf(program, padded, memoryBytes, most);
+    if (capacity) return capacity;
+  }
+  return undefined;
+};
+
+const compiled = <Result>(plan: Plan, compile: (plan: Plan) => Job<Result>): ExecutorOutcome<Job<Result>> => {
+  try {
+    return done(compile(plan));
+  } catch (thrown) {
+    if (thrown instanceof PlanError) return failed('PlanUnfit', `The plan is too large: ${thrown.message}.`);
+    throw thrown;
+  }
+};
+
+/** The database must be locked already. Throws DuckDB's errors. */
+export const prepare = async <Result>(
+  given: Given,
+  compile: (plan: Plan) => Job<Result>,
+): Promise<ExecutorOutcome<Prepared<Result>>> => {
+  const { database, plan, files } = given;
+  const columns = await database.columns(files.snapshot);
+  const eligible = await database.columns(files.eligible);
+  // Both files must use the same type, because a conversion could merge two subjects.
+  if (eligible.get('subject') !== columns.get('subject'))
+    return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
+  const execution = { ...given, columns, sizes: await sizesOf(database, files) };
+  const built = unfitness(plan, columns) ?? programFault(execution) ?? compiled(plan, compile);
+  if (!built.ok) return built;
+
+  const job = built.value;
+  const capacity = roomFor(job, execution);
+  if (!capacity)
+    return failed(
+      'PlanUnfit',
+      "One person's rows might not fit into a slice's memory. Sort, join or read fewer columns in one Task.",
+    );
+  const bytes = batchBytes(job.program, capacity);
+  const memory = await takeMemory(bytes, bytesOf(job.program, capacity) - bytes);
+  const run = await Run.prepare(execution, job.program, capacity, memory);
+  const finish = async (): Promise<ExecutorOutcome<Result>> => {
+    using _ = { [Symbol.dispose]: () => returnMemory(memory) };
+    const { afterPerson, result } = job.collect(run.batch.memory, execution);
+    await run.forEachPerson(afterPerson, job.fuel ?? job.nsPerPerson);
+    return run.capped > 0 && plan.recordCap === undefined
+      ? failed('MemoryExceeded', "The slice's memory limit is too small for one person's records.")
+      : done(result(run.capped));
+  };
+  return done({ execution, job, capacity, run, finish });
+};
+
+/** Runs a job at once. Its time tells about the records. */
+export const runJob = async <Result>(
+  given: Given,
+  compile: (plan: Plan) => Job<Result>,
+): Promise<ExecutorOutcome<Result>> => {
+  const prepared = await prepare(given, compile);
+  return prepared.ok ? prepared.value.finish() : prepared;
+};

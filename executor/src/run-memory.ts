@@ -1,0 +1,40 @@
+/**
+ * The memory of the runs of one process. A task's ranges use the same memory in turn, because fresh
+ * pages take longer than the kernel's work. V8 frees all else only when it collects the small
+ * objects that own it, so a collection is forced before the runs could fill the pod.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { newMemory, type Memory } from './kernel/batch.ts';
+import { SLICE_MEMORY_BYTES } from './scan/capacity.ts';
+
+let spare: Memory | undefined;
+let uncollectedBytes = 0;
+
+/** Frees all that earlier runs have left, and with it their records. */
+export const freeRunMemory = async (): Promise<void> => {
+  spare = undefined;
+  uncollectedBytes = 0;
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc()');
+  // Native finalizers run in the next turn of the event loop.
+  await setImmediate();
+};
+
+/** Memory of at least `bytes`, for a run that allocates `otherBytes` beside it. */
+export const takeMemory = async (bytes: number, otherBytes: number): Promise<Memory> => {
+  const spareBytes = spare?.buffer.byteLength ?? 0;
+  const reused = spareBytes >= bytes && spareBytes + otherBytes <= SLICE_MEMORY_BYTES ? spare : undefined;
+  spare = undefined;
+  if (uncollectedBytes + spareBytes + (reused ? 0 : bytes) + otherBytes > SLICE_MEMORY_BYTES) await freeRunMemory();
+  else if (!reused) uncollectedBytes += spareBytes;
+  uncollectedBytes += otherBytes;
+  return reused ?? newMemory(bytes);
+};
+
+/** Nothing may read or write the memory afterwards. */
+export const returnMemory = (memory: Memory): void => {
+  uncollectedBytes += spare?.buffer.byteLength ?? 0;
+  spare = memory;
+};

@@ -1,0 +1,135 @@
+/**
+ * The SQL that decodes a column (rules S1, X3). Each expression reads one cell of one record, and
+ * none can fail. Column names are quoted, and every text of a plan is a parameter.
+ */
+import { MAX_TEXT_CHARACTERS, patternParts, prefixOf, TABLE_COLUMN, type PatternPart } from '@scs/protocol/sql';
+import { TEXT_WORD_BYTES, type ScanColumn, type TextStep, type TextView } from '../kernel/columns.ts';
+import { quote, SqlParameters, type Columns } from '../statement.ts';
+import { GROUP_OF } from './hash-groups.ts';
+import { INLINE_BYTES } from './vectors.ts';
+
+/** A search of so many values takes less time than a join. */
+const MAX_SEARCHED = 16;
+/**
+ * A column whose values are all listed has a dictionary in its file. DuckDB then searches once for
+ * each entry of the dictionary, which is faster than a join for each record.
+ */
+const MAX_SEARCHED_DICTIONARY = 512;
+export const isSearched = ({ texts, isComplete }: { texts: readonly string[]; isComplete?: boolean }): boolean =>
+  texts.length <= (isComplete ? MAX_SEARCHED_DICTIONARY : MAX_SEARCHED);
+
+/** Keys are ordered by so many of their bytes, and then by their MD5 digest. */
+const ORDERED_KEY_BYTES = 128;
+/** The most bytes of a value that is ranked. */
+export const RANKED_BYTES = { text: 4 * MAX_TEXT_CHARACTERS, key: ORDERED_KEY_BYTES + 16 };
+
+const MAX_BIGINT = 2n ** 63n - 1n;
+
+export const withSteps = (text: string, steps: readonly TextStep[]): string =>
+  steps.reduce((sql, [name, ...counts]) => `${name}(${[sql, ...(name === 'trim' ? ["' '"] : counts)].join()})`, text);
+
+/** Every character is written as its number, so nothing of a plan reaches the SQL as it is. */
+const regexOf = (part: PatternPart): string => {
+  if (typeof part === 'string') return part === '%' ? '.*' : '.';
+  return `\\x{${part.character.codePointAt(0)!.toString(16).toUpperCase()}}`;
+};
+
+/** Builds the expressions of one query, whose rows are named `r`. */
+export class ColumnSql {
+  readonly parameters = new SqlParameters();
+  /** They must follow the rows in FROM. None adds or drops a row. */
+  readonly joins: string[] = [];
+
+  /** With `areKeysNumbers`, each key that the plan reads is a BIGINT, and so its own digest. */
+  column(column: ScanColumn, types: Columns, areKeysNumbers: boolean): string {
+    const type = types.get(column.from);
+    const cell = `r.${quote(column.from)}`;
+    const text = `CAST(${cell} AS VARCHAR)`;
+    switch (column.kind) {
+      case 'day':
+      case 'identifier':
+        return cell;
+      case 'integer':
+        return `CAST(${type === 'UBIGINT' ? `if(${cell} > ${MAX_BIGINT}, ${MAX_BIGINT}, ${cell})` : cell} AS BIGINT)`;
+      case 'hashGroup':
+        return `${GROUP_OF}(${text}, ${this.#text(column.key)}, ${column.groups})`;
+      case 'listed':
+        return this.#place(text, column);
+      case 'text':
+      case 'key':
+        if (column.view.kind === 'isPresent') return this.view(cell, column.view);
+        if (column.kind === 'text') return this.view(this.textOf(column.from, column.steps), column.view);
+        if (areKeysNumbers && column.view.kind === 'digest') return cell;
+        // The keys of two tables may differ in their type, so they are compared as texts.
+        return this.#key(cell, !types.has(TABLE_COLUMN) && /INT/.test(type!), column.view);
+    }
+  }
+
+  textOf(from: string, steps: readonly TextStep[]): string {
+    return withSteps(`left(CAST(r.${quote(from)} AS VARCHAR), ${MAX_TEXT_CHARACTERS})`, steps);
+  }
+
+  /** A digest and a rank come as a BLOB, which the scan turns into the number. */
+  view(text: string, view: TextView): string {
+    switch (view.kind) {
+      case 'rank':
+        return `encode(${text})`;
+      case 'digest':
+        return `if(strlen(${text}) <= ${INLINE_BYTES}, encode(${text}), unhex(md5(${text}))[1:${INLINE_BYTES}])`;
+      case 'isPresent':
+        return `CAST(${text} IS NOT NULL AS INTEGER)`;
+      case 'length':
+        return `CAST(length(${text}) AS INTEGER)`;
+      case 'hash':
+        return `CAST(md5_number_lower(${text}) >> 11 AS BIGINT)`;
+      case 'fingerprint': {
+        const digest = `CAST('0x' || left(md5(${text}), 8) AS BIGINT)`;
+        return `256 * ${digest} + xor(least(strlen(${text}), 255), ${digest} & 255)`;
+      }
+      case 'bytes': {
+        const part = `encode(${text} || repeat(' ', 259))[${view.word * TEXT_WORD_BYTES + 1}:${(view.word + 1) * TEXT_WORD_BYTES}]`;
+        return `CAST('0x' || hex(${part}) AS BIGINT)`;
+      }
+      case 'compare': {
+        const other = this.#text(view.text);
+        return `CAST(${text} > ${other} AS INTEGER) - CAST(${text} < ${other} AS INTEGER)`;
+      }
+      case 'place':
+        return this.#place(text, view);
+      case 'like':
+        return `CAST(${this.#like(text, patternParts(view.pattern)!)} AS INTEGER)`;
+    }
+  }
+
+  #text(value: string): string {
+    return `CAST(${this.parameters.add({ type: 'text', value })} AS VARCHAR)`;
+  }
+
+  #key(cell: string, isNumber: boolean, view: TextView): string {
+    const text = `CAST(${cell} AS VARCHAR)`;
+    if (view.kind !== 'rank') return this.view(text, view);
+    // With this added, every number has twenty digits.
+    if (isNumber) return `encode(CAST(CAST(${cell} AS HUGEINT) + ${2n ** 65n} AS VARCHAR))`;
+    const cut = `encode(${text})[1:${ORDERED_KEY_BYTES}] || unhex(md5(${text}))`;
+    return `if(strlen(${text}) <= ${ORDERED_KEY_BYTES}, encode(${text}), ${cut})`;
+  }
+
+  /** DuckDB's own LIKE backtracks, and takes very long for some texts. RE2 never does. */
+  #like(text: string, parts: readonly PatternPart[]): string {
+    const prefix = prefixOf(parts);
+    return prefix === undefined
+      ? `regexp_full_match(${text}, '(?s)${parts.map(regexOf).join('')}')`
+      : `starts_with(${text}, ${this.#text(prefix)})`;
+  }
+
+  #place(text: string, listed: Parameters<typeof isSearched>[0]): string {
+    const { texts } = listed;
+    if (new Set(texts).size < texts.length) throw new RangeError('a text is listed twice');
+    const list = `${this.parameters.add({ type: 'texts', values: texts })}::VARCHAR[]`;
+    if (isSearched(listed)) return `list_position(${list}, ${text})`;
+    const alias = `listed${this.joins.length}`;
+    const table = `SELECT unnest(${list}) AS value, CAST(unnest(range(${texts.length})) + 1 AS INTEGER) AS place`;
+    this.joins.push(`LEFT JOIN (${table}) ${alias} ON ${text} = ${alias}.value`);
+    return `${alias}.place`;
+  }
+}

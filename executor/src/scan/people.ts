@@ -1,0 +1,87 @@
+/**
+ * Finds the records of the eligible subjects. Nothing of a plan is computed on any other (rule A2).
+ * A subject's place counts the eligible ones before it.
+ */
+import { rangeRowsSql } from '@scs/proto';
+import type { ExecutionContext } from '../execution-context.ts';
+import type { SqlParameters } from '../statement.ts';
+import { segmentsOf } from './files.ts';
+import { numbersOf } from './vectors.ts';
+
+/** The places from `first` up to, but without, `end`, except those that are skipped. */
+export interface Places {
+  readonly first: number;
+  readonly end: number;
+  readonly skipped: readonly number[];
+}
+
+export interface People {
+  /** A query of these subjects' records. Its column `NUMBER` leads to their place. */
+  readonly recordsSql: (places: Places, parameters: SqlParameters) => string;
+  readonly placeOfNumber: Int32Array;
+}
+
+/** No column of a snapshot has this name. */
+export const NUMBER = '"subject/number"';
+/** Subjects that lie further apart are joined instead. */
+const MAX_MASK_BITS = 2n ** 23n;
+const ZERO = '0'.charCodeAt(0);
+
+const joined = ({ files, sizes }: ExecutionContext): People => ({
+  placeOfNumber: new Int32Array(sizes.subjects).map((_, place) => place),
+  recordsSql: ({ first, end, skipped }, parameters) => {
+    const text = (value: string): string => parameters.add({ type: 'text', value });
+    const numbered = `SELECT subject, CAST(row_number() OVER (ORDER BY subject) - 1 AS INTEGER) AS ${NUMBER}
+      FROM (SELECT DISTINCT subject FROM read_parquet(${text(files.eligible)}))`;
+    return `SELECT * FROM (${rangeRowsSql(segmentsOf(files), text)}) JOIN (${numbered}) USING (subject)
+      WHERE ${NUMBER} >= ${first} AND ${NUMBER} < ${end} AND ${NUMBER} NOT IN (${[-1, ...skipped].join()})`;
+  },
+});
+
+/** DuckDB tests a string of bits much faster than it joins, and skips the row groups of others. */
+const masked = async ({ database, files, sizes }: ExecutionContext, least: bigint, span: number): Promise<People> => {
+  const digits = Buffer.alloc(span, ZERO);
+  await database.scan(
+    {
+      selected: [`CAST(subject - ${least} AS INTEGER)`],
+      from: 'read_parquet($1) WHERE subject IS NOT NULL',
+      parameters: [{ type: 'text', value: files.eligible }],
+    },
+    ([vector]) => numbersOf(vector!, 1).forEach((number) => (digits[number] = ZERO + 1)),
+  );
+  const placeOfNumber = new Int32Array(span);
+  const numberOfPlace = new Int32Array(sizes.subjects + 1).fill(span);
+  for (let number = 0, place = 0; number < span; number++) {
+    placeOfNumber[number] = place;
+    numberOfPlace[place] = number;
+    place += digits[number]! - ZERO;
+  }
+  const recordsSql: People['recordsSql'] = ({ first, end, skipped }, parameters) => {
+    const text = (value: string): string => parameters.add({ type: 'text', value });
+    const start = numberOfPlace[first]!;
+    const bits = Buffer.from(digits.subarray(start, numberOfPlace[end]));
+    for (const place of skipped) bits[numberOfPlace[place]! - start] = ZERO;
+    const from = least + BigInt(start);
+    const conditions = [`subject BETWEEN ${from} AND ${from + BigInt(bits.length - 1)}`];
+    if (bits.includes(ZERO)) {
+      const bit = `CAST(least(greatest(subject - ${from}, 0), ${bits.length - 1}) AS INTEGER)`;
+      conditions.push(`get_bit(CAST(${text(bits.toString('latin1'))} AS BIT), ${bit}) = 1`);
+    }
+    // DuckDB moves a condition that could fail into a scan only if it stands right beside it.
+    const rows = rangeRowsSql(segmentsOf(files), text, conditions.join(' AND '));
+    return `SELECT *, CAST(subject - ${least} AS INTEGER) AS ${NUMBER} FROM (${rows})`;
+  };
+  return { placeOfNumber, recordsSql };
+};
+
+export const peopleOf = async (execution: ExecutionContext): Promise<People> => {
+  const { database, files, columns } = execution;
+  if (columns.get('subject') !== 'BIGINT') return joined(execution);
+  const [[least, greatest] = []] = await database.rows({
+    sql: 'SELECT min(subject), max(subject) FROM read_parquet($1)',
+    parameters: [{ type: 'text', value: files.eligible }],
+  });
+  return typeof least === 'bigint' && typeof greatest === 'bigint' && least >= 0n && greatest - least < MAX_MASK_BITS
+    ? masked(execution, least, Number(greatest - least) + 1)
+    : joined(execution);
+};

@@ -1,0 +1,58 @@
+/** Reads DuckDB's vectors in their own memory, since asking for each item takes far longer. */
+import type { DuckDBVector } from '@duckdb/node-api';
+
+/** The vector's items as so many numbers of 32 bits each. */
+export const numbersOf = (vector: DuckDBVector, perItem: number): Int32Array => {
+  const view = 'items' in vector ? vector.items : 'dataView' in vector && vector.dataView;
+  if (!ArrayBuffer.isView(view) || view.byteLength !== 4 * perItem * vector.itemCount)
+    throw new TypeError('the column does not have the expected width');
+  return new Int32Array(view.buffer, view.byteOffset, vector.itemCount * perItem);
+};
+
+/** Writes 0 for each NULL, and else 1. */
+export const copyKnown = (vector: DuckDBVector, into: Uint8Array, at: number): void => {
+  const validity = 'validity' in vector && vector.validity;
+  if (typeof validity !== 'object' || !validity || !('data' in validity)) throw new TypeError('the column has no mask');
+  const count = vector.itemCount;
+  const mask = validity.data;
+  if (!ArrayBuffer.isView(mask)) return void into.fill(1, at, at + count);
+  const bits = new Uint8Array(mask.buffer, mask.byteOffset, mask.byteLength);
+  for (let i = 0; i < count; i++) into[at + i] = (bits[i >> 3]! >> (i & 7)) & 1;
+};
+
+/** Copies the lower or the upper 64 bits of each UUID. */
+export const copyHalves = (vector: DuckDBVector, half: number, into: Int32Array, at: number): void => {
+  const numbers = numbersOf(vector, 4);
+  for (let from = 2 * half, to = 2 * at; from < numbers.length; from += 4, to += 2) {
+    into[to] = numbers[from]!;
+    into[to + 1] = numbers[from + 1]!;
+  }
+};
+
+/** A BLOB of at most so many bytes stands in its vector, behind its length and before zeros. */
+export const INLINE_BYTES = 12;
+
+/** The constants are those of MurmurHash3's finalizer. */
+const mixed = (number: number): number => {
+  const first = Math.imul(number ^ (number >>> 16), 0x85ebca6b);
+  const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
+  return second ^ (second >>> 16);
+};
+
+/**
+ * Folds each inline BLOB into 64 bits, by a Feistel network. A collision could only make two
+ * values of one person count as one.
+ */
+export const copyDigests = (vector: DuckDBVector, into: Int32Array, at: number): void => {
+  const numbers = numbersOf(vector, 4);
+  for (let from = 0, to = 2 * at; from < numbers.length; from += 4, to += 2) {
+    let left = numbers[from + 1]!;
+    let right = numbers[from + 2]!;
+    right ^= mixed(left ^ 1);
+    left ^= mixed(right ^ 2);
+    right ^= mixed(left ^ 3);
+    left ^= mixed(right ^ 4);
+    into[to] = left ^ numbers[from]!;
+    into[to + 1] = right ^ numbers[from + 3]!;
+  }
+};

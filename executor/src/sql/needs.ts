@@ -1,0 +1,70 @@
+/**
+ * Finds the columns that each relation must give, so that no other is scanned, sorted or stored.
+ */
+import type { Aggregate, Expression, Relation } from '@scs/protocol/sql';
+
+/** It stands for a relation's `ties`. No column has an empty name. */
+export const TIES = '';
+
+const columnsIn = (expression: Expression | undefined): readonly string[] => {
+  if (!expression || expression.op === 'constant') return [];
+  if (expression.op === 'column') return [expression.name];
+  return 'args' in expression ? expression.args.flatMap(columnsIn) : columnsIn(expression.value);
+};
+
+export type Reader = Pick<Aggregate, 'value' | 'filter'>;
+const readBy = (readers: readonly Reader[]): readonly string[] =>
+  readers.flatMap(({ value, filter }) => [...columnsIn(value), ...columnsIn(filter)]);
+
+/** A distinct count is always computed, because its column decides which rows a product keeps. */
+export const neededAggregates = (aggregates: readonly Aggregate[], needed: ReadonlySet<string>): Aggregate[] =>
+  aggregates.filter(({ name, fn }) => needed.has(name) || fn === 'countDistinct');
+
+/** The names that a relation needs of each input. They may include names that the input lacks. */
+const neededBy = (
+  relation: Relation,
+  needed: ReadonlySet<string>,
+): readonly (readonly [number, readonly string[]])[] => {
+  switch (relation.op) {
+    case 'scan':
+    case 'anybody':
+      return [];
+    case 'filter':
+      return [[relation.input, [...needed, ...columnsIn(relation.where)]]];
+    case 'project': {
+      const read = readBy(relation.columns.filter(({ name }) => needed.has(name)));
+      return [[relation.input, needed.has(TIES) ? [TIES, ...read] : read]];
+    }
+    case 'aggregate':
+      return [[relation.input, [...relation.keys, ...readBy(neededAggregates(relation.aggregates, needed))]]];
+    case 'window': {
+      const { input, partition, order, functions } = relation;
+      const read =
+        functions.length > 0 ? [TIES, ...partition.flatMap(columnsIn), ...readBy([...order, ...functions])] : [];
+      return [[input, [...needed, ...read]]];
+    }
+    case 'join':
+    case 'product': {
+      const ofRight = [...needed].filter((name) => name !== TIES || relation.op === 'product');
+      return [
+        [relation.left, [...needed, ...relation.on.map(({ left }) => left)]],
+        [relation.right, [...ofRight, ...relation.on.map(({ right }) => right)]],
+      ];
+    }
+  }
+};
+
+/** The relations on which the readers of `output` depend, each with the names needed of it. */
+export const needsOf = (
+  relations: readonly Relation[],
+  output: number,
+  readers: readonly Reader[],
+): ReadonlyMap<number, ReadonlySet<string>> => {
+  const needs = new Map([[output, new Set(readBy(readers))]]);
+  for (let index = output; index >= 0; index--) {
+    const needed = needs.get(index);
+    for (const [input, names] of needed ? neededBy(relations[index]!, needed) : [])
+      needs.set(input, new Set([...(needs.get(input) ?? []), ...names]));
+  }
+  return needs;
+};
