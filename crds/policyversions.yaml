@@ -173,7 +173,7 @@ spec:
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
                       description: Largest spec.privacy.epsilon of a task. It holds for each Vault; a person's loss over all Vaults is larger.
                     yearlyEpsilon:
-                      description: What a data subject may lose in a calendar year (B1). Budgets then come back with each quarter.
+                      description: What a data subject may lose in a calendar year (B1). Budgets then come back by the calendar.
                       type: string
                       maxLength: 21
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$

@@ -521,8 +521,9 @@ B1:
     holds the budget divided by m, and the budget holds for any m of them. If the policy states a
     yearly limit, the budgets follow from it, and only a demo may exceed the ceiling.
   code:
-    - protocol/src/governance/yearly-limit.ts#quarterlyLimits
+    - protocol/src/governance/yearly-limit.ts#periodLimits
     - protocol/src/governance/yearly-limit.ts#ceilingProblem
+    - protocol/src/rules/budget/schedule.ts#withOpenLimits
     - protocol/src/governance/policy.ts#overlapOf
     - protocol/src/rules/budget/vault-share.ts#budgetShareOfVault
     - protocol/src/rules/budget/odometer.ts#vaultLimit
@@ -534,6 +535,7 @@ B1:
   test:
     - test/privacy/budget.long.test.ts
     - protocol/src/rules/budget/vault-share.test.ts
+    - protocol/src/rules/budget/schedule.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
     - protocol/src/rules/budget/odometer.test.ts
     - protocol/src/rules/members/register-vault.test.ts
@@ -543,7 +545,7 @@ B2:
   says: >-
     A task reserves budget before it runs. The reservation is spent when the Vault's output leaves,
     or when an enclave may have read the data, and goes back otherwise; spent budget returns only at
-    the end of an epoch, and under a yearly limit only when a quarter begins.
+    the end of an epoch, and under a yearly limit only when a quarter begins, or with a schedule a year.
   code:
     - protocol/src/rules/budget/odometer.ts#settleOdometers
     - protocol/src/rules/budget/replenishment.ts#replenishDue

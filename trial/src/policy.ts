@@ -1,6 +1,6 @@
 /** The policy of examples/production/genesis.yaml, under which a trial answers. */
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
-import { quarterlyLimits, type Policy } from '@scs/protocol/governance';
+import { periodLimits, type Policy } from '@scs/protocol/governance';
 
 const MINUTE_MS = 60_000;
 const DELTA_EXPONENT = 6;
@@ -20,7 +20,7 @@ export const productionPolicy = (): Policy => ({
   privacy: {
     yearlyLimit,
     deltaExponent: DELTA_EXPONENT,
-    subjectLimitMicroRho: quarterlyLimits(yearlyLimit, DELTA_EXPONENT),
+    subjectLimitMicroRho: periodLimits(yearlyLimit, DELTA_EXPONENT),
     vaultsPerPerson: 3,
     actorShareBasisPoints: 5000,
     maxEpsilonPerTask: parseEpsilon('0.15'),

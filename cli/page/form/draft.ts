@@ -58,7 +58,7 @@ export const conditionOn = ({ name, kind, buckets, finest }: AttributeChoice): D
 export const draftOf = (
   { name: template, usage }: Template,
   { name: domain, attributes }: DomainChoice,
-  { maxEpsilon, minimum }: Choices,
+  { maxEpsilon, maxStarterEpsilon, minimum }: Choices,
 ): QuestionDraft => {
   const bucketed = attributes.filter(({ kind }) => kind === 'buckets');
   const topic = bucketed.find(({ groupable }) => !groupable) ?? bucketed[0];
@@ -75,7 +75,7 @@ export const draftOf = (
     measured: attributes.find(({ kind }) => kind === 'number')?.name ?? '',
     records: learns ? '30' : '3',
     keepDays: '7',
-    epsilon: String(Math.min(learns ? 1 : 0.5, Number(maxEpsilon))),
+    epsilon: String(Math.min(learns ? 1 : 0.5, Number(maxEpsilon), maxStarterEpsilon)),
     minimum: String(minimum),
     vaults: '',
     namespace: '',

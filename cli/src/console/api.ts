@@ -34,6 +34,7 @@ export interface Choices {
   readonly domains: readonly DomainChoice[];
   readonly usages: readonly string[];
   readonly maxEpsilon: string;
+  readonly maxStarterEpsilon: number;
   readonly minimum: number;
 }
 /** The server chooses name and maxFee if they are empty. */

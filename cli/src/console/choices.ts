@@ -3,6 +3,7 @@ import { formatEpsilon } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { groupNames, lineageOf, type QueryAttribute } from '@scs/protocol/catalogue';
 import { MAX_CELLS } from '@scs/protocol/plan';
+import { maxStarterEpsilon } from '../task/starter-epsilon.ts';
 import type { AttributeChoice, Choices } from './api.ts';
 import type { ConsoleGroupView } from './in-force.ts';
 
@@ -37,6 +38,7 @@ export const choicesOf = ({ genesis: { catalogue, policy }, domains }: ConsoleGr
       }),
     usages,
     maxEpsilon: formatEpsilon(policy.privacy.maxEpsilonPerTask),
+    maxStarterEpsilon: maxStarterEpsilon({ policy, catalogue }),
     minimum: policy.privacy.minimumResultCardinality,
   };
 };

@@ -6,7 +6,7 @@ import { INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import {
   BESIDE_YEARLY_LIMIT_PROBLEM,
   ceilingProblem,
-  quarterlyLimits,
+  periodLimits,
   Genesis,
   withSources,
   type Policy,
@@ -111,7 +111,7 @@ export const privacyOf = (privacy: GenesisConfig['policy']['privacy']): Policy['
   const { yearlyLimit, subjectLimitMicroRho, replenishEpochs, deltaExponent } = privacy;
   if (yearlyLimit) {
     if (subjectLimitMicroRho || replenishEpochs) throw new ScsError(CODE, `policy.${BESIDE_YEARLY_LIMIT_PROBLEM}.`);
-    return { ...privacy, subjectLimitMicroRho: quarterlyLimits(yearlyLimit, deltaExponent) };
+    return { ...privacy, subjectLimitMicroRho: periodLimits(yearlyLimit, deltaExponent) };
   }
   if (subjectLimitMicroRho) return { ...privacy, subjectLimitMicroRho };
   throw new ScsError(

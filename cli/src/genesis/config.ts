@@ -153,9 +153,7 @@ export const GenesisConfig = z.strictObject({
     privacy: z.strictObject({
       minimumResultCardinality: z.int().min(1),
       maxEpsilonPerTask: epsilon,
-      yearlyLimit: z
-        .strictObject({ epsilon, shares: Policy.shape.privacy.shape.yearlyLimit.unwrap().shape.shares })
-        .exactOptional(),
+      yearlyLimit: Policy.shape.privacy.shape.yearlyLimit.unwrap().extend({ epsilon }).exactOptional(),
       demo: Policy.shape.privacy.shape.demo,
       /** For a policy without a yearly limit. */
       subjectLimitMicroRho: z.record(z.enum(usages), z.int().min(0).transform(BigInt)).exactOptional(),

@@ -186,7 +186,7 @@ spec:
     output:
       vector: { names: [regulars, weeks], bound: 54 }
   privacy:
-    epsilon: "0.5"
+    epsilon: "0.15"
     minimumResultCardinality: 20
   coordination:
     quorum: all

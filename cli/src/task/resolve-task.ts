@@ -346,6 +346,7 @@ const measureText = (measure: PlanMeasure): string =>
     : `${measureName(measure)}, each subject's total clipped to ${measure.low}..${measure.high}`;
 
 const describeReplenishment = ({ replenishment, policy }: ResolvedTask): string => {
+  if (policy.privacy.yearlyLimit?.schedule) return 'what is spent comes back on 1 January';
   if (policy.privacy.yearlyLimit) return 'what is spent comes back with each quarter of the year';
   return replenishment
     ? `what is spent comes back every ${replenishment.epochs === 1 ? 'epoch' : `${replenishment.epochs} epochs`} of ${replenishment.epochMs / 60_000} min`

@@ -136,6 +136,7 @@ export interface Starter {
   readonly domain: string | undefined;
   readonly catalogue: Catalogue | undefined;
   readonly minimum: number;
+  readonly maxEpsilon?: number | undefined;
   readonly now: Date;
 }
 
@@ -157,11 +158,20 @@ const domainIn = (catalogue: Catalogue, wanted: string | undefined) => {
 const aligned = (line: string): string => line.replace(/^( .*?) # /, (_all, field: string) => `${field.padEnd(34)} # `);
 
 /** Throws ScsError if the catalogue lacks an attribute that this kind of task needs. */
-export const starterTask = ({ kind, name, namespace, domain: wanted, catalogue, minimum, now }: Starter): string => {
+export const starterTask = ({
+  kind,
+  name,
+  namespace,
+  domain: wanted,
+  catalogue,
+  minimum,
+  maxEpsilon = 1,
+  now,
+}: Starter): string => {
   const starter = starters[kind];
   const domain = catalogue && domainIn(catalogue, wanted);
   const words = templateValuesOf(domain?.name ?? wanted ?? 'DOMAIN', domain?.attributes, now);
-  const [epsilon, maxFee] = starter.class === 'train' ? ['1', '30'] : ['0.5', '10'];
+  const [epsilon, maxFee] = starter.class === 'train' ? [1, '30'] : [0.5, '10'];
   return [
     `# ${starter.asks}`,
     '#   kubectl symphony resolve -f FILE         shows price, error and privacy loss, and charges nothing',
@@ -176,7 +186,7 @@ export const starterTask = ({ kind, name, namespace, domain: wanted, catalogue, 
     `    domain: ${words.domain}`,
     ...starter.body(words).map((line) => `    ${line}`),
     '  privacy:',
-    `    epsilon: "${epsilon}" # in each Vault; a larger one gives less noise, and spends more budget`,
+    `    epsilon: "${Math.min(epsilon, maxEpsilon)}" # in each Vault; a larger one gives less noise, and spends more budget`,
     `    minimumResultCardinality: ${minimum} # cells with fewer people are left out`,
     '  coordination:',
     '    quorum: all # or a number, to accept a result that lacks some Vaults',

@@ -1,6 +1,6 @@
 /** People choose budgets by the tables of the pages on privacy, so each number is recomputed. */
 import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
-import { quarterlyLimits } from '@scs/protocol/governance';
+import { periodLimits } from '@scs/protocol/governance';
 import { bestFactGuessPercent, bestGuessPercent, privacyLoss } from '@scs/protocol/privacy';
 import { tablesIn } from '@scs/protocol/testing/document-tables.ts';
 import { expect, test } from 'vitest';
@@ -32,7 +32,7 @@ test.each(tablesIn('concepts/privacy.md').rowsOf('What a partner can learn'))(
   'B1: a yearly limit gives the odds that the page says: %j',
   (row) => {
     const epsilon = parseEpsilon(row['yearly epsilon at delta 10^-6']!);
-    const year = 4n * quarterlyLimits({ epsilon, shares: { analytics: 10_000 } }, 6).analytics;
+    const year = 4n * periodLimits({ epsilon, shares: { analytics: 10_000 } }, 6).analytics;
     const oddsAfter = (years: bigint): string => String(bestGuessPercent((years * year) / BigInt(VAULTS)));
     expect(row).toMatchObject({
       'right in 100 cases, after one year': oddsAfter(1n),
@@ -46,7 +46,7 @@ test.each(tablesIn('concepts/privacy.md').rowsOf('What a partner can learn', 1))
   'B1: a yearly limit gives the odds for a fact that the page says: %j',
   (row) => {
     const epsilon = parseEpsilon(row['yearly epsilon at delta 10^-6']!);
-    const year = 4n * quarterlyLimits({ epsilon, shares: { analytics: 10_000 } }, 6).analytics;
+    const year = 4n * periodLimits({ epsilon, shares: { analytics: 10_000 } }, 6).analytics;
     expect(row).toMatchObject({
       'right in 100 cases, if one Vault records it': String(bestFactGuessPercent(year / BigInt(VAULTS))),
       'if three Vaults record it': String(bestFactGuessPercent(year)),

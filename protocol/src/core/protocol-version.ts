@@ -120,6 +120,8 @@ export const INTRODUCED_IN = {
   // Version 6
   /** A person has a public cap on records in each table. */
   recordCap: 6,
+  /** A yearly limit can carry unused quarters over, or hand out the year at once (ADR 0101). */
+  budgetSchedules: 6,
   /** Tables have keys and links, some have no people, and columns have any script (ADR 0133). */
   links: 6,
   /** A product compares values of any type, and a row number can bound its pairs (ADR 0110). */

@@ -66,6 +66,11 @@ export const explainLimit = (record: PolicyRecord, now?: number): readonly strin
     ...(policy.privacy.demo ? ['These rules are for a demo. They are not meant to protect real people.'] : []),
     'A privacy loss says how much results can tell about one person. It is written as epsilon and delta, and smaller numbers tell less.',
     `In ${year}, all tasks together may cost a person at most ${lossUnder(policy, yearlyMicroRho(policy))}.`,
+    ...(policy.privacy.yearlyLimit?.schedule
+      ? [
+          `A year's whole budget can be spent in December, and the next year's begins in January. Two adjacent years together allow ${lossUnder(policy, 2n * yearlyMicroRho(policy))}.`,
+        ]
+      : []),
     oddsSentence(policy),
     factOddsSentence(policy),
     ...(record.epoch > 0
@@ -85,6 +90,9 @@ const budgets = (policy: Policy, open: readonly Usage[]): string[] => {
 };
 
 const returnSentence = ({ privacy, epoch }: Policy): string => {
+  if (privacy.yearlyLimit?.schedule === 'atOnce') return 'A spent budget comes back on 1 January, and never sooner.';
+  if (privacy.yearlyLimit?.schedule === 'carryOver')
+    return "Each quarter adds a fourth of the year's budget. Unused budget carries over, and lapses on 1 January.";
   if (privacy.yearlyLimit) return 'A spent budget comes back with each quarter of the year, and never sooner.';
   return privacy.replenishEpochs === undefined
     ? 'A spent budget comes back only when two of the three masters vote for it.'

@@ -157,6 +157,14 @@ export const Genesis = z
       message: `must be at least ${INTRODUCED_IN.yearlyLimits} where the policy has privacy.yearlyLimit or privacy.demo`,
     },
   )
+  .refine(
+    ({ protocolVersion, policy }) =>
+      versionHas(protocolVersion, 'budgetSchedules') || !policy.privacy.yearlyLimit?.schedule,
+    {
+      path: ['protocolVersion'],
+      message: `must be at least ${INTRODUCED_IN.budgetSchedules} where the policy has privacy.yearlyLimit.schedule`,
+    },
+  )
   .refine(({ protocolVersion, catalogue }) => versionHas(protocolVersion, 'tables') || !needsTables(catalogue), {
     path: ['protocolVersion'],
     message: `must be at least ${INTRODUCED_IN.tables} where the catalogue has the types, names or joins of table files`,

@@ -17,14 +17,14 @@ export {
   type PolicyRecord,
   type ProposalRecord,
 } from './proposal.ts';
-export { nextQuarterStart } from './quarters.ts';
 export { Seat, signSeat } from './seat.ts';
 export { affiliationInGenesis, confirmedSideOf, sideOf } from './side.ts';
 export {
   BESIDE_YEARLY_LIMIT_PROBLEM,
   ceilingProblem,
   lossUnder,
+  nextBudgetTime,
   noYearlyLimitWarning,
-  quarterlyLimits,
+  periodLimits,
   yearlyMicroRho,
 } from './yearly-limit.ts';

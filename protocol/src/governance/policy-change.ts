@@ -11,7 +11,7 @@ import {
 } from './policy-parameters.ts';
 import { Policy } from './policy.ts';
 import type { ChangeOf } from './proposal.ts';
-import { BESIDE_YEARLY_LIMIT_PROBLEM, quarterlyLimits } from './yearly-limit.ts';
+import { BESIDE_YEARLY_LIMIT_PROBLEM, periodLimits } from './yearly-limit.ts';
 import { nearestName } from '../core/nearest-name.ts';
 
 const unknownParameterProblem = (name: string): string => {
@@ -29,6 +29,8 @@ const issueText = (issue: z.core.$ZodIssue): string => {
   if (issue.code === 'too_big' && issue.origin !== 'array' && unit)
     return `${name} must be at most ${unit.print(issue.maximum)}`;
   if (issue.code === 'too_big' && issue.origin === 'array') return `${name} can have at most ${issue.maximum} items`;
+  if (issue.code === 'invalid_value' && name === 'privacy.yearlyLimit.schedule')
+    return `${name} is one of ${issue.values.join(', ')} and ${NONE}`;
   if (issue.code === 'invalid_type') return `${name} needs a value`;
   return issue.code === 'custom' ? `${name}: ${issue.message}` : `${name} can't have that value`;
 };
@@ -87,13 +89,13 @@ export const withSources = (
   return { ...policy, enclave: { ...enclave, ...(sources.length > 0 && { sources: Object.fromEntries(sources) }) } };
 };
 
-const withQuarterlyLimits = (policy: Policy, { set = {} }: ChangeOf<'policy'>): Policy | string => {
+const withPeriodLimits = (policy: Policy, { set = {} }: ChangeOf<'policy'>): Policy | string => {
   const { replenishEpochs: _, ...privacy } = policy.privacy;
   if (!privacy.yearlyLimit) return policy;
   const isDerived = /^privacy\.(subjectLimitMicroRho\.|replenishEpochs$)/;
   if (Object.entries(set).some(([name, text]) => isDerived.test(name) && text !== NONE))
     return BESIDE_YEARLY_LIMIT_PROBLEM;
-  const subjectLimitMicroRho = quarterlyLimits(privacy.yearlyLimit, privacy.deltaExponent);
+  const subjectLimitMicroRho = periodLimits(privacy.yearlyLimit, privacy.deltaExponent);
   return { ...policy, privacy: { ...privacy, subjectLimitMicroRho } };
 };
 
@@ -116,7 +118,7 @@ export const changedPolicy = (policy: Policy, change: ChangeOf<'policy'>): Polic
     }
   }
   const { data, error } = Policy.safeParse(next);
-  return error ? issueText(error.issues[0]!) : withQuarterlyLimits(withSources(data, change), change);
+  return error ? issueText(error.issues[0]!) : withPeriodLimits(withSources(data, change), change);
 };
 
 /** Host data without a commit appears only in the parameter `enclave.hostData`. */

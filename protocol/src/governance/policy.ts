@@ -68,6 +68,8 @@ const Windows = z
 const YearlyLimit = z.strictObject({
   /** In millionths, at the policy's delta. */
   epsilon: z.bigint().min(1n),
+  /** Without one, each quarter has a fourth of the year's budget, and what is unused lapses. */
+  schedule: z.enum(['carryOver', 'atOnce']).exactOptional(),
   /** Each usage's part of the limit, in basis points. A usage without one has no budget. */
   shares: z
     .strictObject({
@@ -109,7 +111,7 @@ export const Policy = z.strictObject({
     maxEpsilonPerTask: z.bigint().min(1n),
     /**
      * A person's largest loss in a calendar year, over all usages (B1). `subjectLimitMicroRho`
-     * follows from it, and budgets come back with each quarter.
+     * follows from it, and budgets come back with each quarter, or under a schedule with each year.
      */
     yearlyLimit: YearlyLimit.exactOptional(),
     /** The policy is not meant to protect anybody. It says so to subjects, and has no ceiling. */

@@ -109,6 +109,8 @@ export interface PolicyRecord {
    * replenishments then (B1). It is absent if it was voted before protocol version 5.
    */
   readonly granted?: { readonly microRho: bigint; readonly replenishments: Readonly<Record<string, number>> };
+  /** Under a schedule, the quarters of its first year whose budgets have come and gone (B1). */
+  readonly lapsedQuarters?: number;
   /** The proposals that made it, in the order in which they were applied. */
   readonly proposals: readonly {
     readonly name: string;

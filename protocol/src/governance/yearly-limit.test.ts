@@ -15,14 +15,14 @@ import { World } from '../testing/world.ts';
 import { explainLimit } from './explain-policy.ts';
 import type { Policy } from './policy.ts';
 import { firstPolicy } from './proposal.ts';
-import { noYearlyLimitWarning, periodMicroRho, quarterlyLimits, totalMicroRho } from './yearly-limit.ts';
+import { noYearlyLimitWarning, periodMicroRho, periodLimits, totalMicroRho } from './yearly-limit.ts';
 
 const DAY = 86_400_000;
 const FEBRUARY = Date.parse('2027-02-10T09:00:00Z');
 const APRIL = Date.parse('2027-04-01T00:00:00Z');
 const yearlyLimit = { epsilon: 5_000_000n, shares: { analytics: 6000, marketing: 4000 } };
 const daily = (privacy: Partial<Policy['privacy']>): Policy => ({ ...aPolicyWith(privacy), epoch: { lengthMs: DAY } });
-const YEARLY = daily({ yearlyLimit, subjectLimitMicroRho: quarterlyLimits(yearlyLimit, 6), vaultsPerPerson: 3 });
+const YEARLY = daily({ yearlyLimit, subjectLimitMicroRho: periodLimits(yearlyLimit, 6), vaultsPerPerson: 3 });
 const QUARTER = periodMicroRho(YEARLY);
 const limits = (each: bigint) => ({ personal: each, marketing: each, analytics: each, training: each });
 

@@ -3,21 +3,33 @@ import { largestRhoWithin } from '../privacy/accounting.ts';
 import { deltaOf, lossText, privacyLoss } from '../privacy/privacy-loss.ts';
 import { usages, type Policy, type Usage } from './policy.ts';
 import type { PolicyRecord } from './proposal.ts';
-import { quarterOf, QUARTERS_A_YEAR } from './quarters.ts';
+import { nextQuarterStart, nextYearStart, quarterOf, QUARTERS_A_YEAR, yearOf } from './quarters.ts';
 
 type Privacy = Policy['privacy'];
+type YearlyLimit = NonNullable<Privacy['yearlyLimit']>;
 
 const YEAR_MS = 365 * 86_400_000;
 /** At delta 10^-6. It is compared in rho, so a larger delta does not loosen it. */
 const CEILING_EPSILON = 10n;
 
-/** Returns each usage's limit for a quarter, in micro-rho, rounded down. */
-export const quarterlyLimits = (
-  { epsilon, shares }: NonNullable<Privacy['yearlyLimit']>,
+/** Spent budget comes back with each period: a quarter, or under a schedule the year. */
+const periodsAYear = ({ schedule }: YearlyLimit): number => (schedule ? 1 : QUARTERS_A_YEAR);
+export const periodOf = ({ schedule }: YearlyLimit, time: number): number =>
+  schedule ? yearOf(time) : quarterOf(time);
+
+/** Returns when there is more budget. */
+export const nextBudgetTime = ({ schedule }: YearlyLimit, time: number): number =>
+  schedule === 'atOnce' ? nextYearStart(time) : nextQuarterStart(time);
+
+/** Returns each usage's limit for a period, in micro-rho, rounded down. */
+export const periodLimits = (
+  yearlyLimit: YearlyLimit,
   deltaExponent: number | undefined,
 ): Privacy['subjectLimitMicroRho'] => {
+  const { epsilon, shares } = yearlyLimit;
   const year = largestRhoWithin(epsilon, deltaOf(deltaExponent));
-  const limit = (usage: Usage): bigint => (year * BigInt(shares[usage] ?? 0)) / BigInt(10_000 * QUARTERS_A_YEAR);
+  const limit = (usage: Usage): bigint =>
+    (year * BigInt(shares[usage] ?? 0)) / BigInt(10_000 * periodsAYear(yearlyLimit));
   return {
     personal: limit('personal'),
     marketing: limit('marketing'),
@@ -37,7 +49,8 @@ const periodMs = ({ privacy, epoch }: Policy): number => (privacy.replenishEpoch
  * enforced, and not the one that is stated.
  */
 export const yearlyMicroRho = (policy: Policy): bigint => {
-  const periods = policy.privacy.yearlyLimit ? QUARTERS_A_YEAR : Math.max(1, Math.ceil(YEAR_MS / periodMs(policy)));
+  const { yearlyLimit } = policy.privacy;
+  const periods = yearlyLimit ? periodsAYear(yearlyLimit) : Math.max(1, Math.ceil(YEAR_MS / periodMs(policy)));
   return BigInt(periods) * periodMicroRho(policy);
 };
 
@@ -50,7 +63,9 @@ export const totalMicroRho = ({ policy, epoch, time, granted }: PolicyRecord, no
   const { yearlyLimit, replenishEpochs } = policy.privacy;
   const until = Math.max(time, now);
   const epochs = (epoch % (replenishEpochs ?? 1)) + (until - time) / policy.epoch.lengthMs;
-  const since = yearlyLimit ? quarterOf(until) - quarterOf(time) : Math.floor(epochs / (replenishEpochs ?? Infinity));
+  const since = yearlyLimit
+    ? periodOf(yearlyLimit, until) - periodOf(yearlyLimit, time)
+    : Math.floor(epochs / (replenishEpochs ?? Infinity));
   return (granted?.microRho ?? periodMicroRho(policy)) + BigInt(since) * periodMicroRho(policy);
 };
 

@@ -69,7 +69,7 @@ export const PolicyVersionSpec = z.object({
         "Largest spec.privacy.epsilon of a task. It holds for each Vault; a person's loss over all Vaults is larger.",
       ),
       yearlyEpsilon: Decimal.optional().describe(
-        'What a data subject may lose in a calendar year (B1). Budgets then come back with each quarter.',
+        'What a data subject may lose in a calendar year (B1). Budgets then come back by the calendar.',
       ),
       demo: z.boolean().optional().describe('The policy is not meant to protect real people.'),
       subjectLimits: z

@@ -8,6 +8,7 @@ import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 import { catalogueInUse, withVaults } from '../../sql/catalogue-in-use.ts';
+import { maxStarterEpsilon } from '../../task/starter-epsilon.ts';
 import { starters, starterTask, type Starter } from '../../task/starter-task.ts';
 
 const KINDS = Object.keys(starters);
@@ -86,6 +87,7 @@ ${KUBE_HELP}`,
       domain: text('domain'),
       catalogue,
       minimum,
+      maxEpsilon: rules && maxStarterEpsilon(rules),
       now: invocation.now(),
     };
     out(withCatalogueHint({ isCurrent: catalogue !== genesis?.catalogue }, () => starterTask(starter)));

@@ -1,5 +1,5 @@
-/** Warns a submitter whose budget for the quarter would run out at this pace (ADR 0101). */
-import { nextQuarterStart } from '@scs/protocol/governance';
+/** Warns a submitter whose budget would run out at this pace (ADR 0101). */
+import { nextBudgetTime } from '@scs/protocol/governance';
 import type { AskOptions } from '../../api.ts';
 import { percentOfEpoch, type QuoteContext } from './quote-context.ts';
 
@@ -21,7 +21,9 @@ export const paceWarning = (
   const count = Math.floor((ROUNDING * leftRho) / rho);
   if (count >= PLENTY) return undefined;
   const [takes, pays] = foretold === undefined ? ['up to', 'at least'] : ['about', 'about'];
-  const day = new Date(nextQuarterStart(now.getTime())).toISOString().slice(0, 10);
+  const day = new Date(nextBudgetTime(policy.privacy.yearlyLimit, now.getTime())).toISOString().slice(0, 10);
+  const returning =
+    policy.privacy.yearlyLimit.schedule === 'carryOver' ? 'whose next fourth comes' : 'which comes back';
   const advice = (budget ?? epsilon) === undefined ? 'Give --questions' : 'Ask with less';
-  return `This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, which comes back on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left pays for ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`;
+  return `This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, ${returning} on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left pays for ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`;
 };

@@ -7,7 +7,7 @@
  */
 import type { Command } from '../../log/commands.ts';
 import { usages, type Policy, type Usage } from '../../governance/policy.ts';
-import { nextQuarterStart } from '../../governance/quarters.ts';
+import { nextBudgetTime, periodOf } from '../../governance/yearly-limit.ts';
 import type { EpochRecord, ReplenishmentRecord } from '../../log/state.ts';
 import { approvalFault } from '../common/approvals.ts';
 import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
@@ -36,7 +36,7 @@ export const stageReplenishment = (
   if (policy.privacy.yearlyLimit)
     return fault(
       'ChangeInvalid',
-      'under a yearly limit, budgets come back only with each quarter; propose a larger privacy.yearlyLimit.epsilon',
+      `under a yearly limit, budgets come back only with each ${policy.privacy.yearlyLimit.schedule ? 'year' : 'quarter'}; propose a larger privacy.yearlyLimit.epsilon`,
     );
   const { epoch: present } = draft.must('meta');
   if (epoch !== present)
@@ -55,14 +55,16 @@ const nextReplenished = (epoch: number, { privacy: { replenishEpochs: every } }:
 type OpenEpoch = Pick<EpochRecord, 'number' | 'start'>;
 /** Returns about when budgets next come back, or undefined if the policy has no schedule. */
 export const replenishmentTime = ({ number, start }: OpenEpoch, policy: Policy): number | undefined => {
-  if (policy.privacy.yearlyLimit) return nextQuarterStart(start);
+  if (policy.privacy.yearlyLimit) return nextBudgetTime(policy.privacy.yearlyLimit, start);
   const last = nextReplenished(number, policy);
   return last === undefined ? undefined : start + (last - number + 1) * policy.epoch.lengthMs;
 };
 
 /** Completes the sentence "budgets for ..." for a user whose task finds no budget in `epoch`. */
 export const replenishmentText = (epoch: number, policy: Policy): string => {
-  if (policy.privacy.yearlyLimit) return 'come back with the next quarter';
+  const { yearlyLimit } = policy.privacy;
+  if (yearlyLimit?.schedule === 'carryOver') return 'get a fourth of a year with the next quarter';
+  if (yearlyLimit) return `come back with the next ${yearlyLimit.schedule ? 'year' : 'quarter'}`;
   const last = nextReplenished(epoch, policy);
   return last === undefined ? 'come back only when two masters approve it' : `come back at the end of epoch ${last}`;
 };
@@ -70,8 +72,9 @@ export const replenishmentText = (epoch: number, policy: Policy): string => {
 /** Runs at the end of the epoch, under that epoch's policy. */
 export const replenishDue = (draft: Draft, { number, start }: OpenEpoch, ctx: RuleContext): void => {
   const policy = policyInForce(ctx);
-  const isScheduled = policy.privacy.yearlyLimit
-    ? ctx.time >= nextQuarterStart(start)
+  const { yearlyLimit } = policy.privacy;
+  const isScheduled = yearlyLimit
+    ? periodOf(yearlyLimit, ctx.time) > periodOf(yearlyLimit, start)
     : nextReplenished(number, policy) === number;
   for (const usage of usages) {
     const { count, approved } = recordOf(draft, usage);

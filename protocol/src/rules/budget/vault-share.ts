@@ -17,6 +17,7 @@ import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import type { ReadableState } from '../common/draft.ts';
 import { domainNames, joinedIndex } from '../common/domain-index.ts';
 import { lossSinceReplenishment, vaultLimit } from './odometer.ts';
+import { hasSchedule, withOpenLimits } from './schedule.ts';
 import { has } from '../common/versions.ts';
 
 /**
@@ -55,7 +56,7 @@ const largestFirst = (lost: ReadonlyMap<string, bigint>): bigint[] =>
 
 /**
  * A yearly limit holds over all usages. After a vote, one of them may have spent more than its new
- * budget, and the others then have that much less until the quarter ends.
+ * budget, and the others then have that much less until budgets come back.
  */
 const limitOf = (state: ReadableState, usage: Usage, { privacy }: Policy): bigint => {
   const { subjectLimitMicroRho: limits, vaultsPerPerson, yearlyLimit } = privacy;
@@ -91,7 +92,7 @@ const shareUnder = (state: ReadableState, usage: Usage, overlapBound: number, po
 /**
  * Returns the micro-rho that a subject may spend on the usage in each Vault of a domain. The
  * overlap bound reserves a share for each of the domain's free slots. A training keeps its `policy`
- * across a vote on m, and must not spend what the new promise needs.
+ * across a vote on m or on a schedule, and must not spend what the new promise needs.
  */
 export const budgetShareOfVault = (
   state: ReadableState,
@@ -99,9 +100,10 @@ export const budgetShareOfVault = (
   overlapBound: number,
   policy: Policy,
 ): bigint => {
-  const admitted = shareUnder(state, usage, overlapBound, policy);
+  const admitted = shareUnder(state, usage, overlapBound, withOpenLimits(state, policy));
   const inForce = state.get('policy', String(state.must('meta').policyVersion))?.policy ?? policy;
-  if (inForce.privacy.vaultsPerPerson === policy.privacy.vaultsPerPerson) return admitted;
-  const voted = shareUnder(state, usage, overlapBound, inForce);
+  const isRescheduled = inForce.version !== policy.version && [inForce, policy].some(hasSchedule);
+  if (!isRescheduled && inForce.privacy.vaultsPerPerson === policy.privacy.vaultsPerPerson) return admitted;
+  const voted = shareUnder(state, usage, overlapBound, withOpenLimits(state, inForce));
   return voted < admitted ? voted : admitted;
 };

@@ -6,6 +6,7 @@ import { usages, type Policy } from '../../governance/policy.ts';
 import type { ChangeOf } from '../../governance/proposal.ts';
 import { ceilingProblem, lossUnder, noYearlyLimitWarning, yearlyMicroRho } from '../../governance/yearly-limit.ts';
 import { grantedWith } from '../budget/granted.ts';
+import { lapsedBefore, scheduleProblem } from '../budget/schedule.ts';
 import { policyInForce, type GroupState } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { lockoutProblem } from './lockout.ts';
@@ -25,6 +26,7 @@ const FEATURE_OF_PARAMETER: Readonly<Record<string, ProtocolFeature>> = {
   'privacy.demo': 'yearlyLimits',
   'privacy.yearlyLimit.epsilon': 'yearlyLimits',
   ...Object.fromEntries(usages.map((usage) => [`privacy.yearlyLimit.shares.${usage}`, 'yearlyLimits'] as const)),
+  'privacy.yearlyLimit.schedule': 'budgetSchedules',
   'windows.grace': 'graceBeyondQuorum',
   'enclave.amdRevoked': 'azureAndRevocations',
   'enclave.azure.paravisors': 'azureAndRevocations',
@@ -81,7 +83,7 @@ export const policyKind: ProposalKindRules<ChangeOf<'policy'>> = {
     if (encodeCanonical(record).length + (has(draft, 'yearlyLimits') ? GRANTED_BYTES : 0) > MAX_BYTES)
       return 'the next policy version has no room for more proposals; wait for the next epoch';
     draft.put('policy', String(version), record);
-    return limitProblem(before, after) ?? lockoutProblem(before, after, ctx);
+    return limitProblem(before, after) ?? scheduleProblem(ctx, after) ?? lockoutProblem(before, after, ctx);
   },
   difference: (_, change, ctx) => {
     const before = latestPolicy(ctx);
@@ -104,6 +106,7 @@ export const adoptPolicy = (draft: Draft, { genesis }: Pick<GroupState, 'genesis
     draft.put('policy', String(policyVersion), {
       ...record,
       granted: grantedWith({ genesis, state: draft }, record.policy),
+      ...lapsedBefore({ genesis, state: draft }, record.policy),
     });
   const meta = draft.must('meta');
   draft.put('meta', '', { ...meta, policyVersion });

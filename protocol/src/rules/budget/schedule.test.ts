@@ -1,0 +1,124 @@
+/** A schedule moves budget within a calendar year, and no vote adds any (rules B1, B2). */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { explainLimit } from '../../governance/explain-policy.ts';
+import { Genesis } from '../../governance/genesis.ts';
+import { firstPolicy } from '../../governance/proposal.ts';
+import { nextQuarterStart, yearOf } from '../../governance/quarters.ts';
+import { periodLimits, totalMicroRho } from '../../governance/yearly-limit.ts';
+import { largestRhoWithin } from '../../privacy/accounting.ts';
+import { deltaOf } from '../../privacy/privacy-loss.ts';
+import { aGenesis } from '../../testing/genesis.ts';
+import { soak } from '../../testing/long-run.ts';
+import { accept, enact } from '../../testing/proposals.ts';
+import { aPolicyWith } from '../../testing/shared-noise.ts';
+import { aTask } from '../../testing/task.ts';
+import { moveToVersion } from '../../testing/version-change.ts';
+import { World } from '../../testing/world.ts';
+import { policyInForce } from '../common/context.ts';
+import { headroomFor } from './odometer.ts';
+import { budgetShareOfVault } from './vault-share.ts';
+
+const DAY = 86_400_000;
+/** Each of three Vaults has a third of a person's year. */
+const YEAR = Number(largestRhoWithin(5_000_000n, deltaOf(6))) / 3;
+const SCHEDULES = ['none', 'carryOver', 'atOnce'] as const;
+type Schedule = (typeof SCHEDULES)[number];
+
+const genesisOf = (schedule: Schedule, protocolVersion = 6, day = '2027-02-10'): Genesis => {
+  const yearlyLimit = { epsilon: 5_000_000n, shares: { marketing: 10_000 }, ...(schedule !== 'none' && { schedule }) };
+  const privacy = {
+    yearlyLimit,
+    subjectLimitMicroRho: periodLimits(yearlyLimit, 6),
+    vaultsPerPerson: 3,
+    actorShareBasisPoints: 10_000,
+  };
+  return aGenesis({
+    policy: { ...aPolicyWith(privacy), epoch: { lengthMs: DAY } },
+    protocolVersion,
+    time: Date.parse(day),
+  });
+};
+const setting = (schedule: string) => ({ kind: 'policy' as const, set: { 'privacy.yearlyLimit.schedule': schedule } });
+const nextQuarter = (world: World): void => world.advance(nextQuarterStart(world.time) - world.time);
+
+/** Runs a task that takes all that is left, and returns its micro-rho. */
+const spendAll = (world: World): number => {
+  const policy = policyInForce(world);
+  const key = { vault: 'alder/shoppers', usage: 'marketing', domain: 'retail.purchase' } as const;
+  const { left } = headroomFor(world.state, key, '', budgetShareOfVault(world.state, key.usage, 3, policy), policy);
+  if (left < 1000n) return 0;
+  world.observe();
+  const task = aTask()
+    .named(`at-${world.state.must('meta').height}`)
+    .epsilon(Math.sqrt(Number(left - 10n) / 500_000).toFixed(6))
+    .quorum(3)
+    .expiring(new Date(world.time + DAY / 24).toISOString().replace(/\.\d+/, ''));
+  return Number(world.runTo(world.submit(task), 'completed').plan!.microRho);
+};
+const quartersSpent = (world: World): number => Number(((4 * spendAll(world)) / YEAR).toFixed(2));
+
+/** A number spends all, which must be so many quarters. `>` begins a quarter, and a word votes. */
+test.each<[Schedule, string]>([
+  ['none', '> > 1 0 > 1 > 1'],
+  ['carryOver', '1 0 > > 2 > > 1'],
+  ['atOnce', '4 > 0 > > 0 > 4'],
+  ['none', '1 > 1 atOnce 2 > > 0 > 4'],
+  ['none', '> > carryOver 1 atOnce 1 > 0 > carryOver 1'],
+  ['atOnce', '4 carryOver > > > 0 none 0 > 1 > 1'],
+])('B2: from %s, %s', (schedule, steps) => {
+  const world = World.ready(genesisOf(schedule));
+  const done = steps.split(' ').map((step) => {
+    if (/\d/.test(step)) return quartersSpent(world);
+    if (step === '>') nextQuarter(world);
+    else enact(world, setting(step));
+    return step;
+  });
+  expect(done.join(' ')).toBe(steps);
+});
+
+test('B1: no order of votes lets a year cost more than its limit, or all years more than their total', () => {
+  const steps = fc.array(fc.constantFrom('>', '>', ...SCHEDULES), { minLength: 12, maxLength: 12 });
+  const property = fc.property(fc.constantFrom(...SCHEDULES), steps, (first, later) => {
+    const world = World.ready(genesisOf(first));
+    const spent = new Map<number, number>();
+    for (const step of later) {
+      spent.set(yearOf(world.time), (spent.get(yearOf(world.time)) ?? 0) + spendAll(world));
+      try {
+        if (step === '>') nextQuarter(world);
+        else enact(world, setting(step));
+      } catch (error) {
+        if (!/changes nothing|only from October/.test(String(error))) throw error;
+      }
+    }
+    expect(Math.max(...spent.values())).toBeLessThanOrEqual(YEAR);
+    const record = world.state.get('policy', String(policyInForce(world).version)) ?? firstPolicy(world.genesis);
+    expect(3 * spent.values().reduce((a, b) => a + b)).toBeLessThanOrEqual(totalMicroRho(record, world.time));
+  });
+  fc.assert(property, { seed: 62, numRuns: soak({ short: 2, long: 10 }) });
+});
+
+test('B1: a training that was admitted with the year at once gets only what a later vote leaves', () => {
+  const world = World.ready(genesisOf('atOnce'));
+  enact(world, setting('carryOver'));
+  expect(Number(budgetShareOfVault(world.state, 'marketing', 3, world.genesis.policy)) / YEAR).toBeCloseTo(1 / 4);
+});
+
+test('X4: a schedule takes version 6, and counts the quarters that the group had before', () => {
+  expect(() => Genesis.parse(genesisOf('atOnce', 5))).toThrow('must be at least 6');
+  const world = World.ready(genesisOf('none', 5, '2027-05-10'));
+  expect(() => accept(world, setting('atOnce'))).toThrow('comes with version 6');
+  nextQuarter(world);
+  expect(quartersSpent(world)).toBe(1);
+  moveToVersion(world, 6);
+  expect(() => accept(world, setting('yearly'))).toThrow('one of carryOver, atOnce and none');
+  enact(world, setting('atOnce'));
+  expect(quartersSpent(world)).toBe(2);
+  expect(() => accept(world, setting('none'))).toThrow('only from October');
+});
+
+test('C4: subjects read what two adjacent years allow', () => {
+  expect(explainLimit(firstPolicy(genesisOf('atOnce'))).join(' ')).toMatch(
+    /at most epsilon 5 .* Two adjacent years together allow epsilon 7.43 /,
+  );
+});

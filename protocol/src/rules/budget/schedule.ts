@@ -1,0 +1,48 @@
+/**
+ * Under a schedule, a policy's limits are those of a whole year, and odometers run from January
+ * (rules B1, B2; ADR 0101). These functions say how much of that year is open.
+ */
+import { usages, type Policy } from '../../governance/policy.ts';
+import type { PolicyRecord } from '../../governance/proposal.ts';
+import { quarterOf, QUARTERS_A_YEAR, quartersBefore, yearOf } from '../../governance/quarters.ts';
+import { policyInForce, type GroupState } from '../common/context.ts';
+import type { ReadableState } from '../common/draft.ts';
+
+export const hasSchedule = ({ privacy }: Policy): boolean => privacy.yearlyLimit?.schedule !== undefined;
+
+const lapsedThisYear = (state: ReadableState): number => {
+  const { policyVersion, epochStart } = state.must('meta');
+  const record = state.get('policy', String(policyVersion));
+  return record && yearOf(record.time) === yearOf(epochStart) ? (record.lapsedQuarters ?? 0) : 0;
+};
+
+/**
+ * Call it as `next` comes into force. The odometers have forgotten the quarters before a schedule,
+ * so those count as spent.
+ */
+export const lapsedBefore = (group: GroupState, next: Policy): Pick<PolicyRecord, 'lapsedQuarters'> => {
+  if (!hasSchedule(next)) return {};
+  const { state, genesis } = group;
+  if (hasSchedule(policyInForce(group))) return { lapsedQuarters: lapsedThisYear(state) };
+  const { epochStart } = state.must('meta');
+  return { lapsedQuarters: Math.min(quartersBefore(epochStart), quarterOf(epochStart) - quarterOf(genesis.time)) };
+};
+
+/** Returns the policy with the part of its limits that may be spent by now. */
+export const withOpenLimits = (state: ReadableState, policy: Policy): Policy => {
+  const { yearlyLimit, subjectLimitMicroRho } = policy.privacy;
+  if (!yearlyLimit?.schedule) return policy;
+  const begun = yearlyLimit.schedule === 'atOnce' ? QUARTERS_A_YEAR : quartersBefore(state.must('meta').epochStart) + 1;
+  const open = BigInt(begun - lapsedThisYear(state));
+  const limits = { ...subjectLimitMicroRho };
+  for (const usage of usages) limits[usage] = (limits[usage] * open) / BigInt(QUARTERS_A_YEAR);
+  return { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho: limits } };
+};
+
+/** The year may be spent already, so no further quarter of it may bring budgets back. */
+export const scheduleProblem = (group: GroupState, next: Policy): string | undefined => {
+  const isRemoved = hasSchedule(policyInForce(group)) && next.privacy.yearlyLimit && !hasSchedule(next);
+  return isRemoved && quartersBefore(group.state.must('meta').epochStart) < QUARTERS_A_YEAR - 1
+    ? 'privacy.yearlyLimit.schedule can be removed only from October to December, because later quarters would hand out this year again. Until then, set it to carryOver'
+    : undefined;
+};
