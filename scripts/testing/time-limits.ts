@@ -26,7 +26,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
     120,
   ],
   [
-    'protocol/src/rules/*/{challenges,challenge-money,evidence-size,nothing-stuck,replace-master,replenishment,width}.test.ts',
+    'protocol/src/rules/*/{challenges,challenge-money,evidence-size,nothing-stuck,replace-master,replenishment,schedule,width}.test.ts',
     60,
   ],
   [
